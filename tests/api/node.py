@@ -24,7 +24,7 @@ import time
 import unittest
 
 from kept_builds import KeptBuilds
-from wire import LOOP, Connection, exchange, read_line, until
+from wire import LOOP, Connection, exchange, hold_port, read_line, until
 
 sys.dont_write_bytecode = True
 PROGRAM = pathlib.Path(
@@ -200,7 +200,9 @@ class Node:
         self.process.send_signal(number)
 
     def wait(self, seconds=30):
-        return self.process.wait(seconds)
+        code = self.process.wait(seconds)
+        hold_port(self.host, self.port)
+        return code
 
     def stop(self, seconds=30):
         """SIGTERM, as a service manager sends it; the exit code."""
@@ -210,7 +212,7 @@ class Node:
     def close(self):
         if self.process.poll() is None:
             self.process.kill()
-            self.process.wait(30)
+            self.wait()
         _, race, report = self.log().partition("WARNING: ThreadSanitizer")
         if self.own_folders:
             self.folders.close()

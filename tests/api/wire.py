@@ -1,5 +1,6 @@
 """Clients for a node: responses, requests over http.client, and connections on which any bytes can be sent."""
 
+import collections
 import contextlib
 import http.client
 import json
@@ -37,6 +38,21 @@ def free_ports(count):
                 udp.bind(tcp.getsockname())
                 ports.append(tcp.getsockname()[1])
         return ports
+
+
+held_ports = collections.deque(maxlen=64)
+
+
+def hold_port(host, port):
+    """Keeps the port of a node that has ended for its next start: the kernel would lend it to any connection of another test.
+    Connections are still refused, and a server that sets SO_REUSEADDR can listen there."""
+    held = socket.socket()
+    held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    with contextlib.suppress(OSError):
+        held.bind((host, port))
+    if len(held_ports) == held_ports.maxlen:
+        held_ports.popleft().close()
+    held_ports.append(held)
 
 
 class Answer:
