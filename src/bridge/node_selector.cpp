@@ -87,6 +87,13 @@ bool NodeSelector::matches(const Value& node) const {
          std::ranges::all_of(tags, tagged) && (services.empty() || announces(node["services"], services));
 }
 
+Value NodeSelector::selectable_part(const Value& node) {
+  Value part = Value::object();
+  for (const char* name : {"node_id", "role", "status", "state", "tags", "services"})
+    if (const Value* member = node.find(name)) part.set(name, *member);
+  return part;
+}
+
 std::vector<std::string> NodeSelector::exact_ids() const {
   std::vector<std::string> exact;
   std::set<std::string_view> known;

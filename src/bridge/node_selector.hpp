@@ -23,6 +23,8 @@ struct NodeSelector {
   [[nodiscard]] Result<void> check() const;
   /// `node` is a row of /cluster/nodes.
   [[nodiscard]] bool matches(const Value& node) const;
+  /// The members of such a row that `matches` reads.
+  [[nodiscard]] static Value selectable_part(const Value& node);
   [[nodiscard]] bool empty() const noexcept {
     return nodes.empty() && roles.empty() && tags.empty() && services.empty() && status.empty();
   }

@@ -63,6 +63,11 @@ struct SwimConfig {
   std::int64_t reclaim_ms = 30'000;
   /// How long dead and left members are kept (memberlist: 30 s; Serf: 24 h).
   std::int64_t forget_ms = 24 * 3'600'000;
+  /// Not in Serf: of the members that have left, only the latest are kept that long. Machines that come and go under
+  /// new names would take 4 KB each, and be copied with every change of the cluster.
+  std::size_t max_left = 256;
+  /// The others are kept until no message that calls them alive is on its way any more.
+  std::int64_t surplus_left_ms = 300'000;
 
   // Leaving (section 6)
   std::int64_t leave_timeout_ms = 5'000;  ///< time for informing enough other nodes

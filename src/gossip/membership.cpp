@@ -226,10 +226,22 @@ void Membership::leave(TimePoint now) {
   dead(now, Dead{incarnation_, me_->name, me_->name});
 }
 
+std::int64_t Membership::keep_left_ms(TimePoint now) const {
+  if (table_.count(NodeState::left) <= config_.max_left) return config_.forget_ms;
+  std::vector<std::int64_t> ages;
+  for (const Record& record : table_.records())
+    if (record.state == NodeState::left) ages.push_back(ms_since(now, record.changed_ms));
+  const auto first_surplus = ages.begin() + static_cast<std::ptrdiff_t>(config_.max_left);
+  std::ranges::nth_element(ages, first_surplus);
+  return std::min(config_.forget_ms, std::max(config_.surplus_left_ms, *first_surplus - 1));
+}
+
 void Membership::reap(TimePoint now) {
+  const std::int64_t left_ms = keep_left_ms(now);
   std::vector<Record> forgotten;
   table_.erase_if([&](const Record& record) {
-    if (!record.is_dead_or_left() || is_me(record) || ms_since(now, record.changed_ms) <= config_.forget_ms)
+    const std::int64_t keep_ms = record.state == NodeState::left ? left_ms : config_.forget_ms;
+    if (!record.is_dead_or_left() || is_me(record) || ms_since(now, record.changed_ms) <= keep_ms)
       return false;
     forgotten.push_back(record);
     return true;

@@ -105,6 +105,8 @@ class Membership {
   [[nodiscard]] std::uint32_t stamp(TimePoint now) const noexcept {
     return static_cast<std::uint32_t>((now - started_at_) / milliseconds_us);
   }
+  /// How long members that have left are kept: shorter when there are too many.
+  [[nodiscard]] std::int64_t keep_left_ms(TimePoint now) const;
   [[nodiscard]] std::uint32_t limited_incarnation(const std::string& node, std::uint32_t incarnation);
   [[nodiscard]] NodeInfoPtr validated(const NodeInfoPtr& info);
   [[nodiscard]] bool may_change_address(TimePoint now, const Record& record) const noexcept;

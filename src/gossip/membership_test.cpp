@@ -393,6 +393,23 @@ TEST_F(MembershipTest, dead_members_are_removed_after_a_day) {
   EXPECT_TRUE(happened(Kind::forgotten, "n3"));
 }
 
+TEST_F(MembershipTest, of_many_members_that_have_left_the_latest_are_kept_and_all_dead_ones) {
+  config.max_left = 2;
+  start();
+  know("dead", 9);
+  receive({Dead{1, "dead", "other"}});
+  for (std::uint8_t i = 2; i < 7; ++i) {
+    const std::string name = "n" + std::to_string(i);
+    know(name, i);
+    receive({Dead{1, name, name}});
+    pass(10 * seconds_us);
+  }
+  EXPECT_EQ(core().members().size(), 7u) << "messages about them may be on their way";
+  pass(600 * seconds_us);
+  EXPECT_EQ(core().members().size(), 4u);
+  for (const char* name : {"n2", "n3", "n4"}) EXPECT_TRUE(happened(Kind::forgotten, name)) << name;
+}
+
 TEST_F(MembershipTest, a_member_can_be_removed_on_request_but_not_the_local_node) {
   know("b", 2);
   receive({Suspect{1, "b", "c"}});

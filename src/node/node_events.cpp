@@ -67,7 +67,7 @@ void NodeEvents::publish_node_event(const ClusterMember& member, std::string_vie
   Value data{{"node_id", member.id}, {"change", change}, {"status", status}};
   if (change == "degraded") data.set("degraded", member.degraded_reasons());
   data.set("by", self_);
-  events_.publish(EventTopic::nodes, std::move(data), std::move(row), clock_.wall());
+  events_.publish(EventTopic::nodes, std::move(data), row, clock_.wall());
 }
 
 void NodeEvents::cluster_changed(const ClusterViewPtr& view, const std::vector<gossip::MemberEvent>& events) {
@@ -91,12 +91,12 @@ void NodeEvents::cluster_changed(const ClusterViewPtr& view, const std::vector<g
   last_ = view;
 }
 
-void NodeEvents::drain_changed(bool drain_changed, Value row) {
+void NodeEvents::drain_changed(bool drain_changed, const Value& row) {
   Value data{{"node_id", self_},
              {"change", drain_changed ? "draining" : "ready"},
              {"status", "alive"},
              {"by", self_}};
-  events_.publish(EventTopic::nodes, std::move(data), std::move(row), clock_.wall());
+  events_.publish(EventTopic::nodes, std::move(data), row, clock_.wall());
 }
 
 void NodeEvents::compare(const ClusterMember* before, const ClusterMember& now, bool has_joined) {
@@ -121,10 +121,10 @@ void NodeEvents::compare_services(const ClusterMember& before, const ClusterMemb
 }
 
 void NodeEvents::publish_service_event(std::string_view node, std::string_view service,
-                                       std::string_view change, Value row, Value more) {
+                                       std::string_view change, const Value& row, Value more) {
   Value data{{"node_id", node}, {"service", service}, {"change", change}};
   for (Member& member : more.make_object()) data.set(member.first, std::move(member.second));
-  events_.publish(EventTopic::services, std::move(data), std::move(row), clock_.wall());
+  events_.publish(EventTopic::services, std::move(data), row, clock_.wall());
 }
 
 void NodeEvents::publish_and_share(std::string_view service, std::string_view change, const Value& row,

@@ -35,7 +35,7 @@ class NodeEvents {
   /// `happened`: the changes in their order; `view` is the one after them.
   void cluster_changed(const ClusterViewPtr& view, const std::vector<gossip::MemberEvent>& events);
   /// This node was drained or resumed; `row` is its own.
-  void drain_changed(bool drain_changed, Value row);
+  void drain_changed(bool drain_changed, const Value& row);
   /// The services of this node may have changed; `row` is this node's.
   void services_changed(const ServiceRegistry& services, const Value& row);
 
@@ -51,7 +51,7 @@ class NodeEvents {
 
   void publish_node_event(const ClusterMember& member, std::string_view change, std::string_view status);
   void publish_service_event(std::string_view node, std::string_view service, std::string_view change,
-                             Value row, Value more = Value::object());
+                             const Value& row, Value more = Value::object());
   void publish_and_share(std::string_view service, std::string_view change, const Value& row, Value more);
   void on_shared_event(const ClusterView& view, std::string_view text);
   void compare(const ClusterMember* before, const ClusterMember& now, bool has_joined);

@@ -84,8 +84,9 @@ TEST_F(NodeEventsTest, an_event_has_the_state_of_its_node_at_that_time) {
   see({member("self"), member("web-1", {}, MemberStatus::dead)},
       {{Kind::suspected, "web-1"}, {Kind::failed, "web-1"}});
   (void)changes();
-  EXPECT_EQ(events.after(0)->node["status"], Value("suspected"));
-  EXPECT_EQ(events.after(1)->node["status"], Value("dead"));
+  EXPECT_TRUE(events.after(0)->is_of({.status = {"suspected"}}));
+  EXPECT_TRUE(events.after(1)->is_of({.status = {"dead"}}));
+  EXPECT_FALSE(events.after(1)->is_of({.status = {"alive"}}));
   see({member("self")}, {{Kind::joined, "short"}, {Kind::forgotten, "short"}});
   EXPECT_EQ(changes(), (Changes{"short joined", "short forgotten"})) << "no view has it";
 }

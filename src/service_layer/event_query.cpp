@@ -98,7 +98,7 @@ Result<void> EventQuery::check_access(const Caller& caller) const {
 
 bool EventQuery::matches(const LiveEvent& event) const {
   if (since && event.time < *since) return false;
-  return (event.topic == EventTopic::nodes ? nodes : services) && filter.matches(event.node);
+  return (event.topic == EventTopic::nodes ? nodes : services) && event.is_of(filter.selector());
 }
 
 }  // namespace p2p

@@ -17,15 +17,21 @@ std::string_view name_of(EventTopic topic) {
 
 }  // namespace
 
-void LiveEvents::publish(EventTopic topic, Value data, Value node, WallTime now) {
+bool LiveEvent::is_of(const NodeSelector& nodes) const {
+  return nodes.empty() || nodes.matches(json::parse(node).value_or(Value()));
+}
+
+void LiveEvents::publish(EventTopic topic, Value data, const Value& node, WallTime now) {
   auto event = std::make_shared<LiveEvent>();
   event->sequence = ++newest_;
   event->topic = topic;
   event->time = now;
-  event->node = std::move(node);
+  event->node = json::dump(NodeSelector::selectable_part(node));
+  event->node.shrink_to_fit();
   data.set("timestamp", rfc3339(now));
   event->text = "id: " + id_of(newest_) + "\nevent: ";
   event->text.append(name_of(topic)).append("\ndata: ").append(json::dump(data)).append("\n\n");
+  event->text.shrink_to_fit();
   events_.push_back(std::move(event));
   if (events_.size() > capacity_) events_.pop_front();
   if (listener_) listener_();

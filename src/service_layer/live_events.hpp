@@ -6,6 +6,7 @@
 // numbers start again.
 //
 // Threads: the main loop.
+// Limits:  an event takes about 500 bytes, and more for a node with many tags or services.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +20,7 @@
 #include <p2p/value.hpp>
 
 #include "base/clock.hpp"
+#include "bridge/node_selector.hpp"
 
 namespace p2p {
 
@@ -28,8 +30,11 @@ struct LiveEvent {
   std::uint64_t sequence = 0;
   EventTopic topic = EventTopic::nodes;
   WallTime time{};
-  Value node;        ///< the node's row of /cluster/nodes at the time of the event: for filters
+  /// What filters read of the node's row at the time of the event, as JSON: a tenth of the memory of the row.
+  std::string node;
   std::string text;  ///< in the format of server-sent events
+
+  [[nodiscard]] bool is_of(const NodeSelector& nodes) const;
 };
 
 class LiveEvents {
@@ -42,7 +47,7 @@ class LiveEvents {
       : epoch_(std::move(epoch)), capacity_(capacity) {}
 
   /// Adds a `timestamp` to `data` and stores the event. Calls the listener inside.
-  void publish(EventTopic topic, Value data, Value node, WallTime now);
+  void publish(EventTopic topic, Value data, const Value& node, WallTime now);
 
   [[nodiscard]] std::uint64_t newest() const noexcept { return newest_; }
   /// The first stored event after number `sequence`; null when there is none.

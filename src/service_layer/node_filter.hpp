@@ -20,6 +20,7 @@ class NodeFilter {
 
   /// `node` is a row of /cluster/nodes.
   [[nodiscard]] bool matches(const Value& node) const { return selector_.matches(node); }
+  [[nodiscard]] const NodeSelector& selector() const noexcept { return selector_; }
 
   /// The ids of the chosen nodes among `rows` of /cluster/nodes. Nodes that have left are chosen only by name or status.
   /// Unknown ones that are named are chosen too.

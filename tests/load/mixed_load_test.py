@@ -4,7 +4,8 @@
 Four nodes stay; clients with kept connections call them all the time: small calls and large ones, reads and writes, on the
 node itself, on others and on all, C++ and Python, lists and metrics. Beside them a fifth node joins, serves and leaves, again
 and again, and two services are changed in the services folder. What must hold: each call succeeds, each write counts once,
-and memory, descriptors and threads of the nodes stay as they were.
+and memory, descriptors and threads of the nodes stay as they were. These are read in pauses between rounds of the load: while
+large results are on their way, they would hide a slow growth.
 """
 
 import argparse
@@ -13,7 +14,6 @@ import contextlib
 import http.client
 import itertools
 import pathlib
-import statistics
 import sys
 import threading
 import time
@@ -60,15 +60,18 @@ class Run(BaseService):  # version %d
 """
 MIB = 1 << 20
 PAUSE = 0.05  # of each client between two works: the machine has other tests to run
+# MiB by which a node may grow after the first round. It keeps a bounded history, which a run does not fill: the last 10,000
+# events and lines of its log, and 256 nodes that have left.
+HISTORY = 3
 # Deaths are not tested here: a busy machine must not be taken for a dead one.
 CALM = {"P2P_GOSSIP_PROBE_INTERVAL": "2s", "P2P_GOSSIP_PROBE_TIMEOUT": "1500ms"}
 
 
 class Load:
-    def __init__(self, nodes, seconds):
-        self.nodes, self.end = nodes, time.monotonic() + seconds
+    def __init__(self, nodes):
+        self.nodes, self.end = nodes, 0
         self.stays = {node.id for node in nodes}
-        self.guest = None  # the node that has joined
+        self.versions = itertools.count(1)
         self.calls = collections.Counter()
         self.failures = []
         self.entries = itertools.count()
@@ -149,7 +152,7 @@ class Load:
     # ---- what happens meanwhile
 
     def reload_services(self, folders):
-        for version in itertools.count(1):
+        for version in self.versions:
             for name, file, source in (("texts", "main.py", TEXTS), ("blocks", "main.cpp", BLOCKS)):
                 replace(folders.services / name / file, source % version)
                 self.wait(7)
@@ -192,7 +195,7 @@ def knows(node, other):
 def figures(node):
     """MiB, descriptors, threads."""
     descriptors = len(list(pathlib.Path(f"/proc/{node.pid}/fd").iterdir()))
-    return node.status_kb("VmRSS") / 1024, descriptors, node.status_kb("Threads")
+    return node.status_kb("RssAnon") / 1024, descriptors, node.status_kb("Threads")
 
 
 def guarded(load, work, *arguments):
@@ -207,11 +210,23 @@ def guarded(load, work, *arguments):
     return thread
 
 
-def growth(seen, column):
-    """From the second quarter of the run to the last, between the medians."""
-    quarter = max(1, len(seen) // 4)
-    middle = lambda rows: statistics.median(row[column] for row in rows)
-    return middle(seen[quarter:2 * quarter] or seen), middle(seen[-quarter:])
+def run_round(load, seconds, folders, join):
+    load.end = time.monotonic() + seconds
+    threads = [guarded(load, load.reload_services, folders), guarded(load, load.let_nodes_join, join)]
+    small = [load.ping, load.ping_elsewhere, load.python_text, load.write]
+    large = [load.large_result, load.lists, load.everywhere, load.large_python_text]
+    threads += [guarded(load, load.client, node, works) for node in load.nodes for works in (small, small + large)]
+    for thread in threads:
+        thread.join(seconds + 180)
+
+
+def figures_at_rest(nodes):
+    """For each node the least of each figure within five seconds: a node gives memory back after two without large results."""
+    seen = []
+    for _ in range(10):
+        time.sleep(0.5)
+        seen.append([figures(node) for node in nodes])
+    return [tuple(map(min, zip(*of_node))) for of_node in zip(*seen)]
 
 
 def main():
@@ -242,35 +257,23 @@ def main():
                 until(lambda node=node, other=other: node.rpc("ledger/count", target=other.id).status == 200,
                       f"{node.id} calls {other.id}", 60)
 
-        load, seen = Load(nodes, seconds), {node.id: [] for node in nodes}
-        threads = [guarded(load, load.reload_services, folders), guarded(load, load.let_nodes_join, join)]
-        for node in nodes:
-            small = [load.ping, load.ping_elsewhere, load.python_text, load.write]
-            threads.append(guarded(load, load.client, node, small))
-            threads.append(guarded(load, load.client, node,
-                                   [*small, load.large_result, load.lists, load.everywhere, load.large_python_text]))
-        told = time.monotonic()
+        load, seen = Load(nodes), []
+        rounds = max(2, seconds // 600)
         print(f"{'s':>6}{'calls':>10}{'failed':>8}   MiB, descriptors, threads of each node", flush=True)
-        while load.runs():
-            load.wait(max(0.5, seconds / 360))
-            for node in nodes:
-                seen[node.id].append(figures(node))
-            if time.monotonic() - told > 60 or not load.runs():
-                told = time.monotonic()
-                shown = "  ".join("{:.0f} {} {}".format(*seen[node.id][-1]) for node in nodes)
-                print(f"{seconds - (load.end - told):>6.0f}{load.calls.total():>10}{len(load.failures):>8}   {shown}", flush=True)
-        for thread in threads:
-            thread.join(180)
+        for done in range(1, rounds + 1):
+            run_round(load, seconds / rounds, folders, join)
+            seen.append(figures_at_rest(nodes))
+            shown = "  ".join("{:.1f} {} {}".format(*of_node) for of_node in seen[-1])
+            print(f"{done * seconds // rounds:>6}{load.calls.total():>10}{len(load.failures):>8}   {shown}", flush=True)
         count = first.call("ledger/count")
         print(", ".join(f"{number} {name}" for name, number in load.calls.most_common()))
         wrong = list(load.failures)
         if count != {"entries": load.written, "twice": 0}:
             wrong.append(f"{load.written} writes succeeded, {count} were noted")
-        for node in nodes:
-            (mib, mib_last), (open_files, open_last), (running, running_last) = (growth(seen[node.id], i) for i in range(3))
-            print(f"{node.id}: {mib:.0f} -> {mib_last:.0f} MiB, {open_files:.0f} -> {open_last:.0f} descriptors, "
-                  f"{running:.0f} -> {running_last:.0f} threads")
-            if mib_last > mib * 1.1 + 20 or open_last > open_files + 10 or running_last > running + 5:
+        for node, (mib, open_files, running), (mib_last, open_last, running_last) in zip(nodes, seen[0], seen[-1]):
+            print(f"{node.id}: {mib:.1f} -> {mib_last:.1f} MiB, {open_files} -> {open_last} descriptors, "
+                  f"{running} -> {running_last} threads")
+            if mib_last > mib + HISTORY or open_last > open_files + 10 or running_last > running + 5:
                 wrong.append(f"{node.id} has grown")
         if wrong:
             sys.exit(f"{len(wrong)} failures:\n" + "\n".join(wrong[-20:]))
