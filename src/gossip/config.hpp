@@ -65,7 +65,7 @@ struct SwimConfig {
   std::int64_t forget_ms = 24 * 3'600'000;
   /// Not in Serf: of the members that have left, only the latest are kept that long. Machines that come and go under
   /// new names would take 4 KB each, and be copied with every change of the cluster.
-  std::size_t max_left = 256;
+  std::size_t max_left = 100;
   /// The others are kept until no message that calls them alive is on its way any more.
   std::int64_t surplus_left_ms = 300'000;
 

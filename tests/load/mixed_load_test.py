@@ -60,9 +60,8 @@ class Run(BaseService):  # version %d
 """
 MIB = 1 << 20
 PAUSE = 0.05  # of each client between two works: the machine has other tests to run
-# MiB by which a node may grow after the first round. It keeps a bounded history, which a run does not fill: the last 10,000
-# events and lines of its log, and 256 nodes that have left.
-HISTORY = 3
+GROWTH = 2  # MiB after the first round: the heap is cut up a little differently each time
+HISTORY = 10_000  # events that a node keeps, and lines of its log
 # Deaths are not tested here: a busy machine must not be taken for a dead one.
 CALM = {"P2P_GOSSIP_PROBE_INTERVAL": "2s", "P2P_GOSSIP_PROBE_TIMEOUT": "1500ms"}
 
@@ -189,7 +188,7 @@ def unless(answer, fits):
 
 def knows(node, other):
     row = next((row for row in node.get("/cluster/nodes").json["nodes"] if row["node_id"] == other.id), {})
-    return row.get("status") == "alive"
+    return row.get("status") == "alive" and row["state"] != "draining"
 
 
 def figures(node):
@@ -208,6 +207,15 @@ def guarded(load, work, *arguments):
     thread = threading.Thread(target=run, name=work.__name__)
     thread.start()
     return thread
+
+
+def fill_history(node):
+    """Until its history is full a node grows, by some 5 MiB; a long run must show what it does from then on."""
+    token = node.token("admin")
+    with contextlib.closing(http.client.HTTPConnection(LOOP, node.port, timeout=120)) as connection:
+        for command in ("drain", "resume") * (HISTORY // 2):
+            answer = exchange(connection, "POST", f"/admin/nodes/{node.id}/{command}", {}, token)
+            assert answer.status == 200, answer
 
 
 def run_round(load, seconds, folders, join):
@@ -249,6 +257,8 @@ def main():
         for _ in range(3):
             nodes.append(join())
             stack.callback(nodes[-1].close)
+        for node in nodes if seconds >= 600 else ():
+            fill_history(node)
         for node in nodes:
             until(lambda node=node: all(knows(node, other) for other in nodes), f"{node.id} sees all", 60)
             for name in ("ledger", "blocks", "texts"):
@@ -273,7 +283,7 @@ def main():
         for node, (mib, open_files, running), (mib_last, open_last, running_last) in zip(nodes, seen[0], seen[-1]):
             print(f"{node.id}: {mib:.1f} -> {mib_last:.1f} MiB, {open_files} -> {open_last} descriptors, "
                   f"{running} -> {running_last} threads")
-            if mib_last > mib + HISTORY or open_last > open_files + 10 or running_last > running + 5:
+            if mib_last > mib + GROWTH or open_last > open_files + 10 or running_last > running + 5:
                 wrong.append(f"{node.id} has grown")
         if wrong:
             sys.exit(f"{len(wrong)} failures:\n" + "\n".join(wrong[-20:]))
