@@ -10,12 +10,15 @@ target_include_directories(p2psdk PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/include)
 # library, but its services run with the node's.
 if(PROJECT_IS_TOP_LEVEL)
   set(base ${PROJECT_SOURCE_DIR}/src/base)
-  target_sources(p2psdk PRIVATE src/json.cpp ${base}/json.cpp ${base}/json_builder.cpp ${base}/json_reader.cpp ${base}/json_write.cpp)
+  target_sources(p2psdk PRIVATE src/json.cpp ${base}/json.cpp ${base}/json_assembler.cpp ${base}/json_builder.cpp ${base}/json_index.cpp
+    ${base}/json_reader.cpp ${base}/json_repeated_keys.cpp ${base}/json_write.cpp ${base}/returned_memory.cpp ${base}/utf8.cpp)
   target_include_directories(p2psdk PRIVATE ${PROJECT_SOURCE_DIR}/src)
-  target_link_libraries(p2psdk PRIVATE Boost::json fmt::fmt)
+  target_link_libraries(p2psdk PRIVATE Boost::json fmt::fmt simdjson::simdjson)
 endif()
 target_compile_features(p2psdk PUBLIC cxx_std_23)
 target_compile_options(p2psdk PRIVATE -fvisibility=hidden -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wold-style-cast)
+# Its functions call each other directly, and may be inlined: none is replaced by another library's.
+target_compile_options(p2psdk PRIVATE -fno-semantic-interposition)
 # Loaded with the program, never later: thread-local frames need no call to find them.
 target_compile_options(p2psdk PRIVATE -ftls-model=initial-exec)
 if(COMMAND p2p_fuzz_coverage)

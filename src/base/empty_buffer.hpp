@@ -15,12 +15,12 @@ inline constexpr std::size_t max_kept_buffer = std::size_t{64} * 1024;
 
 template <class Buffer>
 void empty_buffer(Buffer& buffer, std::size_t keep = max_kept_buffer) noexcept {
-  constexpr std::size_t large = std::size_t{1024} * 1024;
+  constexpr std::size_t large = std::size_t{256} * 1024;
   const std::size_t size = buffer.capacity() * sizeof(typename Buffer::value_type);
   buffer.clear();
   if (size <= keep) return;
   Buffer().swap(buffer);
-  if (size >= large) large_buffer_was_freed.store(true, std::memory_order_relaxed);
+  if (size >= large) count_large_buffer_freed();
 }
 
 }  // namespace p2p

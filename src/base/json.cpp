@@ -1,53 +1,78 @@
+// A text is read through its Index. What the Index declines, which is all that is invalid and a few rare valid texts,
+// goes to the slower Reader: it decides, and knows the position of an error.
 #include "base/json.hpp"
 
 #include <memory>
 #include <new>
 
+#include "base/json_assembler.hpp"
+#include "base/json_index.hpp"
 #include "base/json_reader.hpp"
 #include "base/memory_budget.hpp"
 
 namespace p2p::json {
 namespace {
 
-// The thread's parser while it is not in use. When a callback of a running parser parses another text, it
-// gets a second one.
-thread_local std::unique_ptr<Reader> spare;
+// The thread's index while it is not in use. When a callback of `read_members` parses another text, it gets a second
+// one.
+thread_local std::unique_ptr<Index> spare;
 
-class Borrowed {
+class BorrowedIndex {
  public:
-  Borrowed() : reader_(spare ? std::move(spare) : std::make_unique<Reader>()) {}
-  Borrowed(const Borrowed&) = delete;
-  Borrowed& operator=(const Borrowed&) = delete;
-  ~Borrowed() {
-    if (reader_->clear()) spare = std::move(reader_);
+  BorrowedIndex() : index_(spare ? std::move(spare) : std::make_unique<Index>()) {}
+  BorrowedIndex(const BorrowedIndex&) = delete;
+  BorrowedIndex& operator=(const BorrowedIndex&) = delete;
+  ~BorrowedIndex() {
+    index_->free_large_buffers();
+    spare = std::move(index_);
   }
-  Reader* operator->() const { return reader_.get(); }
+  Index& operator*() const { return *index_; }
+  Index* operator->() const { return index_.get(); }
 
  private:
-  std::unique_ptr<Reader> reader_;
+  std::unique_ptr<Index> index_;
 };
 
 }  // namespace
 
-Result<Value> parse(std::string_view text, const Limits& limits) {
+Result<Value> parse(std::string_view text, const Limits& limits, std::size_t levels) {
   try {
-    const Borrowed reader;
-    if (auto read = reader->read(text, limits, Reader::Top::whole); !read)
+    if (const BorrowedIndex index; index->read(text, limits)) return Assembler(*index).value(levels);
+    Reader reader;
+    if (auto read = reader.read(text, limits, Reader::Top::whole); !read)
       return fail(std::move(read.error()));
-    return reader->take_document();
+    return reader.take_document();
   } catch (const std::bad_alloc&) {
     return fail(out_of_memory());
   }
 }
 
 Result<void> read_members(std::string_view text, Members& members, const Limits& limits) {
-  const Borrowed reader;
   try {
-    if (auto read = reader->read(text, limits, Reader::Top::members); !read) return read;
+    if (const BorrowedIndex index; index->read(text, limits) && index->is_object()) {
+      Assembler(*index).pass_members_to(members);
+      return {};
+    }
+    Reader reader;
+    if (auto read = reader.read(text, limits, Reader::Top::members); !read) return read;
+    return reader.move_members_to(members);
   } catch (const std::bad_alloc&) {
     return fail(out_of_memory());
   }
-  return reader->move_members_to(members);
+}
+
+Result<Value> with_top_built(Value value) {
+  const std::string_view text = kept_text(value);
+  if (text.empty()) return value;
+  return parse(text, no_limits, 1);
+}
+
+void build_all(Value& value) {
+  if (value.is_string()) (void)value.as_string();
+  if (value.is_array())
+    for (Value& item : value.make_array()) build_all(item);
+  if (value.is_object())
+    for (Member& member : value.make_object()) build_all(member.second);
 }
 
 }  // namespace p2p::json

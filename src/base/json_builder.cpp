@@ -1,11 +1,11 @@
 #include "base/json_builder.hpp"
 
-#include <algorithm>
 #include <charconv>
 #include <iterator>
-#include <numeric>
 
 #include <fmt/format.h>
+
+#include "base/json_repeated_keys.hpp"
 
 namespace p2p::json {
 namespace {
@@ -14,89 +14,12 @@ bool is_integer(boost::json::string_view digits) {
   return digits.find_first_of(".eE") == boost::json::string_view::npos;
 }
 
-// Up to this size each member is compared with each other, which is faster than sorting.
-constexpr std::size_t max_unsorted_members = 32;
-
-constexpr std::size_t npos = static_cast<std::size_t>(-1);
-
-// Of two members with the same name the earlier keeps its position and gets the later's value; the later is
-// marked for removal.
-void replace(Object& members, std::size_t earlier, std::size_t later, std::vector<bool>& removed) {
-  if (removed.empty()) removed.resize(members.size());
-  members[earlier].second = std::move(members[later].second);
-  removed[later] = true;
-}
-
-std::size_t earlier_of_same_name(const Object& members, std::size_t later) {
-  for (std::size_t i = 0; i < later; ++i) {
-    if (members[i].first == members[later].first) return i;
-  }
-  return npos;
-}
-
-void find_repeated_of_few(Object& members, std::vector<bool>& removed) {
-  for (std::size_t i = 1; i < members.size(); ++i) {
-    const std::size_t earlier = earlier_of_same_name(members, i);
-    if (earlier != npos) replace(members, earlier, i, removed);
-  }
-}
-
-// Sorted rather than hashed, so that a sender cannot choose keys that make it slow. Compared by length first.
-void find_repeated_of_many(Object& members, std::vector<std::uint32_t>& order, std::vector<bool>& removed) {
-  const auto key = [&](std::uint32_t i) -> const std::string& { return members[i].first; };
-  order.resize(members.size());
-  std::iota(order.begin(), order.end(), 0u);
-  std::ranges::sort(order, [&](std::uint32_t a, std::uint32_t b) {
-    if (key(a).size() != key(b).size()) return key(a).size() < key(b).size();
-    const int side = key(a).compare(key(b));
-    return side != 0 ? side < 0 : a < b;
-  });
-  for (std::size_t i = 1, first = 0; i < order.size(); ++i) {
-    if (key(order[i]) == key(order[first])) {
-      replace(members, order[first], order[i], removed);
-    } else {
-      first = i;
-    }
-  }
-}
-
-void drop(Object& members, const std::vector<bool>& removed) {
-  std::size_t count = 0;
-  for (std::size_t i = 0; i < members.size(); ++i) {
-    if (removed[i]) continue;
-    if (count != i) members[count] = std::move(members[i]);
-    ++count;
-  }
-  members.resize(count);
-}
-
-// Removes repeated keys: the last value counts, at the position of the first. `order` is scratch space,
-// reused between calls.
-void drop_repeated(Object& members, std::vector<std::uint32_t>& order) {
-  std::vector<bool> removed;  // allocates only when a key was repeated
-  if (members.size() <= max_unsorted_members) {
-    find_repeated_of_few(members, removed);
-  } else {
-    find_repeated_of_many(members, order, removed);
-  }
-  if (!removed.empty()) drop(members, removed);
-}
-
 }  // namespace
 
 void Builder::begin(const Limits& limits, Reader::Top top) {
   limits_ = limits;
   top_ = top;
-  count_ = 0;
-  open_.clear();
-  top_is_object = false;
-  refusal.clear();
-  values.clear();
-  keys.clear();
-  text_.clear();
 }
-
-std::size_t Builder::spare_bytes() const { return text_.capacity() + order_.capacity() * sizeof(order_[0]); }
 
 bool Builder::refuse(std::string why, Code& code) {
   refusal = std::move(why);
@@ -138,7 +61,7 @@ bool Builder::on_object_end(std::size_t count, Code&) {
   for (std::size_t i = 0; i < count; ++i) members.push_back({std::move(*key++), std::move(*value++)});
   keys.resize(keys.size() - count);
   values.resize(values.size() - count);
-  drop_repeated(members, order_);
+  drop_repeated_keys(members);
   return push(Value(std::move(members)));
 }
 

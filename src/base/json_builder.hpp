@@ -52,8 +52,6 @@ class Builder {
   bool top_is_object = false;     ///< Top::members, and the document was an object
 
   [[nodiscard]] bool in_object() const { return !open_.empty() && open_.back(); }
-  /// Bytes held for the next document, besides values and keys.
-  [[nodiscard]] std::size_t spare_bytes() const;
 
  private:
   bool open_container(bool object, Code& code);
@@ -66,8 +64,7 @@ class Builder {
   Reader::Top top_ = Reader::Top::whole;
   std::vector<bool> open_;  // the enclosing containers, outermost first: true for an object
   std::size_t count_ = 0;
-  std::string text_;                  // parts of a string that contains escapes
-  std::vector<std::uint32_t> order_;  // scratch space for finding repeated keys of large objects
+  std::string text_;  // parts of a string that contains escapes
 };
 
 }  // namespace p2p::json

@@ -7,29 +7,16 @@
 #include <boost/json/basic_parser_impl.hpp>
 
 #include "base/json_builder.hpp"
+#include "base/json_index.hpp"
 #include "base/utf8.hpp"
 
 namespace p2p::json {
 namespace {
 
-// The parser is recursive, so the depth is bounded even for callers with higher limits.
-constexpr std::size_t max_parser_depth = 1000;
-// What a reader may keep between two documents: 4,096 values and keys are 200 KB per thread.
-constexpr std::size_t max_kept_values = 4096;
-
 boost::json::parse_options options() {
   boost::json::parse_options options;
   options.max_depth = max_parser_depth;
   return options;
-}
-
-bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const std::size_t length = utf8_length(text);
-    if (length == 0) return false;
-    text.remove_prefix(length);
-  }
-  return true;
 }
 
 bool is_space(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
@@ -75,7 +62,6 @@ Reader::~Reader() = default;
 Result<void> Reader::read(std::string_view text, const Limits& limits, Top top) {
   auto& parser = impl_->parser;
   Builder& builder = impl_->builder();
-  parser.reset();
   builder.begin(limits, top);
   boost::json::error_code code;
   const std::size_t end = parser.write_some(false, text.data(), text.size(), code);
@@ -101,14 +87,6 @@ Result<void> Reader::move_members_to(Members& members) {
     members.member(builder.keys[i], std::move(builder.values[i]));
   }
   return {};
-}
-
-bool Reader::clear() noexcept {
-  Builder& builder = impl_->builder();
-  builder.values.clear();
-  builder.keys.clear();
-  return builder.values.capacity() <= max_kept_values && builder.keys.capacity() <= max_kept_values &&
-         builder.spare_bytes() <= max_kept_values * sizeof(Value);
 }
 
 }  // namespace p2p::json

@@ -1,7 +1,8 @@
-// Reader: parses one JSON text with Boost.JSON's parser; used by json.cpp only.
+// Reader: parses one JSON text with Boost.JSON's parser, which tells where an invalid one goes wrong; used by json.cpp
+// only, for texts that the Index declines.
 //
 // Values and keys are pushed on two flat stacks; the end of an array or object moves its elements into a
-// vector of exactly the right size. So a document costs no more allocations than its Value.
+// vector of exactly the right size.
 #pragma once
 
 #include <memory>
@@ -28,9 +29,6 @@ class Reader {
   /// Passes on the members, after `read` with Top::members. invalid_request when the document is not an
   /// object.
   [[nodiscard]] Result<void> move_members_to(Members& members);
-
-  /// Drops the document. False when it was so large that this reader should not be kept.
-  [[nodiscard]] bool clear() noexcept;
 
  private:
   struct Impl;

@@ -2,9 +2,10 @@
 #include <array>
 #include <charconv>
 #include <cmath>
-#include <cstdint>
 #include <cstring>
+#include <utility>
 
+#include "base/byte_block.hpp"
 #include "base/json.hpp"
 #include "base/utf8.hpp"
 
@@ -27,86 +28,160 @@ constexpr auto escape_of = [] {
   return table;
 }();
 
-// Whether none of eight bytes needs escaping: none below 0x20 or above 0x7F, no quote, no backslash.
-bool eight_plain(const char* bytes) noexcept {
-  constexpr std::uint64_t ones = 0x0101010101010101;
-  std::uint64_t word = 0;
-  std::memcpy(&word, bytes, sizeof word);
-  const std::uint64_t low = word - ones * 0x20;
-  const std::uint64_t quote = (word ^ (ones * '"')) - ones;
-  const std::uint64_t backslash = (word ^ (ones * '\\')) - ones;
-  return ((word | low | quote | backslash) & (ones * 0x80)) == 0;
-}
+/// Writes into a buffer of its own, which is appended to `out` when it is full: to append each token would cost more
+/// than to make it. The position in the buffer is an argument and a result, so that it stays in a register.
+class Writer {
+ public:
+  explicit Writer(std::string& out) : out_(out) {}
 
-std::size_t plain_from(std::string_view text, std::size_t at) noexcept {
-  while (text.size() - at >= 8 && eight_plain(text.data() + at)) at += 8;
-  while (at < text.size() && escape_of[static_cast<unsigned char>(text[at])] == 0) ++at;
-  return at;
-}
-
-// Appends the byte or character at `at`, which needs escaping; returns where the next one begins.
-std::size_t write_escaped(std::string_view text, std::size_t at, std::string& out) {
-  const auto byte = static_cast<unsigned char>(text[at]);
-  const char escape = escape_of[byte];
-  if (escape == '8') {
-    const std::size_t length = utf8_length(text.substr(at));
-    out += length == 0 ? replacement_character : text.substr(at, length);
-    return at + (length == 0 ? 1 : length);
+  [[nodiscard]] char* begin() noexcept { return buffer_; }
+  char* flush(char* at) {
+    out_.append(buffer_, static_cast<std::size_t>(at - buffer_));
+    return buffer_;
   }
-  if (escape == 'u') {
+
+  [[nodiscard]] char* value(const Value& value, char* at) {
+    at = make_room(at);
+    if (const std::string_view text = kept_text(value); !text.empty()) return verbatim(text, at);
+    switch (value.kind()) {
+      case Value::Kind::null: return word("null", at);
+      case Value::Kind::boolean: return value.as_bool() ? word("true", at) : word("false", at);
+      case Value::Kind::integer: return std::to_chars(at, at + max_number, value.as_int()).ptr;
+      case Value::Kind::real: return real(value.as_double(), at);
+      case Value::Kind::string: return string(value.as_string(), at);
+      case Value::Kind::array: return array(value.as_array(), at);
+      case Value::Kind::object: return object(value.as_object(), at);
+    }
+    return at;
+  }
+
+  [[nodiscard]] char* string(std::string_view text, char* at) {
+    if (text.size() >= block_size) return long_string(text, at);
+    char* const begin = at;
+    char escapes = 0;
+    *at++ = '"';
+    for (const char c : text) {
+      escapes |= escape_of[static_cast<unsigned char>(c)];
+      *at++ = c;
+    }
+    *at++ = '"';
+    return escapes == 0 ? at : long_string(text, begin);
+  }
+
+ private:
+  static constexpr std::size_t capacity = 2048, max_number = 32;
+  static constexpr std::size_t room = 64;  // for a short token and the punctuation around it
+  // What mostly follows a large text, such as the end of an envelope: it must not make `out` grow again.
+  static constexpr std::size_t usual_rest = 1024;
+
+  [[nodiscard]] char* make_room(char* at) { return at > buffer_ + capacity - room ? flush(at) : at; }
+
+  static char* word(std::string_view text, char* at) noexcept { return std::ranges::copy(text, at).out; }
+
+  void expect(std::size_t size) {
+    if (size > capacity) out_.reserve(out_.size() + capacity + size + usual_rest);
+  }
+
+  char* verbatim(std::string_view text, char* at) {
+    expect(text.size());
+    flush(at);
+    out_ += text;
+    return buffer_;
+  }
+
+  /// The shortest digits that parse to the same double, always with a point or an exponent, so that they are not
+  /// parsed as an integer.
+  static char* real(double number, char* at) noexcept {
+    if (!std::isfinite(number)) return word("null", at);  // a service built with -ffast-math can make one
+    char* end = std::to_chars(at, at + max_number, number).ptr;
+    return std::none_of(at, end, [](char c) { return c == '.' || c == 'e'; }) ? word(".0", end) : end;
+  }
+
+  /// Each item is followed by a comma, and the last comma becomes the bracket.
+  char* array(const Array& items, char* at) {
+    if (items.empty()) return word("[]", at);
+    *at++ = '[';
+    for (const Value& item : items) {
+      at = make_room(value(item, at));
+      *at++ = ',';
+    }
+    at[-1] = ']';
+    return at;
+  }
+
+  char* object(const Object& members, char* at) {
+    if (members.empty()) return word("{}", at);
+    *at++ = '{';
+    for (const Member& member : members) {
+      at = string(member.first, at);
+      *at++ = ':';
+      at = make_room(value(member.second, at));
+      *at++ = ',';
+    }
+    at[-1] = '}';
+    return at;
+  }
+
+  /// Copies a block at a time, and goes back to the first byte in it that needs more. At the first one above ASCII the
+  /// rest is validated in one go; if it is UTF-8, such bytes are copied like all others.
+  [[gnu::noinline]] char* long_string(std::string_view text, char* at) {
+    expect(text.size());
+    *at++ = '"';
+    unsigned char highest_plain = 0x7F;
+    bool is_validated = false;
+    while (!text.empty()) {
+      at = make_room(at);
+      const std::size_t plain = copy_plain(text, highest_plain, at);
+      text.remove_prefix(plain);
+      at += plain;
+      if (plain == block_size || text.empty()) continue;
+      if (escape_of[static_cast<unsigned char>(text[0])] == '8' && !std::exchange(is_validated, true) &&
+          is_utf8(text))
+        highest_plain = 0xFF;
+      else
+        at = escaped(text, at);
+    }
+    *at++ = '"';
+    return at;
+  }
+
+  /// Returns how many bytes of the first block need no escape.
+  static std::size_t copy_plain(std::string_view text, unsigned char highest_plain, char* at) noexcept {
+    if (text.size() < block_size) {
+      std::size_t size = 0;
+      for (; size < text.size(); ++size) {
+        const auto byte = static_cast<unsigned char>(at[size] = text[size]);
+        if (byte < 0x80 ? escape_of[byte] != 0 : byte > highest_plain) break;
+      }
+      return size;
+    }
+    const ByteBlock block = load_block(text.data());
+    std::memcpy(at, &block, block_size);
+    return first_match((block < 0x20) | (block == '"') | (block == '\\') | (block > highest_plain));
+  }
+
+  /// Writes the first byte or character of `text`, and removes it.
+  static char* escaped(std::string_view& text, char* at) noexcept {
+    const auto byte = static_cast<unsigned char>(text[0]);
+    const char escape = escape_of[byte];
+    if (escape == '8') {
+      const std::size_t length = utf8_length(text);
+      at = word(length == 0 ? replacement_character : text.substr(0, length), at);
+      text.remove_prefix(std::max<std::size_t>(length, 1));
+      return at;
+    }
+    text.remove_prefix(1);
+    *at++ = '\\';
+    *at++ = escape;
+    if (escape != 'u') return at;
     constexpr std::string_view digits = "0123456789abcdef";
-    const char written[] = {'\\', 'u', '0', '0', digits[byte >> 4], digits[byte & 15]};
-    out.append(written, sizeof written);
-  } else {
-    const char written[] = {'\\', escape};
-    out.append(written, sizeof written);
+    const char number[] = {'0', '0', digits[byte >> 4], digits[byte & 15]};
+    return word({number, sizeof number}, at);
   }
-  return at + 1;
-}
 
-void write_integer(std::int64_t number, std::string& out) {
-  std::array<char, 24> digits;
-  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr;
-  out.append(digits.data(), end);
-}
-
-// The shortest digits that parse to the same double, always with a point or an exponent, so that they are not
-// parsed as an integer.
-void write_real(double number, std::string& out) {
-  if (!std::isfinite(number)) {
-    out += "null";
-    return;
-  }
-  std::array<char, 32> digits;
-  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr;
-  const std::string_view text(digits.data(), static_cast<std::size_t>(end - digits.data()));
-  out += text;
-  if (text.find_first_of(".e") == std::string_view::npos) out += ".0";
-}
-
-void write_array(const Array& items, std::string& out) {
-  out += '[';
-  bool first = true;
-  for (const Value& item : items) {
-    if (!first) out += ',';
-    first = false;
-    write(item, out);
-  }
-  out += ']';
-}
-
-void write_object(const Object& members, std::string& out) {
-  out += '{';
-  bool first = true;
-  for (const Member& member : members) {
-    if (!first) out += ',';
-    first = false;
-    write_string(member.first, out);
-    out += ':';
-    write(member.second, out);
-  }
-  out += '}';
-}
+  std::string& out_;
+  char buffer_[capacity];
+};
 
 class IndentedWriter {
  public:
@@ -146,37 +221,13 @@ void write_indented(const Value& value, std::size_t indent, std::string& out) {
 }
 
 void write_string(std::string_view text, std::string& out) {
-  std::size_t at = plain_from(text, 0);
-  if (at == text.size()) {  // the common case: `out` grows only once
-    const std::size_t begin = out.size(), end = begin + text.size() + 2;
-    out.resize_and_overwrite(end, [&](char* bytes, std::size_t) {  // libstdc++ 12 passes the capacity here
-      bytes[begin] = '"';
-      std::ranges::copy(text, bytes + begin + 1);
-      bytes[end - 1] = '"';
-      return end;
-    });
-    return;
-  }
-  out += '"';
-  out += text.substr(0, at);
-  while (at < text.size()) {
-    const std::size_t end = plain_from(text, at);
-    out += text.substr(at, end - at);
-    at = end < text.size() ? write_escaped(text, end, out) : end;
-  }
-  out += '"';
+  Writer writer(out);
+  writer.flush(writer.string(text, writer.begin()));
 }
 
 void write(const Value& value, std::string& out) {
-  switch (value.kind()) {
-    case Value::Kind::null: out += "null"; return;
-    case Value::Kind::boolean: out += value.as_bool() ? "true" : "false"; return;
-    case Value::Kind::integer: write_integer(value.as_int(), out); return;
-    case Value::Kind::real: write_real(value.as_double(), out); return;
-    case Value::Kind::string: write_string(value.as_string(), out); return;
-    case Value::Kind::array: write_array(value.as_array(), out); return;
-    case Value::Kind::object: write_object(value.as_object(), out); return;
-  }
+  Writer writer(out);
+  writer.flush(writer.value(value, writer.begin()));
 }
 
 std::string dump(const Value& value) {

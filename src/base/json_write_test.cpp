@@ -75,6 +75,16 @@ TEST(JsonWriter, keeps_valid_utf8_and_replaces_invalid_bytes) {
   }
 }
 
+TEST(JsonWriter, writes_documents_of_every_size_around_its_buffer) {
+  for (std::size_t size = 1900; size < 2200; ++size) {
+    const std::string plain(size, 'x');
+    const Value value =
+        Value::array({plain, Value{{"é\x01", plain + "é\"\xff"}, {"n", -1.5e-300}}, plain + "é\n"});
+    EXPECT_EQ(dump(value), "[\"" + plain + "\",{\"é\\u0001\":\"" + plain +
+                               "é\\\"\uFFFD\",\"n\":-1.5e-300},\"" + plain + "é\\n\"]");
+  }
+}
+
 TEST(Utf8, checks_the_limits_of_every_range) {
   EXPECT_EQ(utf8_length(""), 0u);
   EXPECT_EQ(utf8_length("\0"s), 1u);

@@ -1,35 +1,27 @@
-// Gives freed memory back to the system. A node that once passed on large results would hold it for good otherwise:
+// When freed memory goes back to the system. A node that once passed on large results must not hold it for good, and
+// one that does so all the time must not fetch each page anew: page faults would be three quarters of its work.
 //
-// * Each freed block of up to 32 MiB raises the size from which glibc maps blocks on their own; later ones come from the
-//   heap. `return_freed_memory` fixes that size.
-// * The values of a large document are many small blocks. A few that were allocated among them and live on keep the heap
-//   from shrinking. `trim_heap_when_quiet` returns the pages between them.
+// * Normally blocks from 1 MiB on are mapped on their own and return when they are freed. By itself glibc would raise
+//   that size with each such block, for good.
+// * While many large buffers are freed, blocks of up to 8 MiB come from the heap, and up to 24 MiB of it stay.
+// * After a second without any, and every ten seconds with them, the heap is trimmed. That also returns the pages between
+//   small blocks that live on among the values of a large document.
+//
+// Global, like the heap.
 #pragma once
-
-#include <atomic>
-
-#include <malloc.h>
 
 namespace p2p {
 
 /// For main(), before threads start.
-inline void return_freed_memory() noexcept {
-  // Bytes. Mapping costs a few microseconds and the page faults of what is written; below a megabyte that would be felt.
-  constexpr int mapped_from = 1024 * 1024;
-  ::mallopt(M_MMAP_THRESHOLD, mapped_from);
-  ::mallopt(M_TRIM_THRESHOLD, 2 * mapped_from);  // free bytes at the end of the heap
-}
+void return_freed_memory() noexcept;
 
-/// Set by empty_buffer when it frees a large buffer. Global like the heap.
-inline constinit std::atomic<bool> large_buffer_was_freed = false;
+/// For empty_buffer. Any thread.
+void count_large_buffer_freed() noexcept;
 
-/// Called every second by one thread. After large contents it waits for a second without any: trimming takes some
-/// milliseconds, in which others cannot allocate.
-inline void trim_heap_when_quiet() noexcept {
-  static bool is_due = false;
-  const bool is_busy = large_buffer_was_freed.exchange(false, std::memory_order_relaxed);
-  if (is_due && !is_busy) ::malloc_trim(0);
-  is_due = is_busy;
-}
+/// Called every second by one thread. Trimming takes some milliseconds, in which others cannot allocate.
+void trim_heap_when_quiet() noexcept;
+
+/// Called regularly by each further thread that handles large documents: only a thread itself can shorten its heap.
+void trim_own_heap() noexcept;
 
 }  // namespace p2p

@@ -18,8 +18,6 @@ std::size_t valid_utf8_bytes(std::string_view text) noexcept {
   return at;
 }
 
-bool is_utf8(std::string_view text) noexcept { return valid_utf8_bytes(text) == text.size(); }
-
 std::string_view without_byte_order_mark(std::string_view text) noexcept {
   constexpr std::string_view mark = "\xEF\xBB\xBF";
   if (text.starts_with(mark)) text.remove_prefix(mark.size());

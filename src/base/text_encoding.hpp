@@ -6,7 +6,6 @@
 
 namespace p2p {
 
-[[nodiscard]] bool is_utf8(std::string_view text) noexcept;
 /// Where the first invalid byte is; the size of `text` when there is none.
 [[nodiscard]] std::size_t valid_utf8_bytes(std::string_view text) noexcept;
 

@@ -24,6 +24,9 @@ namespace p2p {
   return continues(2) && continues(3) ? 4 : 0;
 }
 
+/// Whether all of `text` is valid UTF-8.
+[[nodiscard]] bool is_utf8(std::string_view text) noexcept;
+
 /// U+FFFD, written in place of invalid bytes.
 inline constexpr std::string_view replacement_character = "\xEF\xBF\xBD";
 

@@ -3,10 +3,13 @@
 #include <cstring>
 #include <utility>
 
+#include "base/json.hpp"
+
 namespace p2p {
 namespace {
 
 constexpr std::size_t allocation = 16;     // overhead of the allocator per block
+constexpr std::size_t around_text = 160;   // of a document that is kept as text
 constexpr std::size_t around_entry = 256;  // list node, index entry and reference counts
 
 std::size_t memory_of(const std::string& text) noexcept {
@@ -23,6 +26,8 @@ std::uint64_t fold(std::uint64_t a, std::uint64_t b) noexcept {
 
 std::size_t memory_of(const Value& document) noexcept {
   std::size_t bytes = sizeof(Value);
+  if (const std::string_view text = json::kept_text(document); !text.empty())
+    return bytes + text.size() + around_text;
   if (document.is_string()) return bytes + sizeof(std::string) + allocation + memory_of(document.as_string());
   if (document.is_array()) {
     bytes += sizeof(Array) + 2 * allocation;

@@ -49,18 +49,10 @@ std::string key_of(const RedisCache::KeySpace& key_space, std::string_view param
   return key_space.prefix + hex(as_text(sha256(params)).substr(0, 16));
 }
 
-bool is_text(const std::string& text) {
-  std::string_view rest = text;
-  while (!rest.empty()) {
-    const std::size_t length = utf8_length(rest);
-    if (length == 0) return false;
-    rest.remove_prefix(length);
-  }
-  return true;
-}
 /// Whether the value can be stored as JSON and read again without loss.
 bool survives_json(const Value& value, std::size_t depth = 0) {
-  if (value.is_string()) return is_text(value.as_string());
+  if (depth == 0 && !json::kept_text(value).empty()) return true;  // it was read within the same depth
+  if (value.is_string()) return is_utf8(value.as_string());
   if (value.kind() == Value::Kind::real) return std::isfinite(value.as_double());
   if (!value.is_array() && !value.is_object()) return true;
   if (++depth > max_depth) return false;
@@ -68,7 +60,7 @@ bool survives_json(const Value& value, std::size_t depth = 0) {
     return std::ranges::all_of(value.as_array(),
                                [&](const Value& item) { return survives_json(item, depth); });
   return std::ranges::all_of(value.as_object(), [&](const Member& entry) {
-    return is_text(entry.first) && survives_json(entry.second, depth);
+    return is_utf8(entry.first) && survives_json(entry.second, depth);
   });
 }
 
@@ -185,7 +177,7 @@ std::optional<RedisCache::Result> RedisCache::unseal(std::string_view key, std::
   const std::int64_t written_at = read_time(rest), until = read_time(rest.substr(Head::time)),
                      now = wall_ms(loop_.clock());
   if (rest.substr(2 * Head::time, Head::since) != stamps || until <= now) return std::nullopt;
-  auto value = json::parse(rest.substr(2 * Head::time + Head::since), limits);
+  auto value = json::parse(rest.substr(2 * Head::time + Head::since), limits, json::no_levels);
   if (!value) return std::nullopt;
   return Result{*std::move(value), Milliseconds(std::max<std::int64_t>(0, now - written_at)),
                 Milliseconds(until - now)};

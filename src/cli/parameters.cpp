@@ -10,6 +10,7 @@
 #include "base/text_encoding.hpp"
 #include "base/trimmed.hpp"
 #include "base/units.hpp"
+#include "base/utf8.hpp"
 
 namespace p2p {
 namespace {

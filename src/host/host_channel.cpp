@@ -13,8 +13,7 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t head_size = 4;
-constexpr json::Limits frame_limits{
-    .depth = 64, .values = 1'000'000, .string = HostChannel::max_frame_size, .number = 64};
+constexpr json::Limits frame_limits{.depth = 64, .values = 1'000'000, .string = HostChannel::max_frame_size};
 
 std::size_t frame_size(std::string_view head) {
   std::size_t size = 0;
@@ -39,6 +38,10 @@ struct Message final : json::Members {
       has_error = !value.is_null();
       error = std::move(value);
     }
+  }
+  /// Results, arguments and items of streams are only passed on. The last two are in a member of `params`.
+  [[nodiscard]] std::size_t levels_of(std::string_view key) const override {
+    return key == "result" ? json::no_levels : key == "params" ? 2 : json::all_levels;
   }
 };
 
@@ -243,12 +246,24 @@ std::string HostChannel::fail_message(std::string_view frame, Error why) {
   return {};
 }
 
+/// False when `frame` is no request.
+bool HostChannel::refuse_request(std::string_view frame, const Error& why) {
+  const std::string_view begin = begin_of_message(frame);
+  const std::int64_t id = id_in(begin);
+  if (id == 0 || !begin.contains("\"method\"")) return false;
+  send_response(id, fail(Errc::invalid_params,
+                         "the parameters are too deep or too many for a service in a process of its own: " +
+                             why.message()));
+  return true;
+}
+
 /// Returns what is wrong with the message; empty when it is valid. After an invalid message the connection is
 /// closed, because the state of the other side is unknown.
 std::string HostChannel::handle_frame(std::string_view frame) {
   Message message;
   if (auto read = json::read_members(frame, message, frame_limits); !read) {
     if (read.error().code() == Errc::overloaded) return fail_message(frame, std::move(read.error()));
+    if (listener_.survives_unreadable_requests() && refuse_request(frame, read.error())) return {};
     return "it has sent an invalid message: " + read.error().message();
   }
   const bool numbered = message.id.kind() == Value::Kind::integer;

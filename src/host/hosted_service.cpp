@@ -11,7 +11,9 @@ namespace {
 
 Value invoke_params(const std::string& method, Value arguments, const Context& context) {
   const auto* record = static_cast<const CallRecord*>(context.owner);
-  Value params{{"method", method}, {"args", arguments.is_null() ? Value::object() : std::move(arguments)}};
+  Value params;
+  params.make_object().reserve(6);
+  params.set("method", method).set("args", arguments.is_null() ? Value::object() : std::move(arguments));
   if (const Duration left = context.remaining(); left.ns < std::numeric_limits<std::int64_t>::max() / 2)
     params.set("deadline_ms", std::max<std::int64_t>(1, left.ns / 1'000'000));
   params.set("caller", Value{{"user", context.caller.user},

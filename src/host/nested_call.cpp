@@ -153,9 +153,11 @@ void NestedCall::on_complete(detail::Completion* completion) noexcept {
   Result<Value> result =
       failed ? Result<Value>(fail(*std::move(self.pending_.error)))
              : Result<Value>(self.pending_.wants_items ? Value() : std::move(self.pending_.result));
-  if (!failed && self.wants_outcome_)
-    result = Value{{"result", *std::move(result)},
-                   {"outcome", self.pending_.reported_failure ? failed_outcome : "ok"}};
+  if (!failed && self.wants_outcome_) {
+    Value both{{"outcome", self.pending_.reported_failure ? failed_outcome : "ok"}};
+    both.set("result", *std::move(result));  // braces would copy it
+    result = std::move(both);
+  }
   ended(std::move(result));
 }
 

@@ -1,5 +1,6 @@
 #include "library_host/node_calls.hpp"
 
+#include "base/json.hpp"
 #include "model/failure_rule.hpp"
 #include "registry/received_items.hpp"
 
@@ -25,10 +26,8 @@ class NodeCalls::Call final : public OutstandingCall, public std::enable_shared_
         path_(request.call.path.text()),
         is_broadcast_(!request.broadcast_options.is_null()),
         wants_items_(request.call.options.wants_items) {
-    params_ =
-        Value{{"service", request.call.path.service},
-              {"method", request.call.path.method},
-              {"args", request.call.params.is_null() ? Value::object() : std::move(request.call.params)}};
+    params_ = Value{{"service", request.call.path.service}, {"method", request.call.path.method}};
+    params_.set("args", request.call.params.is_null() ? Value::object() : std::move(request.call.params));
     const std::int64_t left =
         request.deadline_ns - runner.executor().clock().coarse_now().time_since_epoch().count();
     params_.set("timeout_ms", std::max<std::int64_t>(1, left / 1'000'000));
@@ -94,6 +93,7 @@ class NodeCalls::Call final : public OutstandingCall, public std::enable_shared_
     id_ = 0;
     runner_.outstanding().on_ended();
     if (record_ == nullptr) return;
+    if (result && wants_outcome_) result = json::with_top_built(*std::move(result));
     std::optional<Error> error;
     if (!result) error = std::move(result.error());
     if (result && wants_outcome_ && result->size() == 2 && result->find("outcome") != nullptr) {

@@ -8,6 +8,7 @@
 
 namespace p2p {
 
+/// A result that is kept as text stays so.
 [[nodiscard]] bool means_failure(std::string_view failed_if, const Value& result) noexcept;
 
 /// The outcome of a call whose result means failure, in rows of a broadcast, the audit log and the header P2P-Outcome.

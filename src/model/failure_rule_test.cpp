@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/json.hpp"
+
 namespace p2p {
 namespace {
 
@@ -15,6 +17,21 @@ TEST(FailureRule, a_member_that_is_true_not_0_and_not_empty_means_failure) {
        {Value(), Value(false), Value(0), Value(0.0), Value(""), Value::array(), Value::object()}) {
     EXPECT_FALSE(means_failure("error", Value{{"error", unset}})) << unset.to_json();
     EXPECT_TRUE(means_failure("!error", Value{{"error", unset}})) << unset.to_json();
+  }
+}
+
+TEST(FailureRule, a_result_that_is_kept_as_text_is_judged_alike_and_stays_text) {
+  const std::string long_text = '"' + std::string(300, 'x') + "\\n\"";
+  for (const std::string member : {"true", "false", "null", "0", "-0", "0.00", "0e5", "10", "-0.5", "1e-9",
+                                   "\"\"", "\"0\"", "[ ]", "[0]", "{ }", R"({"a":0})", long_text.c_str()}) {
+    const std::string text = R"({"rows":[{"error":true}],"error":)" + member + "}";
+    const bool expected = means_failure("error", json::parse(text).value());
+    const Value result = json::parse(text, {}, json::no_levels).value();
+    EXPECT_EQ(means_failure("error", result), expected) << member;
+    EXPECT_EQ(means_failure("!error", result), !expected) << member;
+    EXPECT_EQ(means_failure("error", json::parse(text, {}, 1).value()), expected) << member;
+    EXPECT_FALSE(means_failure("!other", result));
+    EXPECT_NE(json::kept_text(result), "");
   }
 }
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "base/returned_memory.hpp"
 #include "net/impl/http_connection.hpp"
 #include "net/impl/listener.hpp"
 
@@ -129,6 +130,7 @@ struct HttpServer::Impl {
       const auto now = context->loop.clock().now();
       context->each_connection([now](HttpConnection& connection) { connection.sweep(now); });
       resume_all();
+      trim_own_heap();
       arm_sweep();
     });
   }

@@ -5,6 +5,7 @@
 #include "base/lower_case.hpp"
 #include "base/text_encoding.hpp"
 #include "base/trimmed.hpp"
+#include "base/utf8.hpp"
 #include "node/config_keys.hpp"
 #include "node/written_path.hpp"
 

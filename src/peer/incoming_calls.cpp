@@ -190,7 +190,7 @@ Result<void> IncomingCalls::start_call(const Frame& frame) {
   if (!path) return refuse(Errc::method_not_found, "not a method's path: service/method expected");
   Value params;
   if (!call->params.empty()) {
-    Result<Value> parsed = json::parse(call->params, params_limits);
+    Result<Value> parsed = json::parse(call->params, params_limits, 1);
     if (!parsed) return refuse(parsed.error().code(), parsed.error().message());
     params = *std::move(parsed);
   }

@@ -44,7 +44,7 @@ void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exch
 namespace {
 
 void broadcast(ApiContext& api, const Request& request, HttpExchange& exchange) {
-  Result<Value> body = json::parse(request.http.body, api.settings.json);
+  Result<Value> body = json::parse(request.http.body, api.settings.json, 2);  // down to each parameter
   if (!body) return respond_error(api, request, exchange, body.error());
   start_broadcast(api, request, exchange, *std::move(body));
 }

@@ -1,5 +1,6 @@
 #include "service_layer/envelope.hpp"
 
+#include "base/json_parts.hpp"
 #include "base/trimmed.hpp"
 
 namespace p2p {
@@ -25,39 +26,13 @@ struct EnvelopeMembers final : json::Members {
     if (slot->has_value()) repeated = key;
     *slot = std::move(value);
   }
+  /// The node finds each parameter by its name, and does not look into it.
+  [[nodiscard]] std::size_t levels_of(std::string_view) const override { return 1; }
 };
 
 std::unexpected<Error> invalid_member(const char* member, const char* what,
                                       Errc code = Errc::invalid_request) {
   return fail(code, std::string(member) + ": " + what);
-}
-
-}  // namespace
-
-namespace {
-
-/// Calls `visit` with each item of a JSON array or object whose items begin at `begin`. Items are separated
-/// by commas outside of strings and nested brackets. Returns the position of the closing bracket; npos when
-/// there is none.
-template <class Visit>
-std::size_t each_part(std::string_view text, std::size_t begin, Visit visit) {
-  std::size_t level = 0;
-  bool quoted = false;
-  for (std::size_t i = begin; i < text.size(); ++i) {
-    const char c = text[i];
-    if (c == '"') quoted = !quoted;
-    if (quoted && c == '\\') ++i;  // skip the escaped character
-    if (quoted) continue;
-    const bool last = (c == ']' || c == '}') && level == 0;
-    if (last || (c == ',' && level == 0)) {
-      visit(text.substr(begin, i - begin));
-      begin = i + 1;
-    }
-    if (last) return i;
-    if (c == '{' || c == '[') ++level;
-    if (c == '}' || c == ']') --level;
-  }
-  return std::string_view::npos;
 }
 
 constexpr std::string_view blanks = " \t\r\n";
@@ -67,7 +42,7 @@ std::string_view find_id_number(std::string_view body) {
   if (open == body.npos || body[open] != '{') return {};
   std::string_view number;
   std::size_t ids = 0;
-  each_part(body, open + 1, [&](std::string_view member) {
+  json::each_part(body, open + 1, [&](std::string_view member) {
     member = trimmed(member, blanks);
     if (!member.starts_with("\"id\"")) return;
     const auto value = trimmed(member.substr(4), blanks);
@@ -147,7 +122,7 @@ Result<std::vector<Result<Envelope>>> read_batch(std::string_view array, std::si
     if (auto other = json::parse(array, limits); !other) return fail(other.error());
     return fail(Errc::invalid_request, "body: expected a request object or a non-empty array of them");
   }
-  const auto end = each_part(array, open + 1, [&](std::string_view item) {
+  const auto end = json::each_part(array, open + 1, [&](std::string_view item) {
     if (++count > max_requests || broken != nullptr) return;
     if (trimmed(item, blanks).empty())
       batch.push_back(fail(Errc::parse_error, "the batch has an empty item: remove the extra comma"));

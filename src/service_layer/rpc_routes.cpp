@@ -91,7 +91,7 @@ void local_call(ApiContext& api, const Request& request, HttpExchange& exchange)
   call.style = ResponseStyle::local_call;
   CallRequest call_request;
   if (!request.http.body.empty()) {
-    Result<Value> params = json::parse(request.http.body, api.settings.json);
+    Result<Value> params = json::parse(request.http.body, api.settings.json, 1);
     if (!params) return call.refuse(params.error());
     if (!params->is_object() && !params->is_null())
       return call.refuse(

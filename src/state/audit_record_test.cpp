@@ -107,6 +107,13 @@ TEST(AuditRecord, params_are_included_only_if_requested_and_not_too_large) {
   EXPECT_FALSE(record.params_sha256.empty());
 }
 
+TEST(AuditRecord, params_are_written_and_hashed_in_one_spelling) {
+  AuditRecord record;
+  record.set_params(json::parse(R"({"a":["\u0072m",1e0]})", {}, 1).value(), true);
+  EXPECT_EQ(json::dump(*record.params), R"({"a":["rm",1.0]})");
+  EXPECT_EQ(record.params_sha256, hex(as_text(sha256(R"({"a":["rm",1.0]})"))));
+}
+
 TEST(AuditRecord, the_count_is_included_if_set) {
   AuditRecord record;
   record.count = 99;

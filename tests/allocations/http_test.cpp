@@ -161,9 +161,7 @@ double blocks_of_a_pong(const std::string& node_id) {
 TEST_F(HttpAllocations, a_request_allocates_only_its_values) {
   const double made = blocks_of_a_pong("coordinator-" + std::to_string(node.port()));
   EXPECT_EQ(taken_by("/rpc/system/ping", "", R"("pong":true)"), made);
-  // The three members of the envelope are values, too.
-  EXPECT_EQ(taken_by("/rpc/system/ping", R"({"method":"ping","params":{},"id":"1"})", R"("id":"1")"),
-            made + 3);
+  EXPECT_EQ(taken_by("/rpc/system/ping", R"({"method":"ping","params":{},"id":"1"})", R"("id":"1")"), made);
 }
 
 }  // namespace

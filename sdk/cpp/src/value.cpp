@@ -1,10 +1,28 @@
 #include <algorithm>
+#include <memory>
 
+#include <p2p/detail/value_text.hpp>
 #include <p2p/error.hpp>
 #include <p2p/value.hpp>
 
+#include "boxes.hpp"
+
 namespace p2p {
 namespace {
+
+using detail::free_box;
+using detail::make_string_box;
+using detail::make_vector_box;
+using detail::ValueText;
+
+// Of threads that parse at once, the first to finish sets the result for all.
+[[gnu::noinline]] const Value& parse_once(ValueText& text) {
+  Value* known = text.parsed.load(std::memory_order_acquire);
+  if (known != nullptr) return *known;
+  auto own = std::make_unique<Value>(text.parse({text.bytes.get(), text.size}));
+  if (!text.parsed.compare_exchange_strong(known, own.get(), std::memory_order_acq_rel)) return *known;
+  return *own.release();
+}
 
 // Never destroyed, since code that runs at the end of the program may hold a reference.
 const Value& null_value() noexcept {
@@ -42,18 +60,42 @@ std::string_view kind_name(Value::Kind kind) noexcept {
   return "unknown";
 }
 
+Value ValueText::make(std::shared_ptr<const char[]> bytes, std::size_t size,
+                      Value (*parse)(std::string_view)) {
+  const char first = bytes[0];
+  Value value;
+  value.integer_ = reinterpret_cast<std::intptr_t>(new ValueText{std::move(bytes), size, parse}) + 1;
+  value.kind_ = first == '{' ? Value::Kind::object : first == '[' ? Value::Kind::array : Value::Kind::string;
+  return value;
+}
+
+/// This Value, or what its text stands for.
+inline const Value& Value::parsed() const {
+  ValueText* text = ValueText::of(*this);
+  return text == nullptr ? *this : parse_once(*text);
+}
+
+/// References to items and members stay valid: only the pointer to them moves.
+inline void Value::drop_text() {
+  ValueText* text = ValueText::of(*this);
+  if (text == nullptr) return;
+  parse_once(*text);
+  *this = std::move(*text->parsed.load(std::memory_order_relaxed));
+}
+
 Value::Value(const char* text) : integer_(0) {
   if (text == nullptr) return;
-  string_ = new std::string(text);
+  string_ = make_string_box(text);
   kind_ = Kind::string;
 }
-Value::Value(std::string_view text) : kind_(Kind::string), string_(new std::string(text)) {}
-Value::Value(std::string text) : kind_(Kind::string), string_(new std::string(std::move(text))) {}
-Value::Value(Array items) : kind_(Kind::array), array_(new Array(std::move(items))) {}
-Value::Value(Object members) : kind_(Kind::object), object_(new Object(std::move(members))) {}
+Value::Value(std::string_view text) : kind_(Kind::string), string_(make_string_box(text)) {}
+Value::Value(std::string text) : kind_(Kind::string), string_(make_string_box(std::move(text))) {}
+Value::Value(Array items) : kind_(Kind::array), array_(make_vector_box(std::move(items))) {}
+Value::Value(Object members) : kind_(Kind::object), object_(make_vector_box(std::move(members))) {}
 
 Value::Value(std::initializer_list<Member> members) : integer_(0) {
-  Object object;
+  Value made = Value::object();
+  Object& object = *made.object_;
   object.reserve(members.size());
   for (const Member& member : members) {
     if (Member* earlier = find_member(object, member.first)) {
@@ -62,18 +104,24 @@ Value::Value(std::initializer_list<Member> members) : integer_(0) {
       object.push_back(member);
     }
   }
-  *this = Value(std::move(object));
+  *this = std::move(made);
 }
 
 Value::Value(const Value& other) : kind_(other.kind_), integer_(other.integer_) {
+  if (const ValueText* text = ValueText::of(other)) [[unlikely]] {
+    const Value* parsed = text->parsed.load(std::memory_order_acquire);
+    kind_ = Kind::null;
+    *this = parsed != nullptr ? Value(*parsed) : ValueText::make(text->bytes, text->size, text->parse);
+    return;
+  }
   switch (kind_) {
     case Kind::null:
     case Kind::boolean:
     case Kind::integer:
     case Kind::real: break;  // one word, already copied
-    case Kind::string: string_ = new std::string(*other.string_); break;
-    case Kind::array: array_ = new Array(*other.array_); break;
-    case Kind::object: object_ = new Object(*other.object_); break;
+    case Kind::string: string_ = make_string_box(*other.string_); break;
+    case Kind::array: array_ = make_vector_box(*other.array_); break;
+    case Kind::object: object_ = make_vector_box(*other.object_); break;
   }
 }
 
@@ -83,14 +131,19 @@ Value& Value::operator=(const Value& other) {
 }
 
 void Value::destroy() noexcept {
+  if (const ValueText* text = ValueText::of(*this)) [[unlikely]] {
+    delete text->parsed.load(std::memory_order_relaxed);
+    delete text;
+    return;
+  }
   switch (kind_) {
     case Kind::null:
     case Kind::boolean:
     case Kind::integer:
     case Kind::real: break;
-    case Kind::string: delete string_; break;
-    case Kind::array: delete array_; break;
-    case Kind::object: delete object_; break;
+    case Kind::string: free_box(string_); break;
+    case Kind::array: free_box(array_); break;
+    case Kind::object: free_box(object_); break;
   }
 }
 
@@ -102,9 +155,17 @@ void Value::refuse_integer(std::uint64_t number) {
 
 void Value::refuse_real() { throw Error(Errc::method_failed, "a number must be finite"); }
 
-Value Value::array(std::initializer_list<Value> items) { return Value(Array(items)); }
+Value Value::array(std::initializer_list<Value> items) {
+  Value made;
+  made.make_array().assign(items);
+  return made;
+}
 
-Value Value::object() { return Value(Object{}); }
+Value Value::object() {
+  Value made;
+  made.make_object();
+  return made;
+}
 
 bool Value::as_bool() const {
   if (kind_ != Kind::boolean) wrong_kind(Kind::boolean, kind_);
@@ -124,37 +185,37 @@ double Value::as_double() const {
 
 const std::string& Value::as_string() const {
   if (kind_ != Kind::string) wrong_kind(Kind::string, kind_);
-  return *string_;
+  return *parsed().string_;
 }
 
 const Array& Value::as_array() const {
   if (kind_ != Kind::array) wrong_kind(Kind::array, kind_);
-  return *array_;
+  return *parsed().array_;
 }
 
 const Object& Value::as_object() const {
   if (kind_ != Kind::object) wrong_kind(Kind::object, kind_);
-  return *object_;
+  return *parsed().object_;
 }
 
-const Value* Value::find(std::string_view key) const noexcept {
+const Value* Value::find(std::string_view key) const {
   if (kind_ != Kind::object) return nullptr;
-  const Member* member = find_member(*object_, key);
+  const Member* member = find_member(*parsed().object_, key);
   return member ? &member->second : nullptr;
 }
 
-const Value& Value::operator[](std::string_view key) const noexcept {
+const Value& Value::operator[](std::string_view key) const {
   const Value* member = find(key);
   return member ? *member : null_value();
 }
 
-const Value& Value::operator[](std::size_t index) const noexcept {
-  return kind_ == Kind::array && index < array_->size() ? (*array_)[index] : null_value();
+const Value& Value::operator[](std::size_t index) const {
+  return kind_ == Kind::array && index < size() ? (*parsed().array_)[index] : null_value();
 }
 
-std::size_t Value::size() const noexcept {
-  if (kind_ == Kind::array) return array_->size();
-  return kind_ == Kind::object ? object_->size() : 0;
+std::size_t Value::size() const {
+  if (kind_ == Kind::array) return parsed().array_->size();
+  return kind_ == Kind::object ? parsed().object_->size() : 0;
 }
 
 Value& Value::set(std::string_view key, Value value) {
@@ -173,30 +234,38 @@ Value& Value::push_back(Value item) {
 }
 
 Array& Value::make_array() {
-  if (kind_ == Kind::null) *this = Value(Array{});
+  if (kind_ == Kind::null) {
+    array_ = make_vector_box<Array>();
+    kind_ = Kind::array;
+  }
   if (kind_ != Kind::array) wrong_kind(Kind::array, kind_);
+  drop_text();
   return *array_;
 }
 
 Object& Value::make_object() {
-  if (kind_ == Kind::null) *this = Value(Object{});
+  if (kind_ == Kind::null) {
+    object_ = make_vector_box<Object>();
+    kind_ = Kind::object;
+  }
   if (kind_ != Kind::object) wrong_kind(Kind::object, kind_);
+  drop_text();
   return *object_;
 }
 
-bool Value::operator==(const Value& other) const noexcept {
+bool Value::operator==(const Value& other) const {
   if (kind_ != other.kind_) return false;
   switch (kind_) {
     case Kind::null: return true;
     case Kind::boolean:
     case Kind::integer: return integer_ == other.integer_;
     case Kind::real: return real_ == other.real_;
-    case Kind::string: return *string_ == *other.string_;
-    case Kind::array: return *array_ == *other.array_;
+    case Kind::string: return as_string() == other.as_string();
+    case Kind::array: return as_array() == other.as_array();
     case Kind::object: break;
   }
-  const Object& members = *object_;
-  const Object& other_members = *other.object_;
+  const Object& members = as_object();
+  const Object& other_members = other.as_object();
   if (members.size() != other_members.size()) return false;
   for (std::size_t i = 0; i < members.size(); ++i) {
     const Value* match = find_near(other_members, i, other, members[i].first);

@@ -118,6 +118,21 @@ inline constexpr auto enumerators = []<std::size_t... I>(std::index_sequence<I..
 [[nodiscard]] P2P_API std::size_t enum_index(const Value& value, const std::string_view* names,
                                              std::size_t count, const Path& path);
 
+/// A part of a `Whole&&`: it is moved from when the whole may be.
+template <class Whole, class Part>
+[[nodiscard]] decltype(auto) part_of(Part& part) noexcept {
+  if constexpr (std::is_lvalue_reference_v<Whole>)
+    return part;
+  else
+    return std::move(part);
+}
+
+/// Becomes a std::string in its place in an Object, which saves a move.
+struct KeyInPlace {
+  std::string_view key;
+  operator std::string() const { return std::string(key); }  // NOLINT(google-explicit-constructor)
+};
+
 [[nodiscard]] P2P_API Value schema_of(std::string_view type);
 [[nodiscard]] P2P_API Value schema_or_null(Value schema);
 [[nodiscard]] P2P_API Value integer_schema(std::int64_t least, std::int64_t most);
@@ -140,23 +155,33 @@ template <class T>
   } else if constexpr (detail::IsOptional<U>::value) {
     return source ? to_value(*std::forward<T>(source)) : Value();
   } else if constexpr (detail::MapLike<U>) {
-    Object members;
+    Value object;
+    Object& members = object.make_object();
     members.reserve(source.size());
-    for (auto& [key, item] : source) members.push_back({key, to_value(item)});
-    return Value(std::move(members));
+    for (auto& [key, item] : source) members.emplace_back(key, to_value(detail::part_of<T>(item)));
+    return object;
   } else if constexpr (detail::VectorLike<U>) {
-    Array items;
+    Value array;
+    Array& items = array.make_array();
     items.reserve(source.size());
-    for (auto&& item : source) items.push_back(to_value(static_cast<typename U::value_type>(item)));
-    return Value(std::move(items));
+    for (auto&& item : source) {
+      if constexpr (std::same_as<std::remove_cvref_t<decltype(item)>, typename U::value_type>)
+        items.push_back(to_value(detail::part_of<T>(item)));
+      else  // the proxy of a std::vector<bool>
+        items.push_back(to_value(static_cast<typename U::value_type>(item)));
+    }
+    return array;
   } else {
     static_assert(Sendable<U>);
     return [&]<std::size_t... I>(std::index_sequence<I...>) {
-      Object members;
+      Value object;
+      Object& members = object.make_object();
       members.reserve(sizeof...(I));
       [[maybe_unused]] auto fields = detail::tie_fields(source);
-      (members.push_back({std::string(detail::field_name<U, I>), to_value(std::get<I>(fields))}), ...);
-      return Value(std::move(members));
+      (members.emplace_back(detail::KeyInPlace{detail::field_name<U, I>},
+                            to_value(detail::part_of<T>(std::get<I>(fields)))),
+       ...);
+      return object;
     }(std::make_index_sequence<detail::field_count<U>>{});
   }
 }

@@ -12,6 +12,9 @@
 // Moving a Value never allocates; copying copies the whole document. A Value may be passed from one library
 // to another, because its non-trivial functions are in libp2psdk.so.
 //
+// A document that came as JSON stays that text, validated, until it is first read: to pass it on costs a copy of its
+// bytes. So a function that reads it may throw std::bad_alloc.
+//
 // Threads: like std::string; no concurrent access while one thread writes.
 #pragma once
 
@@ -30,6 +33,9 @@ namespace p2p {
 
 class Value;
 struct Member;
+namespace detail {
+struct ValueText;
+}
 using Array = std::vector<Value>;
 using Object = std::vector<Member>;  ///< in order of insertion; keys are unique
 
@@ -115,19 +121,15 @@ class P2P_API Value {
   [[nodiscard]] T get(T fallback = T{}) const;
 
   /// Returns the member `key`, or a null pointer when there is none or this is not an object.
-  [[nodiscard]] const Value* find(std::string_view key) const noexcept;
+  [[nodiscard]] const Value* find(std::string_view key) const;
   /// Returns the member `key`, or a null Value when there is none, so `v["a"]["b"]` never fails.
-  [[nodiscard]] const Value& operator[](std::string_view key) const noexcept;
-  [[nodiscard]] const Value& operator[](const char* key) const noexcept {
-    return (*this)[std::string_view(key)];
-  }
+  [[nodiscard]] const Value& operator[](std::string_view key) const;
+  [[nodiscard]] const Value& operator[](const char* key) const { return (*this)[std::string_view(key)]; }
   /// Returns the item at `index`, or a null Value when there is none or this is not an array.
-  [[nodiscard]] const Value& operator[](std::size_t index) const noexcept;
-  [[nodiscard]] const Value& operator[](int index) const noexcept {
-    return (*this)[static_cast<std::size_t>(index)];
-  }
+  [[nodiscard]] const Value& operator[](std::size_t index) const;
+  [[nodiscard]] const Value& operator[](int index) const { return (*this)[static_cast<std::size_t>(index)]; }
   /// Number of items of an array or members of an object; 0 for other kinds.
-  [[nodiscard]] std::size_t size() const noexcept;
+  [[nodiscard]] std::size_t size() const;
 
   /// Sets or replaces a member. A null Value becomes an object first; other kinds throw invalid_params.
   Value& set(std::string_view key, Value value);
@@ -139,12 +141,16 @@ class P2P_API Value {
   Object& make_object();
 
   /// Objects are equal whatever the order of their members. An integer never equals a double.
-  [[nodiscard]] bool operator==(const Value& other) const noexcept;
+  [[nodiscard]] bool operator==(const Value& other) const;
 
  private:
+  friend struct detail::ValueText;
+
   [[noreturn]] static void refuse_integer(std::uint64_t number);
   [[noreturn]] static void refuse_real();
   void destroy() noexcept;
+  [[nodiscard]] const Value& parsed() const;
+  void drop_text();
 
   Kind kind_ = Kind::null;
   union {
@@ -152,7 +158,7 @@ class P2P_API Value {
     double real_;
     std::string* string_;
     Array* array_;
-    Object* object_;
+    Object* object_;  // instead of these three, with the lowest bit set: a text (detail/value_text.hpp)
   };
 };
 
