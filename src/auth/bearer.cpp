@@ -9,7 +9,7 @@ namespace p2p {
 Result<std::string_view> bearer_token(std::string_view header) {
   constexpr std::string_view scheme = "bearer ";
   const auto same = [](char a, char b) { return lower_case(a) == b; };
-  if (header.size() < scheme.size() || !std::ranges::equal(header.substr(0, scheme.size()), scheme, same)) {
+  if (!header.starts_with("Bearer ") && !std::ranges::equal(header.substr(0, scheme.size()), scheme, same)) {
     return fail(Errc::unauthenticated, "Authorization is not a bearer token");
   }
   header.remove_prefix(scheme.size());

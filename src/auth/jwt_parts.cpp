@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 
 #include "auth/jwt.hpp"
 #include "base/digest.hpp"
@@ -25,19 +26,37 @@ std::unexpected<Error> malformed(std::string_view why) {
 /// Members of one object by name. Detects repeated names, which a Value would hide.
 class UniqueMembers final : public json::Members {
  public:
-  UniqueMembers() { members_.reserve(12); }  // as many as our own tokens have
   void member(std::string_view key, Value value) override {
     has_duplicate_ = has_duplicate_ || find(key) != nullptr;
-    members_.push_back({std::string(key), std::move(value)});
+    if (const std::size_t slot = slot_of(key); slot < usual_.size())
+      usual_[slot] = std::move(value);
+    else
+      others_.push_back({std::string(key), std::move(value)});
   }
   [[nodiscard]] bool has_duplicate() const noexcept { return has_duplicate_; }
   [[nodiscard]] const Value* find(std::string_view key) const noexcept {
-    const auto at = std::ranges::find(members_, key, &Member::first);
-    return at == members_.end() ? nullptr : &at->second;
+    if (const std::size_t slot = slot_of(key); slot < usual_.size())
+      return usual_[slot] ? &*usual_[slot] : nullptr;
+    const auto at = std::ranges::find(others_, key, &Member::first);
+    return at == others_.end() ? nullptr : &at->second;
   }
 
  private:
-  Object members_;
+  /// The claims that each of our tokens has need no copy of their name and no search.
+  [[nodiscard, gnu::always_inline]] static std::size_t slot_of(std::string_view key) noexcept {
+    if (key == "iss") return 0;
+    if (key == "aud") return 1;
+    if (key == "sub") return 2;
+    if (key == "jti") return 3;
+    if (key == "iat") return 4;
+    if (key == "nbf") return 5;
+    if (key == "exp") return 6;
+    if (key == "amr") return 7;
+    return key == "role" ? 8 : 9;
+  }
+
+  std::array<std::optional<Value>, 9> usual_;
+  Object others_;
   bool has_duplicate_ = false;
 };
 

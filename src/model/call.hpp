@@ -20,7 +20,8 @@ namespace p2p {
 
 /// W3C Trace Context: 16 bytes of trace id, most significant word first.
 using TraceId = std::array<std::uint64_t, 2>;
-[[nodiscard]] std::string trace_text(const TraceId& trace);  ///< 32 hexadecimal digits
+[[nodiscard]] std::string trace_text(const TraceId& trace);     ///< 32 hexadecimal digits
+void write_trace(const TraceId& trace, char* digits) noexcept;  ///< the same, without a string
 
 /// Generates trace and span ids with a fast random generator seeded with `seed`. They are not secret.
 class TraceIds {

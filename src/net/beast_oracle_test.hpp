@@ -42,7 +42,7 @@ inline std::string disagreement(std::string_view bytes, const HttpRequestHead& h
     ++own_field;
   }
   if (own_field != head.fields.end()) return "fewer headers";
-  for (const auto& [name, value] : head.fields) {
+  for (const auto& [name, value, known] : head.fields) {
     const auto [first, last] = request.equal_range(boost::beast::string_view(name.data(), name.size()));
     bool found = false;
     for (auto each = first; each != last; ++each) found = found || text(each->value()) == value;

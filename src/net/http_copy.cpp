@@ -28,7 +28,7 @@ HttpRequestCopy::HttpRequestCopy(const HttpRequest& request) : request_(request)
   request_.body = keep(request.body);
   for (const HttpField& field : request.fields) {
     const std::string_view name = keep(field.name);
-    fields_.push_back({name, keep(field.value)});
+    fields_.push_back({name, keep(field.value), field.known});
   }
   request_.fields = fields_;
   if (request.client != nullptr) request_.client = &(client_ = *request.client);

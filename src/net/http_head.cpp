@@ -9,8 +9,7 @@
 namespace p2p {
 namespace {
 
-/// Eight bytes at a time, with the result of `lower_case` for each: header names are compared several times per
-/// request.
+/// Eight bytes at a time, with the result of `lower_case` for each.
 std::uint64_t eight_lower(const char* at) noexcept {
   constexpr std::uint64_t ones = 0x0101010101010101;
   std::uint64_t word = 0;
@@ -30,6 +29,7 @@ void move_view(std::string_view& view, const char* from, const char* to) {
 void HttpRequestHead::clear() {
   method = target = path = query = {};
   fields.clear();
+  size = 0;
   content_length.reset();
   chunked = http_1_0 = expects_continue = false;
   keep_alive = true;

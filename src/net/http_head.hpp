@@ -9,11 +9,13 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "net/known_header.hpp"
 
 namespace p2p {
 
 struct HttpField {
   std::string_view name, value;  ///< the value without surrounding white space
+  KnownHeader known = known_header(name);
 };
 
 /// Why a request is rejected. Both texts are constants.
@@ -26,6 +28,7 @@ struct HttpRequestHead {
   std::string_view method, target;
   std::string_view path, query;  ///< parts of the target: "/a?b=c" is "/a" and "b=c"
   std::vector<HttpField> fields;
+  std::size_t size = 0;  ///< bytes, with the blank line
   std::optional<std::uint64_t> content_length;
   bool chunked = false;
   bool http_1_0 = false;

@@ -79,21 +79,21 @@ struct Framing {
   std::string_view length, coding, host, expect;
 
   explicit Framing(const HttpRequestHead& head) {
-    for (const auto& field : head.fields) add(field.name, field.value);
+    for (const auto& field : head.fields) add(field);
   }
 
-  void add(std::string_view name, std::string_view value) {
-    if (name.size() == 4 && same_ignoring_case(name, "host")) {
+  void add(const HttpField& field) {
+    if (field.known == KnownHeader::host) {
       ++hosts;
-      host = value;
-    } else if (name.size() == 6 && same_ignoring_case(name, "expect")) {
-      expect = value;
-    } else if (name.size() == 14 && same_ignoring_case(name, "content-length")) {
+      host = field.value;
+    } else if (field.known == KnownHeader::expect) {
+      expect = field.value;
+    } else if (field.known == KnownHeader::content_length) {
       ++lengths;
-      length = value;
-    } else if (name.size() == 17 && same_ignoring_case(name, "transfer-encoding")) {
+      length = field.value;
+    } else if (field.known == KnownHeader::transfer_encoding) {
       ++codings;
-      coding = value;
+      coding = field.value;
     }
   }
 };
@@ -157,6 +157,12 @@ std::optional<HttpRefusal> read_head(std::string_view bytes, HttpRequestHead& he
   if (auto refusal = check_length_headers(head, framing)) return refusal;
   if (auto refusal = check_target(head, framing)) return refusal;
   return check_expectation(head, framing);
+}
+
+bool read_usual_head(std::string_view bytes, const HttpLimits& limits, HttpRequestHead& head) {
+  constexpr std::size_t usual_size = 4096;  // bounds the fields that are collected before they are counted
+  const std::size_t size = std::min({usual_size, limits.request_line, limits.header_line, limits.headers});
+  return !read_head(bytes.substr(0, size), head) && head.fields.size() <= limits.header_count;
 }
 
 }  // namespace p2p

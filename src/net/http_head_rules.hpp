@@ -3,6 +3,7 @@
 //
 //   HttpHeadScanner  finds the end of a head that arrives in pieces; checks line lengths, their number, CRLF
 //   read_head        parses a complete head; checks grammar, Content-Length, Transfer-Encoding, Host, target
+//   read_usual_head  does the work of both in one pass, for a head that is short, valid and has arrived whole
 #pragma once
 
 #include <cstddef>
@@ -25,6 +26,7 @@ class HttpHeadScanner {
   State scan(std::string_view bytes);
   /// The size of the head with its blank line; valid once `complete`.
   [[nodiscard]] std::size_t size() const noexcept { return line_begin_; }
+  [[nodiscard]] bool has_begun() const noexcept { return searched_ != 0; }
   [[nodiscard]] const HttpRefusal& refusal() const noexcept { return refusal_; }
   void reset() noexcept { *this = HttpHeadScanner(*limits_); }
 
@@ -44,5 +46,7 @@ class HttpHeadScanner {
 
 /// Parses a complete head into `head`. Returns nullopt when it is valid.
 [[nodiscard]] std::optional<HttpRefusal> read_head(std::string_view bytes, HttpRequestHead& head);
+/// True when `bytes` begin with a valid head that is too short to break a limit. Otherwise the two above decide.
+[[nodiscard]] bool read_usual_head(std::string_view bytes, const HttpLimits& limits, HttpRequestHead& head);
 
 }  // namespace p2p

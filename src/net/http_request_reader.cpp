@@ -7,10 +7,24 @@ namespace p2p {
 
 using Event = HttpRequestReader::Event;
 
-std::span<char> HttpRequestReader::prepare() {
+/// A body of known length gets its room in few steps, since each moves what has arrived. Not in one: a client could
+/// announce a body that it never sends.
+std::size_t HttpRequestReader::room_to_read() const noexcept {
   constexpr std::size_t least = 2 * 1024;  // reading less at a time would waste system calls
+  constexpr std::size_t growth = 15;
+  if (state_ != State::body || head_.chunked) return least;
+  const std::size_t whole = head_.size + static_cast<std::size_t>(head_.content_length.value_or(0));
+  if (whole <= buffer_.size()) return least;
+  const std::size_t missing = whole - buffer_.size();
+  return buffer_.capacity() - buffer_.size() >= std::min(missing, least)
+             ? std::min(missing, least)
+             : std::min(missing, growth * buffer_.size());
+}
+
+std::span<char> HttpRequestReader::prepare() {
   buffer_.shrink_if_empty(keep_capacity);
-  return buffer_.prepare(least, [this](const char* from, const char* to) { head_.rebase(from, to); });
+  return buffer_.prepare(room_to_read(),
+                         [this](const char* from, const char* to) { head_.rebase(from, to); });
 }
 
 Event HttpRequestReader::next() {
@@ -47,14 +61,20 @@ Event HttpRequestReader::refuse(const HttpRefusal& refusal) {
 
 Event HttpRequestReader::read_head_bytes() {
   if (buffer_.empty()) return Event::need_more;
+  if (!scan_.has_begun() && read_usual_head(buffer_.view(), *limits_, head_)) return after_head();
+  head_.clear();
   switch (scan_.scan(buffer_.view())) {
     case HttpHeadScanner::State::more: return Event::need_more;
     case HttpHeadScanner::State::refused: return refuse(scan_.refusal());
     case HttpHeadScanner::State::complete: break;
   }
   if (auto refusal = read_head(buffer_.view().substr(0, scan_.size()), head_)) return refuse(*refusal);
+  return after_head();
+}
+
+Event HttpRequestReader::after_head() {
   body_size_ = body_received_ = 0;
-  request_size_ = scan_.size();
+  request_size_ = head_.size;
   body_limit_ = limits_->body;
   if (head_.chunked || head_.content_length.value_or(0) > body_limit_) {
     state_ = State::limit;
@@ -85,23 +105,23 @@ Event HttpRequestReader::read_body() {
 
 Event HttpRequestReader::read_sized_body() {
   const auto wanted = static_cast<std::size_t>(head_.content_length.value_or(0));
-  body_received_ = std::min(wanted, buffer_.size() - scan_.size());
+  body_received_ = std::min(wanted, buffer_.size() - head_.size);
   if (body_received_ < wanted) return Event::need_more;
   body_size_ = wanted;
-  request_size_ = scan_.size() + wanted;
+  request_size_ = head_.size + wanted;
   state_ = State::ready;
   return Event::request;
 }
 
 /// Decodes in place: the data moves to directly after the head, over the chunk sizes.
 Event HttpRequestReader::read_chunked_body() {
-  const auto from = scan_.size() + body_size_;
+  const auto from = head_.size + body_size_;
   const auto step = chunks_.decode(buffer_.view().substr(from), buffer_.data() + from);
   body_size_ += step.written;
   body_received_ += step.consumed;
   request_size_ = from + step.consumed;
   switch (step.state) {
-    case HttpChunkDecoder::State::more: buffer_.truncate(scan_.size() + body_size_); return Event::need_more;
+    case HttpChunkDecoder::State::more: buffer_.truncate(head_.size + body_size_); return Event::need_more;
     case HttpChunkDecoder::State::done: state_ = State::ready; return Event::request;
     case HttpChunkDecoder::State::oversized: state_ = State::oversized; return Event::request;
     case HttpChunkDecoder::State::refused: return refuse({Errc::invalid_request, chunks_.detail()});
@@ -111,7 +131,7 @@ Event HttpRequestReader::read_chunked_body() {
 
 std::string_view HttpRequestReader::body() const noexcept {
   if (state_ != State::ready) return {};
-  return buffer_.view().substr(scan_.size(), body_size_);
+  return buffer_.view().substr(head_.size, body_size_);
 }
 
 void HttpRequestReader::pop() {

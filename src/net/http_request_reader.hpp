@@ -74,6 +74,8 @@ class HttpRequestReader {
 
   Event read_first();
   Event read_head_bytes();
+  Event after_head();
+  [[nodiscard]] std::size_t room_to_read() const noexcept;
   Event begin_body();
   Event read_body();
   Event read_sized_body();

@@ -1,5 +1,7 @@
 #include "service_layer/request.hpp"
 
+#include <utility>
+
 namespace p2p {
 namespace {
 
@@ -13,62 +15,46 @@ bool asks_to_bypass_cache(std::string_view directives) noexcept {
 
 RequestHeaders RequestHeaders::read(std::span<const HttpField> fields) noexcept {
   RequestHeaders headers;
-  const auto take = [](const HttpField& field, std::string_view name, std::string_view& value) {
-    if (same_ignoring_case(field.name, name)) value = field.value;
-  };
-  for (const HttpField& field : fields) {
-    switch (field.name.size()) {  // most names need no comparison then
-      case 4:
-        if (same_ignoring_case(field.name, "host")) {
-          headers.host_repeated = headers.host_given;
-          headers.host_given = true;
-          headers.host = field.value;
-        }
-        break;
-      case 6:
-        take(field, "accept", headers.accept);
-        take(field, "origin", headers.origin);
-        take(field, "cookie", headers.cookie);
-        break;
-      case 10:
-        take(field, "x-p2p-csrf", headers.csrf);
-        take(field, "tracestate", headers.tracestate);
-        break;
-      case 11: take(field, "traceparent", headers.traceparent); break;
-      case 12:
-        take(field, "content-type", headers.content_type);
-        take(field, "x-p2p-target", headers.target);
-        break;
-      case 13:
-        if (same_ignoring_case(field.name, "cache-control"))
-          headers.no_cache = headers.no_cache || asks_to_bypass_cache(field.value);
-        if (same_ignoring_case(field.name, "authorization")) {
-          headers.authorization_repeated = headers.authorization_repeated || !headers.authorization.empty();
-          headers.authorization = field.value;
-        }
-        take(field, "x-p2p-timeout", headers.timeout);
-        take(field, "if-none-match", headers.if_none_match);
-        break;
-      case 14: take(field, "sec-fetch-site", headers.fetch_site); break;
-      case 15:
-        take(field, "accept-encoding", headers.accept_encoding);
-        if (same_ignoring_case(field.name, "idempotency-key")) {
-          headers.idempotency_key_repeated = headers.idempotency_key_given;
-          headers.idempotency_key_given = true;
-          headers.idempotency_key = field.value;
-        }
-        break;
-      case 16: take(field, "content-encoding", headers.content_encoding); break;
-      default: break;
-    }
-  }
+  for (const HttpField& field : fields) headers.add(field);
   return headers;
+}
+
+void RequestHeaders::add(const HttpField& field) noexcept {
+  switch (field.known) {
+    case KnownHeader::accept: accept = field.value; break;
+    case KnownHeader::accept_encoding: accept_encoding = field.value; break;
+    case KnownHeader::content_encoding: content_encoding = field.value; break;
+    case KnownHeader::content_type: content_type = field.value; break;
+    case KnownHeader::cookie: cookie = field.value; break;
+    case KnownHeader::if_none_match: if_none_match = field.value; break;
+    case KnownHeader::origin: origin = field.value; break;
+    case KnownHeader::sec_fetch_site: fetch_site = field.value; break;
+    case KnownHeader::traceparent: traceparent = field.value; break;
+    case KnownHeader::tracestate: tracestate = field.value; break;
+    case KnownHeader::x_p2p_csrf: csrf = field.value; break;
+    case KnownHeader::x_p2p_target: target = field.value; break;
+    case KnownHeader::x_p2p_timeout: timeout = field.value; break;
+    case KnownHeader::cache_control: no_cache = no_cache || asks_to_bypass_cache(field.value); break;
+    case KnownHeader::authorization:
+      authorization_repeated = authorization_repeated || !authorization.empty();
+      authorization = field.value;
+      break;
+    case KnownHeader::host:
+      host_repeated = std::exchange(host_given, true);
+      host = field.value;
+      break;
+    case KnownHeader::idempotency_key:
+      idempotency_key_repeated = std::exchange(idempotency_key_given, true);
+      idempotency_key = field.value;
+      break;
+    default: break;
+  }
 }
 
 std::shared_ptr<const std::string> read_tracestate(std::span<const HttpField> fields) {
   std::string joined;
   for (const HttpField& field : fields) {
-    if (!same_ignoring_case(field.name, "tracestate")) continue;
+    if (field.known != KnownHeader::tracestate) continue;
     if (!joined.empty()) joined += ',';
     joined += field.value;
   }
@@ -76,11 +62,8 @@ std::shared_ptr<const std::string> read_tracestate(std::span<const HttpField> fi
 }
 
 void append_trace_header(const TraceId& trace, std::string& headers) {
-  static constexpr char digits[] = "0123456789abcdef";
   char line[] = "X-Trace-Id: 00000000000000000000000000000000\r\n";
-  char* at = line + 12;
-  for (const std::uint64_t word : trace)
-    for (int shift = 60; shift >= 0; shift -= 4) *at++ = digits[word >> shift & 15];
+  write_trace(trace, line + 12);
   headers.append(line, sizeof line - 1);
 }
 

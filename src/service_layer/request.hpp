@@ -35,6 +35,9 @@ struct RequestHeaders {
   [[nodiscard]] PageHeaders page() const noexcept { return {host, origin, fetch_site, csrf}; }
 
   [[nodiscard]] static RequestHeaders read(std::span<const HttpField> fields) noexcept;
+
+ private:
+  void add(const HttpField& field) noexcept;
 };
 
 /// The header `tracestate` for other programs, joined if it is repeated; null when there is none or it is invalid.

@@ -12,21 +12,18 @@ namespace {
 bool fits(std::string_view pattern, std::string_view path, std::array<std::string_view, 2>& names) {
   std::size_t count = 0;
   while (!pattern.empty()) {
-    if (pattern.front() == '{' && pattern.ends_with("...}") && pattern.find('}') == pattern.size() - 1) {
-      names[count] = path;
-      return true;
-    }
-    if (path.empty()) return false;
     if (pattern.front() != '{') {
-      if (pattern.front() != path.front()) return false;
+      if (path.empty() || pattern.front() != path.front()) return false;
       pattern.remove_prefix(1);
       path.remove_prefix(1);
       continue;
     }
-    const std::string_view part = path.substr(0, path.find('/'));
-    if (part.empty()) return false;
+    const std::size_t close = pattern.find('}');
+    const bool takes_rest = pattern[close - 1] == '.';
+    const std::string_view part = takes_rest ? path : path.substr(0, path.find('/'));
+    if (part.empty() && !takes_rest) return false;
     names[count++] = part;
-    pattern.remove_prefix(pattern.find('}') + 1);
+    pattern.remove_prefix(close + 1);
     path.remove_prefix(part.size());
   }
   return path.empty();

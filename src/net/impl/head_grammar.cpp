@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 
+#include "base/byte_block.hpp"
 #include "base/trimmed.hpp"
 
 namespace p2p {
@@ -19,68 +21,80 @@ constexpr auto token_characters = [] {
   return table;
 }();
 
-/// The length of the token at the beginning of `text`.
-std::size_t token_size(std::string_view text) {
+/// The number of bytes before the first one that `ends` matches. It must match NUL, which stands for the end of `text`.
+template <class Ends>
+std::size_t size_until(std::string_view text, Ends ends) {
   std::size_t size = 0;
-  while (size < text.size() && token_characters[static_cast<unsigned char>(text[size])]) ++size;
+  for (; text.size() - size >= block_size; size += block_size)
+    if (const std::size_t more = first_match(ends(load_block(text.data() + size))); more < block_size)
+      return size + more;
+  char last[block_size] = {};
+  std::ranges::copy(text.substr(size), last);
+  return size + first_match(ends(load_block(last)));
+}
+
+/// The length of the token at the beginning of `text`. Most have only letters and hyphens.
+std::size_t token_size(std::string_view text) {
+  std::size_t size =
+      size_until(text, [](ByteBlock block) { return ((block | 0x20) - 'a' >= 26) & (block != '-'); });
+  while (size < text.size() && is_token_character(text[size])) ++size;
   return size;
 }
 
-/// Whether there is no control character but the tab. Without an early exit, so that the compiler can
-/// vectorise it.
-bool is_text(std::string_view text) {
-  bool has_invalid = false;
-  for (const char c : text) {
-    const auto code = static_cast<unsigned char>(c);
-    has_invalid |= (code < 0x20 && code != '\t') || code == 0x7f;
-  }
-  return !has_invalid;
+/// Up to the first control character that is no tab.
+std::size_t text_size(std::string_view text) {
+  const auto is_control = [](ByteBlock block) { return (block < 0x20) | (block == 0x7f); };
+  std::size_t size = size_until(text, is_control);
+  while (size < text.size() && text[size] == '\t') size += 1 + size_until(text.substr(size + 1), is_control);
+  return size;
 }
 
-bool is_target(std::string_view text) {
-  bool has_invalid = false;
-  for (const char c : text) {
-    const auto code = static_cast<unsigned char>(c);
-    has_invalid |= code <= 0x20 || code >= 0x7f || code == '#';
-  }
-  return !has_invalid && !text.empty();
+std::size_t target_size(std::string_view text) {
+  return size_until(text, [](ByteBlock block) { return (block <= 0x20) | (block >= 0x7f) | (block == '#'); });
 }
 
-/// Removes the next line from `rest` and returns it without its CRLF.
-std::string_view take_line(std::string_view& rest) {
-  const auto end = rest.find('\n');
-  const auto line = rest.substr(0, end - 1);
-  rest.remove_prefix(end + 1);
-  return line;
+/// Removes `size` bytes from `rest` and returns them.
+std::string_view take_bytes(std::string_view& rest, std::size_t size) {
+  const std::string_view taken(rest.data(), size);
+  rest.remove_prefix(size);
+  return taken;
 }
 
-/// method SP target SP HTTP/1.x
-std::optional<HttpRefusal> read_request_line(std::string_view line, HttpRequestHead& head) {
-  const auto size = token_size(line);
-  if (size == 0 || size == line.size() || line[size] != ' ') return invalid_head("the method is not a token");
-  head.method = line.substr(0, size);
-  line.remove_prefix(size + 1);
-  const auto blank = line.find(' ');
-  if (blank == std::string_view::npos) return invalid_head("the target or the version is missing");
-  head.target = line.substr(0, blank);
-  if (!is_target(head.target))
-    return invalid_head("the target is empty or has a character that must be percent-encoded");
-  const auto version = line.substr(blank + 1);
-  head.http_1_0 = version == "HTTP/1.0";
-  if (!head.http_1_0 && version != "HTTP/1.1")
-    return invalid_head("the version is neither HTTP/1.1 nor HTTP/1.0");
+/// Removes `expected` from `rest`, if that begins with it.
+[[gnu::always_inline]] inline bool skip_expected(std::string_view& rest, std::string_view expected) {
+  if (rest.size() < expected.size() || std::memcmp(rest.data(), expected.data(), expected.size()) != 0)
+    return false;
+  rest.remove_prefix(expected.size());
+  return true;
+}
+
+/// `rest`: what follows the usable part of the target.
+HttpRefusal invalid_target(std::string_view rest) {
+  if (!rest.substr(0, rest.find('\n')).contains(' '))
+    return invalid_head("the target or the version is missing");
+  return invalid_head("the target is empty or has a character that must be percent-encoded");
+}
+
+/// method SP target SP HTTP/1.x CRLF
+std::optional<HttpRefusal> read_request_line(std::string_view& rest, HttpRequestHead& head) {
+  head.method = take_bytes(rest, token_size(rest));
+  if (head.method.empty() || !skip_expected(rest, " ")) return invalid_head("the method is not a token");
+  head.target = take_bytes(rest, target_size(rest));
+  if (head.target.empty() || !skip_expected(rest, " ")) return invalid_target(rest);
+  if (skip_expected(rest, "HTTP/1.1\r\n")) return std::nullopt;
+  head.http_1_0 = skip_expected(rest, "HTTP/1.0\r\n");
+  if (!head.http_1_0) return invalid_head("the version is neither HTTP/1.1 nor HTTP/1.0");
   return std::nullopt;
 }
 
-/// name ":" OWS value OWS
-std::optional<HttpRefusal> read_field(std::string_view line, HttpRequestHead& head) {
-  const auto size = token_size(line);
-  if (size == 0 || size == line.size() || line[size] != ':') {
+/// name ":" OWS value OWS CRLF
+std::optional<HttpRefusal> read_field(std::string_view& rest, HttpRequestHead& head) {
+  const std::string_view name = take_bytes(rest, token_size(rest));
+  if (name.empty() || !skip_expected(rest, ":"))
     return invalid_head("a header's name is not a token directly followed by a colon");
-  }
-  const auto value = trimmed(line.substr(size + 1));
-  if (!is_text(value)) return invalid_head("a header's value has a forbidden character");
-  head.fields.push_back({line.substr(0, size), value});
+  const std::string_view value = take_bytes(rest, text_size(rest));
+  if (!skip_expected(rest, "\r\n")) return invalid_head("a header's value has a forbidden character");
+  head.fields.push_back({name, trimmed(value)});
   return std::nullopt;
 }
 
@@ -101,14 +115,15 @@ std::optional<HttpRefusal> read_connection(std::string_view list, HttpRequestHea
 bool is_token_character(char c) noexcept { return token_characters[static_cast<unsigned char>(c)]; }
 
 std::optional<HttpRefusal> parse_head_grammar(std::string_view bytes, HttpRequestHead& head) {
-  if (auto refusal = read_request_line(take_line(bytes), head)) return refusal;
+  std::string_view rest = bytes;
+  if (auto refusal = read_request_line(rest, head)) return refusal;
   head.keep_alive = !head.http_1_0;
-  for (auto line = take_line(bytes); !line.empty(); line = take_line(bytes)) {
-    if (auto refusal = read_field(line, head)) return refusal;
-    const auto& [name, value] = head.fields.back();
-    if (name.size() != 10 || !same_ignoring_case(name, "connection")) continue;
-    if (auto refusal = read_connection(value, head)) return refusal;
+  while (!skip_expected(rest, "\r\n")) {
+    if (auto refusal = read_field(rest, head)) return refusal;
+    if (head.fields.back().known != KnownHeader::connection) continue;
+    if (auto refusal = read_connection(head.fields.back().value, head)) return refusal;
   }
+  head.size = bytes.size() - rest.size();
   return std::nullopt;
 }
 
