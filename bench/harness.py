@@ -18,6 +18,8 @@ import urllib.request
 
 HERE = pathlib.Path(__file__).resolve().parent
 BUILD = pathlib.Path(os.environ.get("P2P_BUILD", HERE.parent / "build/release")).resolve()
+# Another tree, such as that of an earlier commit: its nodes are measured in the same turns.
+BESIDE = pathlib.Path(os.environ["P2P_BUILD_BESIDE"]).resolve() if os.environ.get("P2P_BUILD_BESIDE") else None
 CORES = sorted(os.sched_getaffinity(0))
 SECRET = "6f1d0c9b7a5e48332c1f0e9d8b7a6c5d4e3f2a1b"   # of the nodes that are measured, made for nothing else
 
@@ -79,7 +81,7 @@ class Node:
     """A node with `services` (folders) copied into its services folder. A worker needs the state directory of its
     coordinator, in `settings`, and --coord, in `flags`."""
 
-    def __init__(self, stack, place, services=(), flags=(), cores=None, settings=None, role="coordinator"):
+    def __init__(self, stack, place, services=(), flags=(), cores=None, settings=None, role="coordinator", build=BUILD):
         place.mkdir(parents=True, exist_ok=True)
         self.place, self.services = place, place / "services"
         self.services.mkdir(exist_ok=True)
@@ -88,7 +90,7 @@ class Node:
         read, write = os.pipe()
         env = {k: v for k, v in os.environ.items() if not k.startswith("P2P_")}
         env |= {"P2P_STATE_DIR": str(place / "state"), "JWT_SECRET_KEY": SECRET} | (settings or {})
-        argv = [BUILD / "p2p_admin", role, "--port", 0, "--services-dir", self.services, "--ready-fd", write, *flags]
+        argv = [build / "p2p_admin", role, "--port", 0, "--services-dir", self.services, "--ready-fd", write, *flags]
         self.log = place / "node.log"
         self.begun = time.perf_counter()
         self.child = stack.enter_context(process(self.command(argv), cores, env=env, pass_fds=[write],
@@ -100,6 +102,7 @@ class Node:
         if not line:
             sys.exit(f"the node did not start:\n{self.log.read_text()}")
         told = json.loads(line)
+        self.id, self.label = told["node_id"], "" if build == BUILD else ", other build"
         self.port, self.pid = told["port"], told["pid"]
         self.token = self.post("/auth/token", {"node_id": "bench"}, token=False)["access_token"]
         for folder in services:
@@ -128,6 +131,15 @@ class Node:
                 sys.exit(f"{name}: {service.get('reason')}")
             return service.get("status") == "running" and service.get("generation", 0) >= generation
         wait_until(f"service {name}", runs, 180)
+
+
+def builds():
+    return [BUILD, BESIDE] if BESIDE else [BUILD]
+
+
+def children(pid):
+    return [int(child) for task in os.listdir(f"/proc/{pid}/task")
+            for child in pathlib.Path(f"/proc/{pid}/task/{task}/children").read_text().split()]
 
 
 def http_request(port, path, body, token=None):
@@ -178,9 +190,9 @@ def compare(title, servers, connections, pipeline, rounds, seconds):
                      "cpu_us": min(m["cpu_us"] for m in mine), "per_s": max(m["per_s"] for m in mine),
                      "min_us": min(m["min_us"] for m in mine), "p50_us": min(m["p50_us"] for m in mine)})
     print(f"\n{title}: {rounds} rounds in turns of {seconds} s")
-    print(f"  {'':<30}{'CPU ratio':>10}{'CPU us':>9}{'p50 ratio':>11}{'min us':>9}{'p50 us':>9}{'best 1/s':>10}")
+    print(f"  {'':<44}{'CPU ratio':>10}{'CPU us':>9}{'p50 ratio':>11}{'min us':>9}{'p50 us':>9}{'best 1/s':>10}")
     for r in rows:
-        print(f"  {r['server']:<30}{r['cpu_ratio']:>10.2f}{r['cpu_us']:>9.2f}{r['p50_ratio']:>11.2f}"
+        print(f"  {r['server']:<44}{r['cpu_ratio']:>10.2f}{r['cpu_us']:>9.2f}{r['p50_ratio']:>11.2f}"
               f"{r['min_us']:>9.1f}{r['p50_us']:>9.1f}{r['per_s']:>10.0f}", flush=True)
     return {"case": title, "rows": rows}
 

@@ -8,7 +8,7 @@ import statistics
 import subprocess
 import sys
 
-from harness import BUILD, CORES, HERE, goal, process, wait_until
+from harness import BUILD, CORES, HERE, children, goal, process, wait_until
 from peer_tables import Cluster, stay
 
 
@@ -33,11 +33,6 @@ class Service:
 
     def ask(self, times):
         return self.node.call("caller/many", {"service": self.service, "times": times}, timeout=120)
-
-
-def children(pid):
-    return [int(child) for task in os.listdir(f"/proc/{pid}/task")
-            for child in open(f"/proc/{pid}/task/{task}/children").read().split()]
 
 
 def host_tables(place, full):

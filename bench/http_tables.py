@@ -9,13 +9,10 @@ import shutil
 import subprocess
 import uuid
 
-from harness import (BUILD, CORES, HERE, SECRET, Node, Server, compare, free_port, goal, http_request, load, loop_cpu_ns,
-                     process, wait_for_port)
+from harness import (BUILD, CORES, HERE, SECRET, Node, Server, builds, compare, free_port, goal, http_request, load,
+                     loop_cpu_ns, process, wait_for_port)
 
 PING = ("/rpc/system/ping", b'{"method":"ping","params":{},"id":"1"}')
-DOCUMENT = {"rows": [{"id": i, "name": f"worker-{i:04}", "load": i / 7, "tags": ["a", "b"], "alive": i % 3 > 0}
-                     for i in range(120)]}
-ECHO = ("/rpc/echo/echo", json.dumps({"method": "echo", "params": {"document": DOCUMENT}, "id": "1"}).encode())
 SEEN, UNSEEN = 2_000, 20_000   # tokens by turns; the node remembers about 4096
 
 
@@ -50,7 +47,7 @@ class Contenders:
         return self.started[name]
 
     def node(self, node, call, name):
-        return Server(name, node.port, node.pid, self.request(node.port, call, node.token))
+        return Server(name + node.label, node.port, node.pid, self.request(node.port, call, node.token))
 
     def raw_epoll(self, like):
         """Sends what `like` really answers, headers included, for requests of the same length."""
@@ -93,8 +90,9 @@ def row(table, name):
     return next(r for r in table["rows"] if r["server"] == name)
 
 
-def ping(contenders, node, full):
-    us = contenders.node(node, PING, "p2p_admin system/ping")
+def ping(contenders, nodes, full):
+    node = nodes[0]
+    us, *beside = (contenders.node(one, PING, "p2p_admin system/ping") for one in nodes)
     raw, answer = contenders.raw_epoll(us)
     others = [contenders.nginx(PING, node.token, answer), contenders.node_http(PING), contenders.fastapi(PING)]
     rounds, seconds = (9, 3) if full else (5, 1)
@@ -102,7 +100,7 @@ def ping(contenders, node, full):
              ("16 connections, 16 pipelined", 16, 16)]
     tables = {}
     for title, connections, pipeline in cases:
-        table = compare("HTTP RPC, " + title, [raw, us, *others], connections, pipeline, rounds, seconds)
+        table = compare("HTTP RPC, " + title, [raw, us, *beside, *others], connections, pipeline, rounds, seconds)
         mine = row(table, us.name)
         if pipeline == 1:
             table["goals"] = [goal("CPU of raw epoll", mine["cpu_ratio"], 1.25, "x")] if connections > 1 else [
@@ -115,14 +113,6 @@ def ping(contenders, node, full):
                          ">=")]
         tables[title] = table
     return list(tables.values())
-
-
-def documents(contenders, node, full):
-    us = contenders.node(node, ECHO, "p2p_admin echo/echo")
-    raw, _ = contenders.raw_epoll(us)
-    rounds, seconds = (7, 3) if full else (3, 1)
-    title = f"HTTP RPC, a document of {len(ECHO[1]) / 1000:.1f} KB there and back, 64 connections"
-    return [compare(title, [raw, us, contenders.node_http(ECHO), contenders.fastapi(ECHO)], 64, 1, rounds, seconds)]
 
 
 def base64url(data):
@@ -144,13 +134,13 @@ def fresh_tokens(contenders, node, full):
     servers = []
     for name, count in (("tokens seen before", SEEN), ("tokens never seen", UNSEEN)):
         whole = b"".join(http_request(node.port, *PING, token) for token in minted(node.token, count))
-        servers.append(Server(name, node.port, node.pid, contenders.request(node.port, PING, whole=whole)))
+        servers.append(Server(name + node.label, node.port, node.pid, contenders.request(node.port, PING, whole=whole)))
     rounds, seconds = (9, 3) if full else (7, 1)
     title = f"HS256 tokens, {SEEN} and {UNSEEN} by turns, 16 connections, 16 pipelined"
     table = compare(title, servers, 16, 16, rounds, seconds)
     seen, unseen = (row(table, s.name) for s in servers)
-    table["goals"] = [goal("a token's first check", (unseen["cpu_ratio"] - 1) * seen["cpu_us"], 1.5, " us")]
-    return [table]
+    table["goals"] = [goal("a token's first check" + node.label, (unseen["cpu_ratio"] - 1) * seen["cpu_us"], 1.5, " us")]
+    return table
 
 
 def two_loops(stack, place, full):
@@ -174,9 +164,9 @@ def two_loops(stack, place, full):
 
 def http_tables(place, full):
     with contextlib.ExitStack() as stack:
-        node = Node(stack, place / "http", [HERE / "services/echo"])
+        nodes = [Node(stack, place / f"http{i}", build=build) for i, build in enumerate(builds())]
         contenders = Contenders(stack, place)
-        return ping(contenders, node, full) + documents(contenders, node, full) + fresh_tokens(contenders, node, full)
+        return ping(contenders, nodes, full) + [fresh_tokens(contenders, node, full) for node in nodes]
 
 
 def loop_tables(place, full):

@@ -40,7 +40,8 @@ int listen_on(std::uint16_t port) {
 }
 
 void take_all(int listener, int epoll) {
-  for (int fd = 0; (fd = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0;) {
+  for (int fd = 0;
+       (fd = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC)) >= 0;) {  // a large answer waits for room
     const int one = 1;
     ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
     epoll_event event{};
@@ -79,7 +80,7 @@ int main(int argc, char** argv) {
         take_all(listener, epoll);
         continue;
       }
-      const ssize_t got = ::recv(connection->fd, buffer.data(), buffer.size(), 0);
+      const ssize_t got = ::recv(connection->fd, buffer.data(), buffer.size(), MSG_DONTWAIT);
       if (got < 0 && errno == EAGAIN) continue;
       if (got <= 0) {
         ::close(connection->fd);

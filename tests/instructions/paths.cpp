@@ -63,6 +63,16 @@ void read_document(long times) {
   for (long i = 0; i < times; ++i) keep(json::parse(text));
 }
 
+void pass_document_on(long times) {
+  const std::string text = document();
+  std::string out;
+  for (long i = 0; i < times; ++i) {
+    out.clear();
+    json::write(*json::parse(text, {}, json::no_levels), out);
+    keep(out);
+  }
+}
+
 void write_document(long times) {
   const Value rows = *json::parse(document());
   std::string text;
@@ -85,6 +95,7 @@ const std::map<std::string, void (*)(long)> paths = {
     {"call_by_handle", &call_by_handle},
     {"call_typed", &call_typed},
     {"read_json_10kb", &read_document},
+    {"pass_on_json_10kb", &pass_document_on},
     {"write_json_10kb", &write_document},
     {"check_hs256_token", &check_token},
 };

@@ -15,6 +15,20 @@ class Run : public BaseService {
                  public = true);
   Value echo_home(Value document) { return document; }
 
+  struct Row {
+    std::int64_t id = 0;
+    std::string name;
+    double load = 0;
+    std::vector<std::string> tags;
+    bool alive = false;
+  };
+  struct Table {
+    std::vector<Row> rows;
+  };
+  SERVICE_METHOD(rows, (document), description = "The same, read into structs and written from them",
+                 role = "viewer", public = true, threadsafe = true);
+  Table rows(Table document) { return document; }
+
   SERVICE_METHOD(work, (rounds = 1000), description = "A chain of multiplications, its last number",
                  role = "viewer", public = true, threadsafe = true);
   std::int64_t work(std::int64_t rounds) {
