@@ -45,6 +45,10 @@ bool is_plain(std::string_view text) {
 void write_scalar(const Value& value, std::string& text) {
   if (value.is_string() && is_plain(value.as_string())) {
     text += value.as_string();
+  } else if (value.kind() == Value::Kind::real) {
+    std::string number = json::dump(value);
+    if (!number.contains('.')) number.insert(number.find('e'), ".0");  // YAML 1.1 reads 1e+05 as a string
+    text += number;
   } else {
     json::write(value, text);  // a JSON scalar, [] and {} are YAML
   }

@@ -52,6 +52,10 @@ TEST(Output, yaml_nests_by_indent) {
       "none: {}\n");
 }
 
+TEST(Output, yaml_numbers_with_an_exponent_have_a_point) {
+  EXPECT_EQ(yaml(Value::array({100000.0, 1.5e-7, 2.0})), "- 1.0e+05\n- 1.5e-07\n- 2.0\n");
+}
+
 TEST(Output, yaml_quotes_ambiguous_strings) {
   for (const char* word :
        {"true", "No", "null", "~", "1.5", "0x10",       "12:30:00", "",  " x",          "x ", "a: b",
