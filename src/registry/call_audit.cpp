@@ -2,12 +2,16 @@
 
 #include <algorithm>
 
+#include "base/lower_case.hpp"
+
 namespace p2p {
 
 Value mask_secrets(const Value& params, const MethodEntry& method) {
   Value shown = Value::object();
   const auto show = [&](std::string_view name, const Value& value) {
-    const bool secret = std::find(method.secrets.begin(), method.secrets.end(), name) != method.secrets.end();
+    // In any case of letters: a call with `Password` is refused, but recorded.
+    const bool secret = std::ranges::any_of(
+        method.secrets, [&](const auto& one) { return lower_case(one) == lower_case(name); });
     shown.set(name, secret ? Value("***") : value);
   };
   if (params.is_object())

@@ -245,6 +245,11 @@ TEST_F(RPCMethodsTest, calls_of_operator_methods_are_recorded_and_of_viewer_meth
   EXPECT_TRUE(node.audit.pending_writes.empty());
 }
 
+TEST_F(RPCMethodsTest, a_secret_is_masked_when_its_name_was_typed_in_another_case) {
+  response_of("sample/work", Value{{"Key", "s3cret"}}, Role::operator_);
+  EXPECT_EQ(node.audit.calls.at(0).params, (Value{{"Key", "***"}}));
+}
+
 TEST_F(RPCMethodsTest, secrets_are_masked_in_positional_parameters_too) {
   response_of("sample/work", Value::array({"s3cret", "n"}), Role::operator_);
   EXPECT_EQ(node.audit.calls[0].params, (Value{{"key", "***"}, {"name", "n"}}));
