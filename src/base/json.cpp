@@ -67,12 +67,9 @@ Result<Value> with_top_built(Value value) {
   return parse(text, no_limits, 1);
 }
 
-void build_all(Value& value) {
-  if (value.is_string()) (void)value.as_string();
-  if (value.is_array())
-    for (Value& item : value.make_array()) build_all(item);
-  if (value.is_object())
-    for (Member& member : value.make_object()) build_all(member.second);
+bool is_over_limit(const Error& error) {
+  return error.code() == Errc::parse_error &&
+         (error.message().ends_with(" levels") || error.message().ends_with(" values"));
 }
 
 }  // namespace p2p::json

@@ -51,9 +51,9 @@ inline constexpr Limits no_limits{
 /// `value` with its outermost level built, so that a member can be read or taken while the others stay text. overloaded
 /// when there is not enough memory.
 [[nodiscard]] Result<Value> with_top_built(Value value);
-/// Builds all that `value` keeps as text. Then equal documents are written alike, however they were spelled. Throws
-/// std::bad_alloc.
-void build_all(Value& value);
+
+/// Whether a parse_error is about the depth or the number of values, and not about the syntax up to there.
+[[nodiscard]] bool is_over_limit(const Error& error);
 
 /// Receives the members of a top-level object in their order, including repeated ones.
 class Members {
@@ -73,7 +73,9 @@ class Members {
 /// Appends `value` as compact JSON. Invalid UTF-8 is written as U+FFFD. Kept text has the spelling of its sender, and
 /// its repeated keys.
 void write(const Value& value, std::string& out);
-/// The same with a line for each item and member, and `indent` spaces for each level.
+/// Like `write`, but reads kept text first: equal documents give equal text, however they were spelled.
+void write_normalised(const Value& value, std::string& out);
+/// Normalised too, with a line for each item and member, and `indent` spaces for each level.
 void write_indented(const Value& value, std::size_t indent, std::string& out);
 /// Appends `text` as a JSON string, with its quotes.
 void write_string(std::string_view text, std::string& out);

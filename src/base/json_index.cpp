@@ -28,6 +28,7 @@ using Token = Index::Token;
 constexpr std::size_t min_scanner_capacity = 1024;  // bytes of text
 // Numbers without an exponent that fit whatever their digits are.
 constexpr std::size_t safe_integer_size = 18, safe_real_size = 300;
+constexpr std::ptrdiff_t usual_exponent_size = 3;  // digits
 
 bool ends_scalar(char c) noexcept {
   return c == ',' || c == '}' || c == ']' || c == ' ' || c == '\n' || c == '\r' || c == '\t';
@@ -57,6 +58,7 @@ bool is_number(const char* begin, std::size_t max_size) noexcept {
   if (has_exponent) {
     digits = end + (end[1] == '+' || end[1] == '-' ? 2 : 1);
     end = skip_digits(digits);
+    if (end - digits > usual_exponent_size) return false;
   }
   const auto size = static_cast<std::size_t>(end - begin);
   if (end == digits || size > max_size || !ends_scalar(*end)) return false;

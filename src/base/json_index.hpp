@@ -1,5 +1,5 @@
 // Index: where the tokens of a JSON text begin, and how large its arrays and objects are. To make it validates the
-// text without building anything. Used by json.cpp only.
+// text without building anything. Internal to base; use json.hpp.
 #pragma once
 
 #include <cstdint>

@@ -114,10 +114,8 @@ TEST(JsonKeptText, several_threads_may_be_the_first_to_read_it) {
   }
 }
 
-TEST(JsonKeptText, is_written_in_one_spelling_after_build_all) {
-  Value value = kept(R"({"a":[1e0,"\u0041"]})", 1);
-  build_all(value);
-  EXPECT_EQ(dump(value), R"({"a":[1.0,"A"]})");
+TEST(JsonKeptText, a_service_gets_one_spelling_whether_it_has_read_it_or_not) {
+  EXPECT_EQ(kept(R"({"a":[1e0,"\u0041",{"b":1,"b":2}]})", 1).to_json(), R"({"a":[1.0,"A",{"b":2}]})");
 }
 
 TEST(JsonKeptText, a_member_is_found_without_building) {

@@ -1,4 +1,4 @@
-// Finds the items and members of a JSON text without parsing them, and without memory.
+// Finds the items and members of a JSON text without building them.
 #pragma once
 
 #include <cstddef>

@@ -88,6 +88,7 @@ TEST(Json, refuses_numbers_it_cannot_represent_exactly) {
   EXPECT_EQ(refusal("-9223372036854775809"), "line 1, column 21: an integer beyond 64 bits");
   EXPECT_EQ(refusal("1e400"), "line 1, column 6: a number beyond a double");
   EXPECT_EQ(refusal("-1e400"), "line 1, column 7: a number beyond a double");
+  EXPECT_TRUE(refusal("0e99999999999").starts_with("line 1, column"));
   EXPECT_TRUE(refusal("1e99999999999").starts_with("line 1, column"));
 }
 

@@ -32,7 +32,9 @@ constexpr auto escape_of = [] {
 /// than to make it. The position in the buffer is an argument and a result, so that it stays in a register.
 class Writer {
  public:
-  explicit Writer(std::string& out) : out_(out) {}
+  enum class KeptText { copy, read };
+
+  explicit Writer(std::string& out, KeptText kept = KeptText::copy) : out_(out), kept_(kept) {}
 
   [[nodiscard]] char* begin() noexcept { return buffer_; }
   char* flush(char* at) {
@@ -42,7 +44,8 @@ class Writer {
 
   [[nodiscard]] char* value(const Value& value, char* at) {
     at = make_room(at);
-    if (const std::string_view text = kept_text(value); !text.empty()) return verbatim(text, at);
+    if (const std::string_view text = kept_text(value); !text.empty() && kept_ == KeptText::copy)
+      return verbatim(text, at);
     switch (value.kind()) {
       case Value::Kind::null: return word("null", at);
       case Value::Kind::boolean: return value.as_bool() ? word("true", at) : word("false", at);
@@ -180,6 +183,7 @@ class Writer {
   }
 
   std::string& out_;
+  const KeptText kept_;
   char buffer_[capacity];
 };
 
@@ -188,7 +192,7 @@ class IndentedWriter {
   IndentedWriter(std::size_t indent, std::string& out) : indent_(indent), out_(out) {}
 
   void write(const Value& value) {
-    if (value.size() == 0) return json::write(value, out_);
+    if (value.size() == 0) return write_normalised(value, out_);
     const bool is_object = value.is_object();
     out_ += is_object ? '{' : '[';
     ++level_;
@@ -227,6 +231,11 @@ void write_string(std::string_view text, std::string& out) {
 
 void write(const Value& value, std::string& out) {
   Writer writer(out);
+  writer.flush(writer.value(value, writer.begin()));
+}
+
+void write_normalised(const Value& value, std::string& out) {
+  Writer writer(out, Writer::KeptText::read);
   writer.flush(writer.value(value, writer.begin()));
 }
 

@@ -51,7 +51,7 @@ std::string key_of(const RedisCache::KeySpace& key_space, std::string_view param
 
 /// Whether the value can be stored as JSON and read again without loss.
 bool survives_json(const Value& value, std::size_t depth = 0) {
-  if (depth == 0 && !json::kept_text(value).empty()) return true;  // it was read within the same depth
+  if (!json::kept_text(value).empty()) return true;  // valid; if too deep, it is a miss when it is read
   if (value.is_string()) return is_utf8(value.as_string());
   if (value.kind() == Value::Kind::real) return std::isfinite(value.as_double());
   if (!value.is_array() && !value.is_object()) return true;

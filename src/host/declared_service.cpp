@@ -260,8 +260,8 @@ void check_arguments(const MethodInfo& method, const Value& arguments) {
       problems.add_current(parameter, argument);
     }
   }
-  if (open == Value(false) || (!arguments.is_object() && !arguments.is_null()))
-    problems.check_unknown(arguments.is_null() ? Value::object() : arguments, method);
+  if (!arguments.is_null() && (open == Value(false) || !arguments.is_object()))
+    problems.check_unknown(arguments, method);
   problems.raise();
 }
 

@@ -94,6 +94,12 @@ std::int64_t id_in(std::string_view text) {
   return id;
 }
 
+Error over_limit(const Error& why) {
+  const std::string_view limit = std::string_view(why.message()).substr(why.message().rfind(": ") + 2);
+  return {Errc::too_large, "a message to or from the process of a service has " + std::string(limit) +
+                               "; send less at once, for example as a stream"};
+}
+
 }  // namespace
 
 /// Appends one frame to a buffer; its length is written when it is complete. Without `close` nothing is appended.
@@ -227,7 +233,7 @@ void HostChannel::on_skipped(std::string_view begin, Error why) {
   if (*alive && !problem.empty()) close(std::move(problem));
 }
 
-/// Ends the call to which a message belongs for which there is no memory. Returns why that is not possible.
+/// Ends the call to which a message belongs that is too large to read. Returns why that is not possible.
 std::string HostChannel::fail_message(std::string_view frame, Error why) {
   const std::string_view begin = begin_of_message(frame);
   const std::int64_t id = id_in(begin);
@@ -246,24 +252,13 @@ std::string HostChannel::fail_message(std::string_view frame, Error why) {
   return {};
 }
 
-/// False when `frame` is no request.
-bool HostChannel::refuse_request(std::string_view frame, const Error& why) {
-  const std::string_view begin = begin_of_message(frame);
-  const std::int64_t id = id_in(begin);
-  if (id == 0 || !begin.contains("\"method\"")) return false;
-  send_response(id, fail(Errc::invalid_params,
-                         "the parameters are too deep or too many for a service in a process of its own: " +
-                             why.message()));
-  return true;
-}
-
 /// Returns what is wrong with the message; empty when it is valid. After an invalid message the connection is
 /// closed, because the state of the other side is unknown.
 std::string HostChannel::handle_frame(std::string_view frame) {
   Message message;
   if (auto read = json::read_members(frame, message, frame_limits); !read) {
     if (read.error().code() == Errc::overloaded) return fail_message(frame, std::move(read.error()));
-    if (listener_.survives_unreadable_requests() && refuse_request(frame, read.error())) return {};
+    if (json::is_over_limit(read.error()) && fail_message(frame, over_limit(read.error())).empty()) return {};
     return "it has sent an invalid message: " + read.error().message();
   }
   const bool numbered = message.id.kind() == Value::Kind::integer;

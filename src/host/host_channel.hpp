@@ -24,9 +24,6 @@ class HostListener {
   /// The output buffer has drained after it was blocked.
   virtual void on_writable() {}
   virtual void on_response(std::int64_t id, Result<Value> result) = 0;
-  /// True: a request beyond the limits of JSON gets an error, and the connection stays. For a host: its node passes on
-  /// what clients send, under limits of its own.
-  [[nodiscard]] virtual bool survives_unreadable_requests() const { return false; }
   /// The last callback. `by_us`: closed by this side, because of an invalid message or a call to `close`.
   virtual void on_closed(const std::string& why, bool by_us) = 0;
 
@@ -67,7 +64,6 @@ class HostChannel final : private ByteStreamListener {
   void on_closed(const std::string& why) override;
   [[nodiscard]] std::string handle_frame(std::string_view frame);
   [[nodiscard]] std::string fail_message(std::string_view frame, Error why);
-  [[nodiscard]] bool refuse_request(std::string_view frame, const Error& why);
 
   Loop& loop_;
   HostListener& listener_;

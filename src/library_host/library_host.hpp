@@ -37,7 +37,6 @@ class LibraryHost final : private HostListener {
   struct Parts;
 
   void on_request(std::int64_t id, std::string_view method, Value params) override;
-  [[nodiscard]] bool survives_unreadable_requests() const override { return true; }
   void on_notification(std::string_view method, Value params, std::size_t size) override;
   void on_response(std::int64_t id, Result<Value> result) override;
   void on_closed(const std::string& why, bool by_us) override;

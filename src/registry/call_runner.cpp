@@ -22,6 +22,7 @@
 #include <limits>
 #include <new>
 
+#include "base/json.hpp"
 #include "base/memory_budget.hpp"
 #include "model/may_have_run.hpp"
 
@@ -491,6 +492,11 @@ void CallRunner::prepare_values(CallRecord& record, const MethodEntry& method, b
   detail::PendingCall& call = *record.pending;
   if (audits && !audit_->writable()) throw audit_unavailable(*audit_);
   if (call.typed != nullptr) call.typed->to_value(call.typed_arguments, call.arguments);
+  if (!json::kept_text(call.arguments).empty()) {  // a service passes on a document as all of the arguments
+    Result<Value> arguments = json::with_top_built(std::move(call.arguments));
+    if (!arguments) throw std::move(arguments.error());
+    call.arguments = *std::move(arguments);
+  }
   if (audits) record.audited_params = mask_secrets(call.arguments, method);
   if (!call.arguments.is_object() && !call.arguments.is_null())
     call.arguments = method.params_by_name(std::move(call.arguments));

@@ -226,7 +226,9 @@ Result<Value> broadcast_body(const Value& arguments) {
                     "tool: expected the name of a tool that runs on a node, such as system-ping");
       body.set("method", path->text());
     } else if (name == "arguments") {
-      body.set("params", value);
+      Result<Value> params = json::with_top_built(value);
+      if (!params) return params;
+      body.set("params", *std::move(params));
     } else if (name == "nodes" || name == "tags") {
       select.set(name, value);
     } else {
@@ -277,7 +279,9 @@ void call_tool(ApiContext& api, const Request& request, HttpExchange& exchange, 
   const Value& name = params["name"];
   if (!name.is_string())
     return reply.send_protocol_error(Error(Errc::invalid_params, "name: expected the name of a tool"));
-  Value arguments = params["arguments"].is_null() ? Value::object() : params["arguments"];
+  Result<Value> given = json::with_top_built(params["arguments"]);
+  if (!given) return reply.send_protocol_error(given.error());
+  Value arguments = given->is_null() ? Value::object() : *std::move(given);
   if (!arguments.is_object())
     return reply.send_protocol_error(Error(Errc::invalid_params, "arguments: expected an object"));
   if (name == Value(mcp::list_nodes_tool))

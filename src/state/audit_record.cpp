@@ -10,8 +10,8 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t text_limit = 1024, params_limit = 64 * 1024, jti_shown = 8, hash_length = 64;
-// Parameters up to this size, and all that a record shows, are written in one spelling of numbers and escapes, whatever
-// the client's was. Larger ones are hashed as they came: to build them would cost more than the rest of the call.
+// Parameters that a record may show are written and hashed in one spelling of numbers and escapes, whatever the client's
+// was; so are others up to this size. Larger ones are hashed as they came: to build them would cost more than the call.
 constexpr std::size_t normalised_limit = 4096;
 constexpr std::string_view seq_key = R"({"seq":)", ts_key = R"(,"ts":")", prev_key = R"(,"prev":")",
                            hash_key = R"(,"hash":")", end = "\"}";
@@ -49,14 +49,14 @@ std::string date_in(std::string_view text) {
 }  // namespace
 
 void AuditRecord::set_params(const Value& value, bool in_full) {
-  std::string text = json::dump(value);
-  if (text.size() <= params_limit && (in_full || text.size() <= normalised_limit)) {
-    Value built = value;
-    json::build_all(built);
-    text = json::dump(built);
-    if (in_full && text.size() <= params_limit) params = std::move(built);
+  std::string text;
+  if (!in_full) json::write(value, text);
+  if (text.size() <= normalised_limit) {
+    text.clear();
+    json::write_normalised(value, text);
   }
   params_sha256 = hex(as_text(sha256(text)));
+  if (in_full && text.size() <= params_limit) params = value;
 }
 
 std::string audit_body(const AuditRecord& record, std::string_view node, WallTime time) {

@@ -112,6 +112,10 @@ TEST(AuditRecord, params_are_written_and_hashed_in_one_spelling) {
   record.set_params(json::parse(R"({"a":["\u0072m",1e0]})", {}, 1).value(), true);
   EXPECT_EQ(json::dump(*record.params), R"({"a":["rm",1.0]})");
   EXPECT_EQ(record.params_sha256, hex(as_text(sha256(R"({"a":["rm",1.0]})"))));
+  record.set_params(
+      json::parse(R"({"env":{"A":")" + std::string(70'000, 'x') + R"(","A":"1"}})", {}, 1).value(), true);
+  EXPECT_EQ(json::dump(*record.params), R"({"env":{"A":"1"}})")
+      << "what the method does not see cannot hide them";
 }
 
 TEST(AuditRecord, the_count_is_included_if_set) {

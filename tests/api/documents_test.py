@@ -15,10 +15,10 @@ class Run : public BaseService {
   Value echo(Value document) { return document; }
   SERVICE_METHOD(read, (document), public = true, role = "viewer");
   Value read(Value document) { return document["rows"]; }
-  SERVICE_METHOD(pass, (service, method, document), public = true, role = "operator");
-  Task<Value> pass(std::string service, std::string method, Value document) {
+  SERVICE_METHOD(pass, (service, method, document, as_all = false), public = true, role = "operator");
+  Task<Value> pass(std::string service, std::string method, Value document, bool as_all) {
     Value params;
-    params.set("document", std::move(document));
+    if (as_all) params = std::move(document); else params.set("document", std::move(document));
     co_return co_await proxy[service][method](std::move(params));
   }
   SERVICE_METHOD(twice, (document), stream = true, public = true, role = "viewer");
@@ -37,6 +37,10 @@ class Run(BaseService):
     @service_method(public=True, role="viewer")
     async def echo(self, document: dict) -> dict:
         return document
+
+    @service_method(public=True, role="viewer")
+    async def zeros(self, count: int) -> list:
+        return [0] * count
 
     @service_method(public=True, role="viewer", cache_ttl=600, cache_scope="cluster")
     async def sizes(self) -> list:
@@ -82,6 +86,8 @@ class Documents(ClusterCase):
                     self.assertIn('[1.5,1e+05,"é "]'.encode(), self.post(f"/rpc/{service}/read", body(target=target)).body)
                     failed = self.post(f"/rpc/{service}/echo", body(b'{"rows":[1.50],"error":"disk full"}', target=target))
                     self.assertEqual((failed.headers.get("p2p-outcome"), b"[1.50]" in failed.body), ("failed", True))
+        whole = body(b'{"document":%s}' % SENT, {"service": "inside", "method": "echo", "as_all": True})
+        self.assertIn(PASSED_ON, self.post("/rpc/inside/pass", whole).body)
         self.assertIn(PASSED_ON, self.post("/rpc", body(jsonrpc="2.0", method="inside/echo", id=1)).body)
         self.assertEqual(self.post("/admin/broadcast", body(method="apart/echo", include_self=True)).body.count(PASSED_ON), 2)
         self.assertIn('{"rows":[1.5,100000.0,"é "]}'.encode(), self.post("/rpc/snake/echo", body(target=self.other.id)).body)
@@ -91,15 +97,19 @@ class Documents(ClusterCase):
             answer = self.post("/rpc/snake/echo", body(wrong, target=self.other.id))
             self.assertEqual((answer.status, answer.code), (400, "parse_error"), wrong)
 
-    def test_what_a_node_accepts_does_not_end_the_process_of_a_service(self):
+    def test_a_document_at_the_limits_does_not_end_the_process_of_a_service(self):
         self.start()
         long_number = b'{"a":[0.' + b"3" * 1000 + b"]}"
         self.assertIn(long_number, self.post("/rpc/apart/echo", body(long_number)).body)
         answer = self.post("/rpc/apart/echo", body(b"[" * 62 + b"]" * 62))
-        self.assertEqual(answer.code, "invalid_params")
+        self.assertEqual(answer.code, "too_large")
         self.assertIn("more than 64 levels", answer.json["error"]["message"])
         self.assertEqual(self.post("/rpc/apart/echo", body()).status, 200)
-        self.assertNotIn("apart ended", self.first.log())
+        answer = self.first.rpc("snake/zeros", {"count": 1_100_000})
+        self.assertEqual(answer.code, "too_large")
+        self.assertRegex(answer.json["error"]["message"], "the method has run, .* more than 1000000 values")
+        self.assertEqual(self.first.call("snake/zeros", {"count": 2}), [0, 0])
+        self.assertNotRegex(self.first.log(), "(apart|snake) (was )?ended")
 
     @unittest.skipUnless(shutil.which("redis-server"), "needs redis-server")
     def test_it_stays_text_in_both_caches(self):

@@ -29,13 +29,14 @@ void compare_with_boost(std::string_view text, const p2p::json::Limits& limits) 
   const bool is_valid = reader.read(text, limits, p2p::json::Reader::Top::whole).has_value();
   const std::string expected = is_valid ? p2p::json::dump(reader.take_document()) : std::string();
   for (const std::size_t levels : {p2p::json::no_levels, std::size_t{1}, p2p::json::all_levels}) {
-    auto document = p2p::json::parse(text, limits, levels);
+    const auto document = p2p::json::parse(text, limits, levels);
     must(document.has_value() == is_valid);
     if (!is_valid) continue;
     const std::string passed_on = p2p::json::dump(*document);
     must(!passed_on.contains('\n') && p2p::json::dump(p2p::json::parse(passed_on).value()) == expected);
-    p2p::json::build_all(*document);
-    must(p2p::json::dump(*document) == expected);
+    std::string normalised;
+    p2p::json::write_normalised(*document, normalised);
+    must(normalised == expected);
   }
 }
 

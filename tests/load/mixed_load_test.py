@@ -210,7 +210,7 @@ def guarded(load, work, *arguments):
 
 
 def fill_history(node):
-    """Until its history is full a node grows, by some 5 MiB; a long run must show what it does from then on."""
+    """Until its history is full a node grows, by about 9 MiB; a long run must show what it does from then on."""
     token = node.token("admin")
     with contextlib.closing(http.client.HTTPConnection(LOOP, node.port, timeout=120)) as connection:
         for command in ("drain", "resume") * (HISTORY // 2):

@@ -17,7 +17,7 @@ Value Value::from_json(std::string_view text, const JsonLimits& limits) {
 std::string Value::to_json(std::size_t indent) const {
   std::string text;
   if (indent == 0)
-    json::write(*this, text);
+    json::write_normalised(*this, text);
   else
     json::write_indented(*this, indent, text);
   return text;

@@ -12,8 +12,8 @@
 // Moving a Value never allocates; copying copies the whole document. A Value may be passed from one library
 // to another, because its non-trivial functions are in libp2psdk.so.
 //
-// A document that came as JSON stays that text, validated, until it is first read: to pass it on costs a copy of its
-// bytes. So a function that reads it may throw std::bad_alloc.
+// Parameters and results that came as JSON stay that text, validated, until they are first read, be it by `size`: to pass
+// them on costs a copy of their bytes. So a function that reads a Value may throw std::bad_alloc.
 //
 // Threads: like std::string; no concurrent access while one thread writes.
 #pragma once
