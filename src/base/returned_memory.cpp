@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdlib>
+#include <mutex>
 #include <utility>
 
 #include <malloc.h>
@@ -22,7 +23,12 @@ constexpr unsigned max_untrimmed = 10;  // seconds
 constinit std::atomic<bool> is_managed = false;
 constinit std::atomic<unsigned> freed_this_second = 0, trims = 0;
 
+constinit std::mutex sizes_mutex;
+constinit HeapSizes sizes_in_use = quiet_heap;  // guarded by sizes_mutex
+
 void use_sizes(const HeapSizes& sizes) noexcept {
+  const std::lock_guard lock(sizes_mutex);
+  sizes_in_use = sizes;
   ::mallopt(M_MMAP_THRESHOLD, sizes.mapped_from);
   ::mallopt(M_TRIM_THRESHOLD, sizes.kept_at_end);
 }
@@ -52,12 +58,19 @@ void trim_heap_when_quiet() noexcept {
 /// malloc_trim shortens only the main thread's heap. glibc looks at the end of another one when a block of 64 KiB or
 /// more is freed there.
 void trim_own_heap() noexcept {
+  if (!is_managed) return;
+  constexpr std::size_t noticed = std::size_t{64} * 1024;
+  const std::lock_guard lock(sizes_mutex);
+  ::mallopt(M_TRIM_THRESHOLD, 0);
+  void* volatile block = std::malloc(noticed);  // volatile: the pair must not be optimised away
+  std::free(block);
+  ::mallopt(M_TRIM_THRESHOLD, sizes_in_use.kept_at_end);
+}
+
+void trim_own_heap_when_due() noexcept {
   thread_local unsigned trims_seen = 0;
   const unsigned now = trims.load(std::memory_order_relaxed);
-  if (std::exchange(trims_seen, now) == now) return;
-  void* volatile block =
-      std::malloc(std::size_t{64} * 1024);  // volatile: the pair must not be optimised away
-  std::free(block);
+  if (std::exchange(trims_seen, now) != now) trim_own_heap();
 }
 
 }  // namespace p2p

@@ -21,7 +21,10 @@ void count_large_buffer_freed() noexcept;
 /// Called every second by one thread. Trimming takes some milliseconds, in which others cannot allocate.
 void trim_heap_when_quiet() noexcept;
 
-/// Called regularly by each further thread that handles large documents: only a thread itself can shorten its heap.
+/// Each thread has a heap of its own, whose free end only it can give back: megabytes for each thread that once had
+/// much to do. For a thread that has finished such work.
 void trim_own_heap() noexcept;
+/// The same, if trim_heap_when_quiet has trimmed since this thread last asked. Called every second by loops.
+void trim_own_heap_when_due() noexcept;
 
 }  // namespace p2p

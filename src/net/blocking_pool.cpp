@@ -1,14 +1,22 @@
 #include "net/blocking_pool.hpp"
 
+#include <chrono>
 #include <condition_variable>
 #include <deque>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <vector>
+
+#include "base/returned_memory.hpp"
 
 namespace p2p {
 
 struct BlockingPool::Impl {
+  using TrimTime = std::optional<std::chrono::steady_clock::time_point>;
+  static constexpr std::chrono::seconds trim_after{
+      2};  // sooner, a series of jobs would fetch the same pages each time
+
   Impl(std::size_t count, std::size_t bound)
       : queue_bound(bound), max_service_threads(count > 1 ? count - 1 : 1) {}
   Impl(const Impl&) = delete;
@@ -25,9 +33,11 @@ struct BlockingPool::Impl {
 
   void work() {
     std::unique_lock lock(mutex);
+    TrimTime trim_at;
     for (;;) {
-      wake.wait(lock, [&] { return stopping || next_queue() != nullptr; });
+      wait_for_work(lock, trim_at);
       if (stopping) return;
+      if (!trim_at) trim_at = std::chrono::steady_clock::now() + trim_after;
       bool of_service = false;
       auto job = take_job(of_service);
       lock.unlock();
@@ -36,6 +46,18 @@ struct BlockingPool::Impl {
       lock.lock();
       if (of_service) --running_service_jobs;
     }
+  }
+
+  /// Meanwhile gives back the memory that this thread's jobs have freed, if it has run any.
+  void wait_for_work(std::unique_lock<std::mutex>& lock, TrimTime& trim_at) {
+    const auto has_work = [&] { return stopping || next_queue() != nullptr; };
+    if (trim_at && !wake.wait_until(lock, *trim_at, has_work)) {
+      trim_at.reset();
+      lock.unlock();
+      trim_own_heap();
+      lock.lock();
+    }
+    wake.wait(lock, has_work);
   }
 
   /// The queue to take the next job from; null when no job may start.

@@ -130,7 +130,7 @@ struct HttpServer::Impl {
       const auto now = context->loop.clock().now();
       context->each_connection([now](HttpConnection& connection) { connection.sweep(now); });
       resume_all();
-      trim_own_heap();
+      trim_own_heap_when_due();
       arm_sweep();
     });
   }
