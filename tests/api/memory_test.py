@@ -68,6 +68,12 @@ class GivenBack(ClusterCase):
                 for answer in pool.map(lambda _: self.first.post("/rpc/large/much", call, timeout=60), range(20)):
                     self.assertEqual(answer.status, 200, answer)
 
+    def test_the_heap_that_a_series_of_documents_has_used_is_given_back(self):
+        self.first.call("large/much", {"mib": 3})
+        with self.returns(5, self.first.pid), concurrent.futures.ThreadPoolExecutor(4) as pool:
+            for result in pool.map(lambda _: len(self.first.call("large/much", {"mib": 3})), range(80)):
+                self.assertEqual(result, 3 << 20)
+
     def test_a_broadcast_that_is_kept_holds_nothing_of_its_parameters(self):
         self.first.wait_call("large/length", {"text": "abc"}, 3)
         body = json.dumps({"method": "large/length", "params": {"text": "x" * 900_000}, "include_self": True}).encode()
