@@ -34,7 +34,8 @@ void describe(const HttpRequestReader& reader, std::string& story) {
       .append(head.path)
       .append("?")
       .append(head.query);
-  for (const auto& [name, value] : head.fields) story.append("\n").append(name).append(":").append(value);
+  for (const auto& [name, value, known] : head.fields)
+    story.append("\n").append(name).append(":").append(value);
   story.append(reader.oversized() ? "\noversized\n" : "\n[").append(reader.body()).append("]\n");
 }
 
