@@ -24,17 +24,22 @@ from node import Folders, Node, replace
 from wire import LOOP, exchange, until
 
 LEDGER = """
-#include <set>
+#include <algorithm>
+#include <vector>
 #include <p2p/service.hpp>
 using namespace p2p;
 class Run : public BaseService {
  public:
   SERVICE_METHOD(note, (entry), description = "Writes an entry down", public = true, role = "operator");
-  void note(std::int64_t entry) { if (!entries_.insert(entry).second) ++twice_; }
+  void note(std::size_t entry) {
+    if (entry >= entries_.size()) entries_.resize(entry + 1);
+    if (entries_[entry]) ++twice_;
+    entries_[entry] = true;
+  }
   SERVICE_METHOD(count, (), public = true, role = "viewer");
-  Value count() { return Value{{"entries", std::int64_t(entries_.size())}, {"twice", twice_}}; }
+  Value count() { return Value{{"entries", std::ranges::count(entries_, true)}, {"twice", twice_}}; }
  private:
-  std::set<std::int64_t> entries_;
+  std::vector<bool> entries_;  // a bit each: this service must not be what makes its node grow
   std::int64_t twice_ = 0;
 };
 EXPORT_SERVICE(Run)
@@ -60,7 +65,8 @@ class Run(BaseService):  # version %d
 """
 MIB = 1 << 20
 PAUSE = 0.05  # of each client between two works: the machine has other tests to run
-GROWTH = 2  # MiB after the first round: the heap is cut up a little differently each time
+# MiB in the second half of a run. In the first a node still collects the 100 nodes that it remembers as left.
+GROWTH = 1.5
 HISTORY = 10_000  # events that a node keeps, and lines of its log
 # Deaths are not tested here: a busy machine must not be taken for a dead one.
 CALM = {"P2P_GOSSIP_PROBE_INTERVAL": "2s", "P2P_GOSSIP_PROBE_TIMEOUT": "1500ms"}
@@ -280,7 +286,8 @@ def main():
         wrong = list(load.failures)
         if count != {"entries": load.written, "twice": 0}:
             wrong.append(f"{load.written} writes succeeded, {count} were noted")
-        for node, (mib, open_files, running), (mib_last, open_last, running_last) in zip(nodes, seen[0], seen[-1]):
+        halfway = seen[rounds // 2 - 1]
+        for node, (mib, open_files, running), (mib_last, open_last, running_last) in zip(nodes, halfway, seen[-1]):
             print(f"{node.id}: {mib:.1f} -> {mib_last:.1f} MiB, {open_files} -> {open_last} descriptors, "
                   f"{running} -> {running_last} threads")
             if mib_last > mib + GROWTH or open_last > open_files + 10 or running_last > running + 5:
