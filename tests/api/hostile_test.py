@@ -114,14 +114,16 @@ class Slow(Hostile):
         token = node.token("viewer")
         before = node.status_kb("VmRSS")
         body = b'{"params":{"mib":15}}'
-        greedy = []
-        for _ in range(80):  # 80 times 15 MiB, were there no bound
+
+        def ask_without_reading():
             wire = socket.socket()
             wire.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
             wire.connect((LOOP, node.port))
             self.addCleanup(wire.close)
             wire.sendall(request_bytes(node, "/rpc/probe/much", token, body))
-            greedy.append(wire)
+
+        for _ in range(80):  # 80 times 15 MiB, were there no bound
+            ask_without_reading()
         until(lambda: node.metric("p2p_rpc_requests_total", service="probe", method="much") >= 80 or node.ended(),
               "all were run", 60)
         peak = node.status_kb("VmHWM")
@@ -131,7 +133,12 @@ class Slow(Hostile):
         self.assertEqual(node.call("probe/add", {"a": 1}), 11)
         # Who reads finds room again: those lose theirs that do not.
         until(lambda: node.rpc("probe/much", {"mib": 15}).status == 200 or node.ended(), "room for a large result", 60)
-        self.assertGreater(node.metric("p2p_http_rejected_total", reason="full"), 0)
+
+        def one_was_closed():  # so many of the 80 may have been refused at once that there is still room
+            ask_without_reading()
+            return node.metric("p2p_http_rejected_total", reason="full") > 0
+
+        until(one_was_closed, "a client that does not read loses its connection", 60)
         node.wait_log("this connection had the most")
 
 
