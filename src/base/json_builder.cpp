@@ -99,13 +99,15 @@ bool Builder::on_int64(std::int64_t number, Text digits, Code& code) {
   return count_value(code) && push(Value(number));
 }
 
-bool Builder::on_uint64(std::uint64_t, Text, Code& code) { return refuse("an integer beyond 64 bits", code); }
+bool Builder::on_uint64(std::uint64_t, Text, Code& code) {
+  return refuse("an integer beyond signed 64 bits", code);
+}
 
 // The parser's own double may be wrong in the last digit, so the digits are parsed again.
 bool Builder::on_double(double rounded, Text digits, Code& code) {
   if (digits.size() > limits_.number)
     return refuse(fmt::format("a number of more than {} characters", limits_.number), code);
-  if (is_integer(digits)) return refuse("an integer beyond 64 bits", code);
+  if (is_integer(digits)) return refuse("an integer beyond signed 64 bits", code);
   double number = 0;
   const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), number);
   if (read.ec == std::errc::result_out_of_range) {

@@ -77,7 +77,7 @@ def _text(value: str) -> str:
 def _integer(value: int) -> int:
     if LEAST <= value <= MOST:
         return value
-    raise misfit("an integer of more than 64 bits cannot be sent")
+    raise misfit("an integer beyond signed 64 bits cannot be sent")
 
 
 def _number(value: float) -> float:

@@ -80,7 +80,7 @@ class Sendable(unittest.TestCase):
             ({"rows": [1, 2, 1j]}, "rows[2]: complex cannot be sent"),
             ([Decimal("nan")], "[0]: Decimal cannot be sent"),
             ([{"a": float("nan")}], "[0].a: nan cannot be sent"),
-            ({"n": 2**63}, "n: an integer of more than 64 bits cannot be sent"),
+            ({"n": 2**63}, "n: an integer beyond signed 64 bits cannot be sent"),
             ({(1, 2): "a"}, "the key (1, 2) cannot be written as text"),
             ({1: "a", "1": "b"}, "two keys are the same as text"),
             (Row, "type cannot be sent"),
