@@ -65,8 +65,7 @@ Result<bool> CallRouter::is_remote(std::string_view text, const MethodPath& path
   if (is_local) return false;
   const CatalogueViewPtr view = parts_.catalogue();
   const std::string method = path.text();
-  return std::ranges::any_of(view->nodes_offering(method), [](const auto* node) { return !node->self; }) ||
-         !view->nodes_without_catalogue().empty() ||
+  return view->is_offered_by_others(method) || !view->nodes_without_catalogue().empty() ||
          !view->awaited.reason(method, parts_.home.clock().coarse_now()).empty();
 }
 

@@ -86,6 +86,10 @@ CatalogueView::Nodes CatalogueView::nodes_offering(std::string_view path) const 
   return all;
 }
 
+bool CatalogueView::is_offered_by_others(std::string_view path) const {
+  return std::ranges::any_of(nodes_offering(path), [](const Node* node) { return !node->self; });
+}
+
 const OfferedMethod* CatalogueView::describe(std::string_view path) const {
   const auto found = methods_.find(path);
   if (found == methods_.end()) return nullptr;

@@ -108,6 +108,7 @@ class CatalogueView {
 
   /// The nodes that offer `path` ("service/method"), sorted by id.
   [[nodiscard]] Nodes nodes_offering(std::string_view path) const;
+  [[nodiscard]] bool is_offered_by_others(std::string_view path) const;
   /// The description that most nodes give; null when no node offers the method.
   [[nodiscard]] const OfferedMethod* describe(std::string_view path) const;
   /// Whether `result`, which `node` gave for `path`, means failure.

@@ -118,12 +118,26 @@ void RoutedRemoteCall::retry_when_catalogue_arrives(Error why) {
                                });
 }
 
+/// For a call that would have stayed here, had it not waited for other nodes. `elsewhere` says only that none of them
+/// offers the method; here its service may be stopped, or may have started meanwhile.
+Error RoutedRemoteCall::error_of_this_node(Error elsewhere) {
+  const MethodPath& path = request_.call.path;
+  RPCMethods& rpc = router_.parts_.rpc;
+  if (rpc.find_public(path) != nullptr)
+    return {Errc::unavailable, path_ + " has only just started", Value{{"retry_after", 1}, {"sent", false}}};
+  Error here = rpc.check(path, Value::object()).error();
+  const bool only_others_have_the_service = router_.correct_missing_name(here, path).code() != here.code();
+  return only_others_have_the_service ? std::move(elsewhere) : std::move(here);
+}
+
 /// Errors have an order: an unknown method or wrong parameters are reported before an unknown node.
 void RoutedRemoteCall::finish_without_node(Error why) {
   const MethodPath& path = request_.call.path;
   const bool offered = router_.parts_.rpc.find_public(path) != nullptr;
-  if (why.code() == Errc::node_not_found &&
-      (offered || router_.parts_.catalogue()->nodes_offering(path_).empty())) {
+  const bool offered_elsewhere = router_.parts_.catalogue()->is_offered_by_others(path_);
+  if (why.code() == Errc::method_not_found && !offered_elsewhere && runs_here(target_, router_.parts_.self))
+    return finish_failed(error_of_this_node(std::move(why)));
+  if (why.code() == Errc::node_not_found && (offered || !offered_elsewhere)) {
     Value params = params_.empty() ? Value::object() : json::parse(params_).value_or(Value::object());
     if (auto checked = router_.parts_.rpc.check(path, std::move(params)); !checked)
       why = std::move(checked.error());

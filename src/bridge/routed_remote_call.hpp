@@ -40,6 +40,7 @@ class RoutedRemoteCall final : public RoutedCall, private RemoteListener {
   void retry_when_catalogue_arrives(Error why);
   void finish_failed(Error why);
   void finish_without_node(Error why);
+  [[nodiscard]] Error error_of_this_node(Error elsewhere);
   [[nodiscard]] bool retry_on_other_node(const Error& error);
   [[nodiscard]] bool may_run_twice(const Error& error) const;
   void remote_ended(Result<Value> result, std::int64_t age_ns) override;

@@ -190,7 +190,24 @@ TEST_F(RoutedRemoteCallTest, a_call_waits_up_to_a_second_for_a_catalogue_that_is
   placement_.nodes.clear();
   call(late);
   node_.executor.advance(1100ms);
-  EXPECT_EQ(late.response, "method_not_found: no node offers shop/get");
+  EXPECT_EQ(late.response, "service_not_found: no service shop") << "as if it had not waited";
+}
+
+TEST_F(RoutedRemoteCallTest, a_call_that_waited_for_other_nodes_is_told_what_became_of_the_method_here) {
+  cluster_.offer(false);
+  placement_.nodes.clear();
+  FakeCall started, mistyped, of_others;
+  call(started, "late/ask");
+  call(mistyped, "asker/asc");
+  call(of_others, "shop/nope");
+  const FakeService<RemoteCallingService> late{node_.registry, node_.runner, node_.log, "late"};
+  cluster_.offer();
+  pause();
+  ASSERT_EQ(started.responses + mistyped.responses + of_others.responses, 3);
+  EXPECT_EQ(started.error->code(), Errc::unavailable);
+  EXPECT_EQ(started.error->detail(), (Value{{"retry_after", 1}, {"sent", false}}));
+  EXPECT_EQ(mistyped.error->detail()["hint"], Value("did you mean asker/ask?"));
+  EXPECT_EQ(of_others.error->code(), Errc::method_not_found);
 }
 
 TEST_F(RoutedRemoteCallTest, a_method_that_is_awaited_is_unavailable_and_not_unknown) {
