@@ -2,8 +2,8 @@
 # demo. Included last by the top-level CMakeLists.txt.
 #
 # ctest starts what has the highest COST first, in a serial run too: quickest first is 1000 for the checks here, 100
-# for the unit tests (P2PFolder.cmake), 0 for what starts nodes. Without a COST ctest would put first what took longest
-# last time.
+# for the unit tests (P2PFolder.cmake), 0 for what starts nodes, or 5 if it takes so long that it would be left running
+# alone at the end. Without a COST ctest would put first what took longest last time.
 option(P2P_CHECKS "register the tests of text: includes, format, shell, documents" ON)
 option(P2P_RELEASE "register what is tested of the shipped flags alone: the demo, and how many instructions a call takes" OFF)
 

@@ -13,6 +13,7 @@ foreach(name seed rpc error_table json_rpc token secret_rotation auth audit refu
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")   # all that ran passed, some did not run
 endforeach()
 set_tests_properties(api.cluster_join api.stop PROPERTIES RESOURCE_LOCK port_8001)   # as `demo`
+set_tests_properties(api.threads_reload PROPERTIES COST 5)
 # A node with several loops: under ThreadSanitizer as well.
 set_tests_properties(api.threads api.threads_reload api.watchdog api.cache_loops PROPERTIES LABELS "api;threads")
 add_dependencies(p2p_threads p2p_admin)

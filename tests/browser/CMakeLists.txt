@@ -6,3 +6,4 @@ foreach(name dashboard bundle)
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")   # all that ran passed, some did not run
 endforeach()
+set_tests_properties(browser.dashboard PROPERTIES COST 5)   # see cmake/Checks.cmake
