@@ -5,7 +5,7 @@
 // its state, new calls wait, and if the successor fails it is started again.
 #include <algorithm>
 
-#include "base/passing_cause.hpp"
+#include "base/transient_error.hpp"
 #include "framework/service_registry.hpp"
 
 namespace p2p {
@@ -227,7 +227,7 @@ void ServiceRegistry::switch_to_candidate(Slot& at, bool rolled_back) {
   const bool is_reload = before != nullptr || at.halted != nullptr;
   at.reason.reset();
   if (!rolled_back) at.update_reason.reset();
-  if (!rolled_back) at.passing_failures = 0;
+  if (!rolled_back) at.transient_failures = 0;
   at.pending = false;
   at.applying.reset();
   at.handed_over_state = Value();
@@ -413,7 +413,7 @@ void ServiceRegistry::restart_halted(Slot& at, Activity how) {
 void ServiceRegistry::reject(Slot& at, FailureReason reason) {
   const bool rests = at.running == nullptr && at.halted != nullptr;
   // Not while the previous version is started again: each try would stop it.
-  const bool passes = !rests && names_passing_cause(reason.message);
+  const bool passes = !rests && names_transient_error(reason.message);
   if (passes) reason.message += "; it is tried again until this has passed";
   const std::optional<FailureReason>& last = at.running != nullptr ? at.update_reason : at.reason;
   if (!passes || !last || last->message != reason.message) {  // else it has been reported already
@@ -423,8 +423,8 @@ void ServiceRegistry::reject(Slot& at, FailureReason reason) {
                                                        : "");
     if (hooks_.loaded) hooks_.loaded(at.service, {}, false);
   }
-  at.passing_failures = passes ? at.passing_failures + 1 : 0;
-  if (passes) try_again(at, back_off(at.passing_failures - 1, 60));
+  at.transient_failures = passes ? at.transient_failures + 1 : 0;
+  if (passes) try_again(at, back_off(at.transient_failures - 1, 60));
   notify_changed(at);
   if (at.running != nullptr || rests) {
     if (at.candidate == nullptr && !rests) at.step.clear();
@@ -460,7 +460,7 @@ void ServiceRegistry::schedule_restart(Slot& at, FailureReason reason) {
   const auto window = at.restart_policy.window + at.restart_policy.max_failures * at.start_timeout;
   std::erase_if(at.failures, [&](Instant when) { return now - when > window; });
   at.failures.push_back(now);
-  if (at.failures.size() >= most_failures && !names_passing_cause(reason.message)) {
+  if (at.failures.size() >= most_failures && !names_transient_error(reason.message)) {
     reason.message +=
         "; given up after " + std::to_string(most_failures) + " tries: fix the service, then reload it";
     return reject(at, std::move(reason));

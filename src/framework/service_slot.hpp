@@ -87,7 +87,7 @@ struct ServiceSlot {
   std::vector<Instant> failures;               ///< times of failed starts
   ServiceSettings::Restart restart_policy;     ///< limits for retries
   std::chrono::milliseconds start_timeout{0};  ///< of one start
-  std::size_t passing_failures = 0;  ///< in a row, for causes that pass by themselves (passing_cause.hpp)
+  std::size_t transient_failures = 0;  ///< in a row, for causes that pass by themselves (transient_error.hpp)
   Executor::TimerId retry = 0;
   WallTime retry_at{};
   bool is_retry = false;  ///< the next version offered is the retry that was requested

@@ -29,7 +29,7 @@ int cores_by_affinity(int all) {
 }  // namespace
 
 int compilers_at_once(const MachineLoad& load, int running) noexcept {
-  const int others = std::max(0, load.wanting - running);
+  const int others = std::max(0, load.runnable - running);
   const int idle = std::min(load.cores - others, static_cast<int>(std::lround(load.allowed)));
   const auto fitting = [](std::uint64_t memory) {
     return static_cast<int>(std::min<std::uint64_t>(memory / memory_of_compiler, max_compilers));
@@ -40,7 +40,7 @@ int compilers_at_once(const MachineLoad& load, int running) noexcept {
   return std::clamp(count, 1, max_compilers);
 }
 
-int wanting_in(std::string_view loadavg) noexcept {
+int runnable_in(std::string_view loadavg) noexcept {
   std::size_t place = 0;
   for (int i = 0; i < 3 && place != loadavg.npos; ++i) place = loadavg.find(' ', place + 1);
   return place == loadavg.npos ? 0 : static_cast<int>(number_at(loadavg, place));
@@ -51,7 +51,7 @@ MachineLoad read_machine_load(const ContainerLimits& limits) {
   load.cores = static_cast<int>(std::max(1L, ::sysconf(_SC_NPROCESSORS_ONLN)));
   load.allowed = cores_by_affinity(load.cores);
   if (limits.cores > 0) load.allowed = std::min(load.allowed, limits.cores);
-  load.wanting = wanting_in(read_text("/proc/loadavg")) - 1;  // without the thread that reads it
+  load.runnable = runnable_in(read_text("/proc/loadavg")) - 1;  // without the thread that reads it
   const std::string memory = read_text("/proc/meminfo");
   const std::size_t place = memory.find("MemAvailable:");
   load.free_memory = place == memory.npos ? 0 : number_at(memory, place + 13) * 1024;

@@ -9,7 +9,7 @@ namespace p2p {
 struct MachineLoad {
   int cores = 1;       ///< of the machine
   double allowed = 1;  ///< how many of them this process may use: affinity, limits of its container
-  int wanting = 0;     ///< processes and threads that run or wait for a core, our compilers included
+  int runnable = 0;    ///< processes and threads that run or wait for a core, our compilers included
   std::uint64_t free_memory = 0;   ///< bytes
   std::uint64_t memory_limit = 0;  ///< of the container, in bytes; 0: none
 };
@@ -23,7 +23,7 @@ inline constexpr int max_compilers = 64;
 
 /// How many processes want a core, by /proc/loadavg: 3 for "0.20 0.18 0.12 3/80 11206". Unlike the averages before it,
 /// the figure is of this moment.
-[[nodiscard]] int wanting_in(std::string_view loadavg) noexcept;
+[[nodiscard]] int runnable_in(std::string_view loadavg) noexcept;
 
 /// Limits of a container, as they are known to the node; 0: none.
 struct ContainerLimits {

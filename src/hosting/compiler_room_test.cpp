@@ -31,9 +31,9 @@ TEST(CompilerRoom, each_more_needs_free_memory) {
 }
 
 TEST(CompilerRoom, reads_how_many_processes_want_a_core) {
-  EXPECT_EQ(wanting_in("0.20 0.18 0.12 3/80 11206\n"), 3);
-  EXPECT_EQ(wanting_in(""), 0);
-  EXPECT_EQ(wanting_in("0.20 0.18"), 0);
+  EXPECT_EQ(runnable_in("0.20 0.18 0.12 3/80 11206\n"), 3);
+  EXPECT_EQ(runnable_in(""), 0);
+  EXPECT_EQ(runnable_in("0.20 0.18"), 0);
   const MachineLoad now = read_machine_load({0.5, 1000});
   EXPECT_GE(now.cores, 1);
   EXPECT_LE(now.allowed, 0.5);

@@ -5,8 +5,8 @@
 #include <map>
 #include <system_error>
 
-#include "base/passing_cause.hpp"
 #include "base/read_text.hpp"
+#include "base/transient_error.hpp"
 #include "hosting/compile_error.hpp"
 #include "hosting/helper_sources.hpp"
 #include "hosting/library.hpp"
@@ -314,7 +314,7 @@ std::string output_of(const std::string& work, std::size_t command) {
 /// Why the disk with the state directory is no place for a build, if it is none: the messages of compilers and pip, which
 /// would say so, are on the same disk.
 std::string trouble_of_state(const std::string& folder) {
-  const std::string trouble = disk_trouble(folder, room_for_build);
+  const std::string trouble = disk_error(folder, room_for_build);
   return trouble.empty() ? trouble : "the state directory cannot be written: " + trouble;
 }
 

@@ -3,9 +3,9 @@
 #include <limits>
 #include <utility>
 
-#include "base/passing_cause.hpp"
 #include "base/pool_job.hpp"
 #include "base/read_text.hpp"
+#include "base/transient_error.hpp"
 
 namespace p2p {
 
@@ -90,7 +90,7 @@ void SdkHeaderMaker::on_made(const std::string& key, std::shared_ptr<const SdkHe
     header_ = std::move(header);
     return log_.debug("Hosting", "the SDK's header is precompiled: services compile in less time");
   }
-  if (!names_passing_cause(why)) failed_ = key;  // else the next builds try again
+  if (!names_transient_error(why)) failed_ = key;  // else the next builds try again
   log_.warn("Hosting", "the SDK's header cannot be precompiled, so services take longer to compile: {}", why);
 }
 

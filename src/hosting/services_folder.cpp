@@ -5,9 +5,9 @@
 #include <system_error>
 #include <utility>
 
-#include "base/passing_cause.hpp"
 #include "base/pool_job.hpp"
 #include "base/text_encoding.hpp"
+#include "base/transient_error.hpp"
 #include "base/trimmed.hpp"
 #include "hosting/folder_check.hpp"
 #include "hosting/new_service.hpp"
@@ -200,17 +200,15 @@ void ServicesFolder::try_again(const Folder& at) {
 void ServicesFolder::watch_disk(bool was_full) {
   if (disk_timer_ != 0 || stopped_) return;
   disk_timer_ = loop_.post_at(loop_.clock().now() + disk_interval, [this, was_full] {
-    const auto has_room = [state = settings_.state_dir] {
-      return disk_trouble(state, room_for_build).empty();
-    };
-    run_on_pool(loop_, alive_, has_room, [this, was_full](bool is_well) {
+    const auto has_room = [state = settings_.state_dir] { return disk_error(state, room_for_build).empty(); };
+    run_on_pool(loop_, alive_, has_room, [this, was_full](bool is_writable) {
       disk_timer_ = 0;
       std::vector<const Folder*> waiting;
       for (const auto& [name, at] : folders_)
         if (const ServiceSlot* slot = registry_.find_folder(name);
-            slot != nullptr && slot->passing_failures > 0)
+            slot != nullptr && slot->transient_failures > 0)
           waiting.push_back(at.get());
-      if (!is_well && !waiting.empty()) return watch_disk(true);
+      if (!is_writable && !waiting.empty()) return watch_disk(true);
       if (!was_full) return;
       for (const Folder* at : waiting) try_again(*at);
     });

@@ -8,8 +8,8 @@
 #include <system_error>
 #include <utility>
 
-#include "base/passing_cause.hpp"
 #include "base/pool_job.hpp"
+#include "base/transient_error.hpp"
 #include "hosting/compile_error.hpp"
 #include "hosting/library.hpp"
 #include "hosting/main_files.hpp"
@@ -385,7 +385,7 @@ void ServicesFolder::on_failure(Folder& at, FailureReason reason) {
   else
     at.code.clear();
   at.lacks_header = lacks_header(reason);
-  if (names_passing_cause(reason.message)) watch_disk();
+  if (names_transient_error(reason.message)) watch_disk();
   registry_.report_failure(at.name, std::move(reason));
   on_work_done(at);
 }

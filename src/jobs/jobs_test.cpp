@@ -81,7 +81,7 @@ TEST_F(JobsTest, after_a_restart_a_command_is_followed_and_not_started_again) {
   EXPECT_EQ(cluster_.remote.sent.back().path, "system/follow_command");
 }
 
-TEST_F(JobsTest, the_end_of_a_job_is_saved_once_the_disk_is_well) {
+TEST_F(JobsTest, the_end_of_a_job_is_saved_once_the_disk_has_room) {
   const std::string job = start();
   {
     const test_state::Blocked full(folder_.path() / "state/jobs" / (job + ".json"));

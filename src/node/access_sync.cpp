@@ -8,7 +8,7 @@
 
 #include "auth/access_table.hpp"
 #include "base/json.hpp"
-#include "base/passing_cause.hpp"
+#include "base/transient_error.hpp"
 
 namespace p2p {
 namespace {
@@ -165,7 +165,7 @@ void AccessSync::cluster_changed(const ClusterViewPtr& view) {
     is_fetching_ = false;
     if (fetched) return failed_sources_.clear();
     failed_sources_.insert(id);
-    try_again(names_passing_cause(fetched.error().message()) ? retry_of_own : retry_of_others);
+    try_again(names_transient_error(fetched.error().message()) ? retry_of_own : retry_of_others);
   });
 }
 

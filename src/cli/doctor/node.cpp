@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/json.hpp"
-#include "base/passing_cause.hpp"
+#include "base/transient_error.hpp"
 #include "cli/cells.hpp"
 #include "cli/waiting.hpp"
 #include "client/p2p_client.hpp"
@@ -147,7 +147,7 @@ void report_services(const Value& services, DoctorReport& report) {
                 service.first +
                     (update == nullptr ? " is " + status : " runs its old version, the new one fails") +
                     ": " + text_of_reason(reason),
-                names_passing_cause(text_of_reason(reason))
+                names_transient_error(text_of_reason(reason))
                     ? "remove this cause: the node then loads it by itself"
                     : "correct its files, they are loaded again at once; p2p_admin lint lists all errors");
   }

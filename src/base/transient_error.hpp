@@ -12,13 +12,13 @@ namespace p2p {
 
 /// Whether a message of this program, a compiler, pip or Python names such a cause: no room on a disk, a disk that is
 /// read-only or does not respond, no memory, descriptors or processes left, no network.
-[[nodiscard]] bool names_passing_cause(std::string_view message);
+[[nodiscard]] bool names_transient_error(std::string_view message);
 
 /// Whether it is a disk without room for this user.
 [[nodiscard]] bool names_full_disk(std::string_view message);
 
 /// "No space left on device" when the disk of this folder has less than `needed` bytes, "Read-only file system" when it
 /// is that; else empty. For programs whose own message did not fit on the disk either.
-[[nodiscard]] std::string disk_trouble(const std::string& folder, std::uint64_t needed);
+[[nodiscard]] std::string disk_error(const std::string& folder, std::uint64_t needed);
 
 }  // namespace p2p

@@ -1,4 +1,4 @@
-#include "base/passing_cause.hpp"
+#include "base/transient_error.hpp"
 
 #include <algorithm>
 #include <array>
@@ -9,7 +9,7 @@
 
 namespace p2p {
 
-bool names_passing_cause(std::string_view message) {
+bool names_transient_error(std::string_view message) {
   constexpr std::array causes = std::to_array<std::string_view>({
       "No space left on device", "Read-only file system", "Disk quota exceeded", "Input/output error",
       "Stale file handle", "oo many open files", "Cannot allocate memory", "Resource temporarily unavailable",
@@ -23,7 +23,7 @@ bool names_full_disk(std::string_view message) {
   return message.contains("No space left on device") || message.contains("Disk quota exceeded");
 }
 
-std::string disk_trouble(const std::string& folder, std::uint64_t needed) {
+std::string disk_error(const std::string& folder, std::uint64_t needed) {
   struct statvfs disk{};
   if (::statvfs(folder.c_str(), &disk) != 0) return {};
   if ((disk.f_flag & ST_RDONLY) != 0) return std::generic_category().message(EROFS);
