@@ -55,7 +55,7 @@ Error MemoryBudget::refuse(std::size_t message) {
 
 Error out_of_memory() {
   MemoryBudget::process().count_refusal();
-  return {Errc::overloaded, "the memory ran out during the call",
+  return {Errc::overloaded, "the memory ran out during the call; try again later, or with less data at once",
           Value{{"retry_after", 1}, {"reason", "memory"}}};
 }
 

@@ -208,7 +208,7 @@ void ServiceHost::on_response(std::int64_t id, Result<Value> result) {
       std::erase_if(detail.make_object(), [](const Member& member) { return member.first == "traceback"; });
       result = fail(result.error().code(), result.error().message(), detail.size() > 0 ? detail : Value());
     }
-  if (!result) result = fail(without_may_have_run(std::move(result.error())));
+  if (!result) result = fail(as_error_of_method(std::move(result.error())));
   call->on_response(std::move(result));
 }
 

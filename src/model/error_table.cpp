@@ -60,8 +60,10 @@ constexpr std::array table{
                "timeout; if "
                "it hangs, look at the service in /local/services."},
     ErrorEntry{Errc::overloaded, "overloaded", "Overloaded", -32006, 503, 3, true,
-               "The node is at a limit of calls, connections or memory and did not process this request.",
-               "Retry after the time in Retry-After. If it persists, look at p2p_rpc_inflight and "
+               "The node is at a limit of calls, connections or memory, or the method is.",
+               "Retry after the time in Retry-After; a write only if `sent` is false, since otherwise it may "
+               "have run. "
+               "If it persists, look at p2p_rpc_inflight and "
                "p2p_http_rejected_total in /metrics, and spread the load."},
     ErrorEntry{Errc::draining, "draining", "Draining", -32007, 503, 3, true,
                "The node finishes running calls and accepts no new ones: it is shutting down or was drained.",
@@ -86,7 +88,7 @@ constexpr std::array table{
         "The service cannot run methods now: it failed to load, crashed during this call, is restarting, or "
         "waits for a service it depends on; or this node does not know yet what the others offer.",
         "GET /local/services shows its state and the last error, with the file of the build log if it did "
-        "not compile."},
+        "not compile. Retry a write only if `sent` is false."},
     ErrorEntry{
         Errc::audit_unavailable, "audit_unavailable", "Audit log unavailable", -32013, 503, 3, false,
         "The call must be recorded in the audit log, which cannot be written. It was not run, unless sent is "

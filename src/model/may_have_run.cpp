@@ -21,8 +21,10 @@ Error with_may_have_run(Error error, bool may_have_run) {
   return error;
 }
 
-Error without_may_have_run(Error error) {
+Error as_error_of_method(Error error) {
   if (!error.detail().is_object() || error.detail().find("sent") == nullptr) return error;
+  if (error.code() == Errc::overloaded || error.code() == Errc::draining)
+    return with_may_have_run(std::move(error), true);
   Value detail = error.detail();
   std::erase_if(detail.make_object(), [](const Member& member) { return member.first == "sent"; });
   return {error.code(), error.message(), std::move(detail)};

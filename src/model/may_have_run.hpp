@@ -5,7 +5,8 @@
 //   absent   it has run, and the error is its own
 //
 // The one who refuses or ends a call sets it, for errors with HTTP status 502, 503 and 504: clients repeat these.
-// Errors that leave a method lose it, since it may be about a call that the method has made.
+// In an error that leaves a method it is about a call that the method has made, or about its lack of memory. There it is
+// removed, or becomes true for `overloaded` and `draining`: without it these mean that the method refuses the call itself.
 #pragma once
 
 #include <optional>
@@ -22,6 +23,6 @@ namespace p2p {
 
 /// Sets the member, unless the code has none.
 [[nodiscard]] Error with_may_have_run(Error error, bool may_have_run);
-[[nodiscard]] Error without_may_have_run(Error error);
+[[nodiscard]] Error as_error_of_method(Error error);
 
 }  // namespace p2p

@@ -78,8 +78,8 @@ struct HttpResponse {
   bool close = false;  ///< close the connection after this response
   /// `headers` is complete: the server's constant headers, such as Cache-Control, are left out.
   bool has_all_headers = false;
-  bool asks_to_repeat =
-      false;  ///< the method itself refused for the moment: an Idempotency-Key does not keep it
+  /// The method itself refused for the moment: an Idempotency-Key does not keep it.
+  bool asks_to_repeat = false;
 };
 
 /// Notified of what ends a running request from outside.

@@ -122,7 +122,8 @@ void Watchdog::update_memory_budget(Instant at) {
   if (refused == reported_refusals_ || at - memory_warned_ < between_memory_warnings) return;
   memory_warned_ = at;
   log_.warn("Watchdog",
-            "{} times there was not enough memory for a call, which then got an error; {} MiB are free",
+            "{} times there was not enough memory for a call, which then got an error; {} MiB are free; "
+            "give the node more memory, or ask for less at once",
             refused - std::exchange(reported_refusals_, refused), room_.memory_bytes.value_or(0) >> 20);
 }
 

@@ -277,7 +277,7 @@ void CallRunner::end(CallRecord& record) {
 /// What a method's error says about having run may be about a call that the method has made.
 Error CallRunner::error_of(CallRecord& record, Error error) {
   if (std::exchange(record.is_node_error, false)) return error;
-  return without_may_have_run(std::move(error));
+  return as_error_of_method(std::move(error));
 }
 
 Result<Value> CallRunner::take_result(CallRecord& record) {

@@ -30,6 +30,11 @@ class Tally : public BaseService {
     ++sum_;
     throw Error(Errc::overloaded, "no room", Value{{"retry_after", 2.3}});
   }
+  SERVICE_METHOD(greedy, (), public = true, role = "viewer");
+  void greedy() {
+    ++sum_;
+    throw std::bad_alloc();
+  }
 
  private:
   std::int64_t sum_ = 0;
@@ -193,6 +198,13 @@ class Routes(NodeCase):
         for _ in range(2):
             self.assertEqual(self.keyed("busy", "tally/busy", {}).status, 503)
         self.assertEqual(self.sum(), before + 2)
+
+    def test_a_request_that_ran_out_of_memory_after_its_write_is_not_run_again(self):
+        before = self.sum()
+        for _ in range(2):
+            answer = self.keyed("greedy", "tally/greedy", {})
+            self.assertEqual((answer.status, answer.json["error"]["data"]["sent"]), (503, True))
+        self.assertEqual(self.sum(), before + 1)
 
     def test_an_invalid_idempotency_key_is_refused_on_calls_and_ignored_elsewhere(self):
         for key in ("k" * 65, "a b", "\u00e9", ""):

@@ -50,7 +50,8 @@ class Threads:
     def run(self, function: Callable[..., Any], /, *args: Any, **named: Any) -> Job:
         """Runs `function` in a thread, with the caller's `context()`. Raises RpcError when too many jobs wait."""
         if self._jobs.qsize() >= MOST_WAITING:
-            raise RpcError(Errc.overloaded, f"{MOST_WAITING} jobs are already waiting for a thread; retry later")
+            message = f"{MOST_WAITING} jobs are already waiting for a thread; retry later"
+            raise RpcError(Errc.overloaded, message, {"retry_after": 1, "sent": True})
         job, context = Job(loop=self._loop), contextvars.copy_context()
         self._jobs.put((job, lambda: context.run(function, *args, **named)))
         job.lost = self._replace
