@@ -9,6 +9,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/write.hpp>
 
+#include "base/empty_buffer.hpp"
 #include "gossip/stream_framer.hpp"
 #include "net/native.hpp"
 
@@ -110,7 +111,7 @@ class StreamTransport::Stream final : public std::enable_shared_from_this<Stream
                       [last, self = shared_from_this()](const boost::system::error_code& error, std::size_t) {
                         if (self->owner_ == nullptr) return;
                         if (error) return self->fail(unreachable(self->peer_, error));
-                        self->output_ = {};
+                        empty_buffer(self->output_, 0);
                         if (last) return self->end();
                         self->read();
                       });

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/empty_buffer.hpp"
 #include "service_layer/gzip.hpp"
 
 namespace p2p {
@@ -82,7 +83,7 @@ class Idempotency::Entry final : public HttpExchange {
   void drop_response() {
     count_bytes(-1);
     not_kept_reason = reason_no_room;
-    for (std::string* text : {&content_type, &headers, &body}) *text = std::string();
+    for (std::string* text : {&content_type, &headers, &body}) empty_buffer(*text, 0);
     count_bytes(1);
   }
   void count_bytes(int sign) {

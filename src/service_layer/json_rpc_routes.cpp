@@ -128,7 +128,7 @@ class Batch final : public HttpExchangeListener {
   void cancel_rest() {
     too_large_ = true;
     ++api_.limit_hits.result;
-    for (const auto& entry : entries_) entry->response = std::string();
+    for (const auto& entry : entries_) empty_buffer(entry->response, 0);
     for (const auto& entry : entries_)
       if (!entry->done && !entry->notification) api_.rpc.cancel(*entry);
   }

@@ -17,6 +17,10 @@ MEMBERS = """
         return "x" * (mib << 20)
 
     @method()
+    async def some(self, size: int) -> str:
+        return "x" * size
+
+    @method()
     async def length(self, text: str) -> int:
         return len(text)
 """
@@ -55,6 +59,12 @@ class GivenBack(ClusterCase):
                 client = stack.enter_context(contextlib.closing(http.client.HTTPConnection(LOOP, self.first.port, timeout=60)))
                 answer = exchange(client, "POST", "/rpc/large/much", {"params": {"mib": 10}}, token)
                 self.assertGreater(len(answer.body), 10 << 20)
+
+    def test_responses_that_are_dropped_for_their_idempotency_keys_are_freed(self):
+        with self.returns(30, self.first.pid):
+            for key in range(100):
+                answer = self.first.rpc("large/some", {"size": 900_000}, headers={"Idempotency-Key": str(key)})
+                self.assertGreater(len(answer.body), 900_000)
 
     def test_links_between_nodes_and_to_services_hold_nothing_of_large_results(self):
         worker = self.worker(self.first)
