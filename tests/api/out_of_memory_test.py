@@ -36,7 +36,18 @@ PYTHON = """
     async def late_text(self, mib: int) -> str:
         await asyncio.sleep(0.5)
         return "x" * (mib << 20)
+
+    @method(timeout=600)
+    async def held_text(self, mib: int) -> str:
+        text = "x" * (mib << 20)
+        await asyncio.sleep(0.5)
+        return text
 """
+
+
+def resident_mib(pid):
+    with open(f"/proc/{pid}/status", encoding="ascii") as status:
+        return next(int(line.split()[1]) // 1024 for line in status if line.startswith("VmRSS"))
 
 
 def as_list(document):
@@ -114,15 +125,16 @@ class ManyAtOnce(NodeCase):
 
     def test_a_python_service_survives_fifty_results_of_10_mb_at_once(self):
         pid = self.node.call("snake/pid")
-        for method in ("text", "text_of_thread", "late_text"):
+        for method in ("text", "text_of_thread", "late_text", "held_text"):
             with self.subTest(method):
                 ended = outcomes(self.node, "snake/" + method, 50, mib=10)
                 fine = {(200, None), (503, "overloaded")}
-                if method == "late_text":  # all are made at once: some methods end with MemoryError
+                if method == "held_text":  # all are made at once: some methods end with MemoryError
                     fine.add((500, "method_failed"))
                 self.assertLessEqual(ended.keys(), fine, ended)
-                self.assertGreater(ended[200, None], 4 if method == "late_text" else 40, ended)
+                self.assertGreater(ended[200, None], 4 if method == "held_text" else 40, ended)
                 self.assertEqual(self.node.call("snake/pid"), pid)
+                until(lambda: resident_mib(pid) < 100, lambda: f"it still holds {resident_mib(pid)} MiB")
 
 
 if __name__ == "__main__":

@@ -1,8 +1,8 @@
 """Connection: the socket to the node. Each frame is a length of 4 bytes, followed by that many bytes of JSON.
 
 It reads into a buffer of its own, because the one of 256 KiB that asyncio would allocate for each read costs more than
-the rest of a call. All frames of one loop iteration are written together. Large ones are passed on in pieces as the node
-reads them: asyncio would copy them whole.
+the rest of a call. All frames of one loop iteration are written together. Large ones go straight to the socket as the node
+reads them: asyncio would copy them, and leave half a frame behind when it finds no memory for that.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ import asyncio
 import collections
 import json
 import re
+import socket
 from typing import Any, Callable, cast
 
 from .room import Room
@@ -18,7 +19,6 @@ from .rpc_error import Errc, RpcError
 
 LIMIT = 16 * 1024 * 1024  # bytes of one frame, in both directions
 BUFFER = 64 * 1024
-PIECE = 256 * 1024
 CROWDED = LIMIT  # bytes that the node has not read; above it no further method begins
 MOST_UNREAD = 4 * LIMIT  # above it large results are refused: of methods that had begun before
 HEAD = 4
@@ -41,22 +41,33 @@ class Connection(asyncio.BufferedProtocol):
         self._unread: collections.deque[bytes | memoryview] = collections.deque()  # waits until the node reads
         self._unread_size = 0
         self.room = Room()
-        self.writable = True  # False while the node does not read; then messages that can wait should not be sent
+        self._paused = False  # asyncio's buffer is full
+        self._watches_socket = False  # for room for _unread
         self.drained: Callable[[], None] = lambda: None  # called when it becomes writable again
 
     def connection_made(self, transport: Any) -> None:
         self._loop = asyncio.get_running_loop()
         self._transport = transport
+        self._socket: socket.socket = transport.get_extra_info("socket").dup()  # asyncio lets nobody else watch its own
 
     def connection_lost(self, exc: Exception | None) -> None:
+        self._close_socket()
         self._lost(exc)
 
+    def _close_socket(self) -> None:
+        self._watch_socket(False)
+        self._socket.close()
+
+    @property
+    def writable(self) -> bool:
+        """False while the node does not read; then messages that can wait should not be sent."""
+        return not (self._paused or self._unread or self._transport.is_closing())
+
     def pause_writing(self) -> None:
-        self.writable = False
+        self._paused = True
 
     def resume_writing(self) -> None:
-        self.writable = True
-        self._write_unread()
+        self._paused = False
         if self.writable:
             self.drained()
 
@@ -78,7 +89,7 @@ class Connection(asyncio.BufferedProtocol):
             self._flush()
 
     def _flush(self) -> None:
-        if self._waiting > PIECE or self._unread:
+        if self._waiting > BUFFER or self._unread:
             self._unread += self._frames
             self._unread_size += self._waiting
             self._frames, self._waiting = [], 0
@@ -88,20 +99,44 @@ class Connection(asyncio.BufferedProtocol):
             self._transport.write(b"".join(frames))
 
     def _write_unread(self) -> None:
-        while self._unread and self.writable:
-            frame = self._unread.popleft()
-            if len(frame) > PIECE:
-                self._unread.appendleft(memoryview(frame)[PIECE:])
-            self._transport.write(frame[:PIECE])
-            self._unread_size -= min(len(frame), PIECE)
+        try:
+            while self._unread and not self._transport.get_write_buffer_size():  # earlier frames go first
+                sent = self._socket.send(self._unread[0])
+                self._unread_size -= sent
+                if sent < len(self._unread[0]):
+                    self._unread[0] = memoryview(self._unread[0])[sent:]
+                    break
+                self._unread.popleft()
+        except BlockingIOError:
+            pass
+        except OSError:  # the node has gone, which the transport reports
+            self._unread.clear()
+            self._unread_size = 0
+        if self._unread:
+            self._watch_socket(True)
         self.room.update(self._unread_size <= CROWDED)
+
+    def _watch_socket(self, watches: bool) -> None:
+        if watches and not self._watches_socket:
+            self._loop.add_writer(self._socket, self._on_room_in_socket)
+        elif self._watches_socket and not watches:
+            self._loop.remove_writer(self._socket)
+        self._watches_socket = watches
+
+    def _on_room_in_socket(self) -> None:
+        """Ends the watch, also if `_flush` has written the rest: others wait to be told."""
+        self._write_unread()
+        self._watch_socket(bool(self._unread))
+        if self.writable:
+            self.drained()
 
     def close(self) -> None:
         """Closes the connection after all frames have been written."""
         self._flush()
-        self.writable = False
         while self._unread:
             self._transport.write(self._unread.popleft())
+        self._unread_size = 0
+        self._close_socket()
         self._transport.close()
 
     def get_buffer(self, sizehint: int) -> memoryview:
@@ -133,6 +168,7 @@ class Connection(asyncio.BufferedProtocol):
         error["message"] = "the process has not enough memory for this message"
         answer = {"jsonrpc": "2.0", "id": int(found[1]), "error": error}
         if found[2] == b"result":
+            error["data"]["sent"] = True
             return answer
         self.send(json.dumps(answer))
         return {"method": "$/lost"}

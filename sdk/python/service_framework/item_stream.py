@@ -36,8 +36,8 @@ class ItemStream:
             await self._node.connection.room.wait()
 
     def _send(self, item: Any) -> None:
-        self._room -= 1
         self._node.notify("$/item", {"id": self._id, "items": [item]})
+        self._room -= 1
 
     async def send(self, items: AsyncGenerator[Any, None]) -> None:
         try:
@@ -67,13 +67,21 @@ class ItemStream:
             self._made.append(to_send(item, "item"))
             if not self._woken:  # one wake-up for all items that are made until it comes
                 self._woken = True
-                self._loop.call_soon_threadsafe(self._send_made)
+                self._loop.call_soon_threadsafe(self._send_early)
             most -= 1
             if not most or time.monotonic() > until:
                 return True
         return False
 
-    def _send_made(self) -> None:
+    def _send_early(self) -> None:
+        """While the generator continues. An item that cannot be sent stays, so that `send_from_thread` fails with it."""
         self._woken = False
+        try:
+            self._send_made()
+        except Exception:
+            self._woken = True  # no further attempts from here
+
+    def _send_made(self) -> None:
         while self._made and self._room and not self._node.connection.room.is_full:
-            self._send(self._made.popleft())
+            self._send(self._made[0])
+            self._made.popleft()

@@ -107,23 +107,26 @@ class Serving:
         return asyncio.run_coroutine_threadsafe(respond(), self._loop).result()  # before the thread makes another one
 
     async def _run(self, id: int, call: Call, method: Method, arguments: dict[str, Any]) -> None:
-        if self._node.connection.room.is_full:
-            await self._node.connection.room.wait()
-        self._respond(id, call, await method.function(**arguments))
+        room = self._node.connection.room
+        if room.is_full:
+            await room.wait()
+        self._respond(id, call, await room.pace(method.function(**arguments)))
 
     def _respond(self, id: int, call: Call, result: Any) -> None:
         if call.responded:  # by finish()
             return
         try:
             self._node.respond(id, to_send(result, "result"))
+            call.responded = True
+            return
         except MemoryError:
-            raise RpcError(
-                Errc.overloaded,
-                "the method has run, but its process has not enough memory for the result; raise limits.memory_mib in "
-                "service.toml, or return less at once",
-                {"retry_after": 1, "reason": "memory", "sent": True},
-            ) from None
-        call.responded = True
+            del result  # the error below waits for its turn, and must hold neither the result nor its copies
+        raise RpcError(
+            Errc.overloaded,
+            "the method has run, but its process has not enough memory for the result; raise limits.memory_mib in "
+            "service.toml, or return less at once",
+            {"retry_after": 1, "reason": "memory", "sent": True},
+        )
 
     def _end(self, id: int, work: asyncio.Future[Any]) -> None:
         call = self._running.pop(id, None)

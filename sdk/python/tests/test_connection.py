@@ -1,11 +1,13 @@
 import asyncio
 import json
 import os
+import socket
 import unittest
+import unittest.mock
 
 import fake_node  # noqa: F401
 from service_framework import Errc, RpcError
-from service_framework.connection import BUFFER, LIMIT, Connection
+from service_framework.connection import BUFFER, LIMIT, MOST_UNREAD, Connection
 
 
 def frame(message):
@@ -19,6 +21,9 @@ class Written:
     def __init__(self):
         self.pieces = []
         self.write = self.pieces.append
+
+    def get_extra_info(self, name):
+        return unittest.mock.Mock()
 
 
 class Frames(unittest.IsolatedAsyncioTestCase):
@@ -65,6 +70,25 @@ class Frames(unittest.IsolatedAsyncioTestCase):
         self.connection.send(os.fsdecode(b'"caf\xe9"'))
         await asyncio.sleep(0)
         self.assertEqual(transport.pieces[0][4:].decode(), '"caf\ufffd"')
+
+    async def test_large_frames_arrive_whole_and_are_refused_while_too_many_are_unread(self):
+        ours, theirs = socket.socketpair()
+        self.addCleanup(theirs.close)
+        theirs.setblocking(False)
+        loop = asyncio.get_running_loop()
+        await loop.create_unix_connection(lambda: self.connection, sock=ours)
+        messages = ["small"]
+        self.connection.send('"small"')
+        with self.assertRaises(MemoryError):
+            for letter in "abcdefghij":
+                self.connection.send(json.dumps(letter * (MOST_UNREAD // 6)))
+                messages.append(letter * (MOST_UNREAD // 6))
+        self.assertFalse(self.connection.writable)
+        self.connection.drained = self.connection.close
+        received = bytearray()
+        while more := await asyncio.wait_for(loop.sock_recv(theirs, 1 << 20), 60):
+            received += more
+        self.assertTrue(received == b"".join(map(frame, messages)))
 
     def test_a_message_over_the_limit_is_refused(self):
         with self.assertRaises(RpcError) as caught:

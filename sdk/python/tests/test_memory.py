@@ -68,8 +68,9 @@ class Memory(HostCase):
         self.assertEqual(len(self.node.quiet()), 25)
         self.assertLess(self.peak(), 300)
 
-    def test_results_of_methods_that_end_together_are_refused_above_a_limit(self):
-        self.assertIn(self.results("gather", 20, mib=10, count=20), range(5, 12))
+    def test_methods_that_would_end_together_continue_one_after_the_other(self):
+        self.assertEqual(self.results("gather", 20, mib=10, count=20), 20)
+        self.assertLess(self.peak(), 200)
 
     def test_without_memory_a_call_fails_and_the_process_goes_on(self):
         node = self.enterContext(FakeNode(SOURCE))

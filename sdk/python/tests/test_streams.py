@@ -45,6 +45,12 @@ class Streams(HostCase):
             yield from range(to)
 
         @service_method(stream=True)
+        def too_large(self):
+            yield 1
+            yield "x" * (17 << 20)
+            yield 3
+
+        @service_method(stream=True)
         async def spoil(self):
             yield 1
             yield complex(1)
@@ -128,6 +134,11 @@ class Streams(HostCase):
         id = self.begin("spoil")
         self.assertEqual(self.items(id, 1), [1])
         self.assertEqual(self.node.fails(id, Errc.method_failed).message, "item: complex cannot be sent")
+
+    def test_an_item_that_is_too_large_ends_the_stream_of_a_plain_generator(self):
+        id = self.begin("too_large")
+        self.assertEqual(self.items(id, 1), [1])
+        self.node.fails(id, Errc.too_large)
 
     def test_the_stream_of_another_service_is_read_with_credit(self):
         id = self.begin("read", most=100)
