@@ -21,7 +21,9 @@ bool AwaitedMethods::may_return(const CatalogueView& view, const Withdrawn& with
   if (node == nullptr || node->document == nullptr || !node->document->is_complete) return true;
   if (node->instance != withdrawn.instance) return true;
   const std::string_view service = path.substr(0, path.find('/'));
-  return std::ranges::any_of(node->document->failed_services,
+  const std::vector<std::string>& starting = node->document->starting_services;
+  return std::ranges::find(starting, service) != starting.end() ||
+         std::ranges::any_of(node->document->failed_services,
                              [&](const auto& failed) { return failed.first == service; });
 }
 
@@ -33,6 +35,10 @@ AwaitedMethods::AwaitedMethods(const CatalogueView& before, const CatalogueView&
     const auto known = last.missing_since_.find(node->id);
     missing_since_.emplace(node->id, known == last.missing_since_.end() ? now : known->second);
   }
+  for (const CatalogueView::Node& node : after.nodes())
+    if (!node.self && node.document != nullptr)
+      for (const std::string& service : node.document->starting_services)
+        if (!after.services().contains(service)) starting_.emplace(service, node.id);
   const auto is_offered = [&](std::string_view path) { return after.methods().contains(path); };
   for (const auto& [path, withdrawn] : last.withdrawn_)
     if (is_recent(withdrawn.at, now) && !is_offered(path) && may_return(after, withdrawn, path))
@@ -55,6 +61,8 @@ std::string AwaitedMethods::reason(std::string_view path, Instant now) const {
   if (std::string joining = reason_for_node(now); !joining.empty()) return joining;
   for (const auto& [node, since] : missing_since_)
     if (is_recent(since, now)) return "what " + node + " offers is not known here yet";
+  if (const auto starts = starting_.find(path.substr(0, path.find('/'))); starts != starting_.end())
+    return "its service is starting on " + starts->second;
   auto found = withdrawn_.find(path);
   if (found == withdrawn_.end()) {  // it may be a service, whose methods stand behind those of `service-2`
     const std::string methods = std::string(path) + '/';

@@ -1,8 +1,8 @@
 // AwaitedMethods: methods that no node offers at the moment, but that may be there again in a moment: this node is still
-// joining the cluster, or does not have the catalogue of another node yet, or the service or node that offered them
+// joining the cluster, or does not have the catalogue of another node yet, or their service starts on another node, or the service or node that offered them
 // restarts. Their callers get `unavailable` with a time to come back, not `method_not_found`.
 //
-// Part of each CatalogueView, and as immutable. Each of these states counts for `patience` only: a node that is gone for
+// Part of each CatalogueView, and as immutable. A service counts as starting while its node says so, the other states for `patience` only: a node that is gone for
 // good, or whose catalogue never comes, must not make each misspelt name look like a method.
 //
 // Threads: any.
@@ -46,6 +46,8 @@ class AwaitedMethods {
   Instant joining_since_{};                                    // zero: this node has joined
   std::map<std::string, Instant, std::less<>> missing_since_;  // nodes whose catalogue is missing, by id
   std::map<std::string, Withdrawn, std::less<>> withdrawn_;    // methods that were offered, by path
+  std::map<std::string, std::string, std::less<>>
+      starting_;  // services that run nowhere: a node that starts them
 };
 
 /// `unavailable` instead of an error that says that `path` is unknown, if it may be there soon; else `error`.

@@ -109,6 +109,21 @@ TEST_F(AwaitedMethodsTest, a_service_that_starts_later_than_its_node_is_awaited)
   EXPECT_NE(reason(), "") << "it was back before it was missed";
 }
 
+TEST_F(AwaitedMethodsTest, a_service_is_awaited_as_long_as_another_node_starts_it) {
+  auto starts = std::make_shared<CatalogueDocument>();
+  starts->hash = "starts";
+  starts->starting_services = {"shop"};
+  see({node("web-1", starts)});
+  now_ += 2 * AwaitedMethods::patience;
+  EXPECT_EQ(reason(), "its service is starting on web-1");
+  EXPECT_EQ(reason("shops/get"), "");
+  see({node("web-1", starts), node("web-2", offers({"get"}))});
+  EXPECT_EQ(reason("shop/sell"), "") << "its methods are known";
+  see({node("web-1", offers({"put"})), node("web-2", offers({"get"}))});
+  see({node("web-1", starts), node("web-2", offers({"get"}))});
+  EXPECT_NE(reason("shop/put"), "") << "it has crashed";
+}
+
 TEST_F(AwaitedMethodsTest, any_method_is_awaited_while_a_catalogue_is_missing) {
   see({node("web-1", nullptr)});
   EXPECT_EQ(reason(), "what web-1 offers is not known here yet");

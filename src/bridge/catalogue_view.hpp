@@ -63,6 +63,8 @@ struct CatalogueDocument {
   std::vector<OfferedService> services{};  ///< by name
   /// Services that do not run there, with the reason.
   std::vector<std::pair<std::string, std::string>> failed_services{};
+  /// Services that start there, or will be started again after a crash.
+  std::vector<std::string> starting_services{};
   std::vector<std::shared_ptr<const CatalogueDocument>> parts{};  ///< of one service each, by its name
   bool is_complete = true;                                        ///< false: parts were not received yet
   std::size_t weight = 0;                                         ///< approximate memory, in bytes

@@ -254,6 +254,15 @@ std::vector<std::pair<std::string, std::string>> read_failed_services(const Valu
   return services;
 }
 
+std::vector<std::string> read_starting_services(const Value& starting) {
+  std::vector<std::string> names;
+  if (!starting.is_array()) return names;
+  for (const Value& name : starting.as_array())
+    if (names.size() < CatalogueIndex::max_services && name.is_string() && is_service_name(name.as_string()))
+      names.push_back(name.as_string());
+  return names;
+}
+
 /// The text is kept too, and its schemas are in the methods.
 std::size_t weight_of(const CatalogueDocument& document, std::size_t text) {
   std::size_t weight = sizeof document + 2 * text;
@@ -341,12 +350,14 @@ std::string join_catalogues(const std::vector<CatalogueDocumentPtr>& parts, cons
 }
 
 std::string write_catalogue_index(const std::vector<CatalogueDocumentPtr>& parts,
-                                  const Value& failed_services) {
+                                  const Value& failed_services, std::vector<std::string> starting_services) {
   Value documents = Value::object();
   for (const CatalogueDocumentPtr& part : parts)
     documents.make_object().emplace_back(part->services.at(0).name, part->hash);
   Value index{{"documents", std::move(documents)}, {"v", 2}};
   if (failed_services.size() > 0) index.set("failed", failed_services);
+  starting_services.resize(std::min(starting_services.size(), CatalogueIndex::max_services - parts.size()));
+  if (!starting_services.empty()) index.set("starting", string_array(starting_services));
   return canonical_json(std::move(index));
 }
 
@@ -372,6 +383,7 @@ Result<CatalogueIndex> read_catalogue_index(std::string_view text) {
   if (std::ranges::adjacent_find(index.documents, {}, name_of) != index.documents.end())
     return invalid_catalogue("a service is listed twice");
   index.failed_services = read_failed_services((*root)["failed"]);
+  index.starting_services = read_starting_services((*root)["starting"]);
   return index;
 }
 

@@ -103,8 +103,10 @@ Result<void> CatalogueStore::add(const std::string& hash, std::string_view text,
     auto made = std::make_shared<CatalogueDocument>();
     made->hash = hash;
     made->failed_services = std::move(index->failed_services);
+    made->starting_services = std::move(index->starting_services);
     made->is_complete = index->documents.empty();
-    made->weight = sizeof *made + text.size() + index->documents.size() * weight_of_part;
+    made->weight = sizeof *made + text.size() +
+                   (index->documents.size() + made->starting_services.size()) * weight_of_part;
     made->text = std::make_shared<const std::string>(text);
     document = std::move(made);
     names = std::move(index->documents);

@@ -22,6 +22,7 @@ CatalogueDocumentPtr outdated(const CatalogueView::Node* node) {
   auto document = std::make_shared<CatalogueDocument>();
   document->hash = node->document->hash;
   document->failed_services = node->document->failed_services;
+  document->starting_services = node->document->starting_services;
   document->parts = node->document->parts;
   if (!node->document->services.empty()) document->parts = {node->document};
   document->is_complete = false;

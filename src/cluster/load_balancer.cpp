@@ -50,7 +50,8 @@ std::string text_of(const Target& target) {
 }
 
 Error dead_node_error(const ClusterMember& member) {
-  return {Errc::node_unreachable, member.id + " is " + std::string(status_name(member.status)),
+  return {Errc::node_unreachable,
+          member.id + (member.status == MemberStatus::left ? " has left" : " is dead"),
           Value{{"reason", "dead"}, {"sent", false}, {"node_id", member.id}}};
 }
 
@@ -67,7 +68,7 @@ Error no_candidate_error(const Target& target, const std::string& path,
   std::size_t listed = 0;
   for (const auto& [node, reason] : reasons)
     if (reason != "no_such_method" && listed++ < 3)
-      all += (all.empty() ? "" : ", ") + node + " is " + std::string(reason);
+      all += (all.empty() ? "" : ", ") + node + (reason == "left" ? " has " : " is ") + std::string(reason);
   if (listed == 0) return {Errc::method_not_found, "no node " + text_of(target) + " offers " + path};
   const Errc code = have("draining")   ? Errc::draining
                     : have("degraded") ? Errc::unavailable
@@ -133,7 +134,8 @@ LoadBalancer::CandidateNodes LoadBalancer::find_candidates(const Target& target,
     if (reason == "suspected") route.suspected.push_back(&load(member.id));
     // For a call to any node, dead nodes are no reason: what they offered is unknown.
     const bool is_redundant = reason == "dead" && target.kind == Target::Kind::any;
-    if (reason != "kind" && !reason.empty() && !is_redundant) reasons.emplace(member.id, reason);
+    if (reason != "kind" && !reason.empty() && !is_redundant)
+      reasons.emplace(member.id, member.status == MemberStatus::left ? "left" : reason);
   }
   route.error_if_none = no_candidate_error(target, path, reasons);
   return route;

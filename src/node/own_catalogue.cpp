@@ -24,8 +24,13 @@ void add_catalogue_problems(Value& services, const OwnCatalogue* catalogue) {
 }
 
 OwnCatalogue::OwnCatalogue(MethodRegistry& methods, Executor& loop, Log& log, ServiceDetails details,
-                           Changed changed)
-    : methods_(methods), loop_(loop), log_(log), details_(std::move(details)), changed_(std::move(changed)) {
+                           CountNodes nodes, Changed changed)
+    : methods_(methods),
+      loop_(loop),
+      log_(log),
+      details_(std::move(details)),
+      nodes_(std::move(nodes)),
+      changed_(std::move(changed)) {
   methods_.on_change([this, alive = alive_](std::string_view) {
     if (*alive) schedule_update();
   });
@@ -68,15 +73,24 @@ void OwnCatalogue::update() {
       parts.push_back(service.document);
   }
   report_problems(std::move(problems));
+  // That a service begins to start is not worth an announcement: it would delay the one that says that it runs.
+  std::vector<std::string> starting = starting_services(), still_starting;
+  std::ranges::set_intersection(starting_, starting, std::back_inserter(still_starting));
+  if (catalogue_hash(write_catalogue_index(parts, failed(), std::move(still_starting))) == index_hash_)
+    return;
+  starting_ = std::move(starting);
+  const std::string text = write_catalogue_index(parts, failed_, starting_);
   auto index = std::make_shared<CatalogueDocument>();
-  const std::string text = write_catalogue_index(parts, failed());
   index->hash = catalogue_hash(text);
-  if (index->hash == index_hash_) return;
-  if (const Result<CatalogueIndex> read = read_catalogue_index(text); read)  // as other nodes see it
-    index->failed_services = read->failed_services;
-  else
+  if (Result<CatalogueIndex> read = read_catalogue_index(text); read) {  // as other nodes see it
+    index->failed_services = std::move(read->failed_services);
+    index->starting_services = std::move(read->starting_services);
+  } else {
     log_.error("Cluster", "other nodes cannot call this node's services: {}", read.error().message());
-  if (!index_hash_.empty()) wait_ = std::min(4 * wait_, longest_wait);
+  }
+  const auto longest =
+      std::clamp(wait_per_node * static_cast<std::int64_t>(nodes_()), first_wait, longest_wait);
+  if (!index_hash_.empty()) wait_ = std::min(4 * wait_, longest);
   last_change_ = now;
   index_hash_ = index->hash;
   index->weight = sizeof *index + 2 * text.size();
@@ -131,6 +145,17 @@ const Value& OwnCatalogue::failed() {
     if (entry != nullptr && entry->status == ServiceStatus::starting) failed.set(name, reason);
   }
   return failed_ = std::move(failed);
+}
+
+/// Sorted. Without those that have a document.
+std::vector<std::string> OwnCatalogue::starting_services() const {
+  std::vector<std::string> names;
+  const auto snapshot = methods_.snapshot();
+  for (const auto& [name, entry] : snapshot->services)
+    if (entry->status == ServiceStatus::starting || entry->status == ServiceStatus::error)
+      if (!written_.contains(name)) names.emplace_back(name);
+  std::ranges::sort(names);
+  return names;
 }
 
 /// A service that is being reloaded stays in the catalogue, because its calls wait.

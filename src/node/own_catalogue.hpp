@@ -40,6 +40,8 @@ class OwnCatalogue {
   /// The longest wait: four times as long after each announcement, until there was none for `quiet_time`. It applies
   /// while services are starting, from the first announcement on.
   static constexpr std::chrono::milliseconds first_wait{1000}, longest_wait{30'000}, quiet_time{20'000};
+  /// An announcement costs in proportion to the nodes that get it, so a small cluster waits less than `longest_wait`.
+  static constexpr std::chrono::milliseconds wait_per_node{600};
   static constexpr std::chrono::minutes keep_old_for{10};
   static constexpr std::size_t most_kept = 32;  ///< previous versions
 
@@ -48,12 +50,14 @@ class OwnCatalogue {
     std::function<std::int64_t(const MethodEntry&)> timeout_ms;
     std::function<bool(std::string_view service)> has_page = {};
   };
+  using CountNodes = std::function<std::size_t()>;
   using Text = std::shared_ptr<const std::string>;
   /// Gets the names of the services and the index with its documents.
   using Changed = std::function<void(std::vector<std::string> services, const CatalogueDocumentPtr&)>;
 
-  /// `changed` is called for each new document, later and from the event loop.
-  OwnCatalogue(MethodRegistry& methods, Executor& loop, Log& log, ServiceDetails details, Changed changed);
+  /// `changed` is called for each new document, later and from the event loop. `nodes` counts the living ones.
+  OwnCatalogue(MethodRegistry& methods, Executor& loop, Log& log, ServiceDetails details, CountNodes nodes,
+               Changed changed);
   OwnCatalogue(const OwnCatalogue&) = delete;
   OwnCatalogue& operator=(const OwnCatalogue&) = delete;
   ~OwnCatalogue() { *alive_ = false; }
@@ -87,6 +91,7 @@ class OwnCatalogue {
   void report_problems(std::map<std::string, std::string> problems);
   [[nodiscard]] bool is_starting() const;
   [[nodiscard]] const Value& failed();
+  [[nodiscard]] std::vector<std::string> starting_services() const;
   [[nodiscard]] std::map<std::string, Written, std::less<>> written();
   [[nodiscard]] Written write(const std::string& called, const std::string& name,
                               const GenerationPtr& generation);
@@ -96,12 +101,14 @@ class OwnCatalogue {
   Executor& loop_;
   Log& log_;
   ServiceDetails details_;
+  CountNodes nodes_;
   Changed changed_;
   std::map<std::string, Written, std::less<>> written_;  // by service
   std::map<std::string, std::string> problems_;          // by service
   std::map<std::string, Kept, std::less<>> kept_;        // documents for earlier versions, by hash
   std::string hash_, index_hash_;
-  Value failed_ = Value::object();  // as announced: {service: reason}
+  Value failed_ = Value::object();     // as announced: {service: reason}
+  std::vector<std::string> starting_;  // as announced, sorted
   Executor::TimerId timer_ = 0;
   Instant waits_since_{}, last_change_{};
   std::chrono::milliseconds wait_{first_wait};

@@ -25,6 +25,7 @@ class OwnCatalogueTest : public testing::Test {
  protected:
   FakeNode node_;
   int changes_ = 0;
+  std::size_t nodes_ = 50;
   std::vector<std::string> names_;
   CatalogueDocumentPtr last_;
   FakeService<Prices> prices_{node_.registry, node_.runner, node_.log, "prices"};
@@ -43,6 +44,7 @@ class OwnCatalogueTest : public testing::Test {
                                    [this](const MethodEntry& method) {
                                      return method.timeout_ns > 0 ? method.timeout_ns / 1'000'000 : timeout_;
                                    }},
+      [this] { return nodes_; },
       [this](std::vector<std::string> services, const CatalogueDocumentPtr& document) {
         ++changes_;
         names_ = std::move(services);
@@ -122,6 +124,29 @@ TEST_F(OwnCatalogueTest, a_service_that_failed_is_named_until_it_runs) {
   prices_.publish(ServiceStatus::running);
   node_.executor.advance(200ms);
   EXPECT_TRUE(last_->failed_services.empty());
+}
+
+TEST_F(OwnCatalogueTest, services_that_start_are_named_with_the_next_change_and_until_they_run) {
+  using Names = std::vector<std::string>;
+  const auto publish_slow = [&](ServiceStatus status) {
+    ServiceEntry slow;
+    slow.name = "slow";
+    slow.status = status;
+    node_.registry.publish(std::move(slow));
+    node_.executor.advance(1min);
+  };
+  node_.executor.advance(1min);
+  const int before = changes_;
+  publish_slow(ServiceStatus::starting);
+  EXPECT_EQ(changes_, before);
+  prices_.publish(ServiceStatus::error, "has crashed");
+  node_.executor.advance(1min);
+  EXPECT_EQ(last_->starting_services, (Names{"prices", "slow"}));
+  publish_slow(ServiceStatus::stopped);
+  EXPECT_EQ(last_->starting_services, Names{"prices"});
+  prices_.publish(ServiceStatus::running);
+  node_.executor.advance(1min);
+  EXPECT_EQ(last_->starting_services, Names{});
 }
 
 TEST_F(OwnCatalogueTest, an_earlier_catalogue_is_available_for_another_ten_minutes) {
@@ -226,6 +251,17 @@ TEST_F(OwnCatalogueTest, services_that_start_one_after_the_other_are_announced_t
   EXPECT_LE(changes_, before + 4) << "in 40 s";
   node_.executor.advance(6s);
   EXPECT_EQ(last_->parts.size(), 21U);
+}
+
+TEST_F(OwnCatalogueTest, in_a_small_cluster_each_of_a_series_of_services_is_announced_at_once) {
+  nodes_ = 5;
+  std::vector<std::unique_ptr<FakeService<Prices>>> services;
+  for (std::size_t i = 1; i <= 10; ++i) {
+    services.push_back(std::make_unique<FakeService<Prices>>(node_.registry, node_.runner, node_.log,
+                                                             "service" + std::to_string(i)));
+    node_.executor.advance(200ms);
+    EXPECT_EQ(last_->parts.size(), 1 + i);
+  }
 }
 
 TEST_F(OwnCatalogueTest, a_service_over_the_size_limit_is_a_problem_and_hides_no_other) {

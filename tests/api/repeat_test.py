@@ -112,6 +112,17 @@ class Repeat(ClusterCase):
             self.assertComesBack(answer)
         self.assertEqual(first.rpc("books/nope").status, 404)
 
+    def test_a_coordinator_that_is_back_before_its_worker_awaits_its_methods(self):
+        first = self.first_node()
+        other = self.worker(first)
+        self.wait_written(first)
+        self.wait_remembers(first, other)
+        other.stop()
+        first.stop()
+        first.start()
+        for _ in range(2):  # each waits a second, by when the worker's address has been tried
+            self.assertComesBack(self.write(first))
+
     def test_an_overloaded_node_is_not_unreachable(self):
         first = self.first_node()
         self.worker(first, env={"P2P_CALL_MAX_IN_FLIGHT": "8"})

@@ -423,7 +423,11 @@ std::vector<ClusterMember> GossipLoop::view_members() {
   return members;
 }
 
-bool GossipLoop::is_joining() const {
+bool GossipLoop::is_joining(std::size_t members) const {
+  // When all machines start again, the coordinator may be the first.
+  constexpr gossip::TimePoint others_return_within = 30 * gossip::seconds_us;
+  const bool was_not_alone = !settings_.saved_members.empty();
+  if (was_not_alone && members <= 1 && now() - started_at_ < others_return_within) return true;
   if (joiner_.joined()) return false;
   return !joiner_.has_no_seeds() || joiner_.will_try_saved_members() || !resolving_.empty() ||
          std::ranges::any_of(seed_endpoints_,
@@ -436,7 +440,7 @@ void GossipLoop::publish() {
   auto view = std::make_shared<ClusterView>(view_members());
   const std::string conflict_status = name_conflict_status();
   view->joined = (joiner_.joined() || joiner_.has_no_seeds()) && conflict_status.empty();
-  view->is_joining = is_joining();
+  view->is_joining = is_joining(view->members().size());
   view->join_status = conflict_status.empty() ? joiner_.status() : conflict_status;
   view->detached = partition_detector_.detached();
   view->health_score = core_.swim().health_score();

@@ -110,7 +110,7 @@ class GossipLoop final : private StreamListener {
   [[nodiscard]] gossip::TimePoint last_seen(const gossip::Member& member) const;
   [[nodiscard]] std::vector<ClusterMember> view_members();
   void publish_soon();
-  [[nodiscard]] bool is_joining() const;
+  [[nodiscard]] bool is_joining(std::size_t members) const;  ///< `members`: known ones, with this node
   void publish();
 
   GossipDependencies dependencies_;

@@ -378,13 +378,14 @@ void P2PAdminSystem::Parts::make_catalogue() {
     return slot != nullptr && slot->has_page;
   };
   details.timeout_ms = [this](const MethodEntry& method) { return runner->timeout_of(method) / 1'000'000; };
-  own_catalogue.emplace(methods, loop, log, std::move(details),
-                        [this](std::vector<std::string> names, const CatalogueDocumentPtr& document) {
-                          // While the node stops, its services are not withdrawn one by one.
-                          if (!stopping)
-                            cluster->announce_services(std::move(names), document, own_catalogue->hash(),
-                                                       folder->first_scan_done() && services->is_settled());
-                        });
+  own_catalogue.emplace(
+      methods, loop, log, std::move(details), [this] { return cluster->catalogue()->nodes().size(); },
+      [this](std::vector<std::string> names, const CatalogueDocumentPtr& document) {
+        // While the node stops, its services are not withdrawn one by one.
+        if (!stopping)
+          cluster->announce_services(std::move(names), document, own_catalogue->hash(),
+                                     folder->first_scan_done() && services->is_settled());
+      });
   node->set_own_catalogue(*own_catalogue);
   rpc->set_not_found_handler([this](const CallRequest& request, Error error) {
     const bool may_read_cluster = request.caller != nullptr && request.caller->has_scope("read:cluster");
