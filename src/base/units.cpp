@@ -46,7 +46,10 @@ std::string format_quantity(std::int64_t number, std::span<const Unit> units) {
 }  // namespace
 
 std::optional<std::chrono::nanoseconds> parse_duration(std::string_view text) noexcept {
-  const auto ns = parse_quantity(text, times, 1'000'000'000, ten_years);
+  constexpr std::array days =
+      std::to_array<Unit>({{"d", 24 * times.front().worth}});  // read, but never written
+  const std::span<const Unit> units = text.ends_with('d') ? std::span<const Unit>(days) : times;
+  const auto ns = parse_quantity(text, units, 1'000'000'000, ten_years);
   if (!ns) return std::nullopt;
   return std::chrono::nanoseconds(*ns);
 }

@@ -1,4 +1,4 @@
-// Durations and sizes with units, as in configuration files: "500ms" "30s" "5m" "1h", "64KiB" "16MiB".
+// Durations and sizes with units, as in configuration files: "500ms" "30s" "5m" "1h" "90d", "64KiB" "16MiB".
 //
 // A number without a unit means seconds or bytes. Fractions are not supported: "1500ms", not "1.5s".
 #pragma once
@@ -11,7 +11,7 @@
 
 namespace p2p {
 
-/// Nothing for invalid text, a negative number, or more than a year.
+/// Nothing for invalid text, a negative number, or more than ten years.
 [[nodiscard]] std::optional<std::chrono::nanoseconds> parse_duration(std::string_view text) noexcept;
 /// In the largest unit that needs no fraction: "90s", "2m", "250ms", "0s".
 [[nodiscard]] std::string duration_text(std::chrono::nanoseconds duration);

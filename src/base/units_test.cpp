@@ -19,13 +19,15 @@ TEST(Units, durations_are_read_with_units) {
 TEST(Units, a_bare_number_is_seconds_or_bytes) {
   EXPECT_EQ(parse_duration("30"), 30s);
   EXPECT_EQ(parse_duration("0"), 0s);
+  EXPECT_EQ(parse_duration("90d"), 2160h);
   EXPECT_EQ(parse_size("500"), 500U);
   EXPECT_EQ(parse_size("0"), 0U);
 }
 
 TEST(Units, invalid_durations_are_refused) {
-  for (const char* text : {"", "s", "ms", "-1s", "-0", "1.5s", "1 s", " 1s", "1s ", "1S", "1d", "1hour",
-                           "0x10", "9999999999999999999s", "9223372036854775807h", "90000h", "1e3", "+1s"})
+  for (const char* text :
+       {"", "s", "ms", "-1s", "-0", "1.5s", "1 s", " 1s", "1s ", "1S", "d", "4000d", "1hour", "0x10",
+        "9999999999999999999s", "9223372036854775807h", "90000h", "1e3", "+1s"})
     EXPECT_EQ(parse_duration(text), std::nullopt) << text;
 }
 

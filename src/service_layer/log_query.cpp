@@ -5,6 +5,7 @@
 
 #include "base/json.hpp"
 #include "base/lower_case.hpp"
+#include "base/units.hpp"
 #include "service_layer/list_query.hpp"
 #include "service_layer/node_filter.hpp"
 
@@ -147,7 +148,7 @@ std::optional<WallTime> read_rfc3339(std::string_view text) {
 }
 
 Result<WallTime> read_since(std::string_view text, WallTime now) {
-  if (const auto ago = read_duration(text)) return now - std::chrono::nanoseconds(*ago);
+  if (const auto ago = parse_duration(text)) return now - *ago;
   if (const auto at = read_rfc3339(text)) return *at;
   return fail(Errc::invalid_request,
               "since: expected a duration such as 30s, 5m or 1h, or a time such as 2026-11-22T05:52:35Z");

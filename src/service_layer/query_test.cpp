@@ -85,7 +85,7 @@ TEST(Duration, has_a_unit_or_is_in_seconds) {
 TEST(Duration, over_a_day_or_in_another_format_it_is_refused) {
   EXPECT_EQ(read_duration("24h"), 86'400'000'000'000);
   for (const char* text :
-       {"25h", "86400001ms", "99999999999999999999", "", "s", "1.5s", "-1s", "+1", "1 s", "1S", "1d", "0x10"})
+       {"25h", "86400001ms", "99999999999999999999", "", "s", "1.5s", "-1s", "+1", "1 s", "1S", "2d", "0x10"})
     EXPECT_EQ(read_duration(text), std::nullopt) << text;
 }
 

@@ -77,6 +77,10 @@ class Audit(NodeCase):
             self.assertEqual(len(acts("user=ann&since=1h&action=probe/rule")), 1)
             self.assertError(self.node.get(f"{path}?since=soon"), 400, "invalid_request")
 
+    def test_since_reaches_back_for_days(self):
+        for since in ("48h", "90d"):
+            self.assertTrue(self.node.get(f"/audit?since={since}").json["audit"], since)
+
     def test_a_secret_parameter_is_masked(self):
         answer = self.node.rpc("probe/rule", {"password": "hunter2-hunter2"})
         [record] = self.records(trace_id=answer.headers["x-trace-id"])
