@@ -109,6 +109,11 @@ constexpr ConfigKey with_legacy_env(std::string_view name, ConfigKey key) {
   return key;
 }
 /// Adds the effect of changing the key, and a description of the default if it is not a fixed value.
+constexpr ConfigKey or_zero(ConfigKey key) {
+  key.zero_is_off = true;
+  return key;
+}
+
 constexpr ConfigKey with_effect(ConfigKey key, std::string_view effect, std::string_view default_text = {}) {
   key.effect = effect;
   key.default_text = default_text;
@@ -267,9 +272,9 @@ constexpr std::array keys = std::to_array<ConfigKey>({
     with_effect(text<AT(audit_file)>("audit.file", &is_optional_path, "a path"),
                 "each call of an admin method waits until its record is on this disk",
                 "audit.jsonl in the node's folder of the state directory"),
-    reloadable(with_effect(duration<AT(audit_max_age)>("audit.max_age", 0s, 3660 * 24h),
+    reloadable(with_effect(or_zero(duration<AT(audit_max_age)>("audit.max_age", 24h, 3660 * 24h)),
                            "files whose newest record is older are removed; 0: all are kept")),
-    reloadable(with_effect(size<AT(audit_max_size)>("audit.max_size", 0, 1024 * GiB),
+    reloadable(with_effect(or_zero(size<AT(audit_max_size)>("audit.max_size", 512 * KiB, 1024 * GiB)),
                            "when the log takes more, its oldest files are removed; 0: all are kept")),
 });
 
@@ -361,15 +366,16 @@ std::string unknown_config_key(std::string_view name) {
 }
 
 std::string expected_text(const ConfigKey& key) {
+  const std::string zero = key.zero_is_off ? "0 or " : "";
   switch (key.kind) {
     case ConfigKind::boolean: return "true or false";
     case ConfigKind::integer:
       return "a whole number from " + std::to_string(key.min) + " to " + std::to_string(key.max);
     case ConfigKind::duration:
-      return "a duration " +
+      return zero + "a duration " +
              range(key, [](std::int64_t ns) { return duration_text(std::chrono::nanoseconds(ns)); });
     case ConfigKind::size:
-      return "a size " +
+      return zero + "a size " +
              range(key, [](std::int64_t bytes) { return size_text(static_cast<std::uint64_t>(bytes)); });
     case ConfigKind::list:
       return "a list of " + std::string(key.expected) + (key.min > 0 ? ", not empty" : "");

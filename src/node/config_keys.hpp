@@ -24,6 +24,7 @@ struct ConfigKey {
   std::string_view name;  ///< "http.max_body"
   ConfigKind kind = ConfigKind::text;
   std::int64_t min = 0, max = 0;  ///< of numbers; durations in nanoseconds, sizes in bytes
+  bool zero_is_off = false;       ///< of durations and sizes: 0 is valid beside the range
   /// of texts: "an IP address"; with `|` between words it is the list of valid values
   std::string_view expected{};
   bool (*is_valid)(std::string_view) = nullptr;  ///< checks texts, and the items of a list
@@ -41,6 +42,9 @@ struct ConfigKey {
   bool (*is_equal)(const Config&, const Config&) = nullptr;
   void (*move)(Config& from, Config& to) = nullptr;
 
+  [[nodiscard]] bool is_in_range(std::int64_t number) const {
+    return (number >= min && number <= max) || (zero_is_off && number == 0);
+  }
   [[nodiscard]] std::string_view section() const { return name.substr(0, name.find('.')); }
   [[nodiscard]] std::string_view leaf() const { return name.substr(name.find('.') + 1); }
 };

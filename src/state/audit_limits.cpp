@@ -29,6 +29,15 @@ std::string first_audit_line(const fs::path& file) {
   return in.eof() ? std::string() : line;  // incomplete
 }
 
+/// Where the chain stands at the end of a file, from its last line and the first one of the next file. Either may be
+/// damaged. None while the next file has no record: the chain must go on from one that stays.
+std::optional<AuditLink> last_link(std::string_view own_last, std::string_view next_first) {
+  if (const auto next = read_audit_line(next_first))
+    return AuditLink{.seq = next->link.seq - 1, .hash = next->prev};
+  const auto own = read_audit_line(own_last);
+  return own && !next_first.empty() ? std::optional(own->link) : std::nullopt;
+}
+
 }  // namespace
 
 std::uint64_t AuditLimits::file_bytes(std::uint64_t usual) const {
@@ -81,12 +90,10 @@ std::vector<AuditRemoval> audit_files_over(const fs::path& file, const AuditLimi
   for (std::size_t i = 0; i + 1 < files.size(); ++i) total += bytes_of(files[i]);
   const std::string oldest = limits.age.count() > 0 ? rfc3339(now - limits.age) : std::string();
   for (std::size_t i = 0; i + 1 < files.size(); ++i) {
-    // The file may be damaged at its end. What remains is verified from the first record after it.
-    const auto next = read_audit_line(first_audit_line(files[i + 1]));
-    if (!next) break;
-    AuditRemoval removal{
-        .file = files[i], .last = {.seq = next->link.seq - 1, .hash = next->prev}, .limit = {}};
     const Result<std::string> newest = last_audit_line(files[i]);
+    const std::optional<AuditLink> last = last_link(newest.value_or(""), first_audit_line(files[i + 1]));
+    if (!last) break;
+    AuditRemoval removal{.file = files[i], .last = *last, .limit = {}};
     if (limits.bytes > 0 && total > limits.bytes)
       removal.limit = "audit.max_size = " + size_text(limits.bytes);
     else if (newest && !newest->empty() && time_of_audit_line(*newest) < oldest)

@@ -1,5 +1,6 @@
 #include "state/audit_limits.hpp"
 
+#include <fstream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -106,6 +107,17 @@ TEST_F(AuditLimitsTest, a_removal_that_was_recorded_and_not_done_leaves_a_sound_
   EXPECT_EQ(verdict(), "5 sound");
   std::filesystem::remove(all.front().file);
   EXPECT_EQ(verdict(), "4 sound; the first 1 were removed by audit.max_size = 1, last on 2026-11-22");
+}
+
+TEST_F(AuditLimitsTest, a_damaged_line_does_not_keep_files_from_being_removed) {
+  open(1);
+  for (int i = 0; i < 4; ++i) append("a");
+  audit->stop();
+  const std::filesystem::path second = rotated_audit_files(file).at(1);
+  std::ofstream(second) << "damaged\n";
+  const auto all = audit_files_over(file, {.bytes = 1}, clock.wall());
+  ASSERT_EQ(all.size(), 3U);
+  EXPECT_EQ(all.front().last.seq, 1U);
 }
 
 TEST_F(AuditLimitsTest, with_a_small_limit_files_are_small_too) {

@@ -5,13 +5,13 @@
 #include <system_error>
 #include <utility>
 
-#include "base/passing_cause.hpp"
+#include "base/transient_error.hpp"
 
 namespace p2p {
 namespace {
 
 constexpr std::chrono::seconds retry_interval{1};  // between attempts to write
-constexpr std::chrono::hours look_interval{1};     // for files that have become too old
+constexpr std::chrono::hours limits_interval{1};   // for files that have become too old
 constexpr std::string_view logger = "Audit";
 
 /// "2026-11-22T..." to "20261122".
@@ -146,7 +146,9 @@ void AuditLog::run() {
     if (reopen && reopen_if_moved()) batch.insert(batch.begin(), make_moved_note());
     for (const AuditRecord& record : folded) batch.push_back(make_item(record, Durability::soon, {}));
     process_batch(std::move(batch), last);
-    if (!settings_.file.empty() && !last && (looks || is_look_due())) look_after_files();
+    const bool has_first_record = in_use_.load(std::memory_order_relaxed) == 0 && writer_.size() > 0;
+    if (unrecorded_removal_ && writable()) (void)record_removal(AuditRemoval(*unrecorded_removal_));
+    if (!settings_.file.empty() && !last && (looks || has_first_record || are_limits_due())) apply_limits();
     in_use_.store(writer_.size(), std::memory_order_relaxed);
   }
 }
@@ -163,23 +165,24 @@ void AuditLog::wait(std::unique_lock<std::mutex>& held) {
   } else if (!writable() || denials_.has_pending()) {
     wake_.wait_for(held, retry_interval, has_work);
   } else {
-    wake_.wait_for(held, look_interval, [&] { return has_work() || denials_.has_pending(); });
+    wake_.wait_for(held, limits_interval, [&] { return has_work() || denials_.has_pending(); });
   }
 }
 
 // ---------------------------------------------------------------- limits
 
-bool AuditLog::is_look_due() const {
-  return writer_.rotations() != seen_rotations_ || clock_.now() - looked_at_ >= look_interval;
+bool AuditLog::are_limits_due() const {
+  return writer_.rotations() != seen_rotations_ || clock_.now() - limits_applied_at_ >= limits_interval;
 }
 
-void AuditLog::look_after_files() {
+void AuditLog::apply_limits() {
   std::unique_lock held(mutex_);
   const AuditLimits limits = limits_;
   held.unlock();
   writer_.set_file_bytes(limits.file_bytes(settings_.max_file_bytes));
-  for (const AuditRemoval& old : audit_files_over(settings_.file, limits, clock_.wall())) remove_file(old);
-  looked_at_ = clock_.now();
+  for (const AuditRemoval& old : audit_files_over(settings_.file, limits, clock_.wall()))
+    if (!remove_file(old)) break;  // a later one would leave a gap
+  limits_applied_at_ = clock_.now();
   seen_rotations_ = writer_.rotations();
   AuditUsage usage = audit_usage(settings_.file);
   usage.bytes -= std::min(usage.bytes, writer_.size());
@@ -187,25 +190,33 @@ void AuditLog::look_after_files() {
   usage_ = std::move(usage);
 }
 
+bool AuditLog::record_removal(const AuditRemoval& old) {
+  std::vector<Item> batch;
+  batch.push_back(make_item(old.record(), Durability::now, {}));
+  batch.back().is_own_note = true;
+  process_batch(std::move(batch), true);
+  if (!writable()) return false;
+  last_recorded_removal_ = old.file;
+  unrecorded_removal_.reset();  // each record stands for all files up to its own
+  return true;
+}
+
 /// Recorded first: if the node ends in between, the file is only removed later. On a full disk there is room for the
 /// record only afterwards.
-void AuditLog::remove_file(const AuditRemoval& old) {
-  const auto write_record = [&] {
-    std::vector<Item> batch;
-    batch.push_back(make_item(old.record(), Durability::now, {}));
-    batch.back().is_own_note = true;
-    process_batch(std::move(batch), true);
-    return writable();
-  };
-  const bool is_recorded = write_record();
-  if (!is_recorded && !names_full_disk(problem())) return;
+bool AuditLog::remove_file(const AuditRemoval& old) {
+  const bool is_recorded = old.file == last_recorded_removal_ || record_removal(old);
+  if (!is_recorded && !names_full_disk(problem())) return false;
   std::error_code error;
   std::filesystem::remove(old.file, error);
-  if (error) return log_.error(logger, "{}: cannot be removed: {}", old.file.native(), error.message());
-  if (!is_recorded && !write_record())
-    log_.error(logger, "{} was removed, and the record of that could not be written", old.file.native());
+  if (error) {
+    log_.error(logger, "{}: cannot be removed: {}; until it can, the log exceeds its limits",
+               old.file.native(), error.message());
+    return false;
+  }
+  if (!is_recorded && !record_removal(old)) unrecorded_removal_ = old;
   log_.info(logger, "removed {}, up to record {}, by {}", old.file.filename().native(), old.last.seq,
             old.limit);
+  return true;
 }
 
 void AuditLog::process_batch(std::vector<Item> batch, bool last) {

@@ -114,9 +114,10 @@ class AuditLog {
   void sync();
   [[nodiscard]] bool reopen_if_moved();
   [[nodiscard]] Item make_moved_note() const;
-  [[nodiscard]] bool is_look_due() const;
-  void look_after_files();
-  void remove_file(const AuditRemoval& old);
+  [[nodiscard]] bool are_limits_due() const;
+  void apply_limits();
+  [[nodiscard]] bool record_removal(const AuditRemoval& old);
+  [[nodiscard]] bool remove_file(const AuditRemoval& old);
   void fail_items(std::vector<Item> items, const Error& error);
   void post_results(std::vector<Item> items, bool written);
   void add_gap_note(std::vector<Item>& batch);
@@ -142,8 +143,10 @@ class AuditLog {
   AuditWriter writer_;
   std::vector<Item> unsynced_;
   Instant unsynced_since_{};
-  Instant looked_at_{};  // when the files were compared with the limits
+  Instant limits_applied_at_{};  // when the files were compared with the limits
   std::uint64_t seen_rotations_ = 0;
+  std::filesystem::path last_recorded_removal_;
+  std::optional<AuditRemoval> unrecorded_removal_;  // the disk was full, also after the file had gone
   std::uint64_t lost_records_ = 0;  // records without a callback that were lost since the log last worked
 
   std::thread thread_;

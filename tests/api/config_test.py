@@ -302,6 +302,24 @@ class Reload(Case):
         until(lambda: ping("disk=hdd") == 200, "the new tag is met")
         self.assertEqual(ping("disk=ssd"), 404)
 
+    def test_a_limit_of_the_audit_log_applies_at_once_and_shows_in_the_metrics(self):
+        self.put('audit.max_size = "2MiB"\n')
+        node = self.configured()
+        node.token()
+        until(lambda: node.metric("p2p_audit_oldest_timestamp_seconds") > 0, "the first record is the oldest")
+        while node.metric("p2p_audit_bytes") < 600 * 1024:
+            for command in ("drain", "resume") * 50:
+                self.assertEqual(node.post(f"/admin/nodes/{node.id}/{command}", {}).status, 200)
+        self.put('audit.max_size = "512KiB"\n')
+        self.hangup(node)
+        node.wait_log("by audit.max_size = 512KiB")
+        until(lambda: 0 < node.metric("p2p_audit_bytes") <= 512 * 1024, "the files that have gone are not counted")
+
+    def test_a_limit_of_the_audit_log_without_its_unit_is_refused(self):
+        for line, code in (("max_age = 90", 78), ("max_size = 100", 78), ('max_age = "90d"', 0), ("max_age = 0", 0)):
+            self.put(f"[audit]\n{line}\n")
+            self.assertEqual(self.program("config", "check", self.file)[0], code, line)
+
     def test_the_log_file_is_reopened(self):
         log = self.folders.path / "node.log"
         self.put(f'[log]\nfile = "{log}"\n')

@@ -92,7 +92,7 @@ constexpr ConfigKey duration(std::string_view name, std::chrono::nanoseconds min
     const auto parsed =
         parse_duration(value.is_string() ? value.as_string() : std::to_string(value.as_int()));
     if (!parsed) return refuse(self, ", written as 90s, 5m or 1h");
-    if (parsed->count() < self.min || parsed->count() > self.max) return refuse(self);
+    if (!self.is_in_range(parsed->count())) return refuse(self);
     const auto stored = std::chrono::duration_cast<T>(*parsed);
     if (stored != *parsed)
       return fail(Errc::invalid_params,
@@ -113,7 +113,7 @@ constexpr ConfigKey size(std::string_view name, std::int64_t min, std::int64_t m
     if (!value.is_string() && value.kind() != Value::Kind::integer) return refuse(self);
     const auto parsed = parse_size(value.is_string() ? value.as_string() : std::to_string(value.as_int()));
     if (!parsed) return refuse(self, ", written as 64KiB or 16MiB");
-    if (std::cmp_less(*parsed, self.min) || std::cmp_greater(*parsed, self.max)) return refuse(self);
+    if (!self.is_in_range(static_cast<std::int64_t>(*parsed))) return refuse(self);
     at(config) = static_cast<std::size_t>(*parsed);
     return {};
   };
