@@ -4,8 +4,8 @@
 Four nodes stay; clients with kept connections call them all the time: small calls and large ones, reads and writes, on the
 node itself, on others and on all, C++ and Python, lists and metrics. Beside them a fifth node joins, serves and leaves, again
 and again, and two services are changed in the services folder. What must hold: each call succeeds, each write counts once,
-and memory, descriptors and threads of the nodes stay as they were. These are read in pauses between rounds of the load: while
-large results are on their way, they would hide a slow growth.
+each change comes to run on each node, and memory, descriptors and threads of the nodes stay as they were. These are read in
+pauses between rounds of the load: while large results are on their way, they would hide a slow growth.
 """
 
 import argparse
@@ -47,8 +47,10 @@ EXPORT_SERVICE(Run)
 BLOCKS = """
 #include <p2p/service.hpp>
 using namespace p2p;
-class Run : public BaseService {  // version %d
+class Run : public BaseService {
  public:
+  SERVICE_METHOD(edition, (), public = true, role = "viewer");
+  int edition() { return %d; }
   SERVICE_METHOD(block, (size), description = "A text of this size", public = true, role = "viewer");
   std::string block(std::int64_t size) { return std::string(static_cast<std::size_t>(size), 'b'); }
 };
@@ -58,7 +60,11 @@ TEXTS = """
 from service_framework import BaseService, service_method
 
 
-class Run(BaseService):  # version %d
+class Run(BaseService):
+    @service_method(public=True, role="viewer")
+    async def edition(self) -> int:
+        return %d
+
     @service_method(public=True, role="viewer")
     async def repeat(self, text: str, times: int = 1) -> str:
         return text * times
@@ -160,16 +166,19 @@ class Load:
         for version in self.versions:
             for name, file, source in (("texts", "main.py", TEXTS), ("blocks", "main.cpp", BLOCKS)):
                 replace(folders.services / name / file, source % version)
-                self.wait(7)
+                for node in self.nodes:
+                    until(lambda node=node, name=name, version=version: node.call(f"{name}/edition") == version,
+                          f"{node.id} runs version {version} of {name}", 170)
+                self.calls["reloads"] += 1
+                self.wait(5)
                 if not self.runs():
                     return
-            self.calls["reloads"] += 2
 
     def let_nodes_join(self, join):
         while self.runs():
             guest = join()
             try:
-                until(lambda: all(knows(node, guest) for node in self.nodes) or not self.runs(), f"{guest.id} is seen", 60)
+                until(lambda: all(knows(node, guest) for node in self.nodes), f"{guest.id} is seen", 60)
                 self.wait(5)
                 code = guest.stop(60)
                 if code != 0:
@@ -210,7 +219,7 @@ def guarded(load, work, *arguments):
         except Exception as error:  # counts as a failure of the run
             load.fail(f"{work.__name__}: {error!r}"[:2000])
 
-    thread = threading.Thread(target=run, name=work.__name__)
+    thread = threading.Thread(target=run, name=work.__name__, daemon=True)
     thread.start()
     return thread
 
@@ -232,6 +241,8 @@ def run_round(load, seconds, folders, join):
     threads += [guarded(load, load.client, node, works) for node in load.nodes for works in (small, small + large)]
     for thread in threads:
         thread.join(seconds + 180)
+        if thread.is_alive():
+            load.fail(f"{thread.name} has not ended")
 
 
 def figures_at_rest(nodes):
