@@ -1,21 +1,29 @@
 #include "service_layer/node_filter.hpp"
 
+#include <algorithm>
+
 #include "bridge/broadcast.hpp"
-#include "service_layer/row_order.hpp"
 
 namespace p2p {
 namespace {
 
-/// No id has a comma, so `a,b` means two nodes. In a glob such as `web-[1,2]` it separates nothing.
+/// No id has a comma, so `a,b` means two nodes. In a glob such as `web-[1,2]` it separates nothing. Without any
+/// name no node is chosen, not all.
 std::vector<std::string> node_names_in(const Query& query) {
   std::vector<std::string> names;
   for (const std::string& value : query.all("node")) {
-    const std::vector<std::string_view> parts = split_at_commas(value);
-    if (parts.empty() || value.contains('['))
-      names.push_back(value);  // also `node=`, which chooses no node, not all
-    else
-      names.insert(names.end(), parts.begin(), parts.end());
+    bool in_brackets = false;
+    names.emplace_back();
+    for (const char c : value) {
+      if (c == '[' || c == ']') in_brackets = c == '[';
+      if (c == ',' && !in_brackets)
+        names.emplace_back();
+      else
+        names.back() += c;
+    }
   }
+  if (std::ranges::any_of(names, [](const std::string& name) { return !name.empty(); }))
+    std::erase(names, "");
   return names;
 }
 
