@@ -6,7 +6,7 @@
 //   Value params = *json::parse(body, limits, 1);   // an object; the arrays and objects in it are text
 //   json::write(params, frame);
 //
-// Also rejected: invalid UTF-8, text after the document, anything beyond the limits below, integers beyond 64
+// Also rejected: invalid UTF-8, text after the document, anything beyond the limits below, integers beyond signed 64
 // bits and numbers beyond a double (they would be rounded). If a key occurs twice in an object, the last
 // value counts.
 //
