@@ -47,7 +47,7 @@ class ClusterCase(unittest.TestCase):
             file = self.peers_file(node)
             return file.exists() and f"{LOOP}:{other.port}" in json.loads(file.read_text())["peers"]
 
-        until(there, f"{node.id} remembers {other.id}", 60)
+        until(there, f"{node.id} remembers {other.id}", 30)
 
     @staticmethod
     def rows(node):

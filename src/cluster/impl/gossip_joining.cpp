@@ -131,18 +131,23 @@ bool GossipLoop::is_living_member(const std::string& seed) {
   });
 }
 
+/// New members are saved at once while there is room for them: the few that are saved may all be gone at the next start.
 void GossipLoop::save_members_when_due() {
-  if (!settings_.save_members || now() - remembered_at_ < save_members_interval) return;
+  const bool is_due = now() - remembered_at_ >= save_members_interval;
+  if (!settings_.save_members || (!is_due && remembered_.size() == max_saved_members)) return;
   std::vector<std::string> living;
   for (const gossip::Member& member : core_.members(now()))
     if (member.state == gossip::NodeState::alive && member.info->name != settings_.node_id &&
         living.size() < max_saved_members)
       living.push_back(member.info->endpoint.text());
-  if (living.empty()) return;
+  std::ranges::sort(living);
+  if (living.empty() || (!is_due && std::ranges::includes(remembered_, living))) return;
   // On a pool thread: a slow disk or a locked file must not block gossip, or this node would look dead.
-  const bool is_queued = loop_.run_blocking(
-      [remember = settings_.save_members, living = std::move(living)] { remember(living); });
-  if (is_queued) remembered_at_ = now();
+  const bool is_queued =
+      loop_.run_blocking([remember = settings_.save_members, living] { remember(living); });
+  if (!is_queued) return;
+  remembered_at_ = now();
+  remembered_ = std::move(living);
 }
 
 // ---------------------------------------------------------------- changed keys

@@ -150,6 +150,7 @@ class GossipLoop final : private StreamListener {
   std::map<std::string, gossip::TimePoint> suspected_;
   bool publish_planned_ = false;
   gossip::TimePoint published_at_ = 0, remembered_at_ = 0;
+  std::vector<std::string> remembered_;  // the members that were saved last, sorted
 
   GossipLog log_;
   CountedWarning rejected_streams_warning_, forged_incarnations_warning_;
