@@ -108,10 +108,10 @@ class UnixConnection(http.client.HTTPConnection):
 
 
 def read_line(fd, seconds):
-    text, end = b"", time.monotonic() + seconds
+    text, end = bytearray(), time.monotonic() + seconds
     while not text.endswith(b"\n") and (left := end - time.monotonic()) > 0:
         if select.select([fd], [], [], left)[0]:
-            if not (more := os.read(fd, 4096)):
+            if not (more := os.read(fd, 1)):  # the next line must stay unread
                 break
             text += more
     return text.decode()
