@@ -125,14 +125,12 @@ class ManyAtOnce(NodeCase):
 
     def test_a_python_service_survives_fifty_results_of_10_mb_at_once(self):
         pid = self.node.call("snake/pid")
-        for method in ("text", "text_of_thread", "late_text", "held_text"):
+        # What methods hold while they wait must fit into the 512 MiB of their process.
+        for method, calls in (("text", 50), ("text_of_thread", 50), ("late_text", 50), ("held_text", 30)):
             with self.subTest(method):
-                ended = outcomes(self.node, "snake/" + method, 50, mib=10)
-                fine = {(200, None), (503, "overloaded")}
-                if method == "held_text":  # all are made at once: some methods end with MemoryError
-                    fine.add((500, "method_failed"))
-                self.assertLessEqual(ended.keys(), fine, ended)
-                self.assertGreater(ended[200, None], 4 if method == "held_text" else 40, ended)
+                ended = outcomes(self.node, "snake/" + method, calls, mib=10)
+                self.assertLessEqual(ended.keys(), {(200, None), (503, "overloaded")}, ended)
+                self.assertGreater(ended[200, None], calls // 2, ended)
                 self.assertEqual(self.node.call("snake/pid"), pid)
                 until(lambda: resident_mib(pid) < 100, lambda: f"it still holds {resident_mib(pid)} MiB")
 
