@@ -316,7 +316,7 @@ class Reload(Case):
         until(lambda: 0 < node.metric("p2p_audit_bytes") <= 512 * 1024, "the files that have gone are not counted")
 
     def test_a_limit_of_the_audit_log_without_its_unit_is_refused(self):
-        for line, code in (("max_age = 90", 78), ("max_size = 100", 78), ('max_age = "90d"', 0), ("max_age = 0", 0)):
+        for line, code in (("max_age = 90", 2), ("max_size = 100", 2), ('max_age = "90d"', 0), ("max_age = 0", 0)):
             self.put(f"[audit]\n{line}\n")
             self.assertEqual(self.program("config", "check", self.file)[0], code, line)
 
