@@ -5,8 +5,11 @@ import contextlib
 import json
 import resource
 import socket
+import subprocess
+import sys
 import time
 
+import catalogue_traffic
 from harness import CORES, HERE, Node, goal, http_request, wait_until
 from node_tables import resident
 
@@ -115,5 +118,18 @@ def overload(place, full):
     return {"case": "overload", "goals": [goal("answers but 200 and 503 overloaded", wrong, 0)]}
 
 
+def catalogues(place, full):
+    print(f"\n{catalogue_traffic.NODES} nodes start {catalogue_traffic.SERVICES} services each (some minutes)", flush=True)
+    alone = ["unshare", "--map-root-user", "--net"]
+    if subprocess.run([*alone, "true"], check=False).returncode != 0:
+        print("  not measured: this user gets no network namespace")
+        return {"case": "catalogues"}
+    measured = json.loads(subprocess.check_output([*alone, sys.executable, catalogue_traffic.__file__, place / "catalogues"]))
+    print(f"  in {catalogue_traffic.WINDOW} s they send {measured['starting'] / 1e6:.1f} MB, and {measured['idle'] / 1e6:.1f} MB"
+          f" when idle; {measured['informed']} then know all services")
+    uninformed = catalogue_traffic.NODES - measured["informed"]
+    return {"case": "catalogues", **measured, "goals": [goal("nodes that do not know all services", uninformed, 0)]}
+
+
 def scale_tables(place, full):
-    return [table(place, full) for table in (large_results, many_starts, overload)]
+    return [table(place, full) for table in (large_results, many_starts, overload, catalogues)]

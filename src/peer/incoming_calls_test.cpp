@@ -307,7 +307,8 @@ TEST_F(IncomingCallsTest, running_calls_are_cancelled_when_the_link_closes) {
 TEST_F(IncomingCallsTest, sent_is_false_only_if_this_node_refused_the_call) {
   ASSERT_TRUE(call(1, "store/asks_further"));
   EXPECT_EQ(take_responses(), "1 error draining; ");
-  EXPECT_EQ(last_detail_, (Value{{"sent", true}, {"x", 1}})) << "a third node has refused, after the method had begun";
+  EXPECT_EQ(last_detail_, (Value{{"sent", true}, {"x", 1}}))
+      << "a third node has refused, after the method had begun";
   node_.rpc.set_draining(true);
   ASSERT_TRUE(call(2, "store/add", "[1,2]"));
   EXPECT_EQ(take_responses(), "2 error draining; ");

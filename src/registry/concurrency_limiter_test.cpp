@@ -94,8 +94,7 @@ TEST_F(ConcurrencyLimiterTest, errors_say_whether_the_method_may_have_run) {
   const FakeCall &refused = call(), &calls_itself = call("narrow/ask");
   EXPECT_EQ(may_have_run(*refused.error), false);
   EXPECT_EQ(calls_itself.error->code(), Errc::overloaded);
-  EXPECT_EQ(may_have_run(*calls_itself.error), true)
-      << "what it has called was refused, not the call itself";
+  EXPECT_EQ(may_have_run(*calls_itself.error), true) << "what it has called was refused, not the call itself";
   node.executor.advance(500ms);
   ASSERT_TRUE(runs.error && waits.error);
   EXPECT_EQ(may_have_run(*runs.error), true);
