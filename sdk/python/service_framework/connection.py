@@ -112,7 +112,7 @@ class Connection(asyncio.BufferedProtocol):
         except OSError:  # the node has gone, which the transport reports
             self._unread.clear()
             self._unread_size = 0
-        if self._unread:
+        if self._unread and not self._transport.is_closing():
             self._watch_socket(True)
         self.room.update(self._unread_size <= CROWDED)
 
