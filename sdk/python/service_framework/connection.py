@@ -48,7 +48,8 @@ class Connection(asyncio.BufferedProtocol):
     def connection_made(self, transport: Any) -> None:
         self._loop = asyncio.get_running_loop()
         self._transport = transport
-        self._socket: socket.socket = transport.get_extra_info("socket").dup()  # asyncio lets nobody else watch its own
+        # A duplicate, because asyncio refuses add_writer for a descriptor that a transport uses.
+        self._socket: socket.socket = transport.get_extra_info("socket").dup()
 
     def connection_lost(self, exc: Exception | None) -> None:
         self._close_socket()
