@@ -100,8 +100,9 @@ constexpr SharedOption shared[] = {
 
 std::vector<Command> all_groups() {
   std::vector<Command> all;
-  for (const std::span<const Command> group : {run_commands(), look_commands(), fleet_commands(),
-                                               act_commands(), develop_commands(), set_up_commands()})
+  for (const std::span<const Command> group :
+       {run_commands(), look_commands(), job_commands(), deploy_commands(), unit_commands(), act_commands(),
+        develop_commands(), set_up_commands()})
     all.insert(all.end(), group.begin(), group.end());
   return all;
 }

@@ -1,4 +1,4 @@
-// The rows of the table of commands: one file for each group of the help, two for Act, combined in commands.cpp.
+// The rows of the table of commands: one file for each group of the help, four for Act, combined in commands.cpp.
 #pragma once
 
 #include <span>
@@ -9,7 +9,9 @@ namespace p2p {
 
 [[nodiscard]] std::span<const Command> run_commands() noexcept;
 [[nodiscard]] std::span<const Command> look_commands() noexcept;
-[[nodiscard]] std::span<const Command> fleet_commands() noexcept;  ///< the first of Act
+[[nodiscard]] std::span<const Command> job_commands() noexcept;
+[[nodiscard]] std::span<const Command> deploy_commands() noexcept;
+[[nodiscard]] std::span<const Command> unit_commands() noexcept;
 [[nodiscard]] std::span<const Command> act_commands() noexcept;
 [[nodiscard]] std::span<const Command> develop_commands() noexcept;
 [[nodiscard]] std::span<const Command> set_up_commands() noexcept;

@@ -1,0 +1,106 @@
+// Act: `run` and `jobs`, shell commands on many machines.
+#include "cli/commands/groups.hpp"
+#include "cli/verbs/verbs.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr Argument run_arguments[] = {
+    {.name = "COMMAND", .purpose = "for the shell of each node; write -- before it", .takes_rest = true}};
+constexpr Option group_option = {.names = "--group",
+                                 .purpose = "at the end, equal outputs once with their nodes"};
+constexpr Option run_options[] = {
+    {.names = "--batch",
+     .value = "N|N%",
+     .purpose = "number of nodes at the same time; stops at the first failure",
+     .default_value = "all"},
+    {.names = "--batch-wait", .value = "DUR", .purpose = "pause before the next nodes begin"},
+    {.names = "--max-failures",
+     .value = "N|N%",
+     .purpose = "begin on no further nodes when more than N have failed"},
+    group_option,
+    {.names = "--timeout",
+     .value = "DUR",
+     .purpose = "time limit on each node: 10m, 2h",
+     .default_value = "none"},
+    {.names = "--detach", .purpose = "print the id of the job and return"},
+    {.names = "--script",
+     .value = "FILE|-",
+     .purpose = "run this script, by its #! line; COMMAND is its arguments",
+     .value_kind = ValueKind::file},
+    {.names = "--dir", .value = "PATH", .purpose = "folder in which it runs", .default_value = "/"}};
+constexpr std::string_view run_examples[] = {
+    "p2p_admin run --node 'web-*' -- systemctl is-active nginx",
+    "p2p_admin run --role worker --batch 25% -- 'apt-get update && apt-get -y upgrade'",
+    "p2p_admin run --group -- uname -r", "p2p_admin run --script patch.sh --timeout 2h -- --reboot"};
+constexpr std::string_view run_about =
+    "Prints each line as it comes, with its node in front, and in the end who failed. Without selectors\n"
+    "it runs on all nodes. It goes on when this terminal is lost: `jobs attach` shows it again. Ctrl-C\n"
+    "cancels it. Exit 0 when it succeeded on every node, else 7.\n";
+
+constexpr Argument known_job[] = {
+    {.name = "ID", .purpose = "of the job; its first letters are enough", .required = true}};
+constexpr Option attach_options[] = {group_option};
+constexpr std::string_view jobs_examples[] = {"p2p_admin jobs", "p2p_admin jobs attach k7m2xq"};
+constexpr std::string_view jobs_ls_examples[] = {"p2p_admin jobs ls -o wide"};
+constexpr std::string_view jobs_attach_examples[] = {"p2p_admin jobs attach k7m2xq"};
+constexpr std::string_view jobs_cancel_examples[] = {"p2p_admin jobs cancel k7m2xq"};
+constexpr std::string_view jobs_log_examples[] = {"p2p_admin jobs log k7m2xq --group"};
+constexpr OptionSets job_option_sets = message_options | connection_options | output_options;
+constexpr Command job_verbs[] = {
+    {.name = "ls",
+     .group = Group::act,
+     .purpose = "the jobs of all nodes, newest first",
+     .run = &list_jobs,
+     .option_sets = job_option_sets,
+     .examples = jobs_ls_examples},
+    {.name = "attach",
+     .group = Group::act,
+     .purpose = "show its output from the beginning, and follow it",
+     .run = &attach_job,
+     .arguments = known_job,
+     .options = attach_options,
+     .option_sets = job_option_sets,
+     .examples = jobs_attach_examples,
+     .description = "Ends with the job, with the exit code of `run`. Ctrl-C leaves the job alone.\n"},
+    {.name = "cancel",
+     .group = Group::act,
+     .purpose = "end it on all nodes",
+     .run = &cancel_job,
+     .arguments = known_job,
+     .option_sets = job_option_sets | confirmation_options,
+     .examples = jobs_cancel_examples},
+    {.name = "log",
+     .group = Group::act,
+     .purpose = "its output so far",
+     .run = &show_job_log,
+     .arguments = known_job,
+     .options = attach_options,
+     .option_sets = job_option_sets,
+     .examples = jobs_log_examples},
+};
+
+constexpr Command job_table[] = {
+    {.name = "run",
+     .group = Group::act,
+     .purpose = "a shell command on many nodes:  run -- uptime",
+     .run = &run_job,
+     .arguments = run_arguments,
+     .options = run_options,
+     .option_sets = confirmable,
+     .examples = run_examples,
+     .description = run_about},
+    {.name = "jobs",
+     .group = Group::act,
+     .purpose = "ls | attach | cancel | log: what `run` has started",
+     .run = &list_jobs,
+     .option_sets = job_option_sets,
+     .examples = jobs_examples,
+     .subcommands = job_verbs},
+};
+
+}  // namespace
+
+std::span<const Command> job_commands() noexcept { return job_table; }
+
+}  // namespace p2p
