@@ -32,7 +32,15 @@ Error not_begun(std::string_view why) {
   return {Errc::cancelled, std::move(text), Value{{"started", false}}};
 }
 
+/// Whether a node counts although the selector does not ask for it by its id or its status.
+bool is_expected(const Value& row, const BroadcastOptions& options) {
+  if (!options.include_left) return row["status"] != Value("left");
+  return !is_off(row) || row["in_inventory"] != Value(false);
+}
+
 }  // namespace
+
+bool is_off(const Value& row) { return row["status"] == Value("dead") || row["status"] == Value("left"); }
 
 std::string_view outcome_of(const Error& error) {
   switch (error.code()) {
@@ -213,7 +221,7 @@ void Broadcast::check_stop_rules() {
       return stop("quorum");
     }
   }
-  if (options_.max_failures && failed_ > options_.max_failures->resolve(nodes_.size())) {
+  if (options_.max_failures && failed_ > options_.max_failures->limit(nodes_.size())) {
     stopped_by_ = "max_failures";  // running calls may finish
     cancel_unstarted();
   }
@@ -267,7 +275,7 @@ ChosenNodes choose_nodes(const BroadcastOptions& options, const Value& rows, con
     const std::string& id = row["node_id"].as_string();
     const bool is_exact = std::erase(exact, id) > 0;
     const bool self = row["self"] == Value(true);
-    bool in = select.matches(row) && (is_exact || !select.status.empty() || row["status"] != Value("left"));
+    bool in = select.matches(row) && (is_exact || !select.status.empty() || is_expected(row, options));
     if (self && options.include_self) in = *options.include_self;
     if (self && !options.include_self && select.empty()) {
       in = false;

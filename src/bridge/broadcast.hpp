@@ -26,6 +26,9 @@ namespace p2p {
 /// "no_such_method", "cancelled" or "method_failed".
 [[nodiscard]] std::string_view outcome_of(const Error& error);
 
+/// Whether the node with this row of /cluster/nodes is dead or has left.
+[[nodiscard]] bool is_off(const Value& row);
+
 struct BroadcastRow {
   std::string node;
   std::string_view

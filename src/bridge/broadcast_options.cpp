@@ -162,6 +162,10 @@ std::size_t Amount::resolve(std::size_t total, std::size_t minimum) const noexce
   return std::max((total * number + 99) / 100, minimum);
 }
 
+std::size_t Amount::limit(std::size_t total) const noexcept {
+  return percent ? total * number / 100 : resolve(total);
+}
+
 Result<BroadcastOptions> BroadcastOptions::read(Value body) {
   BroadcastOptions options;
   if (auto read = read_members(options, body, option_keys); !read) return fail(std::move(read.error()));

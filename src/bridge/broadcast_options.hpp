@@ -19,6 +19,8 @@ struct Amount {
   bool majority = false;
   /// The number of nodes, rounded up and at least `minimum`.
   [[nodiscard]] std::size_t resolve(std::size_t total, std::size_t minimum = 0) const noexcept;
+  /// As a limit that may not be exceeded: the number of nodes, rounded down.
+  [[nodiscard]] std::size_t limit(std::size_t total) const noexcept;
 };
 
 struct BroadcastOptions {
@@ -27,6 +29,7 @@ struct BroadcastOptions {
   Value target_domain;  ///< null, or what a client of the first implementation has named; it selects nothing
   NodeSelector select;
   std::optional<bool> include_self;
+  bool include_left = false;  ///< also select machines of the inventory that have left the cluster
   std::chrono::milliseconds node_timeout{0};   ///< for each call; 0: the method's own timeout
   std::chrono::milliseconds total_timeout{0};  ///< 0: no limit
   std::optional<std::uint32_t> first;          ///< stop after this number of successes

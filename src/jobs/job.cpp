@@ -186,7 +186,7 @@ void JobRecord::apply_row(const Value& row) {
 std::vector<std::size_t> JobRecord::apply_stop_rules() {
   const auto failed = static_cast<std::size_t>(std::ranges::count_if(nodes, &JobNode::has_failed));
   const std::optional<Amount>& limit = request.nodes.max_failures;
-  if (stopped_by.empty() && limit && failed > limit->resolve(nodes.size())) stopped_by = "max_failures";
+  if (stopped_by.empty() && limit && failed > limit->limit(nodes.size())) stopped_by = "max_failures";
   std::vector<std::size_t> changed;
   if (stopped_by.empty()) return changed;
   for (std::size_t i = 0; i < nodes.size(); ++i) {

@@ -407,7 +407,7 @@ void Deployments::plan(const Request& request, const Caller& by, const ServiceRe
   next.at = rfc3339(loop_.clock().wall());
   next.rollout.nodes = plan_steps(nodes, request.options.batch);
   next.rollout.max_failures =
-      request.options.max_failures ? request.options.max_failures->resolve(nodes.size()) : 0;
+      request.options.max_failures ? request.options.max_failures->limit(nodes.size()) : 0;
   next.rollout.healthy_for = request.healthy_for;
   next.rollout.may_roll_back = request.may_roll_back;
   change(
