@@ -7,9 +7,10 @@
 namespace p2p {
 namespace {
 
-constexpr std::array<std::string_view, 12> reserved{"access_version", "cat",    "cat_index", "deg",
-                                                    "deploy_version", "drain",  "inst",      "jwt_keys",
-                                                    "role",           "scheme", "svc",       "ver"};
+constexpr std::array<std::string_view, 13> reserved{
+    "access_version", "cat",  "cat_index", "deg",         "deploy_version",
+    "drain",          "inst", "jwt_keys",  "proto_level", "role",
+    "scheme",         "svc",  "ver"};
 
 }  // namespace
 

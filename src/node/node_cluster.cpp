@@ -7,6 +7,7 @@
 #include "base/pool_job.hpp"
 #include "cluster/catalogue_document.hpp"
 #include "deploy/deployment.hpp"
+#include "model/protocol_level.hpp"
 #include "net/host_port.hpp"
 #include "net/local_address.hpp"
 #include "node/access_sync.hpp"
@@ -113,6 +114,7 @@ Result<std::unique_ptr<NodeCluster>> NodeCluster::make(const Config& config, con
       facts.listen.is_loopback() && advertise->is_loopback() ? PeerReach::loopback : PeerReach::everywhere));
   cluster->base_tags_ = {{"role", facts.role},
                          {"ver", facts.version},
+                         {"proto_level", std::to_string(protocol_level)},
                          {"scheme", cluster->hooks_.address_of ? "https" : "http"},
                          {"inst", cluster->instance_}};
   cluster->own_tags_ = {config.tags.begin(), config.tags.end()};

@@ -7,6 +7,7 @@
 #include <functional>
 #include <iterator>
 
+#include "model/protocol_level.hpp"
 #include "node/cache_metrics.hpp"
 #include "node/config_text.hpp"
 #include "node/machine_usage.hpp"
@@ -224,6 +225,7 @@ Value NodeState::self() const {
       {"last_seen", timestamp()},
       {"metadata", Value{{"started_at", rfc3339(facts_.started_wall)},
                          {"version", facts_.version},
+                         {"protocol_level", protocol_level},
                          {"instance", cluster_ == nullptr ? std::string_view() : cluster_->instance()}}},
       {"status", "alive"},
       {"state", state()},

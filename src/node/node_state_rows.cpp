@@ -41,6 +41,12 @@ Value started_at(std::string_view inst) {
   return rfc3339(WallTime(std::chrono::milliseconds(ms)));
 }
 
+int announced_level(std::string_view tag) {
+  int level = 1;
+  std::from_chars(tag.data(), tag.data() + tag.size(), level);
+  return level;
+}
+
 }  // namespace
 
 /// The round-trip time of this node's last probe, in milliseconds.
@@ -95,6 +101,7 @@ Value NodeState::remote_row(const ClusterMember& member) const {
             {"last_seen", alive ? timestamp() : rfc3339(clock_.wall() - unseen)},
             {"metadata", Value{{"started_at", started_at(member.tag("inst"))},
                                {"version", member.tag("ver")},
+                               {"protocol_level", announced_level(member.tag("proto_level"))},
                                {"instance", member.tag("inst")}}},
             {"status", status_name(member.status)},
             {"state", state},

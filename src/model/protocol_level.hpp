@@ -1,0 +1,17 @@
+// The protocol level that a node announces, so that others use only what it understands. docs/protocol/gossip.md lists
+// what each level has added.
+#pragma once
+
+#include <p2p/value.hpp>
+
+namespace p2p {
+
+inline constexpr int protocol_level = 2;
+
+/// The level of the node with this row of /cluster/nodes. Nodes that announce none have level 1.
+[[nodiscard]] inline std::int64_t protocol_level_of(const Value& row) {
+  const Value& level = row["metadata"]["protocol_level"];
+  return level.kind() == Value::Kind::integer ? level.as_int() : 1;
+}
+
+}  // namespace p2p
