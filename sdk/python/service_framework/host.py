@@ -78,6 +78,8 @@ class Host:
             self._gone.set()
             return
         # The node has ended, so there is no caller left that an orderly shutdown would serve.
+        if isinstance(error, ConnectionError):  # the same end, noticed by a write or with messages unread
+            error = None
         if error:
             sys.excepthook(type(error), error, error.__traceback__)
         with contextlib.suppress(OSError):

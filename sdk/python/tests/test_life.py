@@ -1,7 +1,9 @@
 """Start, reload and end of a service's process."""
 
 import json
+import contextlib
 import pathlib
+import socket
 import unittest
 
 import fake_node
@@ -233,6 +235,13 @@ class Life(unittest.TestCase):
         self.node.expect("$/progress")
         self.node.socket.shutdown(2)
         self.assertEqual(self.node.exit_code(), 0)
+
+    def test_the_process_ends_in_the_same_way_when_a_write_finds_the_node_gone(self):
+        self.node.start()
+        self.node.socket.shutdown(socket.SHUT_RD)
+        with contextlib.suppress(ConnectionError):  # a log line may have ended it already
+            self.node.ask("ping")
+        self.assertEqual((self.node.exit_code(), self.node.process.stderr.read()), (0, ""))
 
 
 if __name__ == "__main__":
