@@ -67,6 +67,7 @@ void append_member(std::string_view key, std::string_view value, std::string& ou
 
 std::optional<LogLevel> parse_log_level(std::string_view word) {
   const auto same_letter = [](char a, char b) { return (a >= 'a' && a <= 'z' ? a - 'a' + 'A' : a) == b; };
+  if (std::ranges::equal(word, std::string_view("WARNING"), same_letter)) return LogLevel::warn;
   for (std::size_t i = 0; i < level_words.size(); ++i) {
     if (std::ranges::equal(word, level_words[i], same_letter)) return static_cast<LogLevel>(i);
   }

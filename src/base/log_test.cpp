@@ -244,7 +244,7 @@ TEST(Log, level_names_are_accepted_in_any_case) {
   EXPECT_EQ(parse_log_level("Debug"), LogLevel::debug);
   EXPECT_EQ(parse_log_level("WARN"), LogLevel::warn);
   EXPECT_EQ(parse_log_level("off"), LogLevel::off);
-  EXPECT_EQ(parse_log_level("warning"), std::nullopt);
+  EXPECT_EQ(parse_log_level("warning"), LogLevel::warn);
   EXPECT_EQ(parse_log_level(""), std::nullopt);
   EXPECT_EQ(parse_log_level("inf"), std::nullopt);
 }

@@ -1,8 +1,10 @@
 #include "base/units.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <span>
+#include <utility>
 
 namespace p2p {
 namespace {
@@ -48,10 +50,22 @@ std::string format_quantity(std::int64_t number, std::span<const Unit> units) {
 std::optional<std::chrono::nanoseconds> parse_duration(std::string_view text) noexcept {
   constexpr std::array days =
       std::to_array<Unit>({{"d", 24 * times.front().worth}});  // read, but never written
-  const std::span<const Unit> units = text.ends_with('d') ? std::span<const Unit>(days) : times;
-  const auto ns = parse_quantity(text, units, 1'000'000'000, ten_years);
-  if (!ns) return std::nullopt;
-  return std::chrono::nanoseconds(*ns);
+  constexpr std::string_view digits = "0123456789";
+  std::int64_t sum = 0, larger_unit = ten_years;
+  bool is_first = true;
+  do {  // "1h30m": each part has a smaller unit than the one before
+    const std::size_t unit_at = std::min(text.find_first_not_of(digits), text.size());
+    const std::string_view part = text.substr(0, text.find_first_of(digits, unit_at));
+    const std::span<const Unit> units = part.ends_with('d') ? std::span<const Unit>(days) : times;
+    const auto ns = parse_quantity(part, units, is_first ? 1'000'000'000 : 0, ten_years - sum);
+    if (!ns) return std::nullopt;
+    const auto unit = std::ranges::find(units, part.substr(unit_at), &Unit::name);
+    if (unit != units.end() && unit->worth >= std::exchange(larger_unit, unit->worth)) return std::nullopt;
+    sum += *ns;
+    is_first = false;
+    text.remove_prefix(part.size());
+  } while (!text.empty());
+  return std::chrono::nanoseconds(sum);
 }
 
 std::string duration_text(std::chrono::nanoseconds duration) {

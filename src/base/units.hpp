@@ -1,4 +1,4 @@
-// Durations and sizes with units, as in configuration files: "500ms" "30s" "5m" "1h" "90d", "64KiB" "16MiB".
+// Durations and sizes with units, as in configuration files: "500ms" "30s" "5m" "1h30m" "90d", "64KiB" "16MiB".
 //
 // A number without a unit means seconds or bytes. Fractions are not supported: "1500ms", not "1.5s".
 #pragma once

@@ -24,6 +24,14 @@ TEST(Units, a_bare_number_is_seconds_or_bytes) {
   EXPECT_EQ(parse_size("0"), 0U);
 }
 
+TEST(Units, a_duration_may_have_several_parts_from_large_to_small) {
+  EXPECT_EQ(parse_duration("1h30m"), 90min);
+  EXPECT_EQ(parse_duration("1d2h3m4s5ms"), 26h + 3min + 4s + 5ms);
+  EXPECT_EQ(parse_duration("0s"), 0s);
+  for (const char* text : {"1h30", "30m1h", "1m1m", "1h 30m", "1h-5m", "3660d1s"})
+    EXPECT_EQ(parse_duration(text), std::nullopt) << text;
+}
+
 TEST(Units, invalid_durations_are_refused) {
   for (const char* text :
        {"", "s", "ms", "-1s", "-0", "1.5s", "1 s", " 1s", "1s ", "1S", "d", "4000d", "1hour", "0x10",

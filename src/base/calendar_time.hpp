@@ -1,0 +1,20 @@
+// Times as people write them: "today", "yesterday", "2026-12-26", "2026-12-26 14:30", "yesterday 14:30:15", "14:30".
+//
+// A day without a time means its start, and a time without a day means today. `T` may stand between a date and a time.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "base/clock.hpp"
+
+namespace p2p {
+
+/// `local` is the zone of this process: TZ, or /etc/localtime.
+enum class TimeZone : std::uint8_t { utc, local };
+
+/// Nothing for other text, a date that does not exist, and years outside 1970 to 2200.
+[[nodiscard]] std::optional<WallTime> parse_calendar_time(std::string_view text, WallTime now, TimeZone zone);
+
+}  // namespace p2p
