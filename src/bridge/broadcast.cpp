@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <random>
 
 #include "model/error_table.hpp"
@@ -36,6 +37,15 @@ Error not_begun(std::string_view why) {
 bool is_expected(const Value& row, const BroadcastOptions& options) {
   if (!options.include_left) return row["status"] != Value("left");
   return !is_off(row) || row["in_inventory"] != Value(false);
+}
+
+BroadcastRow off_row(const Value& node, std::size_t index) {
+  const std::string& id = node["node_id"].as_string();
+  std::string text = id + (node["status"] == Value("left") ? " has left" : " is dead");
+  if (const Value& seen = node["last_seen"]; seen.is_string()) text += "; last seen " + seen.as_string();
+  Error why(Errc::node_unreachable, std::move(text),
+            Value{{"reason", "dead"}, {"sent", false}, {"node_id", id}});
+  return {.node = id, .outcome = "dead", .result = {}, .error = std::move(why), .index = index};
 }
 
 }  // namespace
@@ -102,12 +112,14 @@ Broadcast::~Broadcast() {
   loop_.cancel(batch_timer_);
 }
 
-void Broadcast::start() {
+void Broadcast::start(std::vector<BroadcastRow> off) {
+  off_ = std::move(off);
   self_ = shared_from_this();
   started_at_ = loop_.clock().now();
   loop_.post([self = shared_from_this()] {
     if (self->self_ == nullptr) return;  // it was stopped in between
-    self->check_stop_rules();            // a quorum may be impossible from the start
+    if (self->options_.skip_off) self->skip_off_nodes();
+    self->check_stop_rules();  // a quorum may be impossible from the start
     if (!self->is_over()) return self->start_calls();
     const auto keep = std::move(self->self_);
     if (keep == nullptr) return;  // the last row has ended it already
@@ -122,12 +134,23 @@ void Broadcast::start() {
     });
 }
 
+void Broadcast::skip_off_nodes() {
+  std::vector<BroadcastRow> rows = std::exchange(off_, {});
+  for (const BroadcastRow& row : rows) states_[row.index] = State::done;  // the listener may call stop()
+  for (BroadcastRow& row : rows) {
+    ++skipped_;
+    const std::size_t at = row.index;
+    record(at, std::move(row));
+  }
+}
+
 /// A result may arrive inside `call`; it must not start a second loop here.
 void Broadcast::start_calls() {
   if (std::exchange(starting_calls_, true)) return;
   const auto self = shared_from_this();
-  const std::size_t at_once = options_.batch.resolve(nodes_.size(), 1);
-  while (!paused_ && stopped_by_.empty() && next_ < nodes_.size() && running_ < at_once) call(next_++);
+  const std::size_t at_once = options_.batch.resolve(nodes_.size() - skipped_, 1);
+  while (!paused_ && stopped_by_.empty() && next_ < nodes_.size() && running_ < at_once)
+    if (const std::size_t at = next_++; states_[at] == State::waiting) call(at);
   starting_calls_ = false;
 }
 
@@ -175,6 +198,10 @@ void Broadcast::on_result(std::size_t at, Result<Value> result, std::chrono::nan
     if (calls_[at]->reported_failure) row.outcome = failed_outcome;
     row.result = *std::move(result);
   } else {
+    // Gossip does not know a machine that only the inventory remembers.
+    if (const auto off = std::ranges::find(off_, at, &BroadcastRow::index);
+        off != off_.end() && result.error().code() == Errc::node_not_found)
+      result = fail(off->error.value_or(result.error()));
     row.outcome = outcome_of(result.error());
     row.error = std::move(result.error());
     if (row.outcome == "cancelled" && !stopped_by_.empty())
@@ -187,8 +214,7 @@ void Broadcast::on_result(std::size_t at, Result<Value> result, std::chrono::nan
   finish(at, std::move(row));
 }
 
-void Broadcast::finish(std::size_t at, BroadcastRow row) {
-  const auto self = shared_from_this();
+void Broadcast::record(std::size_t at, BroadcastRow row) {
   states_[at] = State::done;
   ++done_;
   row.index = at;
@@ -200,6 +226,11 @@ void Broadcast::finish(std::size_t at, BroadcastRow row) {
     outcomes_.emplace_back(outcome, 1);
   else
     ++known->second;
+}
+
+void Broadcast::finish(std::size_t at, BroadcastRow row) {
+  const auto self = shared_from_this();
+  record(at, std::move(row));
   if (stopped_by_.empty()) check_stop_rules();
   if (!is_over()) return schedule_calls();
   if (self_ == nullptr) return;  // ended already, by a row that arrived during this one
@@ -221,7 +252,7 @@ void Broadcast::check_stop_rules() {
       return stop("quorum");
     }
   }
-  if (options_.max_failures && failed_ > options_.max_failures->limit(nodes_.size())) {
+  if (options_.max_failures && failed_ - skipped_ > options_.max_failures->limit(nodes_.size() - skipped_)) {
     stopped_by_ = "max_failures";  // running calls may finish
     cancel_unstarted();
   }
@@ -268,14 +299,18 @@ Value Broadcast::summary() const {
 // ---------------------------------------------------------------- choice of nodes, permission
 
 ChosenNodes choose_nodes(const BroadcastOptions& options, const Value& rows, const TraceId& chance) {
-  const NodeSelector& select = options.select;
+  const NodeSelector select = options.select.resolved(rows);
   ChosenNodes chosen;
+  std::map<std::string_view, const Value*> off;
   std::vector<std::string> exact = select.exact_ids();
   for (const Value& row : rows.as_array()) {
     const std::string& id = row["node_id"].as_string();
     const bool is_exact = std::erase(exact, id) > 0;
     const bool self = row["self"] == Value(true);
-    bool in = select.matches(row) && (is_exact || !select.status.empty() || is_expected(row, options));
+    const bool matches = select.matches(row);
+    bool in = matches && (is_exact || !select.status.empty() || is_expected(row, options));
+    if (matches && !in && row["in_inventory"] != Value(false)) chosen.left.push_back(id);
+    if (in && is_off(row)) off.emplace(id, &row);
     if (self && options.include_self) in = *options.include_self;
     if (self && !options.include_self && select.empty()) {
       in = false;
@@ -286,6 +321,9 @@ ChosenNodes choose_nodes(const BroadcastOptions& options, const Value& rows, con
   chosen.ids.insert(chosen.ids.end(), exact.begin(),
                     exact.end());  // unknown ids: each gets a row with an error
   if (options.random_order) std::ranges::shuffle(chosen.ids, std::minstd_rand(chance[1] % 0x7fffffff));
+  for (std::size_t at = 0; at < chosen.ids.size(); ++at)
+    if (const auto row = off.find(chosen.ids[at]); row != off.end())
+      chosen.off.push_back(off_row(*row->second, at));
   return chosen;
 }
 
@@ -298,7 +336,7 @@ std::vector<BroadcastRow> plan_broadcast(const std::vector<std::string>& ids, co
         rows.as_array(), [&](const Value& candidate) { return candidate["node_id"] == Value(id); });
     const bool known = row != rows.as_array().end();
     const bool offered = std::ranges::any_of(with, [&](const auto* node) { return node->id == id; });
-    const bool dead = known && ((*row)["status"] == Value("dead") || (*row)["status"] == Value("left"));
+    const bool dead = known && is_off(*row);
     plan.push_back({.node = id,
                     .outcome = !known                                 ? "unreachable"
                                : dead                                 ? "dead"

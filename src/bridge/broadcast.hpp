@@ -71,8 +71,8 @@ class Broadcast final : public std::enable_shared_from_this<Broadcast> {
   Broadcast& operator=(const Broadcast&) = delete;
   ~Broadcast();
 
-  /// Never calls the listener inside.
-  void start();
+  /// Never calls the listener inside. `off`: ChosenNodes::off.
+  void start(std::vector<BroadcastRow> off = {});
   /// Cancels running calls and starts no further ones. `why` is "client", "deleted" or "total_timeout"; only
   /// the first reason is reported.
   void stop(std::string_view why);
@@ -97,7 +97,9 @@ class Broadcast final : public std::enable_shared_from_this<Broadcast> {
   [[nodiscard]] std::chrono::nanoseconds time_of_call() const;
   void call(std::size_t at);
   void on_result(std::size_t at, Result<Value> result, std::chrono::nanoseconds duration);
+  void record(std::size_t at, BroadcastRow row);
   void finish(std::size_t at, BroadcastRow row);
+  void skip_off_nodes();
   void check_stop_rules();
   void cancel_unstarted();
 
@@ -110,7 +112,9 @@ class Broadcast final : public std::enable_shared_from_this<Broadcast> {
   std::string service_, method_;
   std::vector<State> states_;
   std::vector<std::unique_ptr<Call>> calls_;  // by node; null before the call starts and after it ended
+  std::vector<BroadcastRow> off_;
   std::size_t next_ = 0, running_ = 0, done_ = 0, succeeded_ = 0, failed_ = 0;
+  std::size_t skipped_ = 0;  // of `failed_`
   std::vector<std::pair<std::string_view, std::size_t>> outcomes_;
   std::string_view stopped_by_;
   std::optional<bool> quorum_reached_;
@@ -125,6 +129,9 @@ class Broadcast final : public std::enable_shared_from_this<Broadcast> {
 struct ChosenNodes {
   std::vector<std::string> ids;
   bool self_excluded = false;
+  std::vector<BroadcastRow> off{};  ///< the rows of the chosen nodes that are dead or have left
+  std::vector<std::string>
+      left{};  ///< machines of the inventory that match, but were not chosen because they have left
 };
 [[nodiscard]] ChosenNodes choose_nodes(const BroadcastOptions& options, const Value& rows,
                                        const TraceId& chance);

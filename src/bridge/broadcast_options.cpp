@@ -130,6 +130,8 @@ const std::array option_keys = std::to_array<Key<Options>>({
     {"target_role",
      [](Options& to, auto key, Value& value) { return assign(to.select.roles, parse_texts(key, value)); }},
     {"include_self", [](Options& to, auto key, Value& value) { return assign(to.include_self, parse_flag(key, value)); }},
+    {"include_left", [](Options& to, auto key, Value& value) { return assign(to.include_left, parse_flag(key, value)); }},
+    {"skip_off", [](Options& to, auto key, Value& value) { return assign(to.skip_off, parse_flag(key, value)); }},
     {"timeout_ms", [](Options& to, auto key, Value& value) { return assign(to.node_timeout, parse_milliseconds(key, value)); }},
     {"total_timeout_ms",
      [](Options& to, auto key, Value& value) { return assign(to.total_timeout, parse_milliseconds(key, value)); }},

@@ -30,6 +30,8 @@ struct BroadcastOptions {
   NodeSelector select;
   std::optional<bool> include_self;
   bool include_left = false;  ///< also select machines of the inventory that have left the cluster
+  /// Nodes that are off at the start get their rows at once, and count neither for `batch` nor for `max_failures`.
+  bool skip_off = false;
   std::chrono::milliseconds node_timeout{0};   ///< for each call; 0: the method's own timeout
   std::chrono::milliseconds total_timeout{0};  ///< 0: no limit
   std::optional<std::uint32_t> first;          ///< stop after this number of successes

@@ -1,5 +1,7 @@
 #include "bridge/broadcast.hpp"
 
+#include <random>
+
 #include <gtest/gtest.h>
 #include <p2p/broadcast.hpp>
 
@@ -51,13 +53,14 @@ class BroadcastTest : public testing::Test {
     for (std::size_t i = 0; i < count; ++i) nodes.push_back("web-" + std::to_string(i));
     return start(std::move(nodes), more);
   }
-  Broadcast& start(std::vector<std::string> nodes, const std::string& more = {}) {
+  Broadcast& start(std::vector<std::string> nodes, const std::string& more = {},
+                   std::vector<BroadcastRow> off = {}) {
     listener_ = RecordingBroadcast();
     auto options = BroadcastOptions::read(*json::parse(R"({"method":"shop/get")" + more + "}"));
     BroadcastOrigin origin{FakeNode::request("a/b").caller, "127.0.0.1:1"};
     broadcast_ = std::make_shared<Broadcast>(*options, std::move(nodes), std::move(origin), node_.rpc,
                                              node_.executor, static_cast<BroadcastListener&>(listener_));
-    broadcast_->start();
+    broadcast_->start(std::move(off));
     EXPECT_EQ(listener_.ends, 0) << "never inside";
     return *broadcast_;
   }
@@ -269,6 +272,55 @@ TEST_F(BroadcastTest, a_service_that_is_cancelled_cancels_its_broadcast) {
   EXPECT_EQ(receiver.responses, 1);
   EXPECT_EQ(remote_.sent[1].cancelled, Stop::cancelled);
   EXPECT_EQ(cluster_.placement.calls(), 0);
+}
+
+BroadcastRow dead_at(std::size_t index) {
+  return {
+      .node = "web-" + std::to_string(index), .outcome = "dead", .result = {}, .error = {}, .index = index};
+}
+
+TEST_F(BroadcastTest, nodes_that_are_off_take_no_place_in_a_batch_and_are_no_failures) {
+  start({"web-0", "web-1", "web-2", "web-3"}, R"(,"skip_off":true,"batch":"50%","max_failures":0)",
+        {dead_at(0), dead_at(2)});
+  run();
+  EXPECT_EQ(remote_.nodes(), "web-1 ");
+  respond(0);
+  respond(1);
+  EXPECT_EQ(listener_.rows, "web-0 dead; web-2 dead; web-1 ok; web-3 ok; ");
+  EXPECT_EQ(listener_.ends, 1);
+  EXPECT_EQ(stopped_by(), "null");
+}
+
+TEST_F(BroadcastTest, with_any_nodes_off_each_gets_one_row_and_only_failures_of_the_others_stop_it) {
+  std::minstd_rand random(1);
+  for (int round = 0; round < 200; ++round) {
+    std::vector<std::string> nodes;
+    std::vector<BroadcastRow> off;
+    for (std::size_t at = 0, count = 1 + random() % 4; at < count; ++at) {
+      nodes.push_back("web-" + std::to_string(at));
+      if (random() % 2 == 0) off.push_back(dead_at(at));
+    }
+    const std::size_t live = nodes.size() - off.size(), allowed = random() % 3, before = remote_.sent.size();
+    start(nodes, R"(,"skip_off":true,"batch":1,"max_failures":)" + std::to_string(allowed), off);
+    run();
+    for (std::size_t call = before; call < remote_.sent.size(); ++call) fails(call);
+    ASSERT_EQ(remote_.sent.size() - before, std::min(live, allowed + 1)) << round;
+    ASSERT_EQ(static_cast<std::size_t>(std::ranges::count(listener_.rows, ';')), nodes.size()) << round;
+    ASSERT_EQ(listener_.ends, 1) << round;
+  }
+}
+
+TEST(ChooseNodes, machines_that_left_are_chosen_on_request_and_otherwise_reported) {
+  const Value rows = Value::array({FakeCluster::row("web-1"), FakeCluster::row("old", "left"),
+                                   FakeCluster::row("autoscaled", "left").set("in_inventory", false)});
+  BroadcastOptions options;
+  EXPECT_EQ(choose_nodes(options, rows, {}).left, std::vector<std::string>{"old"});
+  options.include_left = true;
+  const ChosenNodes chosen = choose_nodes(options, rows, {});
+  EXPECT_EQ(chosen.ids, (std::vector<std::string>{"web-1", "old"}));
+  ASSERT_EQ(chosen.off.size(), 1U);
+  EXPECT_EQ(chosen.off[0].index, 1U);
+  EXPECT_TRUE(chosen.left.empty());
 }
 
 TEST(ChooseNodes, this_node_is_included_on_request_and_a_node_that_left_when_named) {

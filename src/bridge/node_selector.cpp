@@ -5,6 +5,9 @@
 
 #include <fnmatch.h>
 
+#include "base/lower_case.hpp"
+#include "bridge/name_ranges.hpp"
+
 namespace p2p {
 namespace {
 
@@ -53,6 +56,114 @@ bool announces(const Value& services, const std::vector<std::string>& wanted) {
          });
 }
 
+std::string_view without_exclusion_mark(std::string_view term) {
+  return term.substr(term.starts_with('!') ? 1 : 0);
+}
+
+/// The names of a term's ranges. One that `check` refuses stands for itself.
+std::vector<std::string> members_of(std::string_view term) {
+  const std::string_view name = without_exclusion_mark(term);
+  return expand_ranges(name, NodeSelector::max_terms).value_or(std::vector{std::string(name)});
+}
+
+std::string first_label(const std::string& name) { return name.substr(0, name.find('.')); }
+
+/// Finds the nodes that a user means by a name or glob.
+class NodeNames {
+ public:
+  explicit NodeNames(const Value& rows) {
+    for (const Value& row : rows.as_array()) {
+      const Value& host = row["hostname"];
+      nodes_.push_back({row["node_id"].as_string(), host.is_string() ? lower_case(host.as_string()) : ""});
+    }
+  }
+
+  /// Ids or a glob that select these nodes; empty when there are none. The first rule that finds a node decides.
+  [[nodiscard]] std::vector<std::string> find(const std::string& given) const {
+    if (matches_an_id(given)) return {given};
+    std::string name = lower_case(given);
+    if (name.ends_with('.')) name.pop_back();
+    if (name != given && matches_an_id(name)) return {name};
+    if (name.empty()) return {};
+    if (!name.contains('.')) return is_pattern(name) ? std::vector<std::string>() : on_host(name);
+    std::vector<std::string> ids = ids_where([&](const Node& node) { return matches_glob(name, node.host); });
+    return ids.empty() ? without_domain(name) : ids;
+  }
+
+ private:
+  struct Node {
+    std::string id, host;
+  };
+
+  template <class Predicate>
+  [[nodiscard]] std::vector<std::string> ids_where(Predicate holds) const {
+    std::vector<std::string> ids;
+    for (const Node& node : nodes_)
+      if (holds(node)) ids.push_back(node.id);
+    return ids;
+  }
+
+  [[nodiscard]] bool matches_an_id(const std::string& glob) const {
+    return std::ranges::any_of(nodes_, [&](const Node& node) { return matches_glob(glob, node.id); });
+  }
+
+  /// By a host name without a domain, unless hosts of several domains have it.
+  [[nodiscard]] std::vector<std::string> on_host(const std::string& name) const {
+    std::set<std::string> hosts;
+    for (const Node& node : nodes_)
+      if (node.host.starts_with(name) && first_label(node.host) == name) hosts.insert(node.host);
+    const std::string& host = hosts.size() == 1 ? *hosts.begin() : name;
+    return ids_where([&](const Node& node) { return node.host == host; });
+  }
+
+  /// By a full host name, among the machines that do not know their domain.
+  [[nodiscard]] std::vector<std::string> without_domain(const std::string& name) const {
+    const std::string label = first_label(name);
+    const bool is_address = name.find_first_not_of("0123456789.*") == name.npos;
+    const bool names_only_domain = label.find_first_not_of("*?") == label.npos;  // *.eu.example.com
+    if (is_address || names_only_domain) return {};
+    std::vector<std::string> ids = ids_where([&](const Node& node) {
+      return !node.host.contains('.') && !node.id.contains('.') && matches_glob(label, node.id);
+    });
+    if (!ids.empty()) return ids;
+    return ids_where([&](const Node& node) { return node.host == label; });
+  }
+
+  std::vector<Node> nodes_;
+};
+
+/// A glob that matches only `name`. Unlike an id, it is no error when it matches nothing.
+std::string as_optional_name(std::string name) {
+  if (is_pattern(name)) return name;
+  return name.insert(name.size() - 1, "[") + ']';
+}
+
+Result<void> check_ranges(const std::vector<std::string>& nodes, const std::vector<std::string>& tags) {
+  std::size_t names = 0;
+  for (const std::string& term : nodes) {
+    const auto members = expand_ranges(without_exclusion_mark(term), NodeSelector::max_terms);
+    if (!members)
+      return fail(Errc::invalid_request, "node: '" + term.substr(0, 64) + "': " + members.error().message());
+    names += members->size();
+    if (names > NodeSelector::max_terms)
+      return fail(Errc::invalid_request,
+                  "node: the ranges have more than " + std::to_string(NodeSelector::max_terms) + " names");
+  }
+  // All tags must match, so a range cannot be written as several of them. One of single digits is a glob too.
+  constexpr std::size_t most_values = 100;
+  for (const std::string& tag : tags) {
+    const auto values = expand_ranges(tag, most_values);
+    const auto is_matched = [&](const std::string& value) {
+      return value == tag || matches_glob(tag, value);
+    };
+    if (!values || !std::ranges::all_of(*values, is_matched))
+      return fail(
+          Errc::invalid_request,
+          "tag: '" + tag.substr(0, 64) + "': tags have no ranges of numbers; use a glob such as [1-9] or 1?");
+  }
+  return {};
+}
+
 }  // namespace
 
 bool matches_glob(const std::string& glob, const std::string& text) {
@@ -74,7 +185,43 @@ Result<void> NodeSelector::check() const {
     if (!is_status(word))
       return fail(Errc::invalid_request,
                   "status: expected alive, suspected, dead, left, draining or degraded");
-  return {};
+  return check_ranges(nodes, tags);
+}
+
+NodeSelector NodeSelector::resolved(const Value& rows) const {
+  NodeSelector plain = *this;
+  if (nodes.empty()) return plain;
+  plain.nodes.clear();
+  const NodeNames known(rows);
+  for (const std::string& term : nodes) {
+    const std::string mark = term.starts_with('!') ? "!" : "";
+    for (const std::string& member : members_of(term)) {
+      std::vector<std::string> names = known.find(member);
+      if (names.empty()) names = {is_pattern(term) ? as_optional_name(lower_case(member)) : member};
+      for (const std::string& name : names) plain.nodes.push_back(mark + name);
+    }
+  }
+  return plain;
+}
+
+std::vector<NodeSelector::Unmatched> NodeSelector::unmatched(const Value& rows) const {
+  std::vector<Unmatched> found;
+  const NodeNames known(rows);
+  for (const std::string& term : nodes) {
+    std::vector<std::string> members = members_of(term);
+    const auto matched =
+        std::erase_if(members, [&](const std::string& member) { return !known.find(member).empty(); });
+    if (matched == 0)
+      found.push_back({.term = term});
+    else if (!members.empty())
+      found.push_back({.term = term, .members = std::move(members)});
+  }
+  for (const std::string& tag : tags) {
+    const auto is_excluded = [&](const Value& row) { return has_tag(row["tags"], tag.substr(1)); };
+    if (tag.starts_with('!') && std::ranges::none_of(rows.as_array(), is_excluded))
+      found.push_back({.term = tag, .is_tag = true});
+  }
+  return found;
 }
 
 bool NodeSelector::matches(const Value& node) const {
@@ -98,8 +245,7 @@ std::vector<std::string> NodeSelector::exact_ids() const {
   std::vector<std::string> exact;
   std::set<std::string_view> known;
   for (const std::string& id : nodes)
-    if (!id.starts_with('!') && id.find_first_of("*?[") == id.npos && known.insert(id).second)
-      exact.push_back(id);
+    if (!id.starts_with('!') && !is_pattern(id) && known.insert(id).second) exact.push_back(id);
   return exact;
 }
 

@@ -4,6 +4,10 @@
 // A node must match all kinds that are given. Of several ids, roles, services or states one must match, of
 // several tags all. A leading `!` excludes an id or a tag.
 //
+// Users may also write ranges (name_ranges.hpp), upper case and host names. `resolved` rewrites these to ids and globs,
+// and `matches` knows only those. A resolved selector therefore means the same to nodes of every release, and is the one
+// to store.
+//
 // Pure. Threads: any.
 #pragma once
 
@@ -19,8 +23,21 @@ struct NodeSelector {
   static constexpr std::size_t max_terms = 4096;  ///< values of each kind
   std::vector<std::string> nodes{}, roles{}, tags{}, services{}, status{};
 
-  /// invalid_request for an unknown role or status, and for too many values.
+  /// invalid_request for an unknown role or status, an invalid range, and for too many values.
   [[nodiscard]] Result<void> check() const;
+  /// This selector with only ids and globs in `nodes`. `rows`: those of /cluster/nodes. A name that no node has stands for
+  /// the nodes with that host name, if there are any.
+  [[nodiscard]] NodeSelector resolved(const Value& rows) const;
+
+  /// An entry of `nodes`, or a tag exclusion, that has no effect, entirely or in part.
+  struct Unmatched {
+    std::string term;  ///< as given, with its `!`
+    bool is_tag = false;
+    std::vector<std::string>
+        members{};  ///< the names of a range that match nothing; empty: nothing of the term matches
+  };
+  [[nodiscard]] std::vector<Unmatched> unmatched(const Value& rows) const;
+
   /// `node` is a row of /cluster/nodes.
   [[nodiscard]] bool matches(const Value& node) const;
   /// The members of such a row that `matches` reads.
@@ -33,6 +50,9 @@ struct NodeSelector {
 
   [[nodiscard]] static bool is_status(std::string_view word);
 };
+
+/// Whether `text` has wildcards or a range.
+[[nodiscard]] inline bool is_pattern(std::string_view text) { return text.find_first_of("*?[") != text.npos; }
 
 /// Whether `text` matches the glob (`*`, `?`, `[abc]`).
 [[nodiscard]] bool matches_glob(const std::string& glob, const std::string& text);

@@ -68,5 +68,61 @@ TEST(NodeSelector, exact_ids_have_no_patterns_and_no_duplicates) {
   EXPECT_EQ(selector.exact_ids(), (std::vector<std::string>{"web-1", "db-1"}));
 }
 
+Value machine(const char* id, Value host) {
+  return Value{{"node_id", id}, {"hostname", std::move(host)}, {"tags", Value{{"zone", "a"}}}};
+}
+
+const Value machines = Value::array({machine("coordinator-8001", "Ctl.example.com"),
+                                     machine("web-1", "web-1"), machine("spare", "web-1"),
+                                     machine("web-2", nullptr), machine("web-10", "web-10.example.com")});
+
+std::string selected_by(std::vector<std::string> nodes) {
+  const NodeSelector selector = NodeSelector{.nodes = std::move(nodes)}.resolved(machines);
+  std::string ids;
+  for (const Value& row : machines.as_array())
+    if (selector.matches(row)) ids += (ids.empty() ? "" : " ") + row["node_id"].as_string();
+  return ids;
+}
+
+TEST(NodeSelector, ranges_and_upper_case_select_and_exclude_what_they_name) {
+  EXPECT_EQ(selected_by({"web-[1-10]"}), "web-1 web-2 web-10");
+  EXPECT_EQ(selected_by({"WEB-*", "!Web-[2-10]"}), "web-1");
+  EXPECT_EQ(selected_by({"web-[12]"}), "web-1 web-2");
+}
+
+TEST(NodeSelector, a_host_name_counts_only_when_no_node_has_that_name) {
+  EXPECT_EQ(selected_by({"web-1"}), "web-1");
+  EXPECT_EQ(selected_by({"ctl"}), "coordinator-8001");
+  EXPECT_EQ(selected_by({"CTL.example.com."}), "coordinator-8001");
+  EXPECT_EQ(selected_by({"ct*"}), "");
+  EXPECT_EQ(selected_by({"web-*", "!web-2.example.com", "!web-10.example.com"}), "web-1");
+  EXPECT_EQ(selected_by({"web-10.example.org"}), "") << "it is known to be in another domain";
+  EXPECT_EQ(selected_by({"*.example.org"}), "");
+}
+
+TEST(NodeSelector, a_resolved_range_covers_nodes_that_join_later_without_requiring_them) {
+  const NodeSelector stored = NodeSelector{.nodes = {"web-[9-11]"}}.resolved(machines);
+  EXPECT_EQ(stored.exact_ids(), std::vector<std::string>{"web-10"});
+  EXPECT_TRUE(stored.matches(machine("web-11", nullptr)));
+  EXPECT_FALSE(stored.matches(machine("web-12", nullptr)));
+  EXPECT_EQ(stored.resolved(machines).nodes, stored.nodes);
+}
+
+TEST(NodeSelector, entries_without_an_effect_are_reported) {
+  const NodeSelector selector{.nodes = {"web-*", "db-*", "!bd-1", "!ctl", "web-[1:3]"},
+                              .tags = {"!zone=a", "!zone=b", "disk"}};
+  std::string found;
+  for (const auto& entry : selector.unmatched(machines))
+    found += entry.term + (entry.members.empty() ? "" : ':' + entry.members.front()) + ' ';
+  EXPECT_EQ(found, "db-* !bd-1 web-[1:3]:web-3 !zone=b ");
+}
+
+TEST(NodeSelector, invalid_ranges_and_ranges_in_tags_are_refused) {
+  EXPECT_FALSE(NodeSelector{.nodes = {"!web-[9-1]"}}.check());
+  EXPECT_FALSE((NodeSelector{.nodes = {"a[1:4000]", "b[1:4000]"}}.check()));
+  EXPECT_FALSE(NodeSelector{.tags = {"!rack=[1-10]"}}.check());
+  EXPECT_TRUE((NodeSelector{.tags = {"rack=[1-9]", "row=[1,3]"}}.check()));
+}
+
 }  // namespace
 }  // namespace p2p

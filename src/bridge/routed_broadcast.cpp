@@ -54,7 +54,7 @@ Result<void> RoutedBroadcast::start() {
   BroadcastOrigin caller{request_.call.caller, "service", request_.call.options};
   broadcast_ = std::make_shared<Broadcast>(*std::move(options), std::move(chosen.ids), std::move(caller),
                                            router_.parts_.rpc, home_, static_cast<BroadcastListener&>(*this));
-  broadcast_->start();
+  broadcast_->start(std::move(chosen.off));
   return {};
 }
 

@@ -17,7 +17,7 @@ void must(bool holds) {
 }
 
 const Value rows = *json::parse(R"([
-  {"node_id":"node-1","self":true,"role":"coordinator","status":"alive","state":"ready","tags":{},"services":["system"]},
+  {"node_id":"node-1","hostname":"ctl.example.com","self":true,"role":"coordinator","status":"alive","state":"ready","tags":{},"services":["system"]},
   {"node_id":"web-1","self":false,"role":"worker","status":"alive","state":"draining","tags":{"zone":"a"},"services":[]},
   {"node_id":"web-2","self":false,"role":"worker","status":"left","state":"left","tags":{"x":"1"},"services":["shop"]}])");
 
@@ -35,6 +35,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   must(options->batch.resolve(3, 1) >= 1);
   if (options->quorum) must(options->quorum->resolve(3, 1) >= 1);
   std::vector<std::string> ids = choose_nodes(*options, rows, {1, 2}).ids;
+  const NodeSelector stored = options->select.resolved(rows), again = stored.resolved(rows);
+  for (const Value& row : rows.as_array()) must(stored.matches(row) == again.matches(row));
+  (void)options->select.unmatched(rows);
   std::ranges::sort(ids);
   must(std::ranges::adjacent_find(ids) == ids.end());
   return 0;
