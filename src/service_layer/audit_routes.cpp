@@ -17,8 +17,8 @@ constexpr std::string_view audit_query[] = {"limit", "cursor", "fields", "q",   
 /// Whether the node filters match this node. On a mistake it sends the error and returns none.
 std::optional<bool> includes_this_node(ApiContext& api, const Request& request, HttpExchange& exchange,
                                        const Query& query) {
-  const Result<NodeFilter> nodes = NodeFilter::read(query, query.all("status"));
-  if (nodes) return nodes->matches(api.node.self());
+  Result<NodeFilter> nodes = NodeFilter::read(query, query.all("status"));
+  if (nodes) return nodes->resolve(api.node).matches(api.node.self());
   respond_error(api, request, exchange, nodes.error());
   return std::nullopt;
 }

@@ -1,4 +1,6 @@
 // POST /admin/broadcast, and GET and DELETE of a broadcast by its id.
+#include <p2p/convert.hpp>
+
 #include "service_layer/broadcasts.hpp"
 
 namespace p2p {
@@ -9,8 +11,10 @@ Value plan(ApiContext& api, const Value& rows, const ChosenNodes& nodes, const M
   for (BroadcastRow& row : plan_broadcast(nodes.ids, rows, *api.node.catalogue(), path))
     results.push_back(row.take_value().set("success", nullptr));
   const std::size_t total = results.size();
-  return Value{{"broadcast_id", nullptr}, {"dry_run", true},      {"results", std::move(results)},
-               {"success_count", 0},      {"total_count", total}, {"self_excluded", nodes.self_excluded}};
+  Value document{{"broadcast_id", nullptr}, {"dry_run", true},      {"results", std::move(results)},
+                 {"success_count", 0},      {"total_count", total}, {"self_excluded", nodes.self_excluded}};
+  if (!nodes.left.empty()) document.set("left", to_value(nodes.left));
+  return document;
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "service_layer/broadcasts.hpp"
 
 #include <fmt/format.h>
+#include <p2p/convert.hpp>
 
 #include "service_layer/gzip.hpp"
 #include "service_layer/problem.hpp"
@@ -36,6 +37,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
 
   void start(BroadcastOptions options, ChosenNodes nodes) {
     self_excluded_ = nodes.self_excluded;
+    left_ = to_value(nodes.left);
     target_domain_ = options.target_domain;
     const Request& request = **request_;
     BroadcastOrigin origin{request.caller, request.http.client_name().text(), request.call_options()};
@@ -44,7 +46,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
                                     owner_.api_.rpc, executor(), static_cast<BroadcastListener&>(*this));
     rows_.resize(broadcast_->nodes().size());
     if (format_ != ResponseFormat::json) begin_stream();
-    broadcast_->start();
+    broadcast_->start(std::move(nodes.off));
     exchange_->set_listener(this);
   }
   void stop(std::string_view why) { broadcast_->stop(why); }
@@ -75,6 +77,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
   [[nodiscard]] std::string summary() const {
     Value summary = broadcast_->summary();
     summary.set("self_excluded", self_excluded_);
+    if (left_.size() > 0) summary.set("left", left_);
     summary.set("target_domain", target_domain_);
     summary.set("running", !broadcast_->is_over());
     summary.set("trace_id", trace_text((**request_).trace));
@@ -186,7 +189,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
   std::size_t bytes_ = 0;
   Executor::TimerId keepalive_timer_ = 0;
   bool self_excluded_ = false;
-  Value target_domain_;
+  Value left_, target_domain_;
 };
 
 Broadcasts::Broadcasts(ApiContext& api)

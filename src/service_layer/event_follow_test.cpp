@@ -337,7 +337,8 @@ TEST_F(EventFollow, an_unknown_topic_is_refused_with_the_known_ones) {
       refusal("topics="),
       "topics: expected one or several of nodes, services, samples, calls and logs, separated by commas");
   EXPECT_EQ(refusal("since=soon"),
-            "since: expected a duration such as 30s, 5m or 1h, or a time such as 2026-11-22T05:52:35Z");
+            "since: expected a duration such as 5m or 1h30m, today, yesterday, a date such as 2026-11-22, "
+            "or a time such as 2026-11-22T05:52:35Z");
   EXPECT_EQ(refusal("log_level=loud"),
             "log_level: expected trace, debug, info, warn or error, the lowest level to show");
   EXPECT_NE(refusal("status=happy"), "taken");

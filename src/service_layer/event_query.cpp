@@ -74,7 +74,7 @@ Result<EventQuery> EventQuery::read(const Query& query, WallTime now) {
     if (!level)
       return fail(Errc::invalid_request,
                   "log_level: expected trace, debug, info, warn or error, the lowest level to show");
-    result.log_level = lower_case(query.get("log_level"));
+    result.log_level = lower_case(log_level_name(*level));
   }
   Result<NodeFilter> filter = NodeFilter::read(query, query.all("status"));
   if (!filter) return fail(filter.error());

@@ -13,6 +13,7 @@ void events(ApiContext& api, const Request& request, HttpExchange& exchange) {
   if (!event_query) return respond_error(api, request, exchange, event_query.error());
   if (auto allowed = event_query->check_access(*request.caller); !allowed)
     return respond_error(api, request, exchange, allowed.error());
+  event_query->filter.resolve(api.node);
   // calls are those of this node
   event_query->calls = event_query->calls && event_query->filter.matches(api.node.self());
   const bool is_full = api.event_followers->full();

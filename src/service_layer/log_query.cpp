@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/calendar_time.hpp"
 #include "base/json.hpp"
 #include "base/lower_case.hpp"
 #include "base/units.hpp"
@@ -150,8 +151,10 @@ std::optional<WallTime> read_rfc3339(std::string_view text) {
 Result<WallTime> read_since(std::string_view text, WallTime now) {
   if (const auto ago = parse_duration(text)) return now - *ago;
   if (const auto at = read_rfc3339(text)) return *at;
+  if (const auto at = parse_calendar_time(text, now, TimeZone::utc)) return *at;
   return fail(Errc::invalid_request,
-              "since: expected a duration such as 30s, 5m or 1h, or a time such as 2026-11-22T05:52:35Z");
+              "since: expected a duration such as 5m or 1h30m, today, yesterday, a date such as 2026-11-22, "
+              "or a time such as 2026-11-22T05:52:35Z");
 }
 
 Result<LogQuery> LogQuery::read(const Query& query, WallTime now) {

@@ -94,7 +94,7 @@ TEST(LogQuery, an_invalid_parameter_is_named) {
   };
   refused("level=loud", "level: expected");
   refused("level=off", "level: expected");
-  refused("since=yesterday", "since: expected");
+  refused("since=lately", "since: expected");
   refused("since=2026-02-30T00:00:00Z", "since: expected");
   refused("follow=maybe", "follow: expected 1 or 0");
   refused("tail=5", "tail: only valid with follow=1");

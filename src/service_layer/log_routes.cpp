@@ -2,6 +2,7 @@
 #include <p2p/detail/nearest.hpp>
 
 #include "base/lower_case.hpp"
+#include "base/units.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/cluster_follow.hpp"
 #include "service_layer/cluster_page.hpp"
@@ -148,21 +149,25 @@ void logs(ApiContext& api, const Request& request, HttpExchange& exchange) {
   if (!query) return;
   Result<LogQuery> log_query = LogQuery::read(*query, api.clock.wall());
   if (!log_query) return respond_error(api, request, exchange, log_query.error());
-  const Result<NodeFilter> nodes =
+  Result<NodeFilter> nodes =
       NodeFilter::read(*query, query->all("status"), NodeFilter::ServiceParameter::filters_rows);
   if (!nodes) return respond_error(api, request, exchange, nodes.error());
-  const bool includes_self = nodes->matches(api.node.self());
+  const bool includes_self = nodes->resolve(api.node).matches(api.node.self());
   if (log_query->follow) return follow(api, request, exchange, *std::move(log_query), includes_self);
   list_lines(api, request, exchange, *log_query, includes_self);
 }
 
-/// The filters for system.read_log. Each node applies `since` by its own clock.
-Value filters_of(const Query& query) {
+/// The filters for system.read_log. Each node applies a duration in `since` by its own clock. The level and the time are
+/// written as nodes of every release read them.
+Value filters_of(const Query& query, const LogQuery& read) {
   Value params = Value::object();
-  for (const auto& [parameter, name] :
-       {std::pair{"level", "level"}, {"q", "text"}, {"grep", "grep"}, {"since", "since"}})
+  for (const auto& [parameter, name] : {std::pair{"q", "text"}, {"grep", "grep"}})
     if (!query.get(parameter).empty()) params.set(name, query.get(parameter));
-  if (params.find("level") != nullptr) params.set("level", lower_case(query.get("level")));
+  if (query.has("level")) params.set("level", lower_case(log_level_name(read.min_level)));
+  if (query.has("since")) {
+    const auto ago = parse_duration(query.get("since"));
+    params.set("since", ago ? duration_text(*ago) : rfc3339(read.since));
+  }
   for (const char* name : {"logger", "service"}) {
     Value globs = Value::array();
     for (std::string& glob : query.all(name)) globs.push_back(std::move(glob));
@@ -195,9 +200,11 @@ void cluster_logs(ApiContext& api, const Request& request, HttpExchange& exchang
       NodeFilter::read(*query, query->all("status"), NodeFilter::ServiceParameter::filters_rows);
   if (!nodes) return respond_error(api, request, exchange, nodes.error());
   if (log_query->follow)
-    return follow_cluster(api, request, exchange, *nodes, filters_of(*query), log_query->tail);
-  ClusterPage page{
-      .name = "logs", .method = "read_log", .order = RowOrder("-timestamp"), .params = filters_of(*query)};
+    return follow_cluster(api, request, exchange, *nodes, filters_of(*query, *log_query), log_query->tail);
+  ClusterPage page{.name = "logs",
+                   .method = "read_log",
+                   .order = RowOrder("-timestamp"),
+                   .params = filters_of(*query, *log_query)};
   page.limit = log_query->limit;
   page.query_digest = log_query->query_digest;
   page.position = log_query->cursor;

@@ -153,6 +153,15 @@ class ToolCall final : public RpcCall,
   std::string reported_text_;
 };
 
+/// Whether `body` is the document of a broadcast that did not succeed on every node, or that found no node.
+bool is_failed_broadcast(std::string_view body) {
+  // The counts follow the rows, which may be too large to parse again.
+  const std::size_t counts = body.rfind(R"("success_count":)");
+  if (!body.starts_with(R"({"broadcast_id":)") || counts == body.npos) return false;
+  const Value summary = json::parse('{' + std::string(body.substr(counts))).value_or(Value());
+  return summary["total_count"] == Value(0) || summary["success_count"] != summary["total_count"];
+}
+
 /// Turns the response of a route into the result of a tool. Deletes itself when it has been sent.
 class RouteAsTool final : public HttpExchange {
  public:
@@ -161,7 +170,8 @@ class RouteAsTool final : public HttpExchange {
   void respond(const HttpResponse& response) override {
     const std::unique_ptr<RouteAsTool> self(this);
     const std::string body(response.body);  // it may be in a buffer that the reply uses
-    if (response.status < 400) return reply_.send_tool_result(Content::object, body);
+    if (response.status < 400)
+      return reply_.send_tool_result(Content::object, body, {}, is_failed_broadcast(body));
     const Value problem = json::parse(body).value_or(Value());
     std::string text = problem["detail"].is_string() ? problem["detail"].as_string() : body;
     if (problem["hint"].is_string()) text += "\n" + problem["hint"].as_string();

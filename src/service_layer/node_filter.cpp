@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "bridge/broadcast.hpp"
+#include "service_layer/node_view.hpp"
 
 namespace p2p {
 namespace {
@@ -40,6 +41,11 @@ Result<NodeFilter> NodeFilter::read(const Query& query, const std::vector<std::s
   if (service == ServiceParameter::filters_nodes) selector.services = query.all("service");
   if (auto valid = selector.check(); !valid) return fail(std::move(valid.error()));
   return filter;
+}
+
+NodeFilter& NodeFilter::resolve(const NodeView& node) {
+  if (!selector_.nodes.empty()) selector_ = selector_.resolved(node.known_nodes());
+  return *this;
 }
 
 std::vector<std::string> NodeFilter::choose(const Value& rows) const {

@@ -10,6 +10,8 @@
 
 namespace p2p {
 
+class NodeView;
+
 class NodeFilter {
  public:
   /// What `service=` filters: nodes, or the rows of a list that has services itself.
@@ -18,6 +20,8 @@ class NodeFilter {
   [[nodiscard]] static Result<NodeFilter> read(const Query& query, const std::vector<std::string>& status,
                                                ServiceParameter service = ServiceParameter::filters_nodes);
 
+  /// Call it before `matches` and `selector`: see NodeSelector::resolved.
+  NodeFilter& resolve(const NodeView& node);
   /// `node` is a row of /cluster/nodes.
   [[nodiscard]] bool matches(const Value& node) const { return selector_.matches(node); }
   [[nodiscard]] const NodeSelector& selector() const noexcept { return selector_; }
