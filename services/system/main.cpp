@@ -99,7 +99,8 @@ void Run::describe() {
       parameter(method, "limit", integer(1, 1000, 500));
     } else if (method.name == "service_action") {
       parameter(method, "service_name", text(1, 255).set("pattern", R"(^(?!-)[A-Za-z0-9@._:\\-]{1,255}$)"));
-      parameter(method, "action", one_of({"start", "stop", "restart", "enable", "disable", "status"}));
+      parameter(method, "action",
+                one_of({"start", "stop", "restart", "reload", "enable", "disable", "status"}));
     }
   }
 }

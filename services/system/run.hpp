@@ -164,7 +164,7 @@ class Run : public p2p::BaseService {
 
   SERVICE_METHOD(service_action, (service_name, action),
                  description =
-                     "start, stop, restart, enable, disable or status of a unit that "
+                     "start, stop, restart, reload, enable, disable or status of a unit that "
                      "system.services_allow names; status of any. Waits until it has the state",
                  public = true, role = "admin", timeout = 300, failed_if = "!success");
   Task<ServiceActionResult> service_action(std::string service_name, std::string action);
@@ -238,6 +238,8 @@ class Run : public p2p::BaseService {
   Task<UnitState> read_unit_state(std::string unit);
   Task<UnitState> watch_start(std::string unit, UnitState first);
   Task<std::vector<std::string>> read_unit_log(std::string unit, std::string since);
+  Task<bool> was_skipped(std::string unit, UnitState state, std::string since);
+  Task<std::string> failed_dependencies(UnitState state);
 
   NodeRecords* records_ = nullptr;
   NodeJobs* jobs_ = nullptr;

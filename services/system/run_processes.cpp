@@ -42,7 +42,9 @@ Task<Value> Run::list_processes(std::optional<std::string> filter_name, std::int
   ProcessQuery query{filter_name.value_or(""), static_cast<std::size_t>(limit), sort_of(sort, parameters)};
   parameters.throw_if_invalid();
   Value result = co_await run_blocking([processes = processes_, query, machine = machine()] {
-    return to_value(processes->list(query, machine));
+    ProcessList list = processes->list(query, machine);
+    list.truncated = list.not_read > 0 || std::cmp_greater(list.total, list.processes.size());
+    return to_value(list);
   });
   result.set("timestamp", timestamp());
   co_return result;

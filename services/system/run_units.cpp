@@ -21,11 +21,11 @@ using namespace p2p;
 constexpr std::int64_t systemctl_ms = 20'000;  // for what only looks
 /// How long a unit that was started is watched: a wrong setting ends most programs within a second.
 constexpr Duration watched = 2_s;
-constexpr Duration look_interval = 400_ms;
+constexpr Duration look_interval = 400_ms, journal_delay = 150_ms;
 /// Of the time of a call, for what follows on the action: the state and the log.
 constexpr std::int64_t longest_end_ms = 4000, longest_action_ms = 590'000;
 constexpr std::size_t longest_list = std::size_t{8} << 20;  // some 50,000 units
-constexpr std::array<std::string_view, 6> actions = {"start",  "stop",    "restart",
+constexpr std::array<std::string_view, 7> actions = {"start",  "stop",    "restart", "reload",
                                                      "enable", "disable", "status"};
 
 /// Exit codes of `status` (LSB): 0 runs, 1 to 3 does not run, 4 is not known.
@@ -33,7 +33,7 @@ bool is_state_known(std::int64_t code) { return code >= 0 && code <= 3; }
 
 void check_action(const std::string& action, ParameterValidator& parameters) {
   if (std::ranges::find(actions, action) == actions.end())
-    parameters.add_error("action", "must be start, stop, restart, enable, disable or status",
+    parameters.add_error("action", "must be start, stop, restart, reload, enable, disable or status",
                          action.substr(0, 64));
 }
 
@@ -63,10 +63,27 @@ std::string explain_refusal(const std::string& unit, const CommandOutcome& done)
   if (needs_root(done))
     return "the node's user may not change " + unit +
            "; as root: systemctl enable --now p2p-admin-root.socket";
-  std::string_view errors = done.err;
-  const std::string_view line = next_line(errors);
+  const std::string_view line = systemctl_complaint(done.err);
   return line.empty() ? "systemctl ended with " + std::to_string(done.return_code.value_or(-1))
                       : std::string(line);
+}
+
+/// Why the action has not had its effect; empty if it has. `first`: the state when systemctl had ended.
+std::string explain_action(const std::string& unit, const std::string& action, const CommandOutcome& done,
+                           const UnitState& first, const UnitState& state) {
+  if (needs_root(done)) return explain_refusal(unit, done);
+  std::string by_state = explain_state(unit, action, first, state);
+  if (done.return_code == 0) return by_state;
+  if (state.load == "not-found") return "there is no unit " + unit;
+  // When systemd has refused the action, the state is that of an earlier one and explains nothing.
+  const std::string_view complaint = systemctl_complaint(done.err);
+  const bool was_tried = complaint.empty() || complaint.starts_with("Job for ");
+  if (!by_state.empty() && (was_tried || state.load != "loaded")) return by_state;
+  if (action == "reload" && complaint.starts_with("Job for "))
+    return "the reload of " + unit + " has failed; the unit is still " + state.active;
+  if (action == "reload" && complaint.contains("not applicable"))
+    return unit + " does not support reload; use restart";
+  return explain_refusal(unit, done);
 }
 
 }  // namespace
@@ -119,7 +136,7 @@ Task<UnitState> Run::watch_start(std::string unit, UnitState first) {
   co_return state;
 }
 
-/// Its last lines in the journal, if there are some since then only these. That they cannot be read is no reason to fail.
+/// Its last lines in the journal since then. That they cannot be read is no reason to fail.
 Task<std::vector<std::string>> Run::read_unit_log(std::string unit, std::string since) {
   std::vector<std::string> lines;
   try {
@@ -128,8 +145,35 @@ Task<std::vector<std::string>> Run::read_unit_log(std::string unit, std::string 
   } catch (const Error& error) {
     if (error.code() == Errc::cancelled || error.code() == Errc::timeout) throw;
   }
-  if (lines.empty() && !since.empty()) lines = co_await read_unit_log(std::move(unit), {});
   co_return lines;
+}
+
+/// systemctl reports a skipped start as a success. The journal may get systemd's line about it a moment later.
+Task<bool> Run::was_skipped(std::string unit, UnitState state, std::string since) {
+  constexpr int most_looks = 4;
+  std::optional<bool> skipped = is_skipped(state);
+  for (int look = 0; !skipped && look < most_looks; ++look) {
+    if (look > 0) co_await sleep(journal_delay);
+    skipped = is_skipped(co_await read_unit_log(unit, since));
+  }
+  co_return skipped.value_or(false);
+}
+
+/// ": db.service, data.mount": the units that this one needs and that are not active; empty when none is known.
+Task<std::string> Run::failed_dependencies(UnitState state) {
+  std::vector<std::string> arguments = {"list-units", "--all", "--full", "--plain", "--no-legend", "--"};
+  const std::size_t without_names = arguments.size();
+  const std::string all = state.required + ' ' + state.requisite + ' ' + state.bound_to;
+  std::string_view rest = all;
+  for (std::string_view name = next_word(rest); !name.empty(); name = next_word(rest))
+    if (is_unit_name(name)) arguments.emplace_back(name);
+  std::string names;
+  if (arguments.size() == without_names) co_return names;
+  const CommandOutcome listed = co_await run_systemctl(std::move(arguments), settings_.output_max);
+  for (const UnitRow& row : parse_units(listed.out))
+    if (row.active != "active" && !row.name.ends_with(".slice"))
+      names += (names.empty() ? ": " : ", ") + row.name + " is " + row.active;
+  co_return names;
 }
 
 Task<UnitList> Run::list_services(std::string pattern, std::int64_t limit) {
@@ -148,7 +192,8 @@ Task<UnitList> Run::list_services(std::string pattern, std::int64_t limit) {
   UnitList list;
   list.services = parse_units(outcome.out);
   list.total = static_cast<std::int64_t>(list.services.size());
-  if (list.total > limit) list.services.resize(static_cast<std::size_t>(limit));
+  list.truncated = list.total > limit;
+  if (list.truncated) list.services.resize(static_cast<std::size_t>(limit));
   list.timestamp = timestamp();
   co_return list;
 }
@@ -176,13 +221,26 @@ Task<ServiceActionResult> Run::service_action(std::string service_name, std::str
   ServiceActionResult result;
   result.return_code = done.return_code.value_or(-1);
   result.success = result.return_code == 0 || (only_looks && is_state_known(result.return_code));
-  if (result.success && changes_state(action) && action != "stop") state = co_await watch_start(unit, first);
-  if (only_looks ? state.active == "failed" : changes_state(action) && !needs_root(done))
-    result.reason = explain_state(unit, action, first, state);
-  if (!result.reason.empty() && state.load == "loaded")
-    result.log = co_await read_unit_log(unit, only_looks ? std::string() : begun);
-  if (!result.success && result.reason.empty()) result.reason = explain_refusal(unit, done);
-  if (changes_state(action) && !result.reason.empty()) result.success = false;
+  if (result.success && (starts_unit(action) || action == "reload"))
+    state = co_await watch_start(unit, first);
+  if (only_looks) {
+    if (state.active == "failed") result.reason = explain_state(unit, action, first, state);
+    if (!result.success && result.reason.empty()) result.reason = explain_refusal(unit, done);
+  } else if (result.success && starts_unit(action) && co_await was_skipped(unit, first, begun)) {
+    result.reason = unit + " was skipped: a condition for its start is not met";
+  } else if (!result.success && done.err.contains("A dependency job for")) {
+    result.reason =
+        unit + " was not started because a dependency failed" + co_await failed_dependencies(state);
+  } else {
+    result.reason = explain_action(unit, action, done, first, state);
+  }
+  if (!only_looks && !result.reason.empty()) result.success = false;
+  if (!result.reason.empty() && state.load == "loaded" && action != "enable" && action != "disable") {
+    if (!only_looks) result.log = co_await read_unit_log(unit, begun);
+    if (result.log.empty()) result.log = co_await read_unit_log(unit, {});
+  }
+  result.warning = unit_warning(unit, state, done.err);
+  result.unit_file_state = std::move(state.file_state);
   result.service_name = std::move(service_name);
   result.action = std::move(action);
   result.stdout = std::move(done.out);

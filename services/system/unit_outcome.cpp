@@ -1,5 +1,7 @@
 #include "unit_outcome.hpp"
 
+#include "text_scan.hpp"
+
 namespace system_service {
 namespace {
 
@@ -48,7 +50,7 @@ std::string explain_start(const std::string& unit, const UnitState& first, const
     return unit + " has failed after its start, and systemd has started it again";
   }
   if (state.active == "inactive" && ends_by_itself(state)) return {};
-  return unit + " does not run: it has ended by itself, or its conditions for a start are not met";
+  return unit + " does not run: it has ended by itself";
 }
 
 std::string explain_stop(const std::string& unit, const UnitState& state) {
@@ -57,10 +59,57 @@ std::string explain_stop(const std::string& unit, const UnitState& state) {
   return unit + " runs again: something has started it after the stop, such as its socket or another unit";
 }
 
+/// systemctl exits with 0 also for a unit that cannot be enabled or disabled.
+std::string explain_file_state(const std::string& unit, std::string_view action, const UnitState& state) {
+  if (state.file_state == "static")
+    return unit + " cannot be " + std::string(action) + "d: its file has no [Install] section";
+  if (action == "enable" && state.file_state == "disabled") return unit + " is still disabled";
+  if (action == "disable" && state.file_state.starts_with("enabled"))
+    return unit + " is still " + state.file_state + ": a link outside /etc/systemd/system enables it";
+  return {};
+}
+
 }  // namespace
 
-bool changes_state(std::string_view action) noexcept {
-  return action == "start" || action == "stop" || action == "restart";
+bool starts_unit(std::string_view action) noexcept { return action == "start" || action == "restart"; }
+
+std::optional<bool> is_skipped(const UnitState& state) noexcept {
+  if (state.active != "inactive" && state.active != "failed") return false;
+  if (state.result == "exec-condition") return true;
+  if (state.condition_met == "no" && !state.condition_time.empty()) return true;
+  return state.active == "failed" ? std::optional(false) : std::nullopt;
+}
+
+std::optional<bool> is_skipped(const std::vector<std::string>& journal) noexcept {
+  std::optional<bool> skipped;
+  for (const std::string& line : journal) {
+    if (!line.contains(" systemd[")) continue;
+    if (line.contains("]: Starting ")) skipped.reset();
+    if (line.contains("]: Finished ") || line.contains("]: Started ")) skipped = false;
+    if (line.contains("was skipped because") || line.contains("being skipped") ||
+        line.contains("Skipped due to"))
+      skipped = true;
+  }
+  return skipped;
+}
+
+std::string_view systemctl_complaint(std::string_view errors) noexcept {
+  while (!errors.empty()) {
+    const std::string_view line = next_line(errors);
+    const bool is_progress = line.starts_with("Synchronizing state") || line.starts_with("Executing: ");
+    if (!line.empty() && !line.contains("daemon-reload") && !is_progress) return line;
+  }
+  return {};
+}
+
+std::string unit_warning(std::string_view unit, const UnitState& state, std::string_view errors) {
+  if (state.needs_daemon_reload == "yes" || errors.contains("daemon-reload"))
+    return "the file of " + std::string(unit) +
+           " has changed, but systemd still uses the old version; run: systemctl daemon-reload";
+  if (errors.contains("can still be activated by") || errors.contains("triggering units are still active"))
+    return std::string(unit) +
+           " can be started again by its socket, timer or path unit, which is still active";
+  return {};
 }
 
 bool may_still_fail(const UnitState& state) noexcept {
@@ -71,7 +120,9 @@ std::string explain_state(std::string_view name, std::string_view action, const 
                           const UnitState& state) {
   const std::string unit(name);
   if (state.active.empty()) return {};  // systemd did not report it
-  if (std::string why = explain_load(unit, state); !why.empty()) return why;
+  const bool needs_its_file = action != "stop" && action != "disable";
+  if (std::string why = explain_load(unit, state); !why.empty() && needs_its_file) return why;
+  if (action == "enable" || action == "disable") return explain_file_state(unit, action, state);
   return action == "stop" ? explain_stop(unit, state) : explain_start(unit, first, state);
 }
 

@@ -70,7 +70,14 @@ UnitState parse_unit_state(std::string_view text) {
       {"Result", &UnitState::result},
       {"ExecMainCode", &UnitState::exit_code},
       {"ExecMainStatus", &UnitState::exit_status},
-      {"InvocationID", &UnitState::invocation}};
+      {"InvocationID", &UnitState::invocation},
+      {"ConditionResult", &UnitState::condition_met},
+      {"ConditionTimestamp", &UnitState::condition_time},
+      {"NeedDaemonReload", &UnitState::needs_daemon_reload},
+      {"UnitFileState", &UnitState::file_state},
+      {"Requires", &UnitState::required},
+      {"Requisite", &UnitState::requisite},
+      {"BindsTo", &UnitState::bound_to}};
   UnitState state;
   while (!text.empty()) {
     const std::string_view line = trimmed(next_line(text));

@@ -20,10 +20,16 @@ struct UnitState {
   std::string type, result;            ///< of a service: "notify"; "success" or how it failed
   std::string exit_code, exit_status;  ///< how its main process ended: si_code and si_status of waitid()
   std::string invocation;              ///< another one after each start
+  std::string condition_met, condition_time;  ///< "no" with a time: its last start was skipped
+  std::string needs_daemon_reload;            ///< "yes": systemd uses an older version of its file
+  std::string file_state;                     ///< "enabled", "disabled", "static", "masked"
+  std::string required, requisite,
+      bound_to;  ///< the units without which it does not start, separated by blanks
 };
 /// Their names, for `systemctl show --property=`.
 inline constexpr std::string_view unit_properties =
-    "ActiveState,SubState,LoadState,Type,Result,ExecMainCode,ExecMainStatus,InvocationID";
+    "ActiveState,SubState,LoadState,Type,Result,ExecMainCode,ExecMainStatus,InvocationID,ConditionResult,"
+    "ConditionTimestamp,NeedDaemonReload,UnitFileState,Requires,Requisite,BindsTo";
 [[nodiscard]] UnitState parse_unit_state(std::string_view text);
 
 /// ^[A-Za-z0-9@._:\\-]{1,255}$, not starting with `-`: so it cannot be a path, an option, a pattern or shell

@@ -33,6 +33,7 @@ TEST(System, list_processes_has_every_field) {
   expect_fields(list, {{"processes", Kind::array},
                        {"total", Kind::integer},
                        {"not_read", Kind::integer},
+                       {"truncated", Kind::boolean},
                        {"timestamp", Kind::string}});
   ASSERT_GT(list["processes"].size(), 0U);
   for (const Value& row : list["processes"].as_array())

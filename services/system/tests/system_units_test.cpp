@@ -21,7 +21,8 @@ using testing::HasSubstr;
 
 /// The properties that the service reads, of a service that runs.
 constexpr const char* shown =
-    "--property=ActiveState,SubState,LoadState,Type,Result,ExecMainCode,ExecMainStatus,InvocationID";
+    "--property=ActiveState,SubState,LoadState,Type,Result,ExecMainCode,ExecMainStatus,InvocationID,"
+    "ConditionResult,ConditionTimestamp,NeedDaemonReload,UnitFileState,Requires,Requisite,BindsTo";
 
 constexpr const char* well = R"(#!/bin/sh
 here=${0%/*}
@@ -91,7 +92,10 @@ TEST(System, list_services_has_every_field) {
   const FakeSystemctl systemctl(well);
   ServiceUnderTest system;
   const Value list = system.call("list_services");
-  expect_fields(list, {{"services", Kind::array}, {"total", Kind::integer}, {"timestamp", Kind::string}});
+  expect_fields(list, {{"services", Kind::array},
+                       {"total", Kind::integer},
+                       {"timestamp", Kind::string},
+                       {"truncated", Kind::boolean}});
   ASSERT_EQ(list["services"].size(), 3U);
   for (const Value& unit : list["services"].as_array())
     expect_fields(unit, {{"name", Kind::string},
@@ -109,6 +113,7 @@ TEST(System, list_services_is_cut_at_its_limit) {
   const Value list = system.call("list_services", Value{{"pattern", "n*.timer"}, {"limit", 2}});
   EXPECT_EQ(list["services"].size(), 2U);
   EXPECT_EQ(list["total"].as_int(), 3);
+  EXPECT_TRUE(list["truncated"].as_bool());
   EXPECT_THAT(systemctl.calls(), HasSubstr("-- n*.timer\n"));
   EXPECT_EQ(error_of(system, "list_services", Value{{"pattern", "-H evil"}, {"limit", 0}})
                 .detail()["errors"]
@@ -130,7 +135,9 @@ TEST(System, service_action_has_every_field_and_the_state_afterwards) {
                          {"sub_state", Kind::string},
                          {"reason", Kind::string},
                          {"log", Kind::array},
-                         {"timestamp", Kind::string}});
+                         {"timestamp", Kind::string},
+                         {"unit_file_state", Kind::string},
+                         {"warning", Kind::string}});
   EXPECT_TRUE(result["success"].as_bool());
   EXPECT_EQ(result["service_name"].as_string(), "nginx");
   EXPECT_EQ(result["active_state"].as_string(), "active");
@@ -208,6 +215,57 @@ printf 'LoadState=loaded\nType=notify\nActiveState=activating\nSubState=start\n'
   EXPECT_EQ(result["reason"].as_string(), "nginx.service is still starting (start)");
 }
 
+/// The result of an action when `systemctl show` prints `state`, and the action itself runs the shell commands `act`.
+Value outcome_of(const char* action, const std::string& state, const std::string& commands = ":",
+                 const char* journalctl = nullptr) {
+  const std::string script = "#!/bin/sh\ncase $3 in\nshow) printf '%s\\n' LoadState=loaded " + state +
+                             " ;;\nlist-units) echo 'db.service loaded failed failed Database' ;;\n*) " +
+                             commands + " ;;\nesac\n";
+  const FakeSystemctl systemctl(script.c_str(), journalctl);
+  ServiceUnderTest system(allowed("*"));
+  Value result = system.call("service_action", act("web", action));
+  EXPECT_EQ(result["success"].as_bool(), result["reason"] == Value(""));
+  return result;
+}
+
+TEST(System, a_start_that_systemd_skipped_is_no_success) {
+  const std::string task = "Type=oneshot ActiveState=inactive ConditionResult=no";
+  const Value skipped = "web.service was skipped: a condition for its start is not met";
+  EXPECT_EQ(outcome_of("start", task + " ConditionTimestamp=today")["reason"], skipped);
+  // systemd has already forgotten the unit, so that only the journal tells.
+  EXPECT_EQ(
+      outcome_of("start", task, ":",
+                 "#!/bin/sh\necho 'T systemd[1]: web.service was skipped because of a condition'")["reason"],
+      skipped);
+  EXPECT_EQ(outcome_of("start", task, ":", "#!/bin/sh\necho 'T systemd[1]: Finished web.service.'")["reason"],
+            Value(""));
+}
+
+TEST(System, a_failed_dependency_is_named) {
+  const Value result = outcome_of("start", "ActiveState=inactive Requires=db.service",
+                                  "echo 'A dependency job for web.service failed.' >&2; exit 1");
+  EXPECT_EQ(result["reason"].as_string(),
+            "web.service was not started because a dependency failed: db.service is failed");
+}
+
+TEST(System, a_refused_action_is_not_explained_by_an_earlier_failure) {
+  const Value result = outcome_of("start", "ActiveState=failed", R"(echo "Run 'systemctl daemon-reload'." >&2
+      echo 'Failed to start web.service: Unit db.service not found.' >&2; exit 5)");
+  EXPECT_THAT(result["reason"].as_string(), HasSubstr("db.service not found"));
+}
+
+TEST(System, a_changed_unit_file_is_a_warning) {
+  const Value result = outcome_of("restart", "ActiveState=active NeedDaemonReload=yes");
+  EXPECT_TRUE(result["success"].as_bool());
+  EXPECT_THAT(result["warning"].as_string(), HasSubstr("systemctl daemon-reload"));
+}
+
+TEST(System, a_failed_reload_is_reported_although_the_unit_runs) {
+  const Value result =
+      outcome_of("reload", "ActiveState=active", "echo 'Job for web.service failed.' >&2; exit 1");
+  EXPECT_EQ(result["reason"].as_string(), "the reload of web.service has failed; the unit is still active");
+}
+
 TEST(System, an_action_that_needs_root_names_the_unit_that_allows_it) {
   const FakeSystemctl systemctl(
       "#!/bin/sh\necho 'Failed to start nginx.service: Interactive authentication required.' >&2\nexit 4\n");
@@ -229,7 +287,7 @@ TEST(System, the_status_of_any_unit_can_be_read_even_if_it_does_not_run) {
 TEST(System, a_unit_that_is_not_allowed_is_left_alone) {
   const FakeSystemctl systemctl(well);
   ServiceUnderTest system(allowed("nginx.service"));
-  for (const char* action : {"start", "stop", "restart", "enable", "disable"}) {
+  for (const char* action : {"start", "stop", "restart", "reload", "enable", "disable"}) {
     const Error error = error_of(system, "service_action", act("ssh", action));
     EXPECT_EQ(error.code(), Errc::forbidden);
     EXPECT_THAT(error.message(), HasSubstr("ssh.service is not in system.services_allow"));

@@ -68,5 +68,27 @@ TEST(UnitOutcome, a_unit_that_is_missing_or_masked_is_named) {
               HasSubstr("systemctl unmask web.service"));
 }
 
+TEST(UnitOutcome, a_masked_unit_can_be_stopped) {
+  EXPECT_THAT(after("stop", "LoadState=masked\nActiveState=inactive\n"), IsEmpty());
+}
+
+TEST(UnitOutcome, enable_and_disable_are_judged_by_the_state_of_the_file) {
+  EXPECT_THAT(after("enable", "ActiveState=failed\nUnitFileState=enabled\n"), IsEmpty());
+  EXPECT_THAT(after("disable", "UnitFileState=disabled\n"), IsEmpty());
+  EXPECT_THAT(after("enable", "UnitFileState=static\n"), HasSubstr("no [Install] section"));
+  EXPECT_THAT(after("disable", "UnitFileState=enabled-runtime\n"), HasSubstr("still enabled-runtime"));
+}
+
+TEST(UnitOutcome, the_last_start_in_the_journal_tells_whether_it_was_skipped) {
+  const std::string skipped = "T systemd[1]: a.service was skipped because of an unmet condition check",
+                    starting = "T systemd[1]: Starting a.service...",
+                    finished = "T systemd[1]: Finished a.service.";
+  using Lines = std::vector<std::string>;
+  EXPECT_EQ(is_skipped(Lines{finished, skipped}), true);
+  EXPECT_EQ(is_skipped(Lines{skipped, starting, finished}), false);
+  EXPECT_EQ(is_skipped(Lines{skipped, starting}), std::nullopt);
+  EXPECT_EQ(is_skipped(Lines{"T sh[7]: a file was skipped because it is empty"}), std::nullopt);
+}
+
 }  // namespace
 }  // namespace system_service

@@ -109,6 +109,7 @@ struct ProcessList {
   std::int64_t total = 0;     ///< number of matching processes, including those beyond `limit`
   std::int64_t not_read = 0;  ///< number of processes that were skipped: only the first 10,000 are read
   std::string timestamp;
+  bool truncated = false;  ///< `limit` or `not_read` has left processes out
 };
 
 struct MemoryInfo {
@@ -148,6 +149,7 @@ struct UnitList {
   std::vector<UnitRow> services;
   std::int64_t total = 0;  ///< number of matching units, including those beyond `limit`
   std::string timestamp;
+  bool truncated = false;  ///< `limit` has left units out
 };
 
 struct ServiceActionResult {
@@ -160,6 +162,8 @@ struct ServiceActionResult {
   std::string reason;            ///< why the unit has not the state asked for, or has failed; else empty
   std::vector<std::string> log;  ///< then: its last lines in the journal
   std::string timestamp;
+  std::string unit_file_state;  ///< "enabled", "disabled", "static", "masked", ...
+  std::string warning;  ///< what the user should know even after a success, such as a needed daemon-reload
 };
 
 struct Pong {
