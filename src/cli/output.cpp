@@ -42,6 +42,22 @@ bool is_plain(std::string_view text) {
   return true;
 }
 
+/// YAML parsers refuse U+FFFE and U+FFFF, and those of YAML 1.1 take U+2028 and U+2029 for line ends.
+std::string escape_for_yaml(std::string text) {
+  constexpr std::pair<std::string_view, std::string_view> escapes[] = {
+      {"\u2028", "\\u2028"}, {"\u2029", "\\u2029"}, {"\xef\xbf\xbe", "\\ufffe"}, {"\xef\xbf\xbf", "\\uffff"}};
+  for (const auto& [raw, escaped] : escapes) {
+    std::string replaced;
+    std::size_t done = 0;
+    for (std::size_t at = text.find(raw); at != text.npos; at = text.find(raw, done)) {
+      replaced.append(text, done, at - done).append(escaped);
+      done = at + raw.size();
+    }
+    if (done > 0) text = replaced.append(text, done);
+  }
+  return text;
+}
+
 void write_scalar(const Value& value, std::string& text) {
   if (value.is_string() && is_plain(value.as_string())) {
     text += value.as_string();
@@ -49,6 +65,8 @@ void write_scalar(const Value& value, std::string& text) {
     std::string number = json::dump(value);
     if (!number.contains('.')) number.insert(number.find('e'), ".0");  // YAML 1.1 reads 1e+05 as a string
     text += number;
+  } else if (value.is_string()) {
+    text += escape_for_yaml(escape_json_controls(json::dump(value)));
   } else {
     json::write(value, text);  // a JSON scalar, [] and {} are YAML
   }
@@ -92,10 +110,28 @@ bool is_machine_readable(OutputFormat output) noexcept {
   return output == OutputFormat::json || output == OutputFormat::yaml || output == OutputFormat::ndjson;
 }
 
+std::string escape_json_controls(std::string json) {
+  constexpr char del = '\x7f', lead = '\xc2';  // U+0080 to U+00BF are `lead` and the byte of that value
+  if (!json.contains(del) && !json.contains(lead)) return json;
+  constexpr std::string_view hex = "0123456789abcdef";
+  std::string escaped;
+  escaped.reserve(json.size());
+  for (std::size_t at = 0; at < json.size(); ++at) {
+    const bool is_c1 = json[at] == lead && (static_cast<unsigned char>(json[at + 1]) & 0xe0U) == 0x80U;
+    if (is_c1 || json[at] == del) {
+      const auto code = static_cast<unsigned char>(json[is_c1 ? ++at : at]);
+      escaped.append("\\u00").append({hex[code >> 4U], hex[code & 0xfU]});
+    } else {
+      escaped += json[at];
+    }
+  }
+  return escaped;
+}
+
 std::string pretty_json(const Value& value) {
   std::string text;
   write_pretty(value, 0, text);
-  return text;
+  return escape_json_controls(std::move(text));
 }
 
 std::string yaml(const Value& value) {
@@ -107,7 +143,7 @@ std::string yaml(const Value& value) {
 void print_document(Terminal& terminal, OutputFormat output, const Value& document) {
   if (output == OutputFormat::yaml) return terminal.out(yaml(document));
   const bool pretty = output != OutputFormat::ndjson && terminal.info().out_is_terminal;
-  terminal.out((pretty ? pretty_json(document) : json::dump(document)) + '\n');
+  terminal.out((pretty ? pretty_json(document) : escape_json_controls(json::dump(document))) + '\n');
 }
 
 }  // namespace p2p

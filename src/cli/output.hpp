@@ -18,6 +18,10 @@ inline constexpr std::string_view output_format_names = "table|wide|json|yaml|nd
 /// json, yaml and ndjson: in these formats errors are documents too.
 [[nodiscard]] bool is_machine_readable(OutputFormat output) noexcept;
 
+/// Escapes U+007F to U+009F in JSON text. JSON allows them raw, but terminals act on them. The functions below do this
+/// themselves.
+[[nodiscard]] std::string escape_json_controls(std::string json);
+
 /// Indented by two spaces per level.
 [[nodiscard]] std::string pretty_json(const Value& value);
 /// YAML 1.2 in block style; strings are quoted where a parser could take them for another type.

@@ -65,5 +65,12 @@ TEST(Output, yaml_quotes_ambiguous_strings) {
     EXPECT_EQ(yaml(Value(word)), std::string(word) + "\n");
 }
 
+TEST(Output, delete_and_c1_controls_are_escaped_in_values_and_keys) {
+  const Value document{{"a\xc2\x80", "\x7f\xc2\x9b\xc2\xa0"}};
+  EXPECT_EQ(pretty_json(document), "{\n  \"a\\u0080\": \"\\u007f\\u009b\xc2\xa0\"\n}");
+  EXPECT_EQ(yaml(document), "\"a\\u0080\": \"\\u007f\\u009b\xc2\xa0\"\n");
+  EXPECT_EQ(yaml(Value("a\xe2\x80\xa8\xef\xbf\xbf")), "\"a\\u2028\\uffff\"\n");
+}
+
 }  // namespace
 }  // namespace p2p

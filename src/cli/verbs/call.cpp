@@ -50,7 +50,7 @@ void print_streamed_items(MethodCall& call, CliContext& cli, bool verbose, Resul
   call.on_progress = [&cli](const Value& at) {
     cli.terminal.note(
         "progress: " + (at["text"].is_string() ? cell_text(Cell::text, at["text"], {}) + ' ' : "") +
-        json::dump(at["value"]) + '\n');
+        escape_json_controls(json::dump(at["value"])) + '\n');
   };
 }
 

@@ -160,7 +160,7 @@ class AssistantBridge {
 
   void print(std::string_view message) {
     const std::lock_guard lock(output_mutex_);
-    cli_.terminal.out(std::string(message) + '\n');
+    cli_.terminal.out(escape_json_controls(std::string(message)) + '\n');
   }
 
   /// To a request; a notification has no response.
