@@ -68,7 +68,7 @@ constexpr SharedOption shared[] = {
     {selector_options,
      {.names = "--node",
       .value = "GLOB",
-      .purpose = "name or id, repeatable: --node 'web-*'",
+      .purpose = "name, 'web-*' or 'web-[1-10]'; !NAME excludes",
       .value_kind = ValueKind::node,
       .repeatable = true}},
     {selector_options,

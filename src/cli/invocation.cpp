@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/calendar_time.hpp"
 #include "base/units.hpp"
 #include "cli/commands.hpp"
 
@@ -25,6 +26,11 @@ std::string display_name(const Command* command, std::string_view key) {
     for (const Argument& argument : command->arguments)
       if (argument.name == key) return std::string(key);
   return "--" + std::string(key);
+}
+
+/// Where zero would be taken for "no limit", or make a loop spin.
+bool is_limit_or_interval(std::string_view key) {
+  return key.ends_with("timeout") || key == "ttl" || key == "interval" || key == "duration";
 }
 
 }  // namespace
@@ -60,11 +66,21 @@ Result<std::chrono::milliseconds> Invocation::duration(std::string_view key,
   const std::string text = this->text(key);
   if (text.empty() && !has(key)) return fallback;
   const auto span = parse_duration(text);
-  if (!span || *span < std::chrono::milliseconds(1))
+  if (!span)
     return fail(Errc::invalid_params,
                 fmt::format("{}: '{}' is not a duration", display_name(command, key), text),
-                Value{{"hint", "write 500ms, 30s, 5m or 1h; a bare number is seconds"}});
+                Value{{"hint", "write 500ms, 30s, 5m or 1h30m; a bare number is seconds"}});
+  if (*span < std::chrono::milliseconds(1) && is_limit_or_interval(key))
+    return fail(Errc::invalid_params, fmt::format("{}: '{}' is too short; expected at least 1ms",
+                                                  display_name(command, key), text));
   return std::chrono::duration_cast<std::chrono::milliseconds>(*span);
+}
+
+std::string Invocation::past_time(std::string_view key, WallTime now) const {
+  std::string given = text(key);
+  if (const auto ago = parse_duration(given)) return duration_text(*ago);
+  if (const auto time = parse_calendar_time(given, now, TimeZone::local)) return rfc3339(*time);
+  return given;
 }
 
 std::vector<std::string> Invocation::values_of(std::string_view key) const {

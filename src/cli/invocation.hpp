@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/clock.hpp"
 #include "base/result.hpp"
 #include "cli/command.hpp"
 
@@ -34,9 +35,14 @@ class Invocation {
   /// An integer from `least` to `most`; otherwise invalid_params that names the option.
   [[nodiscard]] Result<std::int64_t> number(std::string_view key, std::int64_t fallback, std::int64_t least,
                                             std::int64_t most) const;
-  /// "500ms", "30s", "5m", "1h" or "30" (seconds); otherwise invalid_params that names the option.
+  /// "500ms", "30s", "1h30m" or "30" (seconds); otherwise invalid_params that names the option. Pauses and thresholds may
+  /// be zero, time limits and intervals may not.
   [[nodiscard]] Result<std::chrono::milliseconds> duration(std::string_view key,
                                                            std::chrono::milliseconds fallback) const;
+
+  /// A duration before `now`, or a time in the user's zone ("today", "2026-12-26 14:30"), written as nodes of every release
+  /// read it. Other text is returned unchanged, for the node to check.
+  [[nodiscard]] std::string past_time(std::string_view key, WallTime now) const;
 
   /// The values set so far, without checking that the command declares the key.
   [[nodiscard]] std::vector<std::string> values_of(std::string_view key) const;

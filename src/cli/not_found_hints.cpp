@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "bridge/node_selector.hpp"
 #include "cli/lists.hpp"
 #include "cli/problem_texts.hpp"
 #include "cli/suggestions.hpp"
@@ -40,13 +41,12 @@ std::vector<std::string> named_nodes(const Invocation& args) {
 Result<void> check_named_nodes(const Invocation& args, P2PClient& client) {
   const std::vector<std::string> names = named_nodes(args);
   if (names.empty() || args.has("allow-empty")) return {};
-  const Result<Value> known = client.get("/cluster/nodes");
+  const Result<Value> known = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
   if (!known) return fail(known.error());
-  for (const std::string& name : names)
-    if (std::ranges::none_of((*known)["nodes"].as_array(),
-                             [&](const Value& row) { return row["node_id"] == Value(name); }))
-      return fail(with_node_hint(client, name, Error(Errc::node_not_found, "no node " + name)));
-  return {};
+  const auto unknown = NodeSelector{.nodes = names}.unmatched((*known)["nodes"]);
+  if (unknown.empty()) return {};
+  const std::string& name = unknown.front().term;
+  return fail(with_node_hint(client, name, Error(Errc::node_not_found, "no node " + name)));
 }
 
 Error with_service_hint(P2PClient& client, const std::string& name, Error error) {

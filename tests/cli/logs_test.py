@@ -4,6 +4,7 @@ import json
 import re
 import signal
 import threading
+import time
 
 from fleet import Fleet
 from session import ESCAPE, CliCase, StubNode, main, problem, run, start
@@ -44,6 +45,31 @@ class Logs(CliCase):
         self.assertRegex(done.lines[1], rf"^{self.node.id} \| \d\d:\d\d:\d\d \| WARN  \| Service\.talker \| careful: hello there")
         self.assertEqual(len(done.lines), 2, "oldest first, and no others")
 
+    def test_days_and_times_are_those_of_the_users_zone(self):
+        self.say("in my zone")
+        hour_ago = time.strftime("%Y-%m-%d %H:%M", time.gmtime(time.time() - 3600))
+        for since, zone, lines in (hour_ago, "UTC0", 1), (hour_ago, "WEST+5", 0), ("yesterday", "EAST-9", 1), ("1h30m", "UTC0", 1):
+            done = self.works("logs", "--since", since, "--level", "warning", "--grep", "in my zone", env={"TZ": zone})
+            self.assertEqual(len(done.lines), lines, (since, zone))
+        self.assertEqual(len(self.node.get("/cluster/logs?since=yesterday&level=warning&grep=in+my+zone").json["logs"]), 1)
+
+    def test_the_default_limit_says_when_it_cuts_the_log(self):
+        for number in range(51):
+            self.say(f"one of many {number}")
+        done = self.works("logs", "--grep", "one of many")
+        self.assertEqual(len(done.lines), 100)
+        self.assertIn("older lines are not shown", done.err)
+        self.assertTrue(self.works("logs", "--grep", "one of many", "-o", "json").json["truncated"])
+        self.assertFalse(self.works("logs", "--grep", "one of many", "--tail", "102", "-o", "json").json["truncated"])
+
+    def test_control_characters_are_escaped_in_every_format(self):
+        command = r"command=printf '\302\233\177'"
+        for verb in ("call",), ("broadcast", "--include-self", "--yes"):
+            for output in "table", "json", "yaml", "ndjson":
+                done = self.works(*verb, "system.execute_command", command, "-o", output)
+                self.assertNotRegex(done.out, "[\x7f-\x9f]", (verb, output))
+        self.assertEqual(self.works("call", "system.execute_command", command).json["stdout"], "\x9b\x7f")
+
     def test_filters(self):
         self.say("filter me")
         self.assertEqual(len(self.works("logs", "--level", "warn", "--grep", "filter me").lines), 1)
@@ -55,7 +81,7 @@ class Logs(CliCase):
                        "did you mean talker?   (p2p_admin services)")
         self.block(self.cli("logs", "-o", "name"), 2, "log lines cannot be printed with -o name",
                    "use -o table, json, yaml or ndjson")
-        self.assertEqual(self.cli("logs", "--since", "yesterday").code, 2)
+        self.assertEqual(self.cli("logs", "--since", "lately").code, 2)
         self.assertEqual(self.cli("logs", "--tail", "many").code, 2)
 
     def test_tail_prints_the_newest_lines_in_order(self):

@@ -4,7 +4,7 @@ import os
 import pathlib
 
 from fleet import Fleet
-from session import CliCase, Node, main
+from session import CliCase, Node, StubNode, main
 
 PROGRAMS = pathlib.Path(__file__).parents[1] / "guide/programs"
 
@@ -41,6 +41,16 @@ class Units(CliCase):
         self.assertRegex(done.lines[1], rf"^nginx.service +active \(running\) +{self.node.id} +A high performance")
         self.assertEqual(done.lines[-1], "2 units on 1 node")
         self.assertEqual(self.works("unit", "ls", "-o", "name").lines, ["nginx.service", "web-shop.service"])
+
+    def test_a_list_that_a_node_has_cut_says_so(self):
+        units = [{"name": "a.service", "active": "active", "sub": "running"}]
+        rows = [{"node_id": "web-1", "success": True, "outcome": "ok", "result": {"services": units, "total": 1200}}]
+        with StubNode(lambda *_: (200, {"nodes": [], "results": rows})) as node:
+            self.assertIn("web-1: only 1 of 1200 units", self.works("unit", "ls", "-q", "--coord", node.at).err)
+
+    def test_a_pause_may_be_zero_and_a_time_limit_may_not(self):
+        self.works("unit", "reload", "nginx", "--batch-wait", "0s", "--timeout", "1m30s")
+        self.assertIn("too short", self.cli("unit", "reload", "nginx", "--timeout", "0s").err)
 
     def test_a_selector_that_matches_no_node_ends_with_8(self):
         self.assertEqual(self.cli("unit", "restart", "nginx", "--role", "worker").code, 8)

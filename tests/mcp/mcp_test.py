@@ -374,6 +374,10 @@ class TwoNodes(ClusterCase):
         self.assertEqual({row["node_id"]: row["outcome"] for row in rows}, {first.id: "ok", second.id: "ok"})
         rows = assistant.use("broadcast", tool="system-ping", nodes=["worker-*"])["structuredContent"]["results"]
         self.assertEqual([row["node_id"] for row in rows], [second.id])
+        self.assertFalse(assistant.use("broadcast", tool="system-ping").get("isError"))
+        self.assertTrue(assistant.use("broadcast", tool="system-ping", nodes=["nobody-*"])["isError"])
+        partly = assistant.use("broadcast", tool="system-ping", nodes=[first.id, "nobody"])
+        self.assertEqual((partly["isError"], partly["structuredContent"]["success_count"]), (True, 1))
         wrong = assistant.use("broadcast", tool="ping")
         self.assertTrue(wrong["isError"])
         self.assertIn("system-ping", wrong["content"][0]["text"])

@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "cli/audit_lines.hpp"
-#include "cli/broadcast_body.hpp"
 #include "cli/error_output.hpp"
 #include "cli/lists.hpp"
+#include "cli/node_selection.hpp"
 #include "cli/verbs/show_broadcast.hpp"
 #include "cli/verbs/verbs.hpp"
 #include "state/audit_chain.hpp"
@@ -62,6 +62,7 @@ Result<Value> fetch_audit(P2PClient& client, const QueryBuilder& filters, std::i
   Value sorted = Value::array();
   for (auto row = rows.rbegin(); row != rows.rend(); ++row) sorted.push_back(std::move(*row));
   document.set("audit", std::move(sorted));
+  document.set("truncated", !cursor.empty());
   document.set("next_cursor", cursor.empty() ? Value() : Value(cursor));
   return document;
 }
@@ -116,8 +117,10 @@ Result<int> follow_audit(const Invocation& args, CliContext& cli, P2PClient& cli
   while (client.wait(follow_interval) && !cli.terminal.reader_has_gone()) {
     QueryBuilder query = audit_query(args);
     query.add("since", printer.since(start));
-    const Result<Value> document = fetch_audit(client, query, page_size);
+    const Result<Value> document = fetch_audit(client, query, max_records);
     if (!document) return fail(document.error());
+    if ((*document)["truncated"] == Value(true))
+      cli.terminal.err("--- records arrived faster than they were read: some may be missing ---\n");
     printer.print_new((*document)["audit"]);
   }
   return client.cancelled() ? exit_interrupted : 0;
@@ -155,8 +158,10 @@ Result<int> show_audit(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, !args.has("follow"));
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
+  if (auto checked = check_selection(args, cli, **session, UnknownNodes::allow); !checked)
+    return fail(checked.error());
   QueryBuilder query = audit_query(args);
-  if (args.has("since")) query.add("since", args.text("since"));
+  if (args.has("since")) query.add("since", args.past_time("since", cli.clock.wall()));
   Result<Value> document = fetch_audit(client, query, std::max<std::int64_t>(*tail, 1));
   if (!document) return fail(document.error());
   if (*tail == 0) document->set("audit", Value::array());
@@ -166,6 +171,9 @@ Result<int> show_audit(const Invocation& args, CliContext& cli) {
     print_document(cli.terminal, cli.output, *document);
   else
     printer.print((*document)["audit"]);
+  if ((*document)["truncated"] == Value(true) && !args.has("tail"))
+    cli.terminal.err(fmt::format("older records are not shown, only the last {}; {}\n", *tail,
+                                 *tail < max_records ? "use --tail N or --since" : "narrow the filters"));
   const bool complete = note_missing(cli, (*document)["nodes"]);
   if ((*document)["audit"].size() == 0 && *tail > 0 && (*document)["nodes"].size() > 0)
     cli.terminal.note("no record matches\n");
@@ -176,15 +184,19 @@ Result<int> show_audit(const Invocation& args, CliContext& cli) {
 
 Result<int> verify_audit_logs(const Invocation& args, CliContext& cli) {
   if (args.has("FILE")) return verify_file(cli, args.text("FILE"));
-  Value select = selectors_of(args);
-  if (select.size() == 0) select.set("status", Value::array({"alive", "suspected"}));
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
+  if (!(*session)->deadline()) (*session)->client().set_timeout((*session)->timeout());
+  if (auto checked = check_selection(args, cli, **session, UnknownNodes::allow); !checked)
+    return fail(checked.error());
+  Value body{{"method", "system/verify_audit"}};
+  const auto left_out = select_machines(args, cli, (*session)->client(), body);
+  if (!left_out) return fail(left_out.error());
   const Result<BroadcastResults> results =
-      show_broadcast(args, cli, **session,
-                     Value{{"method", "system/verify_audit"}, {"select", std::move(select)}}, &verdict_text);
+      show_broadcast(args, cli, **session, std::move(body), &verdict_text);
   if (!results) return fail(results.error());
   if ((*session)->client().cancelled()) return exit_interrupted;
+  if (!left_out->empty()) return exit_partial;
   if (results->total() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
   for (std::size_t at = 0; at < results->total(); ++at)
     if (results->row(at)["result"]["success"] != Value(true)) return exit_partial;

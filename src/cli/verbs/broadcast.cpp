@@ -11,6 +11,7 @@
 #include "cli/error_output.hpp"
 #include "cli/lists.hpp"
 #include "cli/method_hint.hpp"
+#include "cli/node_selection.hpp"
 #include "cli/verbs/show_broadcast.hpp"
 #include "cli/verbs/verbs.hpp"
 #include "client/response_error.hpp"
@@ -60,7 +61,8 @@ class BroadcastPrinter {
 
   /// Handles a line of the API's stream. False when it is invalid or the reader of stdout has gone.
   bool handle_line(std::string_view line) {
-    if (cli_.output == OutputFormat::ndjson) cli_.terminal.out(std::string(line) + '\n');
+    if (cli_.output == OutputFormat::ndjson)
+      cli_.terminal.out(escape_json_controls(std::string(line)) + '\n');
     Result<Value> piece = parse_response_body(line);
     if (!piece) return false;
     if (const auto row = results.apply(*std::move(piece))) show(*row);
@@ -136,6 +138,12 @@ Result<ClientRequest> broadcast_request(const Invocation& args, Value body, P2PC
   return request;
 }
 
+/// `summary`: of a broadcast or of its dry run.
+void name_left_nodes(CliContext& cli, const Value& summary) {
+  if (summary["left"].size() > 0)
+    cli.terminal.err("not included: " + cell_text(summary["left"]) + ": left the cluster\n");
+}
+
 /// On protected contexts, and for methods that need the role admin: finds out with a dry run which nodes
 /// would be called, asks for confirmation, and limits the broadcast to these nodes.
 Result<void> confirm_broadcast(const Invocation& args, CliContext& cli, NodeSession& session,
@@ -150,6 +158,7 @@ Result<void> confirm_broadcast(const Invocation& args, CliContext& cli, NodeSess
   for (const Value& row : (*chosen)["results"].as_array())
     nodes.push_back(cell_text(Cell::text, row["node_id"], {}));
   if (nodes.empty()) return {};
+  name_left_nodes(cli, *chosen);  // the broadcast itself will not select them
   select_nodes(body, nodes);
   return confirm_nodes(args, cli, session, args.text("METHOD"), nodes);
 }
@@ -217,6 +226,8 @@ Result<int> broadcast(const Invocation& args, CliContext& cli) {
   P2PClient& client = (*session)->client();
   if (!(*session)->deadline())
     client.set_timeout((*session)->timeout());  // for the requests before the broadcast
+  if (auto checked = check_selection(args, cli, **session, UnknownNodes::allow); !checked)
+    return fail(checked.error());
   const std::string method = args.text("METHOD");
   const Result<Value> known = fetch_method_info(client, method);
   if (!known) return fail(known.error());
@@ -235,6 +246,7 @@ Result<int> broadcast(const Invocation& args, CliContext& cli) {
   if (!done && progress.results.total() == 0) return fail(with_method_hint(client, method, done.error()));
   if (!done) progress.print_unfinished("cancelled", done.error());
   progress.finish();
+  name_left_nodes(cli, progress.results.summary());
   if (!done)
     return print_error(cli.terminal, OutputFormat::table, done.error());  // stdout has the rows known so far
   if (const std::string hint = progress.results.hint(); !hint.empty())

@@ -2,7 +2,7 @@
 #include "cli/error_output.hpp"
 #include "cli/event_lines.hpp"
 #include "cli/method_hint.hpp"
-#include "cli/node_session.hpp"
+#include "cli/node_selection.hpp"
 #include "cli/verbs/verbs.hpp"
 #include "client/response_error.hpp"
 
@@ -53,7 +53,7 @@ class EventFollower {
     if (!reader_.last_id().empty())
       request.headers += "Last-Event-ID: " + reader_.last_id() + "\r\n";
     else if (args_.has("since"))
-      query.add("since", args_.text("since"));
+      query.add("since", args_.past_time("since", cli_.clock.wall()));
     request.target = query.text();
     return session_.client().stream(std::move(request), "text/event-stream",
                                     [this](std::string_view line) { return handle_line(line); });
@@ -107,6 +107,9 @@ Result<int> show_events(const Invocation& args, CliContext& cli) {
                 Value{{"hint", "use -o table, json, yaml or ndjson"}});
   Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
+  // Events may be awaited for a node that has not joined yet.
+  if (auto checked = check_selection(args, cli, **session, UnknownNodes::allow); !checked)
+    return fail(checked.error());
   (*session)->cancel_without_reader(cli.terminal);
   return EventFollower(args, cli, **session).run();
 }

@@ -10,6 +10,7 @@
 #include "cli/error_output.hpp"
 #include "cli/log_lines.hpp"
 #include "cli/method_hint.hpp"
+#include "cli/node_selection.hpp"
 #include "cli/not_found_hints.hpp"
 #include "cli/verbs/verbs.hpp"
 #include "client/response_error.hpp"
@@ -221,9 +222,17 @@ Result<int> follow(const Invocation& args, CliContext& cli, NodeSession& session
   return follow_one(args, cli, session.client());
 }
 
+/// Writes --since and --level as nodes of every release read them.
+Invocation for_any_release(Invocation args, WallTime now) {
+  if (args.has("since")) args.set_values("since", {args.past_time("since", now)});
+  if (args.text("level") == "warning") args.set_values("level", {"warn"});
+  return args;
+}
+
 }  // namespace
 
-Result<int> show_logs(const Invocation& args, CliContext& cli) {
+Result<int> show_logs(const Invocation& given, CliContext& cli) {
+  const Invocation args = for_any_release(given, cli.clock.wall());
   const auto tail = args.number("tail", args.has("since") ? max_lines : default_lines, 0, max_lines);
   if (!tail) return fail(tail.error());
   if (cli.output == OutputFormat::name && args.has("output"))
@@ -232,12 +241,17 @@ Result<int> show_logs(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, !args.has("follow"));
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
-  if (auto known = check_named_nodes(args, client); !known) return fail(known.error());
+  if (auto known = check_selection(args, cli, **session); !known) return fail(known.error());
   const std::string service = args.text("service");
   const bool is_name = !service.empty() && service.find_first_of("*?[") == service.npos;
   if (args.has("follow")) return follow(args, cli, **session, is_name ? service : "");
-  Result<NodeLogs> logs = fetch_logs(args, cli, client, *tail);
+  Result<NodeLogs> logs = fetch_logs(args, cli, client, *tail == 0 ? 0 : *tail + 1);  // are there more?
   if (!logs) return fail(logs.error());
+  const bool truncated = std::cmp_greater(logs->lines.size(), *tail);
+  if (truncated) logs->lines.erase(logs->lines.begin(), logs->lines.end() - *tail);
+  if (truncated && !args.has("tail"))
+    cli.terminal.err(fmt::format("older lines are not shown, only the last {}; {}\n", *tail,
+                                 *tail < max_lines ? "use --tail N or --since" : "narrow the filters"));
   if (is_name && logs->lines.empty())  // the log may have lines of a removed service
     if (auto found = find_service(client, service); !found) return fail(found.error());
   const int code = logs->is_complete ? 0 : exit_partial;
@@ -246,7 +260,7 @@ Result<int> show_logs(const Invocation& args, CliContext& cli) {
     return code;
   }
   const std::size_t total = logs->lines.size();
-  Value document{{"logs", Value(std::move(logs->lines))}, {"total", total}};
+  Value document{{"logs", Value(std::move(logs->lines))}, {"total", total}, {"truncated", truncated}};
   if (!logs->accounts.is_null()) document.set("nodes", std::move(logs->accounts));
   print_document(cli.terminal, cli.output, document);
   return code;

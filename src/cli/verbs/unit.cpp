@@ -1,16 +1,18 @@
-// unit status | restart | start | stop | ls: units of systemd on many nodes, through the service `system` of each.
+// unit VERB: units of systemd on many nodes, through the service `system` of each.
 #include <algorithm>
 #include <map>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <p2p/convert.hpp>
 
+#include "bridge/broadcast_options.hpp"
 #include "cli/broadcast_body.hpp"
 #include "cli/cells.hpp"
 #include "cli/confirmation.hpp"
 #include "cli/error_output.hpp"
 #include "cli/lists.hpp"
-#include "cli/not_found_hints.hpp"
+#include "cli/node_selection.hpp"
 #include "cli/verbs/show_broadcast.hpp"
 #include "cli/verbs/verbs.hpp"
 
@@ -24,23 +26,20 @@ std::string unit_text(const Value& result) {
   if (const Value& reason = result["reason"]; reason.is_string() && !reason.as_string().empty())
     return cell_text(reason);
   const std::string active = cell_text(result["active_state"]), sub = cell_text(result["sub_state"]);
-  return sub == "-" || sub.empty() ? active : fmt::format("{} ({})", active, sub);
-}
-
-/// `select`: the nodes that were chosen; without selectors all that may be running.
-Value chosen_nodes(const Invocation& args) {
-  Value select = selectors_of(args);
-  if (select.size() == 0) select.set("status", Value::array({"alive", "suspected"}));
-  return select;
+  std::string text = sub == "-" || sub.empty() ? active : fmt::format("{} ({})", active, sub);
+  const Value &action = result["action"], &file = result["unit_file_state"];
+  if (file.is_string() && file != Value("") &&
+      (action == Value("enable") || action == Value("disable") || file == Value("masked")))
+    text += ", " + cell_text(file);
+  return text;
 }
 
 Result<Value> unit_body(const Invocation& args) {
   Value body{{"method", "system/service_action"},
-             {"params", {{"service_name", args.text("NAME")}, {"action", args.command->name}}},
-             {"select", chosen_nodes(args)}};
+             {"params", {{"service_name", args.text("NAME")}, {"action", args.command->name}}}};
   if (args.command->name == "status") return body;
   if (args.has("batch")) body.set("batch", parse_amount(args.text("batch")));
-  // Who goes step by step wants to stop when something is wrong.
+  // --batch implies --max-failures 0.
   if (args.has("batch") || args.has("max-failures"))
     body.set("max_failures", parse_amount(args.text("max-failures", "0")));
   // So that each node can still say how far its unit is. In batches nobody knows how much time is left for each.
@@ -55,22 +54,60 @@ Result<Value> unit_body(const Invocation& args) {
   return body;
 }
 
+/// The nodes of a dry run.
+struct UnitPlan {
+  Value document;
+  std::vector<std::string> all, live, off;
+};
+
+Result<UnitPlan> plan_unit(P2PClient& client, Value body) {
+  Result<Value> document = client.post("/admin/broadcast", body.set("dry_run", true));
+  if (!document) return fail(document.error());
+  UnitPlan plan{*std::move(document), {}, {}, {}};
+  for (const Value& row : plan.document["results"].as_array()) {
+    plan.all.push_back(cell_text(row["node_id"]));
+    (row["outcome"] == Value("dead") ? plan.off : plan.live).push_back(plan.all.back());
+  }
+  return plan;
+}
+
+Result<int> print_unit_plan(const Invocation& args, CliContext& cli, P2PClient& client, const Value& body) {
+  Result<UnitPlan> plan = plan_unit(client, body);
+  if (!plan) return fail(plan.error());
+  const Result<BroadcastOptions> options = BroadcastOptions::read(body);
+  if (!options) return fail(options.error());
+  const std::size_t size = options->batch.resolve(plan->live.size(), 1);
+  if (is_machine_readable(cli.output)) {
+    Value batches = Value::array();
+    for (std::size_t i = 0; i < plan->live.size(); ++i) {
+      if (i % size == 0) batches.push_back(Value::array());
+      batches.make_array().back().push_back(plan->live[i]);
+    }
+    print_document(cli.terminal, cli.output, plan->document.set("batches", std::move(batches)));
+  } else if (cli.output == OutputFormat::name) {
+    for (const std::string& node : plan->all) cli.terminal.out(node + '\n');
+  } else {
+    cli.terminal.out(batch_lines(plan->live, size));
+    if (!plan->off.empty()) cli.terminal.out(fmt::format("off      {}\n", fmt::join(plan->off, ", ")));
+    cli.terminal.out(fmt::format("dry run, nothing was changed: would {} {} on {}\n", args.command->name,
+                                 args.text("NAME"), quantity(plan->live.size(), "node")));
+  }
+  return plan->all.empty() && !args.has("allow-empty") ? exit_nothing_matched : 0;
+}
+
 /// On a protected context, and when several nodes are meant without having been named: asks, and then acts on exactly the
 /// nodes that were shown.
 Result<void> confirm_unit(const Invocation& args, CliContext& cli, NodeSession& session, Value& body) {
   const bool names_nodes = selectors_of(args).size() > 0;
   if (args.command->name == "status" || args.has("yes") || (names_nodes && !session.is_protected()))
     return {};
-  Value plan = body;
-  plan.set("dry_run", true);
-  const Result<Value> chosen = session.client().post("/admin/broadcast", plan);
-  if (!chosen) return fail(chosen.error());
-  std::vector<std::string> nodes;
-  for (const Value& row : (*chosen)["results"].as_array()) nodes.push_back(cell_text(row["node_id"]));
-  if (nodes.empty() || (nodes.size() == 1 && !session.is_protected())) return {};
-  select_nodes(body, nodes);
+  const Result<UnitPlan> plan = plan_unit(session.client(), body);
+  if (!plan) return fail(plan.error());
+  if (plan->all.empty()) return {};
+  select_nodes(body, plan->all);
+  if (plan->live.size() <= 1 && !session.is_protected()) return {};
   return confirm_nodes(args, cli, session, fmt::format("unit {} {}", args.command->name, args.text("NAME")),
-                       nodes);
+                       plan->all);
 }
 
 /// A status succeeds as a call even when it says that the unit has failed.
@@ -100,16 +137,34 @@ void print_logs(CliContext& cli, const BroadcastResults& results) {
     cli.terminal.out(fmt::format("\nand {} more logs: -o json\n", logs.size() - max_logs));
 }
 
-/// What to do, as the nodes say it; each advice once, with its nodes.
-void print_hints(CliContext& cli, const BroadcastResults& results) {
+/// Lines such as "hint:  web-1, web-2: ...": each text that `text_of` finds in the rows once, with its nodes.
+std::string lines_by_text(const BroadcastResults& results, std::string_view label,
+                          const Value& (*text_of)(const Value& row)) {
   std::map<std::string, std::string> nodes_of;
   for (std::size_t at = 0; at < results.total(); ++at) {
-    const Value& hint = results.row(at)["error"]["data"]["hint"];
-    if (!hint.is_string()) continue;
-    std::string& nodes = nodes_of[cell_text(hint)];
+    const Value& text = text_of(results.row(at));
+    if (!text.is_string() || text.as_string().empty()) continue;
+    std::string& nodes = nodes_of[cell_text(text)];
     nodes += (nodes.empty() ? "" : ", ") + cell_text(results.row(at)["node_id"]);
   }
-  for (const auto& [hint, nodes] : nodes_of) cli.terminal.note(fmt::format("hint:  {}: {}\n", nodes, hint));
+  std::string lines;
+  for (const auto& [text, nodes] : nodes_of) lines += fmt::format("{}{}: {}\n", label, nodes, text);
+  return lines;
+}
+
+const Value& warning_of_row(const Value& row) { return row["result"]["warning"]; }
+const Value& hint_of_row(const Value& row) { return row["error"]["data"]["hint"]; }
+
+/// A table may group rows and shorten their names, so the machines that are off are named once more.
+void name_off_machines(CliContext& cli, const BroadcastResults& results) {
+  std::vector<std::string> off;
+  for (std::size_t at = 0; at < results.total(); ++at)
+    if (const Value& row = results.row(at);
+        row["outcome"] == Value("dead") && row["error"]["data"]["sent"] == Value(false))
+      off.push_back(cell_text(row["node_id"]));
+  if (!off.empty())
+    cli.terminal.err(fmt::format("not reached: {}: off; use --status alive to skip machines that are off\n",
+                                 fmt::join(off, ", ")));
 }
 
 // ---------------------------------------------------------------- ls
@@ -172,6 +227,16 @@ std::size_t note_failures(CliContext& cli, const Value& document) {
   return failed;
 }
 
+/// On stderr, each node that has more units than it has listed.
+void note_truncated_lists(CliContext& cli, const Value& document) {
+  for (const Value& row : document["results"].as_array()) {
+    const Value &total = row["result"]["total"], &listed = row["result"]["services"];
+    if (total.kind() == Value::Kind::integer && std::cmp_greater(total.as_int(), listed.size()))
+      cli.terminal.err(fmt::format("{}: only {} of {} units are listed; use a narrower PATTERN\n",
+                                   cell_text(row["node_id"]), listed.size(), total.as_int()));
+  }
+}
+
 }  // namespace
 
 Result<int> act_on_unit(const Invocation& args, CliContext& cli) {
@@ -180,35 +245,44 @@ Result<int> act_on_unit(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   if (!(*session)->deadline()) (*session)->client().set_timeout((*session)->timeout());
-  if (auto known = check_named_nodes(args, (*session)->client()); !known) return fail(known.error());
+  if (auto known = check_selection(args, cli, **session); !known) return fail(known.error());
+  const auto left_out = select_machines(args, cli, (*session)->client(), *body);
+  if (!left_out) return fail(left_out.error());
+  if (args.has("dry-run")) return print_unit_plan(args, cli, (*session)->client(), *body);
   if (auto agreed = confirm_unit(args, cli, **session, *body); !agreed) return fail(agreed.error());
   const Result<BroadcastResults> results = show_broadcast(args, cli, **session, *std::move(body), &unit_text);
   if (!results) return fail(results.error());
   if (cli.terminal.reader_has_gone()) return 0;
-  if (results->total() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
+  if (results->total() == 0 && left_out->empty()) return args.has("allow-empty") ? 0 : exit_nothing_matched;
   if (cli.output == OutputFormat::table || cli.output == OutputFormat::wide) print_logs(cli, *results);
-  print_hints(cli, *results);
+  name_off_machines(cli, *results);
+  cli.terminal.err(lines_by_text(*results, "warning: ", &warning_of_row));
+  cli.terminal.note(lines_by_text(*results, "hint:  ", &hint_of_row));
   if ((*session)->client().cancelled()) return exit_interrupted;
   for (std::size_t at = 0; at < results->total(); ++at)
     if (results->row(at)["outcome"] != Value("ok") || has_failed(results->row(at))) return exit_partial;
-  return 0;
+  return left_out->empty() ? 0 : exit_partial;
 }
 
 Result<int> list_units(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
-  const Value body{{"method", "system/list_services"},
-                   {"params", {{"pattern", args.text("PATTERN", "*.service")}, {"limit", 1000}}},
-                   {"select", chosen_nodes(args)}};
+  if (auto known = check_selection(args, cli, **session, UnknownNodes::allow); !known)
+    return fail(known.error());
+  Value body{{"method", "system/list_services"},
+             {"params", {{"pattern", args.text("PATTERN", "*.service")}, {"limit", 1000}}}};
+  const auto left_out = select_machines(args, cli, (*session)->client(), body);
+  if (!left_out) return fail(left_out.error());
   const Result<Value> document = (*session)->client().post("/admin/broadcast", body);
   if (!document) return fail(document.error());
   if (cli.output == OutputFormat::json || cli.output == OutputFormat::yaml)
     print_document(cli.terminal, cli.output, *document);
   else
     print_list(cli, unit_list, grouped_units(*document));
-  const std::size_t failed = note_failures(cli, *document);
+  note_truncated_lists(cli, *document);
+  if (note_failures(cli, *document) > 0 || !left_out->empty()) return exit_partial;
   if ((*document)["results"].size() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
-  return failed == 0 ? 0 : exit_partial;
+  return 0;
 }
 
 }  // namespace p2p

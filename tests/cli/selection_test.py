@@ -1,0 +1,153 @@
+"""Selectors, and machines that are off: which nodes `unit`, `broadcast`, `logs` and the lists really reach."""
+
+import os
+import pathlib
+import socket
+import unittest
+import urllib.parse
+
+from screen import Screen
+from session import Folders, Node, StubNode, main, run
+from wire import LOOP, until
+
+PROGRAMS = pathlib.Path(__file__).parents[1] / "guide/programs"
+
+
+class Machines(unittest.TestCase):
+    """The coordinator `ctl` and workers, each with a systemctl that records its actions."""
+
+    names = ()
+
+    @classmethod
+    def setUpClass(cls):
+        cls.folders = Folders()
+        cls.addClassCleanup(cls.folders.close)
+        cls.actions = cls.folders.path / "actions"
+        cls.ctl = cls.add("coordinator", "ctl")
+        cls.workers = {name: cls.add("worker", name, "--coord", f"{LOOP}:{cls.ctl.port}", "--tag", "zone=a") for name in cls.names}
+        until(lambda: len(cls.ctl.get("/methods/system/ping").json["nodes"]) == len(cls.names) + 1, "all can be called", 60)
+
+    @classmethod
+    def add(cls, role, name, *args):
+        program = cls.folders.path / name / "systemctl"
+        program.parent.mkdir()
+        program.write_text(f'#!/bin/sh\n[ "$3" != stop ] || echo {name} >>{cls.actions}\necho ActiveState=inactive\n')
+        program.chmod(0o755)
+        env = {"PATH": f"{program.parent}:{PROGRAMS}:{os.environ['PATH']}", "P2P_SYSTEM_SERVICES_ALLOW": "*"}
+        node = Node(role, folders=cls.folders, args=[*args, "--node-id", name], env=env)
+        cls.addClassCleanup(node.close)
+        return node
+
+    def setUp(self):
+        self.env = {"P2P_COORD": f"{LOOP}:{self.ctl.port}"}
+        self.actions.write_text("")
+
+    def cli(self, *words):
+        return run(self.folders, *words, env=self.env)
+
+    def stop(self, *options):
+        self.actions.write_text("")
+        return self.cli("unit", "stop", "nginx", *options)
+
+    def stopped(self):
+        return sorted(self.actions.read_text().split())
+
+
+class Selectors(Machines):
+    names = ("web-1", "web-2", "web-10")
+
+    def test_every_command_and_the_api_read_a_selector_in_the_same_way(self):
+        for selector, meant in {
+            "web-[1-10]": ["web-1", "web-10", "web-2"],
+            "web-[1,10]": ["web-1", "web-10"],
+            "web-[12]": ["web-1", "web-2"],
+            "WEB-2,ctl": ["ctl", "web-2"],
+            "web-*,!web-[2:10]": ["web-1"],
+            "web-*,!WEB-1,!web-2.example.com": ["web-10"],
+        }.items():
+            if "example" in selector and "." in socket.gethostname():
+                continue  # these nodes are known to be in another domain
+            with self.subTest(selector):
+                self.assertEqual((self.stop("--node", selector).code, self.stopped()), (0, meant))
+                self.assertEqual(sorted(self.cli("broadcast", "system.ping", "--node", selector, "-o", "name").lines), meant)
+                self.assertEqual(sorted(self.cli("nodes", "--node", selector, "-o", "name").lines), meant)
+                self.assertEqual(sorted(row["node_id"] for row in self.cli("logs", "--node", selector, "-o", "json").json["nodes"]), meant)
+                rows = self.ctl.get("/cluster/nodes?node=" + urllib.parse.quote(selector)).json["nodes"]
+                self.assertEqual(sorted(row["node_id"] for row in rows), meant)
+
+    def test_an_ambiguous_range_is_refused(self):
+        done = self.stop("--node", "!web-[1-25]")
+        self.assertEqual((done.code, self.stopped()), (2, []), done)
+        self.assertIn("write [1:25]", done.err)
+        self.assertEqual(self.ctl.get("/cluster/nodes?node=web-%5B1-25%5D").status, 400)
+
+    def test_what_matches_nothing_is_named_even_with_quiet(self):
+        done = self.stop("-q", "--node", "web-[1:3],db-*,!wbe-2", "--tag", "!zone=b")
+        self.assertEqual((done.code, self.stopped()), (0, ["web-1", "web-2"]), done)
+        self.assertEqual(done.err.splitlines(), [
+            "warning: --node 'web-[1:3]': no node matches web-3",
+            "warning: --node 'db-*' matches no node",
+            "warning: --node '!wbe-2' matches no node, so it excludes nothing; did you mean web-2, web-1?",
+            "warning: --tag '!zone=b' matches no node, so it excludes nothing"])
+
+    def test_a_mistyped_exclusion_is_a_question_on_a_terminal(self):
+        for more, answer, stopped in ((), "n\n", []), ((), "y\n", ["web-1"]), (("--yes",), "", ["web-1"]):
+            self.actions.write_text("")
+            screen = Screen(self.folders, "unit", "stop", "nginx", "--node", "web-1,!wbe-2", *more, env=self.env)
+            self.addCleanup(screen.close)
+            screen.wait_for(r"wbe-2.*Continue\?" if answer else "wbe-2")
+            screen.type(answer)
+            self.assertEqual((screen.end() == 0, self.stopped()), (bool(stopped), stopped), screen.text)
+
+    def test_a_dry_run_prints_the_batches_and_changes_nothing(self):
+        done = self.stop("--dry-run", "--batch", "75%")
+        self.assertEqual((done.code, done.lines[:2]), (0, ["batch 1  ctl, web-1, web-10", "batch 2  web-2"]), done)
+        self.assertEqual(self.stop("--dry-run", "--role", "worker", "--batch", "2", "-o", "json").json["batches"], [["web-1", "web-10"], ["web-2"]])
+        self.assertEqual(self.stopped(), [])
+
+    def test_an_older_node_is_not_sent_a_selector_that_it_would_misread(self):
+        rows = [{"node_id": name, "self": name == "ctl", "status": "alive", "metadata": {}} for name in ("ctl", *self.names)]
+        with StubNode(lambda *_: (200, {"nodes": rows})) as older:
+            for words in ("unit", "stop", "nginx"), ("nodes",), ("service", "stop", "shop"):
+                done = self.cli(*words, "--node", "!web-[1-10]", "--coord", older.at)
+                self.assertEqual(done.code, 2, done)
+                self.assertIn("write --node ctl", done.err)
+            self.assertEqual([path for verb, path, _ in older.seen if verb == "POST" and path != "/auth/token"], [])
+
+
+class MachinesThatAreOff(Machines):
+    names = ("a-dead", "b-left", "web-1")
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.workers["b-left"].stop()
+        cls.workers["a-dead"].signal(9)
+        until(lambda: len(cls.ctl.get("/cluster/nodes?status=dead&status=left").json["nodes"]) == 2, "two are off", 60)
+
+    def test_they_are_named_and_do_not_stop_the_batches(self):
+        for selectors, live in ((), ["ctl", "web-1"]), (("--role", "worker"), ["web-1"]):
+            done = self.stop("--yes", "--batch", "1", *selectors)
+            self.assertEqual((done.code, self.stopped()), (7, live), done)
+            self.assertRegex(done.out, r"a-dead +dead .* is dead; last seen")
+            self.assertRegex(done.out, r"b-left +dead .* has left; last seen")
+
+    def test_commands_that_only_look_account_for_them_too(self):
+        for words in ("unit", "status", "nginx"), ("unit", "ls"), ("audit", "verify"):
+            done = self.cli(*words)
+            self.assertEqual(done.code, 7, done)
+            self.assertIn("b-left", done.out + done.err)
+
+    def test_status_alive_opts_out(self):
+        self.assertEqual((self.stop("--status", "alive").code, self.stopped()), (0, ["ctl", "web-1"]))
+
+    def test_a_dry_run_lists_them_apart(self):
+        self.assertEqual(self.stop("--dry-run", "--batch", "50%").lines[:3], ["batch 1  ctl", "batch 2  web-1", "off      a-dead, b-left"])
+
+    def test_broadcast_names_a_node_that_left_and_keeps_its_exit_status(self):
+        done = self.cli("broadcast", "system.ping", "-q", "--node", "!a-dead")
+        self.assertEqual((done.code, done.err), (0, "not included: b-left: left the cluster\n"), done)
+
+
+if __name__ == "__main__":
+    main()
