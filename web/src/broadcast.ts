@@ -15,16 +15,18 @@ export interface Order {
   nodes: string[];
   batch?: string;
   maxFailures?: string;
+  skipOff?: boolean; // machines that are off take no place in a batch, and do not count as failures
 }
 
 const numberOr = (text: string): string | number => (/^\d+$/.test(text) ? Number(text) : text);
 
 export async function broadcast(order: Order, update: (row: Row) => void, signal: AbortSignal): Promise<void> {
-  order.nodes.forEach((node) => update({ node, outcome: 'calling' }));
+  for (const node of order.nodes) update({ node, outcome: 'calling' });
   const body = {
     method: order.method,
     params: order.params,
     select: { nodes: order.nodes },
+    ...(order.skipOff ? { skip_off: true } : {}),
     ...(order.batch ? { batch: numberOr(order.batch) } : {}),
     ...(order.maxFailures ? { max_failures: numberOr(order.maxFailures) } : {}),
   };

@@ -35,6 +35,14 @@ export function unitsOf(rows: Row[]): Unit[] {
   return units.sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
 }
 
+/** The nodes that have more units than they have listed. */
+export function truncatedLists(rows: Row[]): { node: string; listed: number; total: number }[] {
+  return rows.flatMap((row) => {
+    const { services = [], total = 0 } = (row.result ?? {}) as { services?: Json[]; total?: number };
+    return total > services.length ? [{ node: row.node, listed: services.length, total }] : [];
+  });
+}
+
 /** What `service_action` tells of one unit. */
 export interface UnitResult {
   success: boolean;
@@ -42,6 +50,8 @@ export interface UnitResult {
   sub_state: string;
   reason?: string;
   log?: string[];
+  unit_file_state?: string; // enabled, disabled, masked …
+  warning?: string;
 }
 export function unitResult(row: Row): UnitResult | null {
   const result = row.result as { [name: string]: Json } | undefined;

@@ -1,4 +1,4 @@
-// One unit of systemd on all nodes: whether it runs, and restart, start and stop, some nodes at a time.
+// One unit of systemd on all nodes: its state, and actions on it, some nodes at a time.
 import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { broadcast, type Order, type Row } from '../broadcast.ts';
@@ -9,7 +9,7 @@ import { ask } from '../parts/dialog.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { chosenTargets, TargetPicker } from '../parts/targets.tsx';
+import { chosenTargets, fleetOf, TargetPicker } from '../parts/targets.tsx';
 import { link } from '../route.ts';
 import { may } from '../session.ts';
 import { unitLogs, unitResult, unitsOf } from '../systemd.ts';
@@ -19,16 +19,20 @@ const t = texts({
   en: {
     all: 'All units', restart: 'Restart', start: 'Start', stop: 'Stop', status: 'Show its state', node: 'Node', state: 'State', why: 'Reason', nodes: 'Nodes', log: 'Last log lines', cancel: 'Cancel',
     restartEffect: 'Restarts the unit {unit}. Each node waits until it runs.', startEffect: 'Starts the unit {unit}. Each node waits until it runs.', stopEffect: 'Stops the unit {unit}. It may start again with the machine.',
+    reload: 'Reload', enable: 'Enable', disable: 'Disable', reloadEffect: 'Makes the unit {unit} read its configuration again, without a restart.',
+    enableEffect: 'Starts the unit {unit} at boot. Does not start it now.', disableEffect: 'No longer starts the unit {unit} at boot. Does not stop it now.',
     batches: ' {batch} at the same time; it ends after more than {failures} failures.', looks: 'The reason and the log of a unit need the role admin.',
   },
   ru: {
     all: 'Все юниты', restart: 'Перезапустить', start: 'Запустить', stop: 'Остановить', status: 'Показать состояние', node: 'Узел', state: 'Состояние', why: 'Причина', nodes: 'Узлы', log: 'Последние строки лога', cancel: 'Отменить',
     restartEffect: 'Перезапускает юнит {unit}. Каждый узел ждёт, пока он заработает.', startEffect: 'Запускает юнит {unit}. Каждый узел ждёт, пока он заработает.', stopEffect: 'Останавливает юнит {unit}. Вместе с машиной он может запуститься снова.',
+    reload: 'Перечитать настройки', enable: 'Включить автозапуск', disable: 'Отключить автозапуск', reloadEffect: 'Юнит {unit} перечитает настройки без перезапуска.',
+    enableEffect: 'Юнит {unit} будет запускаться при загрузке. Сейчас он не запускается.', disableEffect: 'Юнит {unit} не будет запускаться при загрузке. Сейчас он не останавливается.',
     batches: ' Одновременно: {batch}; при числе сбоев больше {failures} всё прекращается.', looks: 'Причину и лог юнита видит роль admin.',
   },
 });
 
-const actions = ['restart', 'start', 'stop'] as const;
+const actions = ['restart', 'reload', 'start', 'stop', 'enable', 'disable'] as const;
 type Action = (typeof actions)[number];
 
 export function UnitPage({ name }: { name: string }) {
@@ -36,8 +40,8 @@ export function UnitPage({ name }: { name: string }) {
   const [error, setError] = useState<unknown>(null);
   const [busy, setBusy] = useState(false);
   const running = useRef(new AbortController());
-  const alive = (nodes.value ?? []).filter((node) => node.status === 'alive' || node.status === 'suspected');
-  const targets = chosenTargets(alive, true);
+  const machines = fleetOf(nodes.value);
+  const targets = chosenTargets(machines, true);
 
   const run = async (action: Action | 'status', to: string[], batch = '', maxFailures = '') => {
     running.current.abort();
@@ -47,13 +51,13 @@ export function UnitPage({ name }: { name: string }) {
     const update = (row: Row) => !mine.signal.aborted && setRows((before) => [...before.filter((one) => one.node !== row.node), row]);
     // Looking at the reason and the log takes an administrator; others see the state that the list has.
     const order: Pick<Order, 'method' | 'params'> = may('admin') ? { method: 'system/service_action', params: { service_name: name, action } } : { method: 'system/list_services', params: { pattern: name } };
-    await broadcast({ ...order, nodes: to, batch, maxFailures }, update, mine.signal).catch((problem: unknown) => !mine.signal.aborted && setError(problem));
+    await broadcast({ ...order, nodes: to, batch, maxFailures, skipOff: true }, update, mine.signal).catch((problem: unknown) => !mine.signal.aborted && setError(problem));
     if (running.current !== mine) return;
     setRows((before) => before.map((row) => (row.outcome === 'calling' ? { ...row, outcome: 'cancelled' } : row)));
     setBusy(false);
   };
   const known = nodes.value !== null;
-  const lookEverywhere = () => run('status', alive.map((node) => node.node_id));
+  const lookEverywhere = () => run('status', machines.map((node) => node.node_id));
   useEffect(() => {
     if (known) lookEverywhere();
     return () => running.current.abort();
@@ -70,11 +74,12 @@ export function UnitPage({ name }: { name: string }) {
     });
   };
   const stateOf = (row: Row) => unitResult(row)?.active_state ?? unitsOf([row])[0]?.states[0]?.state ?? row.outcome;
-  const subOf = (row: Row) => unitResult(row)?.sub_state.replace(stateOf(row), ''); // "active running", but not "failed failed"
-  const reasonOf = (row: Row) => unitResult(row)?.reason || (row.problem?.detail ?? row.problem?.title ?? '');
+  // "active running, enabled", but not "failed failed"
+  const subOf = (row: Row) => [unitResult(row)?.sub_state.replace(stateOf(row), ''), unitResult(row)?.unit_file_state].filter(Boolean).join(', ');
+  const reasonOf = (row: Row) => [unitResult(row)?.reason || (row.problem?.detail ?? row.problem?.title), unitResult(row)?.warning].filter(Boolean).join('; ');
   const columns: Column<Row>[] = [
     { id: 'node', title: t('node'), value: (row) => row.node, cell: (row) => <a href={link(['nodes', row.node])}>{row.node}</a> },
-    { id: 'state', title: t('state'), value: stateOf, cell: (row) => <><Status of={stateOf(row)} /> <small>{subOf(row)}</small></> },
+    { id: 'state', title: t('state'), value: stateOf, cell: (row) => <>{row.outcome === 'failed' && stateOf(row) !== 'failed' && <><Status of="failed" /> </>}<Status of={stateOf(row)} /> <small>{subOf(row)}</small></> },
     { id: 'why', title: t('why'), value: reasonOf, cell: (row) => <span class="wrap">{reasonOf(row)}</span> },
   ];
   const sorted = rows.toSorted((a, b) => Number(!reasonOf(a)) - Number(!reasonOf(b)) || a.node.localeCompare(b.node, undefined, { numeric: true }));

@@ -7,20 +7,21 @@ import { CommandLine } from '../parts/copy.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
+import { fleetOf } from '../parts/targets.tsx';
 import { link } from '../route.ts';
 import { may } from '../session.ts';
-import { type Unit, unitsOf, type UnitState } from '../systemd.ts';
+import { truncatedLists, type Unit, unitsOf, type UnitState } from '../systemd.ts';
 import { texts } from '../texts.ts';
 
 const t = texts({
   en: {
     title: 'Units', role: 'Units need the role operator.', unit: 'Unit', nodes: 'State and nodes', about: 'Description', every: { one: '{n} node', other: 'all {n} nodes' }, again: 'Load again', loading: 'Asking the nodes …',
-    none: 'No node has told of a unit.', missing: '{node} does not answer: {why}',
+    none: 'No node has told of a unit.', missing: '{node} does not answer: {why}', truncated: '{node}: only {listed} of {total} units are listed.',
   },
   ru: {
     title: 'Юниты', role: 'Для юнитов нужна роль operator.', unit: 'Юнит', nodes: 'Состояние и узлы', about: 'Описание',
     every: { one: 'все узлы ({n})', few: 'все узлы ({n})', many: 'все узлы ({n})', other: 'все узлы ({n})' }, again: 'Загрузить снова', loading: 'Спрашиваем узлы …',
-    none: 'Ни один узел не назвал юнитов.', missing: '{node} не отвечает: {why}',
+    none: 'Ни один узел не назвал юнитов.', missing: '{node} не отвечает: {why}', truncated: '{node}: показано только {listed} из {total} юнитов.',
   },
 });
 
@@ -39,9 +40,9 @@ function List() {
   const [times, setTimes] = useState(0);
   const known = nodes.value !== null;
   const load = useCallback(async (signal: AbortSignal) => {
-    const alive = (nodes.peek() ?? []).filter((node) => node.status === 'alive').map((node) => node.node_id);
+    const machines = fleetOf(nodes.peek()).map((node) => node.node_id);
     const answers = new Map<string, Row>();
-    await broadcast({ method: 'system/list_services', params: { limit: 1000 }, nodes: alive }, (row) => answers.set(row.node, row), signal);
+    await broadcast({ method: 'system/list_services', params: { limit: 1000 }, nodes: machines, skipOff: true }, (row) => answers.set(row.node, row), signal);
     setRows([...answers.values()]);
   }, []);
   useEffect(() => {
@@ -71,6 +72,7 @@ function List() {
       {rows?.filter((row) => row.outcome !== 'ok').map((row) => (
         <p key={row.node} class="note warn">{t('missing', { node: row.node, why: row.problem?.detail ?? row.problem?.title ?? row.outcome })}</p>
       ))}
+      {truncatedLists(answered).map((list) => <p key={list.node} class="note warn">{t('truncated', list)}</p>)}
       {rows && <Table label={t('title')} rows={unitsOf(answered)} columns={columns} id={(unit) => unit.name} empty={<Empty title={t('none')} />} />}
       <div class="row">
         <button type="button" disabled={!rows && error === null} onClick={() => setTimes(times + 1)}>{t('again')}</button>
