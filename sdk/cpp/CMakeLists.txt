@@ -2,7 +2,7 @@
 # repository: a project that fetches it with FetchContent gets this folder alone.
 include(${CMAKE_CURRENT_SOURCE_DIR}/cmake/P2PService.cmake)
 add_library(p2psdk SHARED
-  src/blocking.cpp src/broadcast.cpp src/context.cpp src/convert.cpp src/error.cpp src/frames.cpp src/logger.cpp src/map.cpp
+  src/base64.cpp src/blocking.cpp src/broadcast.cpp src/context.cpp src/convert.cpp src/error.cpp src/frames.cpp src/logger.cpp src/map.cpp
   src/method.cpp src/nearest.cpp src/service.cpp src/value.cpp src/waiting.cpp)
 add_library(p2p::sdk ALIAS p2psdk)
 target_include_directories(p2psdk PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/include)
@@ -28,7 +28,7 @@ set_target_properties(p2psdk PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_
 
 if(BUILD_TESTING AND PROJECT_IS_TOP_LEVEL)
   add_executable(p2p_sdk_test
-    tests/context_test.cpp tests/convert_test.cpp tests/declaration_test.cpp tests/logger_test.cpp tests/method_test.cpp
+    tests/base64_test.cpp tests/context_test.cpp tests/convert_test.cpp tests/declaration_test.cpp tests/logger_test.cpp tests/method_test.cpp
     tests/nearest_test.cpp tests/stream_test.cpp tests/task_test.cpp tests/value_test.cpp)
   target_link_libraries(p2p_sdk_test PRIVATE p2psdk GTest::gtest_main)
   p2p_unoptimized_test(p2p_sdk_test)

@@ -1,6 +1,7 @@
 #include <string>
 
 #include <p2p/convert.hpp>
+#include <p2p/detail/base64.hpp>
 
 namespace p2p::detail {
 namespace {
@@ -29,15 +30,6 @@ void append_pointer(const Path& path, std::string& out) {
   }
 }
 
-constexpr char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-int digit_value(char c) {
-  if (c >= 'A' && c <= 'Z') return c - 'A';
-  if (c >= 'a' && c <= 'z') return c - 'a' + 26;
-  if (c >= '0' && c <= '9') return c - '0' + 52;
-  return c == '+' ? 62 : c == '/' ? 63 : -1;
-}
-
 /// Whether a string with an invalid value has at least the right type.
 bool expects_text(std::string_view expected) {
   return expected.starts_with("one of") || expected.starts_with("base64");
@@ -58,42 +50,17 @@ void throw_wrong(const Path& path, std::string_view expected, const Value& got) 
 }
 
 Value bytes_to_value(const Bytes& bytes) {
-  std::string text;
-  text.reserve((bytes.data.size() + 2) / 3 * 4);
-  for (std::size_t i = 0; i < bytes.data.size(); i += 3) {
-    const std::size_t left = bytes.data.size() - i;
-    const unsigned group = static_cast<unsigned>(bytes.data[i] << 16) |
-                           (left > 1 ? static_cast<unsigned>(bytes.data[i + 1] << 8) : 0) |
-                           (left > 2 ? static_cast<unsigned>(bytes.data[i + 2]) : 0);
-    text += digits[group >> 18];
-    text += digits[group >> 12 & 63];
-    text += left > 1 ? digits[group >> 6 & 63] : '=';
-    text += left > 2 ? digits[group & 63] : '=';
-  }
-  return Value(std::move(text));
+  return to_base64({reinterpret_cast<const char*>(bytes.data.data()), bytes.data.size()});
 }
 
 Bytes value_to_bytes(const Value& value, const Path& path) {
   if (!value.is_string()) throw_wrong(path, "base64 string", value);
   const std::string& text = value.as_string();
   if (text.size() % 4 != 0) throw_wrong(path, "base64 string (its length is a multiple of 4)", value);
+  std::string decoded;
+  if (!append_from_base64(text, decoded)) throw_wrong(path, "base64 string", value);
   Bytes bytes;
-  bytes.data.reserve(text.size() / 4 * 3);
-  for (std::size_t i = 0; i < text.size(); i += 4) {
-    const bool last = i + 4 == text.size();
-    const int pad = last && text[i + 3] == '=' ? (text[i + 2] == '=' ? 2 : 1) : 0;
-    unsigned group = 0;
-    for (std::size_t k = 0; k < 4; ++k) {
-      const int digit = static_cast<int>(k) < 4 - pad ? digit_value(text[i + k]) : 0;
-      if (digit < 0) throw_wrong(path, "base64 string", value);
-      group = group << 6 | static_cast<unsigned>(digit);
-    }
-    if ((group & (pad == 2 ? 0xffffU : pad == 1 ? 0xffU : 0U)) != 0)
-      throw_wrong(path, "base64 string", value);
-    bytes.data.push_back(static_cast<unsigned char>(group >> 16));
-    if (pad < 2) bytes.data.push_back(static_cast<unsigned char>(group >> 8 & 255));
-    if (pad < 1) bytes.data.push_back(static_cast<unsigned char>(group & 255));
-  }
+  bytes.data.assign(decoded.begin(), decoded.end());
   return bytes;
 }
 
