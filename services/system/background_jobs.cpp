@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -67,20 +68,56 @@ void signal_job(pid_t pid, pid_t group, int signal) {
   if (process && ::getpgid(pid) == group) ::syscall(SYS_pidfd_send_signal, process.get(), signal, nullptr, 0);
 }
 
+std::string input_path(const Job& job) { return "/proc/" + std::to_string(job.stat.pid) + "/fd/0"; }
+
+/// Shells give other background jobs /dev/null as their input.
+bool reads_pipe(const Job& job) {
+  struct stat facts{};
+  return ::stat(input_path(job).c_str(), &facts) == 0 && S_ISFIFO(facts.st_mode);
+}
+
+/// Whether the job reads a pipe, or was started by one that does.
+bool is_part_of_filter(const Job& job, const std::vector<Job>& jobs) {
+  const Job* at = &job;
+  for (std::size_t depth = 0; depth < jobs.size() && !reads_pipe(*at); ++depth) {
+    const auto parent = std::ranges::find(jobs, at->stat.ppid, [](const Job& each) { return each.stat.pid; });
+    if (parent == jobs.end()) return false;
+    at = &*parent;
+  }
+  return true;
+}
+
+/// A process that is exiting has closed its input already, so a filter would not be recognized any more.
+bool is_exiting(const Job& job) {
+  const auto stat = parse_process_stat(read_text("/proc/" + std::to_string(job.stat.pid) + "/stat"));
+  return !stat || stat->vms == 0;
+}
+
+/// Whether the pipe that the job reads has data, or no writer any more.
+bool has_input_to_finish(const Job& job) {
+  const Descriptor pipe(::open(input_path(job).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  pollfd watched{pipe.get(), POLLIN, 0};
+  return pipe && ::poll(&watched, 1, 0) > 0;
+}
+
 }  // namespace
 
-std::vector<EndedJob> end_background_jobs(pid_t group, std::int64_t settle_ms,
-                                          const std::function<bool(int ms)>& pause) {
+bool end_background_jobs(pid_t group, Filters filters, std::int64_t settle_ms,
+                         const std::function<bool(int ms)>& pause, std::vector<EndedJob>& ended) {
   const std::int64_t settled_at = steady_ns() + settle_ms * ns_per_ms;
   std::vector<Job> jobs = jobs_of(group);
-  while (std::ranges::any_of(jobs, may_leave_soon) && steady_ns() < settled_at && pause(1))
+  const auto is_spared = [&](const Job& job) {
+    return filters == Filters::spare && is_part_of_filter(job, jobs);
+  };
+  const auto is_undecided = [&](const Job& job) { return may_leave_soon(job) && !is_spared(job); };
+  while (std::ranges::any_of(jobs, is_undecided) && steady_ns() < settled_at && pause(1))
     jobs = jobs_of(group);
 
-  std::vector<EndedJob> ended;
   for (int round = 0; round < most_rounds; ++round) {
     std::erase_if(jobs, [](const Job& job) { return job.ignores_hangup; });
-    if (jobs.empty()) break;
+    if (std::ranges::all_of(jobs, is_spared)) return !jobs.empty();
     for (const Job& job : jobs) {
+      if (is_spared(job) || is_exiting(job)) continue;
       const auto pid = static_cast<pid_t>(job.stat.pid);
       signal_job(pid, group, SIGKILL);
       if (std::ranges::find(ended, pid, &EndedJob::pid) == ended.end()) ended.push_back({pid, job.stat.name});
@@ -88,7 +125,17 @@ std::vector<EndedJob> end_background_jobs(pid_t group, std::int64_t settle_ms,
     (void)pause(1);
     jobs = jobs_of(group);
   }
-  return ended;
+  return std::ranges::any_of(jobs, is_spared);
+}
+
+FilterState filter_state(pid_t group) {
+  FilterState state = FilterState::none;
+  for (const Job& job : jobs_of(group)) {
+    if (job.ignores_hangup || !reads_pipe(job)) continue;
+    if (has_input_to_finish(job)) return FilterState::busy;
+    state = FilterState::idle;
+  }
+  return state;
 }
 
 void signal_command(pid_t group, int signal) {

@@ -4,6 +4,9 @@
 // A job may still be on its way to that when the shell ends. So it is judged when it waits for something, or has
 // used so much processor time that it does its work already.
 //
+// A job that reads from a pipe is a filter, such as the process substitution in `exec > >(tee log)`. It still holds output
+// of the command when the shell ends, and ends by itself once its writers are gone. So it can be spared and waited for.
+//
 // When the command itself is ended, by its time limit or its caller, jobs started with `nohup ... &` or `setsid` run on
 // as well. `nohup` alone, without &, protects no command from its time limit.
 //
@@ -27,10 +30,21 @@ struct EndedJob {
   std::string name;
 };
 
-/// Returns the jobs that were killed. `group` is the pid of the command's program, which has ended and must not be
-/// reaped yet: its pid names the group. `pause(ms)` waits, and returns false when there is no more time.
-[[nodiscard]] std::vector<EndedJob> end_background_jobs(pid_t group, std::int64_t settle_ms,
-                                                        const std::function<bool(int ms)>& pause);
+enum class Filters { spare, kill };
+
+/// Kills jobs and adds them to `ended`. Returns whether filters were spared. `group` is the pid of the command's program,
+/// which has ended and must not be reaped yet: its pid names the group. `pause(ms)` waits, and returns false when there is
+/// no more time.
+[[nodiscard]] bool end_background_jobs(pid_t group, Filters filters, std::int64_t settle_ms,
+                                       const std::function<bool(int ms)>& pause,
+                                       std::vector<EndedJob>& ended);
+
+enum class FilterState {
+  none,
+  busy,  ///< one of them has input left, or has reached its end and is finishing
+  idle   ///< all wait for a writer that continues, such as a daemon
+};
+[[nodiscard]] FilterState filter_state(pid_t group);
 
 /// For the user: "background jobs ended with the command: sleep (pid 812); ...".
 [[nodiscard]] std::string note_of(const std::vector<EndedJob>& jobs);

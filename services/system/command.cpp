@@ -18,6 +18,9 @@
 namespace system_service {
 namespace {
 
+constexpr int recheck_ms = 20;      // for other processes of the group, which send no event
+constexpr int room_recheck_ms = 2;  // for room in the sink; it limits the throughput
+
 std::string text_of(int error) { return std::generic_category().message(error); }
 
 /// Rounded up: otherwise a wait would end just before its time and be repeated at once.
@@ -51,8 +54,10 @@ void Command::kill() {
 void Command::run() {
   const std::int64_t started = steady_ns();
   if (start()) {
-    phase_ends_ns_ = started + request_.timeout_ms * ns_per_ms;
+    const std::int64_t deadline = started + request_.timeout_ms * ns_per_ms;
+    phase_ends_ns_ = deadline;
     wait_for_end();
+    if (outcome_.end == CommandOutcome::End::ended && end_jobs(Filters::spare)) wait_for_filters(deadline);
     end_group();
   }
   report(started);
@@ -93,7 +98,8 @@ bool Command::is_finished() const noexcept {
 
 void Command::wait_for_end() {
   while (!is_finished()) {
-    poll_once();
+    // Once the program has been ended, the rest of its group is looked for again and again.
+    poll_once(phase_ != Phase::running && exited_ ? recheck_ms : 60'000);
     handle_stop_request();
     if (is_finished()) return;
     // A background job may still hold the pipes open after the program's end.
@@ -105,14 +111,36 @@ void Command::wait_for_end() {
   }
 }
 
-void Command::poll_once() {
+/// As ssh does, waits until process substitutions have passed on the last output. The time limit and `stop` still apply.
+void Command::wait_for_filters(std::int64_t deadline_ns) {
+  constexpr int idle_checks_until_kill = 10;  // a filter may be working on what it has just read
+  phase_ends_ns_ = deadline_ns;
+  for (int idle_checks = 0; idle_checks < idle_checks_until_kill;) {
+    const std::int64_t next_check = steady_ns() + recheck_ms * ns_per_ms;
+    while (steady_ns() < std::min(next_check, deadline_ns) && phase_ == Phase::running) {
+      poll_once(ms_until(next_check));
+      handle_stop_request();
+    }
+    const FilterState state = filter_state(pid_);
+    if (state == FilterState::none) break;
+    if (phase_ == Phase::running && steady_ns() >= deadline_ns) {
+      outcome_.end = CommandOutcome::End::timed_out;
+      enter_phase(Phase::terminating);
+    }
+    if (phase_ != Phase::running) return wait_for_end();
+    const bool is_held_back = request_.sink != nullptr && !request_.sink->has_room();
+    idle_checks = state == FilterState::idle && !is_held_back ? idle_checks + 1 : 0;
+  }
+  (void)end_jobs(Filters::kill);
+}
+
+void Command::poll_once(int longest_ms) {
   const bool may_read = request_.sink == nullptr || request_.sink->has_room();
   pollfd watched[] = {{may_read ? out_pipe_.get() : -1, POLLIN, 0},
                       {may_read ? err_pipe_.get() : -1, POLLIN, 0},
                       {exited_ ? -1 : process_.get(), POLLIN, 0},
                       {wake_.get(), POLLIN, 0}};
-  // Once the program has been ended, the rest of its group is looked for again and again; and so is room in the sink.
-  const int longest_ms = !may_read || (phase_ != Phase::running && exited_) ? 20 : 60'000;
+  if (!may_read) longest_ms = std::min(longest_ms, room_recheck_ms);
   if (::poll(watched, std::size(watched), std::min(ms_until(phase_ends_ns_), longest_ms)) <= 0) return;
   if (watched[0].revents != 0) read_from(out_pipe_, out_);
   if (watched[1].revents != 0) read_from(err_pipe_, err_);
@@ -124,7 +152,7 @@ void Command::poll_once() {
 /// Reads one piece at a time, so that the time limit is checked even if the command writes without end. True
 /// when there may be more.
 bool Command::read_from(Descriptor& pipe, CapturedOutput& into) {
-  char piece[16384];
+  char piece[65536];
   const ssize_t got = ::read(pipe.get(), piece, sizeof piece);
   if (got > 0 && request_.sink != nullptr)
     request_.sink->write(&into == &err_, {piece, static_cast<std::size_t>(got)});
@@ -142,7 +170,7 @@ void Command::drain_pipes() {
 
 /// Reads no more than a pipe holds, so that this ends even if the command writes without end.
 void Command::drain_pipe(Descriptor& pipe, CapturedOutput& into) {
-  constexpr int most_pieces = 64;
+  constexpr int most_pieces = 16;
   for (int i = 0; pipe && i < most_pieces; ++i)
     if (!read_from(pipe, into)) return;
 }
@@ -176,7 +204,7 @@ void Command::signal_group(int signal) const { signal_command(pid_, signal); }
 
 void Command::end_group() {
   if (outcome_.end == CommandOutcome::End::ended)
-    end_jobs();
+    drain_pipes();  // what background jobs wrote before they ended
   else
     signal_group(SIGKILL);
   discard_further_output(std::move(out_pipe_), environment_);
@@ -189,11 +217,12 @@ void Command::end_group() {
   outcome_.return_code = info.si_code == CLD_EXITED ? info.si_status : -info.si_status;
 }
 
-void Command::end_jobs() {
-  outcome_.ended_jobs = end_background_jobs(pid_, limits_.settle_ms, [this](int ms) {
+bool Command::end_jobs(Filters filters) {
+  const auto pause = [this](int ms) {
     pollfd stop{wake_.get(), POLLIN, 0};
     return ::poll(&stop, 1, ms) == 0;
-  });
+  };
+  return end_background_jobs(pid_, filters, limits_.settle_ms, pause, outcome_.ended_jobs);
 }
 
 void Command::report(std::int64_t started_ns) {

@@ -3,7 +3,7 @@
 // It has a session and process group of its own, stdin from /dev/null, none of the node's descriptors and a
 // small environment. It has finished when the program has ended and its pipes are closed, or `drain_ms` after
 // the program's end. Background jobs left in the group are then killed, except after `nohup` or `setsid`
-// (background_jobs.hpp). At the time limit and on `stop` the group gets SIGTERM, and SIGKILL after `grace_ms`;
+// (background_jobs.hpp), and filters of its output are waited for. At the time limit and on `stop` the group gets SIGTERM, and SIGKILL after `grace_ms`;
 // the same jobs run on. If the node itself is killed, the guard ends the group.
 //
 // Threads: `run` blocks and needs a thread of its own; `stop` and `kill` any; `outcome` after `run`.
@@ -97,7 +97,7 @@ class Command {
   bool fail_start(CommandOutcome::End end, int error);
   void wait_for_end();
   [[nodiscard]] bool is_finished() const noexcept;
-  void poll_once();
+  void poll_once(int longest_ms);
   bool read_from(Descriptor& pipe, CapturedOutput& into);
   void drain_pipes();
   void drain_pipe(Descriptor& pipe, CapturedOutput& into);
@@ -105,7 +105,8 @@ class Command {
   void enter_phase(Phase phase);
   void signal_group(int signal) const;
   void end_group();
-  void end_jobs();
+  bool end_jobs(Filters filters);
+  void wait_for_filters(std::int64_t deadline_ns);
   void report(std::int64_t started_ns);
 
   const CommandRequest request_;

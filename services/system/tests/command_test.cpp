@@ -215,6 +215,22 @@ TEST(Command, output_of_background_jobs_after_the_shells_end_is_included) {
             "soon\nlate\n");
 }
 
+TEST(Command, a_filter_of_the_output_is_waited_for) {
+  const CommandOutcome outcome = run("exec bash -c 'exec > >(sleep 0.5; tr a b); echo a'");
+  EXPECT_EQ(outcome.out, "b\n");
+  EXPECT_TRUE(outcome.ended_jobs.empty());
+}
+
+TEST(Command, a_filter_that_never_ends_is_ended_at_the_time_limit) {
+  EXPECT_EQ(run("exec bash -c 'exec > >(sleep 1000); echo a'", 1500).end, CommandOutcome::End::timed_out);
+}
+
+TEST(Command, a_pipeline_in_the_background_does_not_delay_the_end) {
+  const CommandOutcome outcome = run("sleep 1000 | cat &");
+  EXPECT_EQ(outcome.end, CommandOutcome::End::ended);
+  EXPECT_FALSE(outcome.ended_jobs.empty());
+}
+
 TEST(Command, a_background_job_holding_the_pipe_delays_neither_end_nor_exit_code) {
   for (const char* held : {"sleep 1000 & echo $!; exit 3", "yes >&2 & echo $!; exit 3"}) {
     const CommandOutcome outcome = run(held);
