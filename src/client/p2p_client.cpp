@@ -21,9 +21,11 @@ class LineBuffer {
   LineBuffer(LineHandler take, std::size_t limit) : take_(std::move(take)), limit_(limit) {}
   enum class State { more, enough, too_long };
   State feed(std::string_view piece) {
+    const std::size_t searched = rest_.size();
     rest_ += piece;
     std::size_t start = 0;
-    for (std::size_t end; (end = rest_.find('\n', start)) != rest_.npos; start = end + 1) {
+    for (std::size_t end; (end = rest_.find('\n', std::max(start, searched))) != rest_.npos;
+         start = end + 1) {
       const std::string_view line = std::string_view(rest_).substr(start, end - start);
       if (!line.empty() && !take_(line)) return State::enough;
     }
@@ -99,7 +101,8 @@ struct P2PClient::Impl final : HttpResponseListener {
     ended.reset();
     Executor::TimerId timer = 0;
     if (deadline) timer = loop.post_at(*deadline, [this] { end(fail(timeout_error())); });
-    const Instant sent_at = loop.clock().now();
+    const Instant sent_at = heard_at = loop.clock().now();
+    if (request.max_silence.count() > 0) watch_silence(request.max_silence);
     session.send({.method = request.method,
                   .target = request.target,
                   .headers = request.headers,
@@ -107,9 +110,19 @@ struct P2PClient::Impl final : HttpResponseListener {
                  *this);
     loop.run();
     if (timer != 0) loop.cancel(timer);
+    loop.cancel(std::exchange(silence_timer, 0));
     if (settings.on_response) settings.on_response(request, response.status, loop.clock().now() - sent_at);
     if (!*ended) return fail(std::move(ended->error()));
     return std::move(response);
+  }
+
+  void watch_silence(std::chrono::milliseconds longest) {
+    silence_timer = loop.post_at(heard_at + longest, [this, longest] {
+      silence_timer = 0;
+      if (loop.clock().now() < heard_at + longest) return watch_silence(longest);
+      end(fail(Errc::node_unreachable,
+               fmt::format("{} has sent nothing for {}", settings.address, timeout_text(longest))));
+    });
   }
 
   void on_response_head(const HttpResponseHead& head) override {
@@ -126,7 +139,9 @@ struct P2PClient::Impl final : HttpResponseListener {
       if (response.body.size() > settings.response_limit) end(fail(too_large_error()));
       return;
     }
-    switch (line_buffer->feed(piece)) {
+    const LineBuffer::State state = line_buffer->feed(piece);
+    heard_at = loop.clock().now();  // afterwards: the handler may have waited long for its own reader
+    switch (state) {
       case LineBuffer::State::more: return;
       case LineBuffer::State::enough: return end({});
       case LineBuffer::State::too_long: return end(fail(too_large_error()));
@@ -349,6 +364,8 @@ struct P2PClient::Impl final : HttpResponseListener {
   HttpFetch clock_request;  // when the dates in the node's certificate are wrong
   std::chrono::milliseconds limit{};
   std::optional<Instant> deadline;
+  Instant heard_at{};
+  Executor::TimerId silence_timer = 0;
   ClientResponse response;
   std::string wanted_type;
   std::optional<LineBuffer> line_buffer;

@@ -49,6 +49,9 @@ struct ClientRequest {
   std::string body{};          ///< JSON
   bool without_token = false;  ///< needs no token
   std::string content_type = "application/json";
+  /// The request fails with node_unreachable when nothing arrives for so long; 0: no such limit. For streams on which the
+  /// node sends keep-alives.
+  std::chrono::milliseconds max_silence{0};
 };
 
 /// Called for each line of a stream; return false to close it.
