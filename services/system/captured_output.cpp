@@ -37,7 +37,8 @@ std::size_t character_length(std::string_view bytes) {
   return length;
 }
 
-/// `bytes` without an incomplete character at its end.
+}  // namespace
+
 std::string_view without_cut_character(std::string_view bytes) {
   std::size_t tail = 0;
   while (tail < 3 && tail < bytes.size() && continues(bytes, bytes.size() - 1 - tail)) ++tail;
@@ -46,8 +47,6 @@ std::string_view without_cut_character(std::string_view bytes) {
   const bool cut = promised_length(static_cast<unsigned char>(bytes[start])) > tail + 1;
   return cut ? bytes.substr(0, start) : bytes;
 }
-
-}  // namespace
 
 std::string as_utf8(std::string_view bytes) {
   std::string text;

@@ -30,4 +30,7 @@ class CapturedOutput {
   std::int64_t written_ = 0;
 };
 
+/// `bytes` without an incomplete UTF-8 character at its end.
+[[nodiscard]] std::string_view without_cut_character(std::string_view bytes);
+
 }  // namespace system_service

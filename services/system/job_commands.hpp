@@ -1,44 +1,45 @@
 // JobCommands: the commands that jobs run on this node. A job is kept by the node that got the request; each of its
-// commands belongs to the node where it runs: it is started once, however often the start is repeated, and goes on when
+// commands belongs to the node where it runs: it is started once, however often the start is repeated, and continues when
 // the other node or the connection is lost.
 //
-// What has ended is kept until there are too many: the job's node may be away when a command ends.
+// The job's node may be away when a command ends, so outcomes and output are kept until there are too many.
 //
 // Threads: the home loop.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
+#include <deque>
 #include <list>
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
-#include <vector>
 
 #include "command_pool.hpp"
-#include "line_buffer.hpp"
+#include "output_buffer.hpp"
+#include "steady.hpp"
 
 namespace system_service {
 
-/// Removes the scripts in `folder` that a node left there when it was killed. `own`: how the names of this node's scripts
-/// begin.
-void remove_old_scripts(const std::string& folder, std::string_view own);
-
 class JobCommands {
  public:
-  static constexpr std::size_t max_ended = 64;
-  static constexpr std::size_t max_ended_bytes = std::size_t{32} << 20;  ///< of output of ended ones
+  /// Outcomes of ended commands, and ids of jobs that were cancelled before their start. Each costs under 1 KiB.
+  static constexpr std::size_t max_ended = 4096;
+  static constexpr std::size_t max_ended_bytes = std::size_t{32} << 20;  ///< output of ended commands
 
   struct Running {
     std::string job;
-    std::shared_ptr<LineBuffer> lines = std::make_shared<LineBuffer>();
-    std::optional<CommandPool::Ticket> ticket;
+    std::shared_ptr<OutputBuffer> output = std::make_shared<OutputBuffer>();
+    std::optional<CommandPool::Ticket>
+        ticket;  ///< holds descriptors, so it is replaced by `ended` in the end
+    CommandOutcome ended;
     std::string script;  ///< the file that is removed in the end; empty: none
     bool is_cancelled = false;
+    std::int64_t started_ns = steady_ns();
 
     ~Running();
+    /// Call it once the output has finished.
+    [[nodiscard]] const CommandOutcome& outcome() const { return ticket ? ticket->outcome() : ended; }
   };
 
   /// `pool` outlives it.
@@ -46,23 +47,24 @@ class JobCommands {
 
   /// Null when the job has no command here.
   [[nodiscard]] std::shared_ptr<Running> find(const std::string& job) const;
-  /// Throws overloaded. `script`: a file for this command alone. The job must be unknown here.
+  /// Throws overloaded, or conflict if the job was cancelled. `script`: a file for this command alone. The job must be
+  /// unknown here.
   void start(const std::string& job, CommandRequest request, std::string script);
-  /// False when it is unknown or has ended.
+  /// False when it is unknown or has ended. An unknown one cannot be started afterwards: its start may be delayed in the
+  /// network.
   bool cancel(const std::string& job);
+  /// Lets readers that wait for output respond, which shows their callers that this node is reachable.
+  void wake_readers() const;
+  /// `find` knows every command that was started within this time: since the node started, unless it has dropped outcomes.
+  [[nodiscard]] std::int64_t known_for_ms() const { return (steady_ns() - forgotten_until_ns_) / ns_per_ms; }
 
  private:
   void drop_old();
 
   CommandPool& pool_;
   std::list<std::shared_ptr<Running>> all_;  // the oldest first
+  std::deque<std::string> cancelled_early_;
+  std::int64_t forgotten_until_ns_ = steady_ns();
 };
-
-/// A script that an editor on Windows has saved, without its byte order mark and with the line ends of Linux.
-[[nodiscard]] std::string as_linux_text(std::string script);
-
-/// What runs the script in `file`: the program in its first line, `#!/usr/bin/python3 -u`, or /bin/sh.
-[[nodiscard]] std::vector<std::string> script_command(const std::string& script, std::string file,
-                                                      const std::vector<std::string>& arguments);
 
 }  // namespace system_service

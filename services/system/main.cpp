@@ -129,6 +129,7 @@ Task<> Run::initialize() {
   }
   every("disk usage", 30_s, &Run::refresh_disks);
   every("sampler", 5_s, &Run::check_sampler);
+  every("readers of commands", 5_s, &Run::wake_command_readers);
 }
 
 Task<> Run::config_changed() {

@@ -21,7 +21,7 @@ namespace system_service {
 class JobRows {
  public:
   virtual ~JobRows() = default;
-  /// The next rows of GET /jobs/{id}/output, some hundred at most; empty when there are none at the moment. Reads a
+  /// The next rows of GET /jobs/{id}/output, a few thousand at most; empty when there are none at the moment. Reads a
   /// file: any thread, one at a time. Throws Error.
   [[nodiscard]] virtual std::vector<p2p::Value> next() = 0;
   /// The position behind the last row, also of rows that were passed over. As for `next`.
@@ -33,18 +33,22 @@ class JobRows {
   virtual void notify(std::function<void()> callback) = 0;
 };
 
+struct JobQuery {
+  std::int64_t after = 0;  ///< a position
+  std::string node;        ///< only rows of this node; empty: all
+  bool follow = false;     ///< also the rows that tell of nodes and of the end
+  bool chunks = false;     ///< the output as chunks of bytes instead of a row for each line
+};
+
 class NodeJobs {
  public:
   /// Newest first, without their `nodes`.
   [[nodiscard]] virtual std::vector<p2p::Value> list() const = 0;
   /// Throws Error not_found, as the next three do.
   [[nodiscard]] virtual p2p::Value find(const std::string& job) const = 0;
-  /// What it runs: `command` or `script`, `arguments`.
+  /// The body of the request that started it.
   [[nodiscard]] virtual p2p::Value request_of(const std::string& job) const = 0;
-  /// Rows behind the position `after`; `node`: only those of this node. With `follow` also the rows that tell of nodes
-  /// and the end.
-  [[nodiscard]] virtual std::shared_ptr<JobRows> read(const std::string& job, std::int64_t after,
-                                                      const std::string& node, bool follow) = 0;
+  [[nodiscard]] virtual std::shared_ptr<JobRows> read(const std::string& job, JobQuery query) = 0;
   virtual p2p::Value cancel(const std::string& job) = 0;
   /// Calls `callback` when the node begins to stop. An empty one ends that.
   virtual void when_stopping(const void* who, std::function<void()> callback) = 0;

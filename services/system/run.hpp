@@ -100,12 +100,20 @@ class Run : public p2p::BaseService {
 
   // Called by the job's node for each of its nodes.
   SERVICE_METHOD(start_command,
-                 (job, command = "", script = "", arguments = [], timeout_ms = 0, working_dir = "/"),
+                 (job, command = "", script = "", arguments = [], timeout_ms = 0, working_dir = "/",
+                  script_base64 = ""),
                  description = "Starts the command of a job on this node, once for each job", public = true,
                  role = "admin", timeout = 30, broadcastable = false, max_body = 2097152);
   Task<Value> start_command(std::string job, std::string command, std::string script,
                             std::vector<std::string> arguments, std::int64_t timeout_ms,
-                            std::string working_dir);
+                            std::string working_dir, std::string script_base64);
+
+  SERVICE_METHOD(read_command, (job, after = 0, max_bytes = 65536),
+                 description =
+                     "The output of a job's command on this node from byte offset `after`, and its end. "
+                     "Waits up to 5 s for either",
+                 public = true, role = "admin", idempotent = true, timeout = 60, broadcastable = false);
+  Task<Value> read_command(std::string job, std::int64_t after, std::int64_t max_bytes);
 
   SERVICE_METHOD(follow_command, (job, after = 0),
                  description = "The output of a job's command on this node, behind line `after`, and its end",
@@ -122,15 +130,18 @@ class Run : public p2p::BaseService {
                  public = true, role = "admin", idempotent = true);
   std::vector<Value> list_jobs() { return jobs().list(); }
 
-  SERVICE_METHOD(get_job, (job), description = "A job that was started at this node, with its nodes",
-                 public = true, role = "admin", idempotent = true);
-  Value get_job(std::string job) { return jobs().find(job); }
+  SERVICE_METHOD(get_job, (job, with_request = false),
+                 description = "A job that was started at this node, with its nodes", public = true,
+                 role = "admin", idempotent = true);
+  Value get_job(std::string job, bool with_request);
 
-  SERVICE_METHOD(
-      read_job, (job, after = 0, node = "", follow = false),
-      description = "What a job has printed, behind the position `after`; with `follow` until it ends",
-      public = true, role = "admin", idempotent = true, stream = true, timeout = 600);
-  p2p::Stream<Value> read_job(std::string job, std::int64_t after, std::string node, bool follow);
+  SERVICE_METHOD(read_job, (job, after = 0, node = "", follow = false, chunks = false),
+                 description =
+                     "What a job has printed after the position `after`, as lines or chunks; with `follow` "
+                     "until it ends",
+                 public = true, role = "admin", idempotent = true, stream = true, timeout = 600);
+  p2p::Stream<Value> read_job(std::string job, std::int64_t after, std::string node, bool follow,
+                              bool chunks);
 
   SERVICE_METHOD(cancel_job, (job), description = "Ends a job on all of its nodes", public = true,
                  role = "admin", idempotent = true);
@@ -219,6 +230,8 @@ class Run : public p2p::BaseService {
   [[nodiscard]] NodeRecords& records() const;
   [[nodiscard]] NodeJobs& jobs() const;
   Task<std::string> write_script(std::string text);
+  [[nodiscard]] std::shared_ptr<JobCommands::Running> command_of(const std::string& job) const;
+  Task<> wake_command_readers();
   [[nodiscard]] std::string position_in(const Positions& positions) const;
   void read_config();
   Task<> refresh_disks();
@@ -249,7 +262,6 @@ class Run : public p2p::BaseService {
   CommandGuard guard_;
   CommandPool commands_, systemctl_, job_pool_;
   JobCommands job_commands_{job_pool_};
-  std::int64_t created_ns_ = steady_ns();
   std::uint64_t last_script_ = 0;
   DiskUsage disks_;
   std::optional<Limits> limits_;

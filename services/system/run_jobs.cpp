@@ -1,10 +1,12 @@
 // The methods of `system` for jobs: the commands that jobs run on this node, and the jobs that this node keeps.
-#include <fstream>
+#include <algorithm>
 #include <utility>
 
-#include <sys/stat.h>
+#include <p2p/detail/base64.hpp>
 #include <unistd.h>
 
+#include "job_items.hpp"
+#include "job_script.hpp"
 #include "parameter_validator.hpp"
 #include "run.hpp"
 
@@ -17,8 +19,13 @@ constexpr std::size_t max_command = std::size_t{96}
                                     << 10;                // bytes; the kernel allows 128 KiB for one argument
 constexpr std::size_t max_script = std::size_t{1} << 20;  // bytes
 constexpr std::int64_t max_timeout_ms = std::int64_t{366} * 24 * 3600 * 1000;
-/// Lines that come in quick succession are read together.
-constexpr Duration pause_for_lines = 20_ms;
+constexpr std::size_t max_job_id = 255;
+constexpr std::int64_t max_read_bytes = std::int64_t{1} << 20;
+/// About 128 items of follow_command can be in transit when a call ends. The next call asks for them again, so all of them
+/// together must fit into what OutputBuffer keeps after it was read.
+constexpr std::size_t max_line_item_bytes = std::size_t{4} << 10;
+/// Output that comes in quick succession is read together, and so is the end of a short command.
+constexpr Duration pause_for_output = 2_ms;
 
 /// Tells a coroutine of new lines or rows. `Source` has `notify(callback)`.
 class Arrival {
@@ -33,25 +40,25 @@ class Arrival {
   std::unique_ptr<Signal> signal_;
 };
 
-/// Reads the lines of a command. While it exists, the command waits when they are not taken.
+/// Reads the output of a command. While it exists, the command waits when its output is not taken.
 class CommandReader {
  public:
-  CommandReader(BaseService& service, LineBuffer& lines) : service_(service), lines_(lines) {}
+  CommandReader(BaseService& service, OutputBuffer& output) : service_(service), output_(output) {}
   CommandReader(const CommandReader&) = delete;
   CommandReader& operator=(const CommandReader&) = delete;
-  ~CommandReader() { lines_.notify(this, {}); }
+  ~CommandReader() { output_.notify(this, {}); }
 
-  /// Lines that come after the next read set what this returns.
+  /// Output that comes after the next read sets what this returns.
   [[nodiscard]] const Signal& arrival() {
     auto next = std::make_unique<Arrival>(service_);
-    lines_.notify(this, next->callback());
+    output_.notify(this, next->callback());
     arrival_ = std::move(next);
     return arrival_->signal();
   }
 
  private:
   BaseService& service_;
-  LineBuffer& lines_;
+  OutputBuffer& output_;
   std::unique_ptr<Arrival> arrival_;
 };
 
@@ -70,36 +77,6 @@ class RowArrival {
   JobRows& rows_;
   Arrival arrival_;
 };
-
-Value item_of(LineBuffer::Part part) {
-  Value lines = Value::array();
-  for (OutputLine& line : part.lines)
-    lines.push_back(Value{{"stream", line.is_stderr ? "stderr" : "stdout"}, {"text", std::move(line.text)}});
-  Value item{{"last", part.last}, {"lines", std::move(lines)}};
-  if (part.dropped > 0) item.set("dropped", part.dropped);
-  return item;
-}
-
-/// How the command has ended: `status` is that of the node in the job.
-Value end_of(const JobCommands::Running& running) {
-  using End = CommandOutcome::End;
-  const CommandOutcome& outcome = running.ticket->outcome();
-  const bool is_ok = outcome.end == End::ended && outcome.return_code == 0;
-  Value end{{"status", is_ok                  ? "done"
-                       : running.is_cancelled ? "cancelled"
-                                              : "failed"},
-            {"duration_ms", outcome.duration_ms}};
-  if (outcome.end == End::ended && outcome.return_code) end.set("return_code", *outcome.return_code);
-  const std::string error = outcome.end == End::timed_out      ? "ended by its time limit"
-                            : outcome.end == End::no_directory ? "working_dir: " + outcome.failure
-                            : outcome.end == End::not_started  ? "cannot be started: " + outcome.failure
-                            : outcome.end == End::ended        ? ""
-                            : running.is_cancelled             ? "cancelled"
-                                                               : "ended, since the node was stopped";
-  if (!error.empty()) end.set("error", error);
-  if (!outcome.ended_jobs.empty()) end.set("note", note_of(outcome.ended_jobs));
-  return Value{{"ended", std::move(end)}};
-}
 
 }  // namespace
 
@@ -123,41 +100,40 @@ NodeJobs& Run::jobs() const {
 Task<std::string> Run::write_script(std::string text) {
   const std::string folder = data_dir(), own = "script-" + std::to_string(::getpid()) + '-';
   const std::string file = folder + '/' + own + std::to_string(++last_script_);
-  const bool is_written =
+  const std::string failure =
       co_await run_blocking([folder, own, file, is_first = last_script_ == 1, text = std::move(text)] {
         if (is_first) remove_old_scripts(folder, own);
-        std::ofstream out(file, std::ios::binary | std::ios::trunc);
-        const bool is_private = ::chmod(file.c_str(), S_IRUSR | S_IWUSR) == 0;
-        out << text;
-        out.close();
-        return is_private && !out.fail();
+        return write_script_file(file, text);
       });
-  if (!is_written) {
-    (void)::unlink(file.c_str());
-    throw Error(Errc::method_failed, "the script cannot be written to " + file);
-  }
+  if (!failure.empty())
+    throw Error(Errc::method_failed, "the script cannot be written to " + file + ": " + failure);
   co_return file;
 }
 
 Task<Value> Run::start_command(std::string job, std::string command, std::string script,
                                std::vector<std::string> arguments, std::int64_t timeout_ms,
-                               std::string working_dir) {
+                               std::string working_dir, std::string script_base64) {
   const Value started{{"job", job}, {"started", true}}, known{{"job", job}, {"started", false}};
   if (job_commands_.find(job) != nullptr) co_return known;
-  if (command.empty() && script.empty()) {  // it is a job of this node, whose audit log has the text already
+  if (command.empty() && script.empty() &&
+      script_base64.empty()) {  // it is a job of this node, whose audit log has the text already
     const Value request = jobs().request_of(job);
     command = request["command"].get<std::string>();
     script = request["script"].get<std::string>();
+    script_base64 = request["script_base64"].get<std::string>();
     arguments = request["arguments"].get<std::vector<std::string>>();
   }
   ParameterValidator parameters;
-  parameters.check_length("job", job, 1, 255);
-  parameters.check_length("command", command, script.empty() ? 1 : 0, max_command);
+  parameters.check_length("job", job, 1, max_job_id);
+  parameters.check_length("command", command, script.empty() && script_base64.empty() ? 1 : 0, max_command);
   parameters.check_length("script", script, 0, max_script);
+  parameters.check_length("script_base64", script_base64, 0, max_script);
   parameters.check_range("timeout_ms", timeout_ms, 0, max_timeout_ms);
   parameters.check_absolute_path("working_dir", working_dir);
   parameters.throw_if_invalid();
-  script = as_linux_text(std::move(script));
+  script = script_base64.empty() ? as_linux_text(std::move(script)) : std::string();
+  if (!p2p::detail::append_from_base64(script_base64, script))
+    throw Error(Errc::invalid_params, "script_base64: expected base64");
   CommandRequest request;
   request.timeout_ms = timeout_ms == 0 ? no_time_limit_ms : timeout_ms;
   request.working_dir = std::move(working_dir);
@@ -176,35 +152,71 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
   co_return started;
 }
 
+std::shared_ptr<JobCommands::Running> Run::command_of(const std::string& job) const {
+  if (auto running = job_commands_.find(job)) return running;
+  throw Error(Errc::not_found, "no command of job " + job.substr(0, max_job_id) + " is known here")
+      .with("uptime_ms", job_commands_.known_for_ms());
+}
+
+Task<> Run::wake_command_readers() {
+  job_commands_.wake_readers();
+  co_return;
+}
+
+Task<Value> Run::read_command(std::string job, std::int64_t after, std::int64_t max_bytes) {
+  const std::shared_ptr<JobCommands::Running> running = command_of(job);
+  const auto offset = static_cast<std::uint64_t>(std::max<std::int64_t>(0, after));
+  const auto max = static_cast<std::size_t>(std::clamp<std::int64_t>(max_bytes, 0, max_read_bytes));
+  CommandReader reader(*this, *running->output);
+  const Signal& arrival = reader.arrival();
+  OutputBuffer::Part part = running->output->read(offset, max);
+  if (part.chunks.empty() && !part.is_end && max > 0) {
+    co_await arrival;
+    if (!running->output->is_finished()) co_await sleep(pause_for_output);
+    part = running->output->read(offset, max);
+  }
+  Value item = chunk_item(part);
+  if (part.is_end) item.set("ended", end_item(*running));
+  co_return item;
+}
+
 Stream<Value> Run::follow_command(std::string job, std::int64_t after) {
-  const std::shared_ptr<JobCommands::Running> running = job_commands_.find(job);
-  if (running == nullptr)
-    throw Error(Errc::not_found, "no command of job " + job + " is known here")
-        .with("uptime_ms", (steady_ns() - created_ns_) / ns_per_ms);
+  const std::shared_ptr<JobCommands::Running> running = command_of(job);
   auto last = static_cast<std::uint64_t>(std::max<std::int64_t>(0, after));
-  CommandReader reader(*this, *running->lines);
+  CommandReader reader(*this, *running->output);
   while (true) {
     const Signal& arrival = reader.arrival();
-    LineBuffer::Part part = running->lines->read_after(last);
-    last = part.last;
-    const bool is_end = part.is_end;
-    if (!part.lines.empty() || part.dropped > 0) {
-      co_yield item_of(std::move(part));
-      if (!is_end) continue;
+    const OutputBuffer::LinePosition from = running->output->after_lines(last);
+    const OutputBuffer::Part part = running->output->read(from.offset, max_line_item_bytes);
+    if (!part.chunks.empty() || from.lines > last) {
+      Value item = line_item(part, from.lines);
+      if (from.lines > last) item.set("dropped", from.lines - last);
+      last = item["last"].get<std::uint64_t>();
+      co_yield std::move(item);
+      if (!part.is_end) continue;
     }
-    if (is_end) break;
+    if (part.is_end) break;
     co_await arrival;
-    co_await sleep(pause_for_lines);
+    co_await sleep(pause_for_output);
   }
-  co_yield end_of(*running);
+  co_yield Value{{"ended", end_item(*running)}};
 }
 
 Value Run::stop_command(std::string job) {
+  ParameterValidator parameters;
+  parameters.check_length("job", job, 0, max_job_id);
+  parameters.throw_if_invalid();
   return Value{{"job", job}, {"stopped", job_commands_.cancel(job)}};
 }
 
-Stream<Value> Run::read_job(std::string job, std::int64_t after, std::string node, bool follow) {
-  const std::shared_ptr<JobRows> rows = jobs().read(job, after, node, follow);
+Value Run::get_job(std::string job, bool with_request) {
+  Value document = jobs().find(job);
+  if (with_request) document.set("request", jobs().request_of(job));
+  return document;
+}
+
+Stream<Value> Run::read_job(std::string job, std::int64_t after, std::string node, bool follow, bool chunks) {
+  const std::shared_ptr<JobRows> rows = jobs().read(job, {after, std::move(node), follow, chunks});
   while (true) {
     std::vector<Value> read = co_await run_blocking([rows] { return rows->next(); });
     const bool is_empty = read.empty();

@@ -9,42 +9,44 @@
 #include <string_view>
 #include <vector>
 
-#include "base/result.hpp"
-#include "bridge/broadcast_options.hpp"
+#include "jobs/job_request.hpp"
 #include "model/caller.hpp"
 
 namespace p2p {
 
-/// The body of POST /jobs.
-struct JobRequest {
-  Value body;              ///< as it was sent
-  BroadcastOptions nodes;  ///< select, batch, batch_wait, max_failures
-  bool has_batch = false;  ///< without it, all nodes begin at once
-
-  /// invalid_request and invalid_params name the member.
-  [[nodiscard]] static Result<JobRequest> read(Value body);
-  /// For lists: the command, or the beginning of the script.
-  [[nodiscard]] std::string text() const;
-};
-
 enum class JobNodeStatus { waiting, running, done, failed, cancelled, unreachable, skipped };
 enum class JobStatus { running, done, failed, cancelled, interrupted };
+
+/// What is known about a command that has not succeeded. The status alone does not tell whether it is safe to run it again.
+enum class Certainty {
+  ran,      ///< it was started, and its end is known
+  not_run,  ///< it was not started, and will not be
+  was_off,  ///< the same, because the machine was off when the job began
+  unknown,  ///< it may have run, and how it ended can no longer be learned
+  lost  ///< its node is unreachable: it may still be running, and its end is recorded when the node returns
+};
 
 struct JobNode {
   std::string id;
   JobNodeStatus status = JobNodeStatus::waiting;
+  Certainty certainty = Certainty::ran;
   std::optional<std::int64_t> return_code{};
   std::int64_t duration_ms = 0;
   std::string last_line{}, error{};
-  std::uint64_t lines = 0;     ///< that were read from it
-  bool is_unknown = false;     ///< how its command ended cannot be known
-  bool may_still_run = false;  ///< it was lost while its command ran
+  std::int64_t protocol_level = 1;  ///< of the node when its command was started
+  std::uint64_t output_bytes = 0;   ///< the offset up to which its output was read
+  std::uint64_t lines = 0;          ///< the same in lines, for protocol level 1
+  bool has_dropped_output = false;  ///< part of its output never reached the job's log
 
   [[nodiscard]] Value to_value() const;
+  /// "ok", "failed", "not_run" or "unknown"; empty until it has ended.
+  [[nodiscard]] std::string_view outcome() const noexcept;
   [[nodiscard]] bool has_ended() const noexcept { return status > JobNodeStatus::running; }
   [[nodiscard]] bool has_failed() const noexcept {
     return status == JobNodeStatus::failed || status == JobNodeStatus::unreachable;
   }
+  /// Ends it without running its command.
+  void leave_out(JobNodeStatus as, std::string why);
 };
 
 struct JobRecord {
@@ -53,28 +55,36 @@ struct JobRecord {
   JobRequest request;
   Caller by;
   JobStatus status = JobStatus::running;
-  std::string stopped_by;  ///< "max_failures", "cancel"; empty: nothing
+  std::string stopped_by;     ///< "max_failures", "cancel", "write_failed"; empty: nothing
+  bool is_cancelled = false;  ///< also when something else had stopped it before
+  std::uint64_t log_end = 0;  ///< of its log when it was saved; a shorter log has lost rows in a crash
   std::vector<JobNode> nodes;
 
   [[nodiscard]] Value to_value(bool with_nodes) const;
+  /// The response to a dry run: the nodes, and in which batches they would begin.
+  [[nodiscard]] Value to_plan() const;
   /// What is saved, and read again after a restart.
   [[nodiscard]] Value to_saved() const;
   [[nodiscard]] static Result<JobRecord> from_saved(const Value& saved);
 
-  /// Skips the nodes that wait when enough have failed. Returns those whose state has changed.
+  /// Skips the nodes that wait when the job has stopped, or enough have failed. Returns those whose state has changed.
   std::vector<std::size_t> apply_stop_rules();
+  /// Leaves out a node whose command has not started, because of `stopped_by`.
+  void skip(JobNode& node) const;
   /// The waiting nodes whose commands may start now.
   [[nodiscard]] std::vector<std::size_t> due() const;
   [[nodiscard]] bool is_over() const noexcept;
-  /// Sets `status` from the nodes.
+  /// Whether a node that may still run the command has to be told of the cancel.
+  [[nodiscard]] bool has_undelivered_cancel() const noexcept;
+  /// Sets `status` from the nodes, and `ended_at` if it is not set yet.
   void end(std::string now);
-  /// Applies a row {"node": ...} of the output, which is newer than what was saved.
+  /// Applies a row {"node": ...} of the output, unless what was saved is newer.
   void apply_row(const Value& node);
-};
 
-/// The text; empty when it is none.
-[[nodiscard]] inline std::string text_in(const Value& value) {
-  return value.is_string() ? value.as_string() : std::string();
-}
+ private:
+  /// Machines that were off are neither failures nor part of a batch, so percentages do not include them.
+  [[nodiscard]] std::size_t reachable_count() const;
+  [[nodiscard]] std::size_t batch_size() const;
+};
 
 }  // namespace p2p

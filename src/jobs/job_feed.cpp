@@ -1,6 +1,6 @@
 #include "jobs/job_feed.hpp"
 
-#include "base/json.hpp"
+#include <algorithm>
 
 namespace p2p {
 
@@ -26,64 +26,37 @@ Value JobFeed::end_document() const {
   return end_;
 }
 
-JobReading::JobReading(std::shared_ptr<JobFeed> feed, std::uint64_t after, std::string node, bool follows)
-    : feed_(std::move(feed)), node_(std::move(node)), follows_(follows), position_(after) {}
-
-std::vector<Value> JobReading::next() {
-  if (feed_->is_stopping() && follows_) throw Error(Errc::draining, "the node is stopping");
-  std::vector<Value> rows;
-  while (rows.empty()) {
-    // Read before the log: then all rows are in it.
-    Value end = follows_ ? feed_->end_document() : Value();
-    Result<JobLog::Part> part = feed_->log->read(position_);
-    if (!part) throw std::move(part.error());
-    if (part->rows.empty()) {
-      if (!end.is_null()) {
-        has_ended_ = true;
-        rows.push_back(Value{{"job", std::move(end)}});
-      }
-      return rows;
-    }
-    if (part->begin > position_ && position_ > 0 && follows_)
-      rows.push_back(Value{{"position", part->begin},
-                           {"node_id", node_},
-                           {"stream", "stderr"},
-                           {"text", "earlier output is missing here: a job keeps its last 32 MiB"}});
-    position_ = part->begin;
-    for (std::string_view text = part->rows; !text.empty();) {
-      const auto size = text.find('\n') + 1;
-      position_ += size;
-      add_row(text.substr(0, size - 1), rows);
-      text.remove_prefix(size);
-    }
-  }
-  return rows;
+void JobFeed::expect_follower(Instant until) {
+  const std::lock_guard lock(mutex_);
+  expected_.emplace(log->begin(), until);
 }
 
-/// Of the rows in the log, {"node": ...} is for those who follow, and {"read": ...} for the node itself.
-void JobReading::add_row(std::string_view line, std::vector<Value>& rows) const {
-  Result<Value> row = json::parse(line);
-  if (!row) return;
-  const Value& node = (*row)["node"];
-  if (!node.is_null()) {
-    if (follows_ && (node_.empty() || node["node_id"] == Value(node_))) rows.push_back(*std::move(row));
-    return;
-  }
-  if (row->find("text") == nullptr || (!node_.empty() && (*row)["node_id"] != Value(node_))) return;
-  Value with_position{{"position", position_}};
-  for (Member& member : row->make_object()) with_position.set(member.first, std::move(member.second));
-  rows.push_back(std::move(with_position));
+void JobFeed::set_position(const void* follower, std::uint64_t position) {
+  const std::lock_guard lock(mutex_);
+  const bool is_new = positions_.insert_or_assign(follower, position).second;
+  if (is_new && !expected_.empty()) expected_.erase(expected_.begin());
 }
 
-void JobReading::notify(std::function<void()> callback) {
-  if (!callback) {
-    feed_->callbacks.erase(this);
-    return;
-  }
-  const bool has_news =
-      feed_->is_stopping() || feed_->log->end() > position_ || !feed_->end_document().is_null();
-  feed_->callbacks[this] = callback;
-  if (has_news) callback();
+void JobFeed::remove_follower(const void* follower, bool may_return) {
+  const std::lock_guard lock(mutex_);
+  const auto gone = positions_.extract(follower);
+  if (gone && may_return) expected_.emplace(gone.mapped(), std::nullopt);
+}
+
+std::optional<std::uint64_t> JobFeed::slowest_position(Instant now) {
+  const std::lock_guard lock(mutex_);
+  for (auto& [position, until] : expected_) until = until.value_or(now + time_to_return);
+  std::erase_if(expected_, [now](const auto& each) { return each.second <= now; });
+  std::optional<std::uint64_t> slowest;
+  if (!expected_.empty()) slowest = expected_.begin()->first;
+  for (const auto& [follower, position] : positions_)
+    slowest = std::min(slowest.value_or(position), position);
+  return slowest;
+}
+
+bool JobFeed::has_followers() const {
+  const std::lock_guard lock(mutex_);
+  return !positions_.empty();
 }
 
 }  // namespace p2p

@@ -1,7 +1,9 @@
-// JobFeed: what a job shares with those who read its output: the log, who waits for new rows, and the end.
-// JobReading: one of these readers.
+// JobFeed: what a job shares with those who read its output: the log, who waits for new rows, how far each follower has
+// come, and the end.
 //
-// Threads: as in system/node_jobs.hpp.
+// A follower holds the job back when it is too far behind, so that nothing is removed from the log before it was read.
+//
+// Threads: the main loop, unless a function says otherwise.
 #pragma once
 
 #include <atomic>
@@ -9,22 +11,24 @@
 #include <map>
 #include <memory>
 #include <mutex>
-#include <string>
-#include <vector>
+#include <optional>
 
-#include <system/node_jobs.hpp>
-
+#include "base/clock.hpp"
 #include "jobs/job_log.hpp"
 
 namespace p2p {
 
 class JobFeed {
  public:
+  /// How long a follower that left before the end still counts. Its connection may have broken, or was closed because its
+  /// pager did not read. The command line tries to connect again for as long.
+  static constexpr std::chrono::minutes time_to_return{5};
+
   explicit JobFeed(std::shared_ptr<const JobLog> rows) : log(std::move(rows)) {}
 
-  /// The job has ended, and its log is complete.
+  /// The job has ended, and its log is complete. Called again when a lost node reports its outcome.
   void end(Value document);
-  /// The node stops: who reads gets the error `draining`.
+  /// The node stops: readers get the error `draining`.
   void stop();
   void wake();
 
@@ -32,36 +36,25 @@ class JobFeed {
   [[nodiscard]] Value end_document() const;
   [[nodiscard]] bool is_stopping() const noexcept { return is_stopping_; }
 
+  /// Keeps the log from its present beginning for a follower that is expected before `until`.
+  void expect_follower(Instant until);
+  /// These two: any thread. A new follower takes the place of one that is expected.
+  void set_position(const void* follower, std::uint64_t position);
+  void remove_follower(const void* follower, bool may_return);
+  /// The position of the follower that is furthest behind; none without followers.
+  [[nodiscard]] std::optional<std::uint64_t> slowest_position(Instant now);
+  [[nodiscard]] bool has_followers() const;
+
   const std::shared_ptr<const JobLog> log;
-  std::map<const void*, std::function<void()>> callbacks;  ///< of readers; main loop
+  std::map<const void*, std::function<void()>> callbacks;  ///< of readers
 
  private:
-  mutable std::mutex mutex_;
+  mutable std::mutex mutex_;  // protects the next three
   Value end_;
+  std::map<const void*, std::uint64_t> positions_;
+  std::multimap<std::uint64_t, std::optional<Instant>>
+      expected_;  // by position; the time is set on the main loop
   std::atomic<bool> is_stopping_ = false;
-};
-
-class JobReading final : public system_service::JobRows {
- public:
-  JobReading(std::shared_ptr<JobFeed> feed, std::uint64_t after, std::string node, bool follows);
-  JobReading(const JobReading&) = delete;
-  JobReading& operator=(const JobReading&) = delete;
-  /// On any thread: who has called `notify` has ended that before.
-  ~JobReading() override = default;
-
-  [[nodiscard]] std::vector<Value> next() override;
-  [[nodiscard]] std::int64_t position() const override { return static_cast<std::int64_t>(position_); }
-  [[nodiscard]] bool has_ended() const override { return has_ended_; }
-  void notify(std::function<void()> callback) override;
-
- private:
-  void add_row(std::string_view line, std::vector<Value>& rows) const;
-
-  const std::shared_ptr<JobFeed> feed_;
-  const std::string node_;
-  const bool follows_;
-  std::uint64_t position_;
-  bool has_ended_ = false;
 };
 
 }  // namespace p2p

@@ -1,7 +1,9 @@
 // JobLog: what a job has printed on all of its nodes, as lines of JSON in files. A position is a number of bytes since the
-// beginning, so reading goes on at any position without an index. When there is too much, the oldest part is removed.
+// beginning, so reading resumes at any position without an index. When there is too much, the oldest part is removed.
 //
-// Threads: any; one at a time appends.
+// Rows that the disk does not take stay in memory, where readers find them too, until a later `append` can write them.
+//
+// Threads: any.
 #pragma once
 
 #include <cstdint>
@@ -17,39 +19,49 @@ namespace p2p {
 
 class JobLog {
  public:
-  static constexpr std::uint64_t piece_bytes = 4 * 1024 * 1024;
-  static constexpr std::size_t max_pieces = 8;  ///< files: 32 MiB on disk for each job
+  static constexpr std::uint64_t piece_bytes = std::uint64_t{4} << 20;
+  static constexpr std::uint64_t kept_bytes = std::uint64_t{44}
+                                              << 20;  ///< on disk: 32 MiB of output in base64
+  static constexpr std::size_t max_row_bytes = std::size_t{2} << 20;
 
   /// `pieces`: where the files begin that are there already, sorted.
   JobLog(std::filesystem::path folder, std::string job, std::vector<std::uint64_t> pieces = {});
 
-  /// `rows`: whole lines with their line ends.
-  [[nodiscard]] Result<void> append(std::string_view rows);
+  /// `rows`: whole lines with their line ends; may be empty. Nothing from the position `needed_from` on is removed. After
+  /// an error the rows are in memory.
+  [[nodiscard]] Result<void> append(std::string_view rows, std::uint64_t needed_from = UINT64_MAX);
 
   struct Part {
     std::uint64_t begin = 0;  ///< later than what was asked for when that was removed
     std::string rows;         ///< whole lines
   };
-  /// What follows the position `after`, about `max_bytes`; empty at the end.
-  [[nodiscard]] Result<Part> read(std::uint64_t after, std::size_t max_bytes = 256 * 1024) const;
+  /// About `max_bytes`, from the row that contains the position `after`; empty at the end.
+  [[nodiscard]] Result<Part> read(std::uint64_t after, std::size_t max_bytes = std::size_t{256} << 10) const;
 
+  /// Of the oldest row that is kept.
+  [[nodiscard]] std::uint64_t begin() const;
   [[nodiscard]] std::uint64_t end() const;
   /// On disk.
   [[nodiscard]] std::uint64_t bytes() const;
+  [[nodiscard]] std::size_t unwritten_bytes() const;
   void remove();
 
   /// The position in the name of a file of `job`: "JOB.POSITION.rows"; none: it is another file.
   [[nodiscard]] static bool parse_name(std::string_view file, std::string& job, std::uint64_t& begin);
 
  private:
+  [[nodiscard]] Result<void> write(std::string_view rows);
+  void remove_old_pieces(std::uint64_t needed_from);
+  [[nodiscard]] Part read_unwritten(std::uint64_t after, std::size_t max_bytes) const;
   [[nodiscard]] std::filesystem::path path_of(std::uint64_t begin) const;
-  [[nodiscard]] bool is_removed(std::uint64_t begin) const;
 
   const std::filesystem::path folder_;
   const std::string job_;
-  mutable std::mutex mutex_;           // of what follows
+  std::mutex writer_mutex_;            // held while files are changed; its holder may read the members below
+  mutable std::mutex mutex_;           // protects what follows
   std::vector<std::uint64_t> pieces_;  // where the files begin
-  std::uint64_t end_ = 0;
+  std::uint64_t written_end_ = 0;
+  std::string unwritten_;
 };
 
 }  // namespace p2p

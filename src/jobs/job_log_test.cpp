@@ -74,13 +74,29 @@ TEST_F(JobLogTest, is_read_while_its_oldest_part_is_removed) {
   writer.join();
 }
 
+TEST_F(JobLogTest, keeps_what_a_follower_still_needs) {
+  JobLog log(folder, "job");
+  for (int i = 0; i < 60; ++i) ASSERT_TRUE(log.append(std::string(999'999, 'x') + '\n', 100));
+  EXPECT_EQ(log.begin(), 0U);
+}
+
+TEST_F(JobLogTest, rows_that_cannot_be_written_are_read_from_memory_and_written_later) {
+  JobLog log(folder / "missing", "job");
+  EXPECT_FALSE(log.append("one\n"));
+  EXPECT_FALSE(log.append("two\n"));
+  EXPECT_EQ(all(log, 5), "two\n");
+  std::filesystem::create_directory(folder / "missing");
+  ASSERT_TRUE(log.append("three\n"));
+  EXPECT_EQ(all(JobLog(folder / "missing", "job", {0})), "one\ntwo\nthree\n");
+}
+
 TEST_F(JobLogTest, keeps_the_last_part_when_there_is_too_much) {
   JobLog log(folder, "job");
   const std::string rows = std::string(1'000'000 - 1, 'x') + '\n';
-  for (int i = 0; i < 50; ++i) ASSERT_TRUE(log.append(rows));
+  for (int i = 0; i < 60; ++i) ASSERT_TRUE(log.append(rows));
   ASSERT_TRUE(log.append("last\n"));
-  EXPECT_EQ(log.end(), 50'000'005U);
-  EXPECT_LE(log.bytes(), (JobLog::max_pieces + 1) * JobLog::piece_bytes);
+  EXPECT_EQ(log.end(), 60'000'005U);
+  EXPECT_LE(log.bytes(), JobLog::kept_bytes + 2 * JobLog::piece_bytes);
   const Result<JobLog::Part> oldest = log.read(0, 2'000'000);
   ASSERT_TRUE(oldest);
   EXPECT_GT(oldest->begin, 0U);

@@ -4,184 +4,279 @@
 
 #include "base/json.hpp"
 #include "base/pool_job.hpp"
+#include "jobs/job_output_rows.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::size_t max_pending = 1024 * 1024;  // bytes; then the commands wait for the disk
-constexpr std::size_t max_last_line = 500;        // bytes
+constexpr std::size_t mib = std::size_t{1} << 20;
+constexpr std::size_t max_pending = mib;        // then the commands wait for the disk
+constexpr std::size_t max_unwritten = 8 * mib;  // in memory while the disk is full; further output is dropped
+constexpr std::size_t min_read = mib / 16, max_read = mib, max_reads_of_all_nodes = 32 * mib;
+/// How far a follower may be behind until the commands wait for it.
+constexpr std::uint64_t max_lag = 64 * mib;
+/// What a follower has read from the log may still be in buffers, and is asked for again after a broken connection.
+constexpr std::uint64_t resend_margin = 32 * mib;
+constexpr std::size_t max_error = 2000;  // bytes
+constexpr std::chrono::seconds time_for_first_follower{10}, write_retry_interval{2};
+constexpr std::chrono::milliseconds room_check_interval{10};
 
-/// At most `max` bytes, whole characters.
-std::string shortened(std::string text, std::size_t max) {
-  if (text.size() <= max) return text;
-  while (max > 0 && (static_cast<unsigned char>(text[max]) & 0xC0U) == 0x80U) --max;
-  text.resize(max);
-  return text + "...";
-}
-
-JobNodeStatus status_of(const Value& end) {
-  const Value& status = end["status"];
-  return status == Value("done")          ? JobNodeStatus::done
-         : status == Value("cancelled")   ? JobNodeStatus::cancelled
-         : status == Value("unreachable") ? JobNodeStatus::unreachable
-                                          : JobNodeStatus::failed;
+Value start_params(const JobRecord& job, const JobNode& node) {
+  Value params{{"job", job.id}};
+  const auto copy = [&](std::initializer_list<const char*> names) {
+    for (const char* name : names)
+      if (const Value& value = job.request.body[name]; !value.is_null()) params.set(name, value);
+  };
+  copy({"timeout_ms", "working_dir"});
+  // The audit log of this node has the text already, with the start of the job.
+  if (node.id != job.node_id) copy({"command", "script", "script_base64", "arguments"});
+  return params;
 }
 
 }  // namespace
 
-JobRun::JobRun(CommandCalls& calls, JobRecord job, std::shared_ptr<JobLog> log, Hooks hooks)
+JobRun::JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_ptr<JobLog> log, Hooks hooks)
     : calls_(calls),
+      files_(std::move(files)),
       job_(std::move(job)),
       log_(std::move(log)),
+      feed_(std::make_shared<JobFeed>(log_)),
       hooks_(std::move(hooks)),
       by_(std::make_shared<Caller>(job_.by)),
-      commands_(job_.nodes.size()) {}
+      commands_(job_.nodes.size()),
+      is_end_published_(!job_.ended_at.empty()) {
+  if (is_end_published_) feed_->end(document(true));
+}
 
-JobRun::~JobRun() { calls_.loop.cancel(batch_timer_); }
+JobRun::~JobRun() { suspend(); }
 
-void JobRun::start() { step(); }
+void JobRun::start(std::function<void(Result<void>)> saved) {
+  on_first_save_ = std::move(saved);
+  feed_->expect_follower(now() + time_for_first_follower);
+  for (std::size_t i = 0; i < job_.nodes.size(); ++i)
+    if (job_.nodes[i].has_ended()) changed(i);
+  mark_due();
+  step();
+}
 
 void JobRun::resume() {
-  for (std::size_t i = 0; i < job_.nodes.size(); ++i)
-    if (job_.nodes[i].status == JobNodeStatus::running) run_on(i, false);
+  wait_for_nodes_until_ = now() + RemoteCommand::grace_after_restart;
+  for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
+    if (job_.nodes[i].status != JobNodeStatus::running && job_.nodes[i].certainty != Certainty::lost)
+      continue;
+    RemoteCommand& command = make_command(i);
+    if (job_.is_cancelled) command.cancel();
+    command.resume();
+  }
+  if (!is_running()) return;
+  feed_->expect_follower(wait_for_nodes_until_);
+  needs_save_ = needs_publishing_ = true;
   step();
 }
 
 void JobRun::cancel() {
-  if (!job_.ended_at.empty()) return;
-  if (job_.stopped_by.empty()) job_.stopped_by = "cancel";
+  job_.is_cancelled = true;
+  if (job_.ended_at.empty() && job_.stopped_by.empty()) job_.stopped_by = "cancel";
   for (const auto& command : commands_)
     if (command != nullptr) command->cancel();
+  if (!job_.ended_at.empty() && !job_.has_undelivered_cancel()) return;
+  needs_save_ = true;
   step();
 }
 
 void JobRun::suspend() {
-  calls_.loop.cancel(std::exchange(batch_timer_, 0));
+  is_suspended_ = true;
+  for (Executor::TimerId* timer : {&batch_timer_, &room_timer_, &retry_timer_})
+    calls_.loop.cancel(std::exchange(*timer, 0));
   for (auto& command : commands_) command.reset();
 }
 
+void JobRun::remove_files() {
+  const auto remove = [files = files_, id = job_.id, log = log_] { files.remove(id, *log); };
+  if (!calls_.loop.run_blocking(remove)) remove();
+}
+
+Value JobRun::document(bool with_nodes) const {
+  Value document = job_.to_value(with_nodes);
+  if (is_running()) document.set("status", "running").set("ended_at", nullptr);
+  const bool has_lost_rows = !is_writing_ && log_->end() < job_.log_end;
+  document.set("output_complete", log_->begin() == 0 && !has_lost_rows &&
+                                      std::ranges::none_of(job_.nodes, &JobNode::has_dropped_output));
+  if (!write_error_.empty()) document.set("write_error", write_error_);
+  return document;
+}
+
+void JobRun::after(Executor::TimerId& timer, std::chrono::milliseconds pause, std::function<void()> action) {
+  if (timer != 0 || is_suspended_) return;
+  timer = calls_.loop.post_at(now() + pause, [&timer, action = std::move(action)] {
+    timer = 0;
+    action();
+  });
+}
+
+// ---------------------------------------------------------------- commands
+
 /// After each change: starts what is due, and ends the job when nothing is left.
 void JobRun::step() {
-  for (const std::size_t skipped : job_.apply_stop_rules()) add_node_row(skipped);
-  const bool has_begun = std::ranges::any_of(commands_, [](const auto& each) { return each != nullptr; });
+  if (is_suspended_) return;
+  for (const std::size_t skipped : job_.apply_stop_rules()) changed(skipped);
   const auto wait = job_.request.nodes.batch_wait;
-  if (wait.count() == 0 || !has_begun)
-    start_due();
-  else if (batch_timer_ == 0)
-    batch_timer_ = calls_.loop.post_at(calls_.loop.clock().now() + wait, [this] {
-      batch_timer_ = 0;
-      start_due();
+  if (wait.count() == 0)
+    mark_due();
+  else if (!job_.due().empty())
+    after(batch_timer_, wait, [this] {
+      mark_due();
       flush();
     });
-  if (job_.is_over() && job_.ended_at.empty()) {
-    job_.end(rfc3339(calls_.loop.clock().wall()));
-    is_changed_ = true;
-  }
+  if (job_.is_over()) job_.end(rfc3339(calls_.loop.clock().wall()));
   flush();
 }
 
-void JobRun::start_due() {
+void JobRun::mark_due() {
   for (const std::size_t index : job_.due()) {
     job_.nodes[index].status = JobNodeStatus::running;
-    add_node_row(index);
-    run_on(index, true);
+    job_.nodes[index].protocol_level = calls_.protocol_level(job_.nodes[index].id);
+    unsent_.push_back(index);
+    needs_save_ = true;
   }
 }
 
-void JobRun::run_on(std::size_t index, bool is_new) {
-  const JobNode& node = job_.nodes[index];
-  RemoteCommandListener& listener = *this;
-  commands_[index] =
-      std::make_unique<RemoteCommand>(calls_, RemoteCommand::Where{job_.id, node.id, index, by_}, listener);
-  if (!is_new) {
-    if (job_.stopped_by == "cancel") commands_[index]->cancel();
-    return commands_[index]->resume(node.lines);
-  }
-  Value params{{"job", job_.id}};
-  for (const char* name : {"timeout_ms", "working_dir"})
-    if (const Value& value = job_.request.body[name]; !value.is_null()) params.set(name, value);
-  // The audit log of this node has the text already, with the start of the job.
-  if (node.id != job_.node_id)
-    for (const char* name : {"command", "script", "arguments"})
-      if (const Value& value = job_.request.body[name]; !value.is_null()) params.set(name, value);
-  commands_[index]->start(std::move(params));
-}
-
-void JobRun::add_row(const Value& row) {
-  json::write(row, pending_);
-  pending_ += '\n';
-}
-
-void JobRun::add_node_row(std::size_t index) {
-  is_changed_ = true;
-  add_row(Value{{"node", job_.nodes[index].to_value()}});
-}
-
-void JobRun::on_lines(std::size_t index, const Value& item) {
-  JobNode& node = job_.nodes[index];
-  if (const Value& dropped = item["dropped"]; dropped.kind() == Value::Kind::integer)
-    add_row(Value{{"node_id", node.id},
-                  {"stream", "stderr"},
-                  {"text", std::to_string(dropped.as_int()) +
-                               " lines are missing here: the node could not keep them until they were read"},
-                  {"dropped", dropped}});
-  const Value& lines = item["lines"];
-  if (lines.is_array())
-    for (const Value& line : lines.as_array()) {
-      const std::string text = text_in(line["text"]);
-      add_row(Value{{"node_id", node.id}, {"stream", line["stream"]}, {"text", text}});
-      if (text.find_first_not_of(" \t\r") != std::string::npos)
-        node.last_line = shortened(text, max_last_line);
+/// The job may have been stopped while the record was written.
+void JobRun::send_starts(const std::vector<std::size_t>& nodes) {
+  for (const std::size_t index : nodes) {
+    if (job_.stopped_by.empty()) {
+      add_state_row(job_.nodes[index], pending_);
+      make_command(index).start(start_params(job_, job_.nodes[index]));
+    } else {
+      job_.skip(job_.nodes[index]);
+      changed(index);
     }
-  if (const Value& last = item["last"]; last.kind() == Value::Kind::integer) {
-    node.lines = static_cast<std::uint64_t>(last.as_int());
-    add_row(Value{{"read", node.lines}, {"node_id", node.id}});  // where to go on after a restart
   }
-  flush();
 }
 
-void JobRun::on_end(std::size_t index, const Value& end) {
+RemoteCommand& JobRun::make_command(std::size_t index) {
+  RemoteCommandListener& listener = *this;
+  commands_[index] = std::make_unique<RemoteCommand>(
+      calls_, RemoteCommand::Where{job_.id, index, by_, job_.request.timeout(), wait_for_nodes_until_},
+      job_.nodes[index], listener);
+  return *commands_[index];
+}
+
+void JobRun::changed(std::size_t index) {
+  needs_save_ = needs_publishing_ = true;
+  add_state_row(job_.nodes[index], pending_);
+}
+
+void JobRun::on_output(std::size_t index, const Value& item) {
+  add_output_rows(item, job_.nodes[index], log_->unwritten_bytes() < max_unwritten, pending_);
+  if (item.find("ended") == nullptr) flush();  // else `on_end` follows, and both are written together
+}
+
+void JobRun::on_end(std::size_t index, CommandEnd end) {
   JobNode& node = job_.nodes[index];
-  node.status = status_of(end);
-  if (end["return_code"].kind() == Value::Kind::integer) node.return_code = end["return_code"].as_int();
-  if (end["duration_ms"].kind() == Value::Kind::integer) node.duration_ms = end["duration_ms"].as_int();
-  node.error = shortened(text_in(end["error"]), 4 * max_last_line);
-  node.is_unknown = end["unknown"] == Value(true);
-  node.may_still_run = end["may_still_run"] == Value(true);
-  if (const std::string note = text_in(end["note"]); !note.empty())
-    add_row(Value{{"node_id", node.id}, {"stream", "stderr"}, {"text", note}});
-  add_node_row(index);
+  node.status = end.status;
+  node.certainty = end.certainty;
+  node.return_code = end.return_code;
+  node.duration_ms = end.duration_ms;
+  node.error = shortened(std::move(end.error), max_error);
+  if (!end.note.empty()) add_notice_row(node.id, shortened(std::move(end.note), max_error), pending_);
+  changed(index);
   step();
 }
 
-bool JobRun::has_room() const { return pending_.size() < max_pending; }
-
-void JobRun::flush() {
-  if (is_writing_ || (pending_.empty() && !is_changed_)) return;
-  is_writing_ = true;
-  std::string document;
-  if (std::exchange(is_changed_, false)) document = json::dump(job_.to_saved()) + '\n';
-  const bool has_document = !document.empty();
-  run_on_pool(
-      calls_.loop, alive_,
-      [log = log_, save = hooks_.save, id = job_.id, rows = std::exchange(pending_, {}),
-       document = std::move(document)]() -> Result<void> {
-        Result<void> written = rows.empty() ? Result<void>() : log->append(rows);
-        Result<void> saved = document.empty() ? Result<void>() : save(id, document);
-        return written ? saved : written;
-      },
-      [this, has_document](const Result<void>& written) { on_written(written, has_document); });
+/// A job that has ended does not run again: there the outcome stays unknown until the command's end.
+void JobRun::on_found(std::size_t index) {
+  if (!job_.ended_at.empty()) return;
+  JobNode& node = job_.nodes[index];
+  node.status = JobNodeStatus::running;
+  node.certainty = Certainty::ran;
+  node.error.clear();
+  changed(index);
 }
 
-void JobRun::on_written(const Result<void>& written, bool has_document) {
-  is_writing_ = false;
-  is_saved_ = written && (is_saved_ || has_document);
-  if (!written) hooks_.on_write_error(written.error());
-  hooks_.on_rows();
+std::size_t JobRun::room() {
+  if (pending_.size() >= max_pending) return 0;  // `on_written` proceeds
+  const std::optional<std::uint64_t> slowest = feed_->slowest_position(now());
+  if (!slowest || log_->end() < std::max(*slowest, log_->begin()) + max_lag)
+    return std::clamp(max_reads_of_all_nodes / job_.nodes.size(), min_read, max_read);
+  after(room_timer_, room_check_interval, [this] { proceed(); });
+  return 0;
+}
+
+void JobRun::proceed() {
+  if (room() == 0) return;
   for (const auto& command : commands_)
     if (command != nullptr) command->proceed();
-  if (!job_.ended_at.empty() && pending_.empty() && !is_changed_) return hooks_.on_ended();
-  flush();
+}
+
+// ---------------------------------------------------------------- writing
+
+void JobRun::flush() {
+  if (is_writing_ || (pending_.empty() && !needs_save_)) return;
+  is_writing_ = true;
+  std::string record;
+  if (std::exchange(needs_save_, false)) {
+    job_.log_end = std::max(job_.log_end, log_->end() + pending_.size());
+    record = json::dump(job_.to_saved()) + '\n';
+  }
+  const std::uint64_t slowest = feed_->slowest_position(now()).value_or(UINT64_MAX);
+  run_on_pool(
+      calls_.loop, alive_,
+      [log = log_, files = files_, id = job_.id, rows = std::exchange(pending_, {}),
+       record = std::move(record), needed_from = slowest - std::min(slowest, resend_margin)] {
+        Written written{.rows = log->append(rows, needed_from), .record = {}, .has_record = !record.empty()};
+        if (written.has_record) written.record = files.save(id, record);
+        return written;
+      },
+      [this, starts = std::exchange(unsent_, {})](const Written& written) { on_written(written, starts); });
+}
+
+void JobRun::on_written(const Written& written, const std::vector<std::size_t>& starts) {
+  is_writing_ = false;
+  if (on_first_save_ && !written.record) suspend();
+  if (on_first_save_) std::exchange(on_first_save_, nullptr)(written.record);
+  if (is_suspended_) return;
+  if (!written.rows || !written.record)
+    on_write_error(written);
+  else if (written.has_record)
+    write_error_.clear();
+  send_starts(starts);
+  feed_->wake();
+  proceed();
+  step();
+  if (!job_.ended_at.empty() && !is_writing_ && std::exchange(needs_publishing_, false)) publish_end();
+}
+
+void JobRun::on_write_error(const Written& written) {
+  const Error& error = written.record ? written.rows.error() : written.record.error();
+  after(retry_timer_, write_retry_interval, [this] {
+    needs_save_ = true;
+    flush();
+  });
+  if (std::exchange(write_error_, error.message()).empty()) {
+    hooks_.on_write_error(error);
+    add_notice_row(
+        job_.node_id,
+        "the job cannot be saved: " + write_error_ +
+            "; commands that have started continue, and their results are kept in memory until it can",
+        pending_);
+  }
+  bool has_unstarted = false;
+  for (std::size_t i = 0; i < job_.nodes.size(); ++i)
+    has_unstarted = has_unstarted || (!job_.nodes[i].has_ended() && commands_[i] == nullptr);
+  if (written.record || !has_unstarted || !job_.stopped_by.empty()) return;
+  job_.stopped_by = "write_failed";
+  if (error.detail()["is_marked"] != Value(true))
+    add_notice_row(job_.node_id,
+                   "the stop of the job cannot be saved either: if this node restarts first, the remaining "
+                   "nodes may begin",
+                   pending_);
+}
+
+void JobRun::publish_end() {
+  is_end_published_ = true;
+  feed_->end(document(true));
+  hooks_.on_ended(job_);
 }
 
 }  // namespace p2p

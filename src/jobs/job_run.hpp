@@ -1,70 +1,94 @@
-// JobRun: a job that runs. It starts the commands of its nodes as far as `batch` and `max_failures` allow, writes what
+// JobRun: one job of this node. It starts the commands of its nodes as far as `batch` and `max_failures` allow, writes what
 // they print into the job's log, and saves the job whenever the state of a node changes.
+//
+// A command is started only after the record that says so is on disk, so a restart never starts it again. When the record
+// cannot be saved, no further command starts; those that run are still followed, and writing is retried.
+//
+// After the end it still follows the commands of lost nodes, and corrects the record when they return.
 //
 // Threads: the main loop; files are written on the pool. Lifetime: destroying it leaves the commands alone.
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "jobs/job.hpp"
-#include "jobs/job_log.hpp"
+#include "jobs/job_feed.hpp"
+#include "jobs/job_files.hpp"
 #include "jobs/remote_command.hpp"
 
 namespace p2p {
 
 class JobRun final : private RemoteCommandListener {
  public:
+  /// Neither may destroy this object.
   struct Hooks {
-    /// Saves the document. On the pool.
-    std::function<Result<void>(const std::string& job, const std::string& document)> save;
-    std::function<void()> on_rows;                     ///< the log has new rows
-    std::function<void()> on_ended;                    ///< all is on disk; may not destroy this object inside
-    std::function<void(const Error&)> on_write_error;  ///< of the log or the document
+    std::function<void(const JobRecord&)> on_ended;  ///< again whenever a lost node has reported its outcome
+    std::function<void(const Error&)> on_write_error;
   };
-  JobRun(CommandCalls& calls, JobRecord job, std::shared_ptr<JobLog> log, Hooks hooks);
+  JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_ptr<JobLog> log, Hooks hooks);
   JobRun(const JobRun&) = delete;
   JobRun& operator=(const JobRun&) = delete;
   ~JobRun();
 
-  void start();
-  /// Goes on after a restart of this node.
+  /// Saves a new job and starts its first commands. After an error nothing was started or will be.
+  void start(std::function<void(Result<void>)> saved);
+  /// Continues after a restart of this node.
   void resume();
   void cancel();
-  /// The node stops: lets go of the commands, which go on.
+  /// The node stops: lets go of the commands, which continue.
   void suspend();
+  /// Removes its files, on the pool.
+  void remove_files();
 
   [[nodiscard]] const JobRecord& job() const noexcept { return job_; }
-  /// Whether the document on disk is the newest one.
-  [[nodiscard]] bool is_saved() const noexcept { return is_saved_; }
+  /// It counts as running until readers can find all of its output.
+  [[nodiscard]] bool is_running() const noexcept { return !is_end_published_; }
+  [[nodiscard]] Value document(bool with_nodes) const;
+  [[nodiscard]] const std::shared_ptr<JobFeed>& feed() const noexcept { return feed_; }
 
  private:
-  void start_due();
-  void step();
-  void run_on(std::size_t index, bool is_new);
-  void add_row(const Value& row);
-  void add_node_row(std::size_t index);
-  void flush();
-  void on_written(const Result<void>& written, bool has_document);
+  struct Written {
+    Result<void> rows, record;
+    bool has_record = false;
+  };
 
-  void on_lines(std::size_t index, const Value& item) override;
-  void on_end(std::size_t index, const Value& end) override;
-  [[nodiscard]] bool has_room() const override;
+  void step();
+  void mark_due();
+  void send_starts(const std::vector<std::size_t>& nodes);
+  RemoteCommand& make_command(std::size_t index);
+  void changed(std::size_t index);
+  void flush();
+  void on_written(const Written& written, const std::vector<std::size_t>& starts);
+  void on_write_error(const Written& written);
+  void publish_end();
+  void proceed();
+  void after(Executor::TimerId& timer, std::chrono::milliseconds pause, std::function<void()> action);
+  [[nodiscard]] Instant now() const { return calls_.loop.clock().now(); }
+
+  void on_output(std::size_t index, const Value& item) override;
+  void on_end(std::size_t index, CommandEnd end) override;
+  void on_found(std::size_t index) override;
+  [[nodiscard]] std::size_t room() override;
 
   CommandCalls& calls_;
+  const JobFiles files_;
   JobRecord job_;
   const std::shared_ptr<JobLog> log_;
+  const std::shared_ptr<JobFeed> feed_;
   const Hooks hooks_;
   const CallerPtr by_;
+  std::function<void(Result<void>)> on_first_save_;
   std::vector<std::unique_ptr<RemoteCommand>> commands_;  // by node; null before its command starts
+  std::vector<std::size_t> unsent_;                       // marked as running, but that is not saved yet
   std::string pending_;                                   // rows that are not written yet
-  bool is_changed_ = true;                                // since it was saved
-  bool is_writing_ = false;
-  bool is_saved_ = false;
-  Executor::TimerId batch_timer_ = 0;
+  std::string write_error_;                               // empty when the last write has succeeded
+  bool needs_save_ = false, needs_publishing_ = false;
+  bool is_writing_ = false, is_suspended_ = false, is_end_published_ = false;
+  Instant wait_for_nodes_until_{};
+  Executor::TimerId batch_timer_ = 0, room_timer_ = 0, retry_timer_ = 0;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

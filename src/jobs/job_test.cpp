@@ -62,11 +62,23 @@ TEST(Job, skips_the_nodes_that_wait_when_more_have_failed_than_allowed) {
   EXPECT_EQ(document["nodes"][2]["status"], Value("skipped"));
 }
 
+TEST(Job, machines_that_were_off_are_no_failures_and_no_part_of_a_percentage) {
+  JobRecord job = job_on(8, {{"batch", "25%"}, {"max_failures", "25%"}});
+  for (std::size_t i = 0; i < 5; ++i) {
+    job.nodes[i].leave_out(JobNodeStatus::unreachable, "off");
+    job.nodes[i].certainty = Certainty::was_off;
+  }
+  EXPECT_TRUE(job.apply_stop_rules().empty());
+  EXPECT_EQ(job.due(), std::vector<std::size_t>{5});
+  job.nodes[5].status = JobNodeStatus::failed;
+  EXPECT_EQ(job.apply_stop_rules().size(), 2U) << "one of three is more than a quarter";
+}
+
 TEST(Job, is_interrupted_when_it_is_unknown_how_a_command_ended) {
   JobRecord job = job_on(2);
   job.nodes[0].status = JobNodeStatus::done;
   job.nodes[1].status = JobNodeStatus::failed;
-  job.nodes[1].is_unknown = true;
+  job.nodes[1].certainty = Certainty::unknown;
   job.end("now");
   EXPECT_EQ(job.status, JobStatus::interrupted);
 }

@@ -1,43 +1,22 @@
 #include "jobs/jobs.hpp"
 
 #include <algorithm>
-#include <set>
 
-#include "base/json.hpp"
-#include "base/pool_job.hpp"
 #include "bridge/broadcast.hpp"
-#include "jobs/job_feed.hpp"
+#include "jobs/job_reading.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
 
 constexpr std::string_view id_digits = "0123456789abcdefghjkmnpqrstvwxyz";
 constexpr std::size_t id_length = 6;
-constexpr std::chrono::seconds save_pause{10};  // before the record of a job is written once more
-constexpr json::Limits saved_limits{.values = 1'000'000, .string = 2 * 1024 * 1024};
+constexpr std::chrono::seconds max_age_of_nodes{1};
 
-/// By the row of a node in /cluster/nodes.
-bool is_lost(const Value& row) { return row["status"] == Value("dead") || row["status"] == Value("left"); }
-
-/// What the log knows besides the saved document, which may be older.
-void apply_log(JobRecord& job, const JobLog& log) {
-  for (std::uint64_t at = 0;;) {
-    const Result<JobLog::Part> part = log.read(at);
-    if (!part || part->rows.empty()) return;
-    at = part->begin + part->rows.size();
-    for (std::string_view text = part->rows; !text.empty(); text.remove_prefix(text.find('\n') + 1)) {
-      const std::string_view line = text.substr(0, text.find('\n'));
-      if (!line.starts_with(R"({"node":)") && !line.starts_with(R"({"read":)")) continue;
-      const Result<Value> row = json::parse(line);
-      if (!row) continue;
-      if (const Value& node = (*row)["node"]; !node.is_null()) job.apply_row(node);
-      const Value& read = (*row)["read"];
-      const auto node = std::ranges::find_if(
-          job.nodes, [&](const JobNode& each) { return (*row)["node_id"] == Value(each.id); });
-      if (read.kind() == Value::Kind::integer && node != job.nodes.end())
-        node->lines = static_cast<std::uint64_t>(read.as_int());
-    }
-  }
+Error not_started(const Error& why) {
+  return {Errc::unavailable,
+          "the job was not started on any node, because it cannot be saved: " + why.message(),
+          Value{{"sent", false}}};
 }
 
 }  // namespace
@@ -46,124 +25,55 @@ Jobs::Jobs(Parts parts, std::string node_id, std::string folder)
     : parts_(std::move(parts)),
       node_id_(std::move(node_id)),
       folder_(std::move(folder)),
-      calls_{parts_.loop, parts_.rpc, [this](const std::string& node) { return why_lost(node); }} {
-  const Result<std::filesystem::path> path = parts_.state.directory(folder_);
-  if (!path) {
-    parts_.log.error("Jobs", "no jobs can be kept: {}", path.error().message());
+      files_(JobFiles::open(parts_.state, folder_)),
+      calls_{parts_.loop, parts_.rpc, [this](const std::string& node) { return known(node).is_up; },
+             [this](const std::string& node) { return known(node).protocol_level; }} {
+  if (!files_) {
+    parts_.log.error("Jobs", "no jobs can be kept: {}", files_.error().message());
     return;
   }
-  path_ = *path;
-  load();
+  for (JobFiles::Loaded& loaded : files_->load(parts_.log)) add(std::move(loaded.job), std::move(loaded.log));
 }
 
 Jobs::~Jobs() = default;
 
-/// Before the loop runs: files may be read.
-void Jobs::load() {
-  std::map<std::string, std::vector<std::uint64_t>> logs;
-  std::vector<std::string> documents;
-  std::error_code failed;
-  for (const auto& file : std::filesystem::directory_iterator(path_, failed)) {
-    std::string name = file.path().filename().string(), job;
-    std::uint64_t begin = 0;
-    if (JobLog::parse_name(name, job, begin)) logs[job].push_back(begin);
-    if (name.ends_with(".json")) documents.push_back(name.substr(0, name.size() - 5));
-  }
-  for (auto& [job, pieces] : logs) std::ranges::sort(pieces);
-  std::vector<JobRecord> jobs;
-  for (const std::string& id : documents) {
-    const Result<Secret> text = parts_.state.read(file_of(id));
-    const Result<Value> saved = text ? json::parse(text->reveal(), saved_limits) : fail(text.error());
-    Result<JobRecord> job = saved ? JobRecord::from_saved(*saved) : fail(saved.error());
-    if (job && job->id == id)
-      jobs.push_back(*std::move(job));
-    else
-      parts_.log.warn("Jobs", "{} cannot be read, so this job is unknown: {}", file_of(id),
-                      job ? "it has another id" : job.error().message());
-  }
-  std::ranges::sort(jobs, {}, &JobRecord::started_at);
-  for (JobRecord& job : jobs) {
-    auto log = std::make_shared<JobLog>(path_, job.id, std::move(logs[job.id]));
-    if (job.ended_at.empty()) apply_log(job, *log);
-    add(std::move(job), std::move(log));
-  }
-}
-
-void Jobs::add(JobRecord job, std::shared_ptr<JobLog> log) {
-  Entry& entry = entries_.emplace_front();
-  entry.log = std::move(log);
-  entry.feed = std::make_shared<JobFeed>(entry.log);
-  if (job.ended_at.empty()) return run(entry, std::move(job));
-  entry.ended = std::move(job);
-  entry.feed->end(entry.ended.to_value(true));
-}
-
-void Jobs::run(Entry& entry, JobRecord job) {
+JobRun& Jobs::add(JobRecord job, std::shared_ptr<JobLog> log) {
   JobRun::Hooks hooks;
-  hooks.save = [this](const std::string& id, const std::string& document) {
-    return parts_.state.write(file_of(id), document);
-  };
-  hooks.on_rows = [feed = entry.feed] { feed->wake(); };
-  hooks.on_ended = [this, id = job.id] {
-    parts_.loop.post([this, id, alive = std::weak_ptr(alive_)] {
-      if (!alive.expired()) on_ended(id);
-    });
+  hooks.on_ended = [this](const JobRecord& ended) {
+    if (parts_.record_end) parts_.record_end(ended);
+    later([this] { remove_old(); });
   };
   hooks.on_write_error = [this, id = job.id](const Error& error) {
-    parts_.log.error("Jobs", "job {}: part of its output is lost: {}", id, error.message());
+    parts_.log.error("Jobs", "job {} cannot be saved: {}", id, error.message());
   };
-  entry.run = std::make_unique<JobRun>(calls_, std::move(job), entry.log, std::move(hooks));
+  return runs_.emplace_front(calls_, *files_, std::move(job), std::move(log), std::move(hooks));
+}
+
+void Jobs::later(std::function<void()> action) {
+  parts_.loop.post([alive = std::weak_ptr(alive_), action = std::move(action)] {
+    if (!alive.expired()) action();
+  });
 }
 
 void Jobs::resume() {
   if (is_stopping_) return;
-  for (Entry& entry : entries_)
-    if (entry.run != nullptr) {
-      parts_.log.info("Jobs", "going on with job {}", entry.job().id);
-      entry.run->resume();
-    }
+  for (JobRun& run : runs_) {
+    if (run.is_running()) parts_.log.info("Jobs", "resuming job {}", run.job().id);
+    run.resume();
+  }
 }
 
-void Jobs::on_ended(const std::string& id) {
-  const auto entry = std::ranges::find_if(entries_, [&](const Entry& each) { return each.job().id == id; });
-  if (entry == entries_.end() || entry->run == nullptr) return;
-  entry->ended = entry->run->job();
-  if (!entry->run->is_saved()) save_again(id);
-  entry->run.reset();
-  if (parts_.record_end) parts_.record_end(entry->ended);
-  entry->feed->end(entry->ended.to_value(true));
-  remove_old();
-}
-
-/// The disk was full, for example. Without the record the job would go on at the next start.
-void Jobs::save_again(const std::string& id) {
-  parts_.loop.post_at(parts_.loop.clock().now() + save_pause, [this, id, alive = std::weak_ptr(alive_)] {
-    if (alive.expired()) return;
-    const auto entry = std::ranges::find_if(entries_, [&](const Entry& each) { return each.job().id == id; });
-    if (entry == entries_.end()) return;
-    run_on_pool(
-        parts_.loop, alive_,
-        [this, file = file_of(id), document = json::dump(entry->ended.to_saved()) + '\n'] {
-          return parts_.state.write(file, document);
-        },
-        [this, id](const Result<void>& saved) {
-          if (!saved) save_again(id);
-        });
-  });
-}
-
+/// A job that is being read, or whose cancel is still to be delivered, stays beyond the limits.
 void Jobs::remove_old() {
   std::size_t count = 0;
   std::uint64_t bytes = 0;
-  std::erase_if(entries_, [&](Entry& entry) {
-    if (entry.run != nullptr) return false;
-    bytes += entry.log->bytes();
+  std::erase_if(runs_, [&](JobRun& run) {
+    if (run.is_running()) return false;
+    bytes += run.feed()->log->bytes();
     if (++count <= max_kept && (count == 1 || bytes <= max_kept_bytes)) return false;
-    (void)parts_.loop.run_blocking([log = entry.log, file = path_ / (entry.ended.id + ".json")] {
-      std::error_code ignored;
-      std::filesystem::remove(file, ignored);
-      log->remove();
-    });
+    if (run.feed()->has_followers() || (run.job().has_undelivered_cancel() && count <= 2 * max_kept))
+      return false;
+    run.remove_files();
     return true;
   });
 }
@@ -176,30 +86,35 @@ std::string Jobs::new_id() {
     for (std::size_t i = 0; i < id_length; ++i, number /= id_digits.size())
       id += id_digits[number % id_digits.size()];
     id += '-' + node_id_;
-  } while (std::ranges::any_of(entries_, [&](const Entry& each) { return each.job().id == id; }));
+  } while (std::ranges::any_of(runs_, [&](const JobRun& each) { return each.job().id == id; }));
   return id;
 }
 
-Result<Value> Jobs::start(Value body, const Caller& by, const TraceId& chance) {
-  Result<JobRequest> request = JobRequest::read(std::move(body));
+Result<void> Jobs::check_room() {
+  if (is_stopping_) return fail(Errc::unavailable, "the node is stopping");
+  if (!files_) files_ = JobFiles::open(parts_.state, folder_);  // the disk may have been full at the start
+  if (!files_) return fail(not_started(files_.error()));
+  if (std::ranges::count_if(runs_, &JobRun::is_running) < static_cast<std::ptrdiff_t>(max_running)) return {};
+  return fail(Errc::overloaded, std::to_string(max_running) + " jobs run at this node already",
+              Value{{"hint", "p2p_admin jobs"}, {"retry_after", 60}});
+}
+
+Result<JobRecord> Jobs::plan(JobStart& start) {
+  Result<JobRequest> request = JobRequest::read(std::move(start.body));
   if (!request) return fail(request.error());
-  if (path_.empty() || is_stopping_)
-    return fail(Errc::unavailable,
-                is_stopping_ ? "the node is stopping" : "this node cannot keep jobs; its log says why");
-  if (std::ranges::count_if(entries_, [](const Entry& each) { return each.run != nullptr; }) >=
-      static_cast<std::ptrdiff_t>(max_running))
-    return fail(Errc::overloaded, std::to_string(max_running) + " jobs run at this node already",
-                Value{{"hint", "p2p_admin jobs"}, {"retry_after", 60}});
-  const Value rows = parts_.known_nodes();
-  std::set<std::string> lost;
-  for (const Value& row : rows.as_array())
-    if (is_lost(row)) lost.insert(row["node_id"].as_string());
   BroadcastOptions options = request->nodes;
-  const bool selects_all = options.select.empty();
-  if (selects_all) options.include_self = true;
+  options.include_left = true;
+  if (options.select.empty()) options.include_self = true;
+  const Value rows = parts_.known_nodes();
+  remember_nodes(rows);
   JobRecord job;
-  for (const std::string& node : choose_nodes(options, rows, chance).ids)
-    if (!selects_all || !lost.contains(node)) job.nodes.push_back({.id = node});
+  for (const std::string& id : choose_nodes(options, rows, start.chance).ids) {
+    JobNode& node = job.nodes.emplace_back(JobNode{.id = id, .protocol_level = known(id).protocol_level});
+    if (const std::string& status = known(id).off_status; !status.empty()) {
+      node.leave_out(JobNodeStatus::unreachable, "not run: the machine is off (" + status + ')');
+      node.certainty = Certainty::was_off;
+    }
+  }
   if (job.nodes.empty())
     return fail(Errc::node_not_found, "no node matches", Value{{"hint", "p2p_admin nodes"}});
   job.id = new_id();
@@ -208,68 +123,93 @@ Result<Value> Jobs::start(Value body, const Caller& by, const TraceId& chance) {
   job.started_at = rfc3339(now);
   job.started_seconds = std::chrono::floor<std::chrono::seconds>(now).time_since_epoch().count();
   job.request = *std::move(request);
-  job.by = by;
-  job.by.expires = WallTime::max();  // it goes on when the token of its user has expired
-  if (!by.scopes.empty())            // those of the route were checked
-    job.by.scopes = {
-        {"rpc:system/start_command"}, {"rpc:system/follow_command"}, {"rpc:system/stop_command"}};
-  const std::string id = job.id;
-  add(std::move(job), std::make_shared<JobLog>(path_, id));
-  entries_.front().run->start();
-  return entries_.front().job().to_value(true);
+  job.by = start.by;
+  job.by.expires = WallTime::max();  // it continues when the token of its user has expired
+  if (!job.by.scopes.empty())        // those of the route were checked
+    job.by.scopes = {{"rpc:system/start_command"},
+                     {"rpc:system/read_command"},
+                     {"rpc:system/follow_command"},
+                     {"rpc:system/stop_command"}};
+  return job;
+}
+
+void Jobs::start(JobStart start) {
+  Result<JobRecord> job = plan(start);
+  if (!job) return start.done(fail(job.error()));
+  if (job->request.nodes.dry_run) return start.done(job->to_plan());
+  if (auto room = check_room(); !room) return start.done(fail(room.error()));
+  const Value document = job->to_value(false);
+  Value what_runs{{job->request.body["command"].is_null() ? "script" : "command", job->request.source()}};
+  start.record(document, std::move(what_runs),
+               [this, alive = std::weak_ptr(alive_), job = *std::move(job),
+                done = std::move(start.done)](const Result<void>& recorded) mutable {
+                 if (!recorded) return done(fail(recorded.error()));
+                 if (alive.expired() || is_stopping_)
+                   return done(fail(Errc::unavailable, "the node is stopping"));
+                 save_and_start(std::move(job), std::move(done));
+               });
+}
+
+void Jobs::save_and_start(JobRecord job, std::function<void(Result<Value>)> done) {
+  auto log = files_->new_log(job.id);
+  JobRun& run = add(std::move(job), std::move(log));
+  run.start([this, &run, done = std::move(done)](const Result<void>& saved) {
+    if (saved) return done(run.document(true));
+    JobRecord refused = run.job();
+    for (JobNode& node : refused.nodes) node.leave_out(JobNodeStatus::skipped, {});
+    refused.end({});
+    if (parts_.record_end) parts_.record_end(refused);
+    run.remove_files();
+    later([this, &run] { std::erase_if(runs_, [&](const JobRun& each) { return &each == &run; }); });
+    done(fail(not_started(saved.error())));
+  });
 }
 
 void Jobs::cancel_revoked(const std::function<bool(const Caller& by, WallTime started)>& is_revoked) {
-  for (Entry& entry : entries_) {
-    if (entry.run == nullptr) continue;
-    const JobRecord& job = entry.run->job();
-    if (!is_revoked(job.by, WallTime(std::chrono::seconds(job.started_seconds)))) continue;
-    parts_.log.warn("Jobs", "job {} is cancelled: the access of {} has ended", job.id, job.by.subject);
-    entry.run->cancel();
+  for (JobRun& run : runs_) {
+    const JobRecord& job = run.job();
+    if (job.is_cancelled || !is_revoked(job.by, WallTime(std::chrono::seconds(job.started_seconds))))
+      continue;
+    if (run.is_running())
+      parts_.log.warn("Jobs", "job {} is cancelled: the access of {} has ended", job.id, job.by.subject);
+    run.cancel();
   }
 }
 
 void Jobs::stop() {
   is_stopping_ = true;
   for (const auto& [who, callback] : stop_callbacks_) callback();
-  for (const Entry& entry : entries_) {
-    if (entry.run != nullptr) entry.run->suspend();
-    entry.feed->stop();
+  for (JobRun& run : runs_) {
+    run.suspend();
+    run.feed()->stop();
   }
 }
 
-const Jobs::Entry& Jobs::entry_of(const std::string& job) const {
-  const auto found = std::ranges::find_if(entries_, [&](const Entry& each) { return each.job().id == job; });
-  if (found != entries_.end()) return *found;
+JobRun& Jobs::run_of(const std::string& job) const {
+  const auto found = std::ranges::find_if(runs_, [&](const JobRun& each) { return each.job().id == job; });
+  if (found != runs_.end()) return *found;
   throw Error(Errc::not_found, "no job " + job.substr(0, 300), Value{{"hint", "p2p_admin jobs"}});
 }
 
 std::vector<Value> Jobs::list() const {
   std::vector<Value> all;
-  for (const Entry& entry : entries_) all.push_back(entry.job().to_value(false));
+  for (const JobRun& run : runs_) all.push_back(run.document(false));
   return all;
 }
 
-Value Jobs::find(const std::string& job) const { return entry_of(job).job().to_value(true); }
+Value Jobs::find(const std::string& job) const { return run_of(job).document(true); }
 
-Value Jobs::request_of(const std::string& job) const { return entry_of(job).job().request.body; }
+Value Jobs::request_of(const std::string& job) const { return run_of(job).job().request.body; }
 
-std::shared_ptr<system_service::JobRows> Jobs::read(const std::string& job, std::int64_t after,
-                                                    const std::string& node, bool follow) {
-  return std::make_shared<JobReading>(
-      entry_of(job).feed, static_cast<std::uint64_t>(std::max<std::int64_t>(0, after)), node, follow);
+std::shared_ptr<system_service::JobRows> Jobs::read(const std::string& job, system_service::JobQuery query) {
+  return std::make_shared<JobReading>(run_of(job).feed(), std::move(query));
 }
 
 Value Jobs::cancel(const std::string& job) {
-  const Entry& entry = entry_of(job);
-  if (entry.run != nullptr) {
-    entry.run->cancel();
-  } else {  // its command may go on where the node was lost
-    const auto by = std::make_shared<Caller>(entry.ended.by);
-    for (const JobNode& node : entry.ended.nodes)
-      if (node.may_still_run) stop_command(calls_, job, node.id, by);
-  }
-  return entry.job().to_value(true);
+  JobRun& run = run_of(job);
+  if (is_stopping_) throw Error(Errc::draining, "the job was not cancelled: its node is stopping; try again");
+  run.cancel();
+  return run.document(true);
 }
 
 void Jobs::when_stopping(const void* who, std::function<void()> callback) {
@@ -277,13 +217,20 @@ void Jobs::when_stopping(const void* who, std::function<void()> callback) {
   if (callback) stop_callbacks_.emplace(who, std::move(callback));
 }
 
-std::string Jobs::why_lost(const std::string& node) const {
-  const Value rows = parts_.known_nodes();
-  for (const Value& row : rows.as_array()) {
-    if (row["node_id"] != Value(node)) continue;
-    return is_lost(row) ? row["status"].as_string() : std::string();
-  }
-  return "unknown";
+void Jobs::remember_nodes(const Value& rows) {
+  nodes_.clear();
+  nodes_read_at_ = parts_.loop.clock().now();
+  for (const Value& row : rows.as_array())
+    nodes_[text_in(row["node_id"])] = {.is_up = !is_off(row),
+                                       .off_status = is_off(row) ? text_in(row["status"]) : std::string(),
+                                       .protocol_level = protocol_level_of(row)};
+}
+
+/// Many commands ask in the same moment, and each would cost the rows of all nodes.
+const Jobs::KnownNode& Jobs::known(const std::string& node) {
+  if (nodes_.empty() || parts_.loop.clock().now() - nodes_read_at_ >= max_age_of_nodes)
+    remember_nodes(parts_.known_nodes());
+  return nodes_[node];
 }
 
 }  // namespace p2p

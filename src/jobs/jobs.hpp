@@ -1,4 +1,4 @@
-// Jobs: the jobs that were started at this node, with what they have printed. They are kept on disk, and go on when the
+// Jobs: the jobs that were started at this node, with what they have printed. They are kept on disk, and resume when the
 // node is restarted.
 //
 // Threads:  the main loop, unless a function says otherwise.
@@ -19,11 +19,10 @@
 #include "base/log.hpp"
 #include "base/random.hpp"
 #include "jobs/job_run.hpp"
+#include "model/job_start.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
-
-class JobFeed;
 
 class Jobs final : public system_service::NodeJobs {
  public:
@@ -47,50 +46,49 @@ class Jobs final : public system_service::NodeJobs {
   Jobs& operator=(const Jobs&) = delete;
   ~Jobs();
 
-  /// Goes on with the jobs that ran when the node ended. Call it when the loop runs.
+  /// Resumes the jobs that ran when the node ended. Call it when the loop runs.
   void resume();
-  /// Starts the job that is the body of POST /jobs, and returns it. Errors: of the body; node_not_found when no node
-  /// matches; overloaded.
-  [[nodiscard]] Result<Value> start(Value body, const Caller& by, const TraceId& chance);
+  /// Starts the job that is the body of POST /jobs. Errors: of the body; node_not_found when no node matches; overloaded;
+  /// unavailable when it cannot be saved.
+  void start(JobStart start);
   /// Cancels the jobs of users whose access has ended.
   void cancel_revoked(const std::function<bool(const Caller& by, WallTime started)>& is_revoked);
-  /// The node begins to stop: ends all readers. The commands go on, and so do the jobs after the next start.
+  /// The node begins to stop: ends all readers. The commands continue, and so do the jobs after the next start.
   void stop();
 
   [[nodiscard]] std::vector<Value> list() const override;
   [[nodiscard]] Value find(const std::string& job) const override;
   [[nodiscard]] Value request_of(const std::string& job) const override;
-  [[nodiscard]] std::shared_ptr<system_service::JobRows> read(const std::string& job, std::int64_t after,
-                                                              const std::string& node, bool follow) override;
+  [[nodiscard]] std::shared_ptr<system_service::JobRows> read(const std::string& job,
+                                                              system_service::JobQuery query) override;
   Value cancel(const std::string& job) override;
   void when_stopping(const void* who, std::function<void()> callback) override;
 
  private:
-  struct Entry {
-    JobRecord ended;  // once it has ended; else `run` has it
-    std::unique_ptr<JobRun> run;
-    std::shared_ptr<JobLog> log;
-    std::shared_ptr<JobFeed> feed;
-
-    [[nodiscard]] const JobRecord& job() const { return run == nullptr ? ended : run->job(); }
+  struct KnownNode {
+    bool is_up = false;
+    std::string off_status;  // "dead" or "left"; empty when it is up or unknown
+    std::int64_t protocol_level = 1;
   };
 
-  void load();
-  void add(JobRecord job, std::shared_ptr<JobLog> log);
-  void run(Entry& entry, JobRecord job);
-  void on_ended(const std::string& job);
-  void save_again(const std::string& job);
+  [[nodiscard]] Result<void> check_room();
+  [[nodiscard]] Result<JobRecord> plan(JobStart& start);
+  void save_and_start(JobRecord job, std::function<void(Result<Value>)> done);
+  JobRun& add(JobRecord job, std::shared_ptr<JobLog> log);
   void remove_old();
-  [[nodiscard]] const Entry& entry_of(const std::string& job) const;
+  void later(std::function<void()> action);
+  [[nodiscard]] JobRun& run_of(const std::string& job) const;
   [[nodiscard]] std::string new_id();
-  [[nodiscard]] std::string why_lost(const std::string& node) const;
-  [[nodiscard]] std::string file_of(const std::string& job) const { return folder_ + '/' + job + ".json"; }
+  void remember_nodes(const Value& rows);
+  [[nodiscard]] const KnownNode& known(const std::string& node);
 
   const Parts parts_;
   const std::string node_id_, folder_;
-  std::filesystem::path path_;  // of the folder; empty: it cannot be written, so there are no jobs
+  Result<JobFiles> files_;
   CommandCalls calls_;
-  std::list<Entry> entries_;  // the newest first
+  std::map<std::string, KnownNode> nodes_;
+  Instant nodes_read_at_{};
+  mutable std::list<JobRun> runs_;  // the newest first
   std::map<const void*, std::function<void()>> stop_callbacks_;
   bool is_stopping_ = false;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();

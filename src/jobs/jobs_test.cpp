@@ -22,18 +22,24 @@ class JobsTest : public testing::Test {
         Jobs::Parts{executor_, cluster_.node.rpc, *state_, log_, random_, [this] { return cluster_.rows; }},
         "node-1", "jobs");
   }
-  std::string start() {
+  void begin(Value body, const Result<void>& recorded = {}) {
     Caller ann;
     ann.subject = "ann";
     ann.role = Role::admin;
-    const Result<Value> job = jobs_->start(
-        Value{{"command", "uptime"}, {"select", Value{{"nodes", Value::array({"web-1"})}}}}, ann, {});
-    EXPECT_TRUE(job) << job.error().message();
+    response_ = Value();
+    jobs_->start({std::move(body.set("command", "uptime")),
+                  ann,
+                  {},
+                  [recorded](const Value&, const Value&, const auto& done) { done(recorded); },
+                  [this](Result<Value> job) { response_ = std::move(job); }});
+  }
+  std::string start(const char* nodes = "web-1") {
+    begin(Value{{"select", Value{{"nodes", nodes}}}, {"batch", 1}});
     settle();
-    return (*job)["job_id"].as_string();
+    return response_.value()["job_id"].as_string();
   }
   void settle() {
-    for (int i = 0; i < 4; ++i) {
+    for (int i = 0; i < 6; ++i) {
       executor_.run_ready();
       executor_.run_pool();
     }
@@ -52,6 +58,7 @@ class JobsTest : public testing::Test {
   ManualExecutor& executor_ = cluster_.node.executor;
   CaptureLog log_;
   SystemRandom random_;
+  Result<Value> response_;
   std::optional<Jobs> jobs_;
 };
 
@@ -67,6 +74,40 @@ TEST_F(JobsTest, the_oldest_that_have_ended_are_removed_with_their_files) {
   EXPECT_THROW((void)jobs_->find(first), Error);
   EXPECT_FALSE(std::filesystem::exists(folder_ / "state/jobs" / (first + ".json")));
   EXPECT_TRUE(std::filesystem::exists(folder_ / "state/jobs" / (running + ".json")));
+}
+
+TEST_F(JobsTest, nothing_starts_and_no_id_is_given_before_the_job_is_on_disk) {
+  begin(Value{{"select", Value{{"nodes", "web-1"}}}});
+  executor_.run_ready();
+  EXPECT_EQ(response_, Value());
+  EXPECT_TRUE(cluster_.remote.sent.empty());
+  executor_.run_pool();
+  executor_.run_ready();
+  open();
+  EXPECT_EQ(jobs_->find(response_.value()["job_id"].as_string())["nodes"][0]["status"], Value("running"));
+}
+
+TEST_F(JobsTest, nothing_starts_without_its_audit_record) {
+  begin(Value{{"select", Value{{"nodes", "web-1"}}}}, fail(Errc::audit_unavailable, "disk full"));
+  settle();
+  EXPECT_FALSE(response_);
+  EXPECT_TRUE(cluster_.remote.sent.empty());
+  EXPECT_TRUE(jobs_->list().empty());
+}
+
+TEST_F(JobsTest, a_start_that_cannot_be_saved_is_not_sent_even_after_a_restart) {
+  const std::string job = start("web-*");
+  {
+    const test_state::Blocked full(folder_.path() / "state/jobs" / (job + ".json"));
+    respond(fail(Errc::overloaded, "no place"));
+    EXPECT_EQ(jobs_->find(job)["stopped_by"], Value("write_failed"));
+    EXPECT_EQ(jobs_->find(job)["nodes"][1]["outcome"], Value("not_run"));
+    open();
+  }
+  jobs_->resume();
+  settle();
+  EXPECT_EQ(jobs_->find(job)["nodes"][1]["outcome"], Value("not_run"));
+  EXPECT_FALSE(cluster_.remote.nodes().contains("web-2"));
 }
 
 TEST_F(JobsTest, after_a_restart_a_command_is_followed_and_not_started_again) {

@@ -1,17 +1,21 @@
 #include "jobs/remote_command.hpp"
 
+#include <algorithm>
+
 #include "bridge/broadcast.hpp"
 #include "model/may_have_run.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds start_time{30}, stop_time{10};
-constexpr std::chrono::milliseconds pause_between_tries{1000};
-// How long a node may be away until its command counts as lost. After a restart of this node, the cluster has to find
-// together first.
-constexpr std::chrono::seconds usual_patience{5}, patience_after_restart{60};
+using std::chrono::seconds;
+
+constexpr seconds start_time{30}, read_time{30}, stop_time{10};
+constexpr seconds pause_between_tries{1}, pause_between_stops{5};
+/// While the listener has no room, the other node is still called so often: without a reader it would drop output.
+constexpr seconds keepalive_interval{10};
 constexpr int max_starts = 5;
+constexpr unsigned max_halvings = 4;
 
 /// Whether the method has certainly not run, so that the error is final.
 bool has_surely_not_run(const Error& error) {
@@ -26,13 +30,28 @@ bool has_surely_not_run(const Error& error) {
   }
 }
 
-Value end_by_error(const Error& error) {
+bool is_unreachable(const Error& error) {
   const std::string_view outcome = outcome_of(error);
-  const bool is_lost = outcome == "unreachable" || outcome == "dead";
-  std::string text = error.message();
-  if (error.code() == Errc::method_not_found)
-    text = "the node runs an earlier version, which has no jobs; upgrade it";
-  return Value{{"status", is_lost ? "unreachable" : "failed"}, {"error", std::move(text)}};
+  return outcome == "unreachable" || outcome == "dead";
+}
+
+CommandEnd refused_start(const Error& error) {
+  return {.status = is_unreachable(error) ? JobNodeStatus::unreachable : JobNodeStatus::failed,
+          .certainty = Certainty::not_run,
+          .error = error.code() == Errc::method_not_found
+                       ? "the node runs an earlier version, which has no jobs; upgrade it"
+                       : error.message()};
+}
+
+CommandEnd reported_end(const Value& ended) {
+  CommandEnd end{.error = text_in(ended["error"]),
+                 .note = text_in(ended["note"]),
+                 .duration_ms = static_cast<std::int64_t>(unsigned_in(ended["duration_ms"]))};
+  if (ended["status"] == Value("done")) end.status = JobNodeStatus::done;
+  if (ended["status"] == Value("cancelled")) end.status = JobNodeStatus::cancelled;
+  if (ended["started"] == Value(false)) end.certainty = Certainty::not_run;
+  if (ended["return_code"].kind() == Value::Kind::integer) end.return_code = ended["return_code"].as_int();
+  return end;
 }
 
 /// A call whose result does not matter; deletes itself.
@@ -44,174 +63,209 @@ class UnawaitedCall final : public RpcCall {
 
 }  // namespace
 
-void stop_command(CommandCalls& calls, const std::string& job, const std::string& node, const CallerPtr& by) {
-  CallRequest request;
-  request.path = {"system", "stop_command"};
-  request.target = node;
-  request.params = Value{{"job", job}};
-  request.caller = by;
-  request.options.timeout_ns = std::chrono::nanoseconds(stop_time).count();
-  calls.rpc.call(std::move(request), *std::make_unique<UnawaitedCall>().release());
-}
-
-RemoteCommand::RemoteCommand(CommandCalls& calls, Where where, RemoteCommandListener& listener)
+RemoteCommand::RemoteCommand(CommandCalls& calls, Where where, const JobNode& node,
+                             RemoteCommandListener& listener)
     : calls_(calls),
       where_(std::move(where)),
+      node_(node.id),
+      reads_chunks_(node.protocol_level >= 2),
       listener_(listener),
-      patience_(usual_patience),
+      is_lost_(node.certainty == Certainty::lost),
+      read_until_(reads_chunks_ ? node.output_bytes : node.lines),
+      first_start_(now()),
       self_(std::make_shared<RemoteCommand*>(this)) {}
 
 RemoteCommand::~RemoteCommand() {
   *self_ = nullptr;
-  is_closed_ = true;
+  state_ = State::ended;
   calls_.loop.cancel(timer_);
-  while (is_running_)
+  while (is_calling_)
     calls_.rpc.cancel(*this);  // the second time it does not wait for the audit record either
 }
 
 void RemoteCommand::start(Value params) {
   params_ = std::move(params);
-  first_start_ = calls_.loop.clock().now();
-  schedule({}, &RemoteCommand::send_start);
+  may_start_again_ = true;
+  schedule(State::starting, {}, &RemoteCommand::send_start);
 }
 
-void RemoteCommand::resume(std::uint64_t after) {
-  last_line_ = after;
-  is_confirmed_ = true;
-  patience_ = patience_after_restart;
-  schedule({}, &RemoteCommand::follow);
-}
+void RemoteCommand::resume() { schedule(State::pausing, {}, &RemoteCommand::retry); }
 
 void RemoteCommand::cancel() {
   wants_stop_ = true;
-  if (state_ != State::starting && state_ != State::ended)
-    stop_command(calls_, where_.job, where_.node, where_.by);
+  if (state_ != State::starting && state_ != State::ended) send_stop();
 }
 
 void RemoteCommand::proceed() {
-  if (is_running_ && state_ == State::following) schedule_read();
+  if (state_ == State::waiting_for_room) schedule(State::pausing, {}, &RemoteCommand::read);
+  if (state_ == State::reading && !reads_chunks_) schedule_items();
 }
 
-void RemoteCommand::schedule(std::chrono::milliseconds pause, void (RemoteCommand::*step)()) {
-  timer_ = calls_.loop.post_at(calls_.loop.clock().now() + pause, [this, step] {
+void RemoteCommand::schedule(State state, std::chrono::milliseconds pause, void (RemoteCommand::*step)()) {
+  state_ = state;
+  calls_.loop.cancel(timer_);
+  timer_ = calls_.loop.post_at(now() + pause, [this, step] {
     timer_ = 0;
     (this->*step)();
   });
 }
 
-void RemoteCommand::call(const char* method, Value params, std::chrono::nanoseconds timeout) {
+CallRequest RemoteCommand::request(const char* method, Value params, std::chrono::nanoseconds timeout) const {
   CallRequest request;
   request.path = {"system", method};
-  request.target = where_.node;
+  request.target = node_;
   request.params = std::move(params);
   request.caller = where_.by;
   request.options.timeout_ns = timeout.count();
-  is_running_ = true;
-  calls_.rpc.call(std::move(request), *this);
+  return request;
+}
+
+void RemoteCommand::call(const char* method, Value params, std::chrono::nanoseconds timeout) {
+  is_calling_ = true;
+  called_at_ = now();
+  calls_.rpc.call(request(method, std::move(params), timeout), *this);
 }
 
 void RemoteCommand::send_start() {
-  state_ = State::starting;
+  if (wants_stop_) return end({.status = JobNodeStatus::cancelled, .certainty = Certainty::not_run});
   ++starts_;
   wants_items = false;
   call("start_command", params_, start_time);
 }
 
-void RemoteCommand::follow() {
-  state_ = State::following;
-  if (wants_stop_) stop_command(calls_, where_.job, where_.node, where_.by);
-  wants_items = true;
-  call("follow_command", Value{{"job", where_.job}, {"after", last_line_}}, {});
-}
-
-void RemoteCommand::schedule_read() {
-  if (std::exchange(is_read_scheduled_, true)) return;
-  calls_.loop.post([self = self_] {
-    if (*self == nullptr) return;
-    (*self)->is_read_scheduled_ = false;
-    (*self)->read();
-  });
+/// The command's end is the confirmation. Until then the stop is repeated with the reads.
+void RemoteCommand::send_stop() {
+  stop_sent_at_ = now();
+  calls_.rpc.call(request("stop_command", Value{{"job", where_.job}}, stop_time),
+                  *std::make_unique<UnawaitedCall>().release());
 }
 
 void RemoteCommand::read() {
+  state_ = State::reading;
+  if (wants_stop_ && (!stop_sent_at_ || now() - *stop_sent_at_ >= pause_between_stops)) send_stop();
+  wants_items = !reads_chunks_;
+  Value params{{"job", where_.job}, {"after", read_until_}};
+  if (!reads_chunks_) return call("follow_command", std::move(params), {});
+  // After a failure it first asks for nothing, which the other node answers without waiting for output.
+  const bool is_probe = is_lost_ || unreachable_since_.has_value();
+  call("read_command", std::move(params.set("max_bytes", is_probe ? 0 : listener_.room() >> timeouts_)),
+       read_time);
+}
+
+void RemoteCommand::read_when_there_is_room() {
+  if (listener_.room() > 0) return schedule(State::pausing, {}, &RemoteCommand::read);
+  schedule(State::waiting_for_room, keepalive_interval, &RemoteCommand::read);
+}
+
+void RemoteCommand::schedule_items() {
+  if (std::exchange(are_items_scheduled_, true)) return;
+  calls_.loop.post([self = self_] {
+    if (*self == nullptr) return;
+    (*self)->are_items_scheduled_ = false;
+    (*self)->take_items();
+  });
+}
+
+void RemoteCommand::take_items() {
   Value item;
-  while (is_running_ && state_ == State::following && listener_.has_room() &&
-         calls_.rpc.take_item(*this, item)) {
-    lost_since_ = {};
-    is_confirmed_ = true;
-    if (const Value& ended = item["ended"]; !ended.is_null()) {
-      end_ = ended;
-      continue;
-    }
-    if (const Value& last = item["last"]; last.kind() == Value::Kind::integer)
-      last_line_ = static_cast<std::uint64_t>(last.as_int());
-    listener_.on_lines(where_.index, item);
-  }
+  while (is_calling_ && state_ == State::reading && listener_.room() > 0 && calls_.rpc.take_item(*this, item))
+    on_item(item);
+}
+
+void RemoteCommand::on_item(const Value& item) {
+  unreachable_since_.reset();
+  may_start_again_ = false;
+  if (std::exchange(is_lost_, false)) listener_.on_found(where_.index);
+  if (const Value& ended = item["ended"]; !ended.is_null()) end_ = reported_end(ended);
+  read_until_ = std::max(read_until_, unsigned_in(item[reads_chunks_ ? "next" : "last"]));
+  listener_.on_output(where_.index, item);
 }
 
 void RemoteCommand::on_result(Result<Value> result) {
-  is_running_ = false;
-  if (is_closed_) return;
+  is_calling_ = false;
+  if (state_ == State::ended) return;
   if (state_ == State::starting) return on_start(result);
-  if (!end_.is_null()) return end(end_);
-  on_follow_failed(result ? Error(Errc::timeout, "") : result.error());
+  if (result && reads_chunks_) on_item(*result);
+  if (end_) return end(*end_);
+  if (result) return read_when_there_is_room();
+  on_read_failed(result.error());
 }
 
 void RemoteCommand::on_start(const Result<Value>& result) {
-  // The node was known when the job began: after a restart, the nodes or their services are not all there yet.
-  const bool may_come =
-      !result && (result.error().code() == Errc::node_not_found ||
-                  (result.error().code() == Errc::unavailable && may_have_run(result.error()) == false));
-  if (may_come && !wants_stop_ && calls_.loop.clock().now() - first_start_ < patience_after_restart) {
+  if (result) {
+    may_start_again_ = false;
+  } else if (!has_surely_not_run(result.error())) {
+    start_error_ = result.error().message();
+    unreachable_since_ = called_at_;
+  } else {
+    // The node was known when the job began: after a restart, the nodes or their services are not all there yet.
+    const Error& error = result.error();
+    const bool is_starting = error.code() == Errc::node_not_found ||
+                             (error.code() == Errc::unavailable && may_have_run(error) == false);
+    const bool may_come = (is_starting && now() - first_start_ < grace_after_restart) ||
+                          (is_unreachable(error) && now() < where_.wait_until);
+    if (!may_come) return end(refused_start(error));
     --starts_;
-    return schedule(pause_between_tries, &RemoteCommand::send_start);
+    return schedule(State::starting, pause_between_tries, &RemoteCommand::send_start);
   }
-  if (!result && has_surely_not_run(result.error())) return end(end_by_error(result.error()));
-  is_confirmed_ = result.has_value();
-  schedule({}, &RemoteCommand::follow);
+  schedule(State::pausing, {}, &RemoteCommand::read);
 }
 
-void RemoteCommand::on_follow_failed(const Error& error) {
-  switch (error.code()) {
-    case Errc::timeout:
-      return schedule({}, &RemoteCommand::follow);  // of the method: the next call goes on there
-    case Errc::not_found: return on_unknown(error);
-    case Errc::forbidden: return end(end_by_error(error));
-    default: return retry_unless_lost(error);
-  }
+void RemoteCommand::on_read_failed(const Error& error) {
+  if (error.code() == Errc::not_found) return on_not_found(error);
+  if (error.code() == Errc::forbidden)
+    return end({.certainty = Certainty::unknown, .error = "outcome unknown: " + error.message()});
+  // A stream of lines shows no sign of life while its command is silent, except that it lasts.
+  if (!reads_chunks_ && now() - called_at_ > long_grace) unreachable_since_.reset();
+  if (reads_chunks_ && error.code() == Errc::timeout) timeouts_ = std::min(timeouts_ + 1, max_halvings);
+  on_unreachable(error);
 }
 
 /// The other node does not know the command: the start did not arrive, or the node has been restarted since.
-void RemoteCommand::on_unknown(const Error& error) {
-  const Value& uptime = error.detail()["uptime_ms"];
-  const auto since_start = calls_.loop.clock().now() - first_start_;
-  const bool was_restarted =
-      uptime.kind() != Value::Kind::integer || std::chrono::milliseconds(uptime.as_int()) <= since_start;
-  if (!is_confirmed_ && !was_restarted && !wants_stop_ && starts_ < max_starts)
-    return schedule(pause_between_tries, &RemoteCommand::send_start);
-  if (!is_confirmed_ && !was_restarted)
-    return end(
-        Value{{"status", wants_stop_ ? "cancelled" : "failed"}, {"error", "the command did not start"}});
-  end(Value{{"status", "failed"},
-            {"unknown", patience_ == patience_after_restart},
-            {"error", "the node was restarted while the command ran, which ended it"}});
+void RemoteCommand::on_not_found(const Error& error) {
+  const std::chrono::milliseconds uptime(unsigned_in(error.detail()["uptime_ms"]));
+  if (!may_start_again_ || uptime <= now() - first_start_)
+    return end({.certainty = Certainty::unknown,
+                .error = "outcome unknown: a node was restarted before the end of the command was recorded"});
+  unreachable_since_.reset();
+  if (!is_lost_ && !wants_stop_ && starts_ < max_starts)
+    return schedule(State::starting, pause_between_tries, &RemoteCommand::send_start);
+  send_stop();  // a start that is still in the network is refused then
+  if (wants_stop_) return end({.status = JobNodeStatus::cancelled, .certainty = Certainty::not_run});
+  end({.status = is_lost_ ? JobNodeStatus::unreachable : JobNodeStatus::failed,
+       .certainty = Certainty::not_run,
+       .error = "the command did not start: " + start_error_});
 }
 
-void RemoteCommand::retry_unless_lost(const Error& error) {
-  const Instant now = calls_.loop.clock().now();
-  if (lost_since_ == Instant{}) lost_since_ = now;
-  const std::string why = calls_.why_lost(where_.node);
-  state_ = State::pausing;
-  const bool is_lost = !why.empty() || error.code() == Errc::method_not_found;
-  if (!is_lost || now - lost_since_ < patience_) return schedule(pause_between_tries, &RemoteCommand::follow);
-  end(Value{{"status", "unreachable"},
-            {"may_still_run", true},
-            {"error", "the node was lost while the command ran, which may go on there: " + error.message()}});
+std::chrono::seconds RemoteCommand::grace() const {
+  const bool is_overdue = where_.timeout.count() > 0 && now() > first_start_ + where_.timeout;
+  return wants_stop_ || is_overdue || !calls_.is_up(node_) ? short_grace : long_grace;
 }
 
-void RemoteCommand::end(Value end) {
+void RemoteCommand::on_unreachable(const Error& error) {
+  if (!unreachable_since_) unreachable_since_ = now();
+  stop_sent_at_.reset();
+  schedule(State::pausing, pause_between_tries, &RemoteCommand::retry);
+  if (is_lost_ || now() < where_.wait_until || now() - *unreachable_since_ < grace()) return;
+  is_lost_ = true;
+  listener_.on_end(
+      where_.index,
+      {.status = JobNodeStatus::unreachable,
+       .certainty = Certainty::lost,
+       .error = "outcome unknown: the node became unreachable, and the command may still be running there (" +
+                error.message() + ')'});
+}
+
+void RemoteCommand::retry() {
+  if (is_lost_ && !calls_.is_up(node_))
+    return schedule(State::pausing, pause_between_tries, &RemoteCommand::retry);
+  read();
+}
+
+void RemoteCommand::end(CommandEnd end) {
   state_ = State::ended;
-  listener_.on_end(where_.index, end);
+  params_ = Value();
+  listener_.on_end(where_.index, std::move(end));
 }
 
 }  // namespace p2p

@@ -1,35 +1,47 @@
 // RemoteCommand: the command of a job on one node, as seen by the job's node. It starts the command there and reads its
-// output until it ends. When the connection breaks, it goes on after the last line that it has:
+// output until it ends. When the connection breaks, it resumes after the output that it has:
 //
-//   start ─▶ follow ─▶ ended
-//     │        ▲ │ the connection broke: a moment later
-//     └────────┴─┘
+//   starting ─▶ reading ─▶ ended
+//      │          ▲ │ the connection broke, or the listener has no room
+//      └────────▶ pausing
 //
-// A start whose response was lost is not simply repeated: only the other node knows whether the command ran.
+// A start whose response was lost is not simply repeated: only the other node knows whether the command ran. A node that
+// stays unreachable is reported as lost, but is still asked: when it returns, it gets a cancel that is due and tells how
+// the command ended.
 //
 // Threads: the main loop. Lifetime: destroying it leaves the command alone. The listener may not destroy it.
 #pragma once
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/executor.hpp"
+#include "jobs/job.hpp"
 #include "registry/rpc_methods.hpp"
 
 namespace p2p {
 
-class RemoteCommand;
+struct CommandEnd {
+  JobNodeStatus status = JobNodeStatus::failed;
+  Certainty certainty = Certainty::ran;
+  std::string error{};
+  std::string note{};  ///< for the job's output
+  std::optional<std::int64_t> return_code{};
+  std::int64_t duration_ms = 0;
+};
 
 class RemoteCommandListener {
  public:
-  /// `item` of system.follow_command: `lines`, `last`, perhaps `dropped`.
-  virtual void on_lines(std::size_t index, const Value& item) = 0;
-  /// `end`: `status` ("done", "failed", "cancelled", "unreachable"), and perhaps `return_code`, `duration_ms`, `error`,
-  /// `note`; `unknown`: how it ended was lost with a restart of this node; `may_still_run`: with the other node.
-  virtual void on_end(std::size_t index, const Value& end) = 0;
-  /// False: there is too much that was not written yet. RemoteCommand::proceed goes on.
-  [[nodiscard]] virtual bool has_room() const = 0;
+  /// The result of system.read_command, or for protocol level 1 an item of system.follow_command.
+  virtual void on_output(std::size_t index, const Value& item) = 0;
+  /// With Certainty::lost it is not final: `on_found` or another `on_end` may follow.
+  virtual void on_end(std::size_t index, CommandEnd end) = 0;
+  /// A lost node responds again, and has the command.
+  virtual void on_found(std::size_t index) = 0;
+  /// How many bytes of output it takes now. After 0, RemoteCommand::proceed continues.
+  [[nodiscard]] virtual std::size_t room() = 0;
 
  protected:
   ~RemoteCommandListener() = default;
@@ -39,66 +51,84 @@ class RemoteCommandListener {
 struct CommandCalls {
   Executor& loop;
   RPCMethods& rpc;
-  /// Why a node takes no calls, as the cluster knows: "dead"; empty: it does.
-  std::function<std::string(const std::string& node)> why_lost;
+  /// Whether gossip knows the node as alive or suspected.
+  std::function<bool(const std::string& node)> is_up;
+  std::function<std::int64_t(const std::string& node)> protocol_level;
 };
 
 class RemoteCommand final : private RpcCall {
  public:
+  /// How long a node may be unreachable until its command counts as lost. The short time applies when gossip has declared
+  /// it dead, the command's time limit has passed, or the job is cancelled.
+  static constexpr std::chrono::seconds short_grace{5}, long_grace{30};
+  /// After a restart of this node, the cluster has to form first.
+  static constexpr std::chrono::seconds grace_after_restart{60};
+
   struct Where {
-    std::string job, node;
+    std::string job;
     std::size_t index = 0;  ///< for the listener
     CallerPtr by;
+    std::chrono::milliseconds timeout{0};  ///< of the command; zero: none
+    Instant wait_until{};                  ///< before this, an unreachable node is waited for in any case
   };
-  RemoteCommand(CommandCalls& calls, Where where, RemoteCommandListener& listener);
+  /// `node` tells its id, its protocol level and how far its output was read.
+  RemoteCommand(CommandCalls& calls, Where where, const JobNode& node, RemoteCommandListener& listener);
   RemoteCommand(const RemoteCommand&) = delete;
   RemoteCommand& operator=(const RemoteCommand&) = delete;
   ~RemoteCommand();
 
   /// `params` of system.start_command.
   void start(Value params);
-  /// Goes on with a command that runs already, behind line `after`.
-  void resume(std::uint64_t after);
+  /// Continues with a command whose start was recorded before this node restarted. It is never started again.
+  void resume();
   void cancel();
   /// The listener has room again.
   void proceed();
 
  private:
-  enum class State { starting, following, pausing, ended };
+  enum class State { starting, reading, waiting_for_room, pausing, ended };
 
+  [[nodiscard]] CallRequest request(const char* method, Value params, std::chrono::nanoseconds timeout) const;
   void call(const char* method, Value params, std::chrono::nanoseconds timeout);
   void send_start();
-  void follow();
-  void schedule(std::chrono::milliseconds pause, void (RemoteCommand::*step)());
-  void schedule_read();
+  void send_stop();
   void read();
+  void read_when_there_is_room();
+  void schedule(State state, std::chrono::milliseconds pause, void (RemoteCommand::*step)());
+  void schedule_items();
+  void take_items();
   void on_result(Result<Value> result) override;
   void on_start(const Result<Value>& result);
-  void on_follow_failed(const Error& error);
-  void on_unknown(const Error& error);
-  void retry_unless_lost(const Error& error);
-  void end(Value end);
-  void items_ready() override { schedule_read(); }
+  void on_item(const Value& item);
+  void on_read_failed(const Error& error);
+  void on_not_found(const Error& error);
+  void on_unreachable(const Error& error);
+  void retry();
+  [[nodiscard]] std::chrono::seconds grace() const;
+  [[nodiscard]] Instant now() const { return calls_.loop.clock().now(); }
+  void end(CommandEnd end);
+  void items_ready() override { schedule_items(); }
   [[nodiscard]] std::string peer() const override { return "job " + where_.job; }
 
   CommandCalls& calls_;
   const Where where_;
+  const std::string node_;
+  const bool reads_chunks_;  // else it follows a stream of lines
   RemoteCommandListener& listener_;
   Value params_;  // of the start
+  std::string start_error_;
   State state_ = State::starting;
-  bool is_running_ = false;    // a call
-  bool is_confirmed_ = false;  // the command has started
-  bool wants_stop_ = false, is_closed_ = false, is_read_scheduled_ = false;
+  bool is_calling_ = false;
+  bool may_start_again_ = false;  // until the other node has confirmed that it has the command
+  bool is_lost_, wants_stop_ = false, are_items_scheduled_ = false;
   int starts_ = 0;
-  std::uint64_t last_line_ = 0;
-  Value end_;  // null until the command has ended
-  Instant first_start_{}, lost_since_{};
-  std::chrono::seconds patience_;
+  unsigned timeouts_ = 0;     // of reads; each halves the size of the next ones, for a slow network
+  std::uint64_t read_until_;  // bytes or lines
+  std::optional<CommandEnd> end_;
+  Instant first_start_, called_at_{};
+  std::optional<Instant> unreachable_since_, stop_sent_at_;
   Executor::TimerId timer_ = 0;
   const std::shared_ptr<RemoteCommand*> self_;  // null after destruction: for posted jobs
 };
-
-/// Asks a node to end the command of a job, and does not wait for the response.
-void stop_command(CommandCalls& calls, const std::string& job, const std::string& node, const CallerPtr& by);
 
 }  // namespace p2p

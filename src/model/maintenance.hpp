@@ -10,12 +10,19 @@
 
 namespace p2p {
 
-[[nodiscard]] inline bool is_maintenance(const MethodPath& path) noexcept {
-  constexpr std::array<std::string_view, 12> methods{"start_command",   "follow_command", "stop_command",
-                                                     "list_jobs",       "get_job",        "read_job",
-                                                     "execute_command", "service_action", "terminate_process",
-                                                     "list_services",   "list_processes", "cancel_job"};
+/// Whether the call watches or stops a job that has started already. These work also while the audit log cannot be written:
+/// a command that fills the disk must remain visible and cancellable.
+[[nodiscard]] inline bool is_job_follow_up(const MethodPath& path) noexcept {
+  constexpr std::array<std::string_view, 7> methods{
+      "read_command", "follow_command", "stop_command", "list_jobs", "get_job", "read_job", "cancel_job"};
   return path.service == "system" && std::ranges::find(methods, path.method) != methods.end();
+}
+
+[[nodiscard]] inline bool is_maintenance(const MethodPath& path) noexcept {
+  constexpr std::array<std::string_view, 6> methods{"start_command",     "execute_command", "service_action",
+                                                    "terminate_process", "list_services",   "list_processes"};
+  return is_job_follow_up(path) ||
+         (path.service == "system" && std::ranges::find(methods, path.method) != methods.end());
 }
 
 }  // namespace p2p

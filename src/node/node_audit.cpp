@@ -34,9 +34,9 @@ AuditRecord record_of(const AuditEvent& event) {
 bool is_read_for_list(const AuditedCall& call) {
   const bool is_of_service =
       call.peer.empty() || call.caller == nullptr || call.caller->subject.starts_with("service:");
-  constexpr std::array<std::string_view, 6> reads{"system/read_log",  "system/read_audit",
-                                                  "system/list_jobs", "system/get_job",
-                                                  "system/read_job",  "system/follow_command"};
+  constexpr std::array<std::string_view, 7> reads{
+      "system/read_log", "system/read_audit",     "system/list_jobs",   "system/get_job",
+      "system/read_job", "system/follow_command", "system/read_command"};
   const bool is_read = std::ranges::find(reads, call.path) != reads.end();
   return is_read && !is_of_service && call.trace == TraceId{};
 }

@@ -90,7 +90,7 @@ class NodeState final : public NodeView {
                                       std::move_only_function<void(Result<std::string>)>)>;
   void set_page_reader(ReadPage read) { read_page_ = std::move(read); }
   void set_packages(PackagesView& packages) { packages_ = &packages; }
-  using StartJob = std::function<Result<Value>(Value body, const Caller& by, const TraceId& chance)>;
+  using StartJob = std::function<void(JobStart start)>;
   void set_job_starter(StartJob start) { start_job_ = std::move(start); }
   void set_scanned(std::function<bool()> scanned) { scanned_ = std::move(scanned); }
   void set_cluster(const NodeCluster& cluster) { cluster_ = &cluster; }
@@ -211,9 +211,7 @@ class NodeState final : public NodeView {
                  std::move_only_function<void(Result<std::string>)> done) override {
     read_page_(service, path, only_here, std::move(done));
   }
-  [[nodiscard]] Result<Value> start_job(Value body, const Caller& by, const TraceId& chance) override {
-    return start_job_(std::move(body), by, chance);
-  }
+  void start_job(JobStart start) override { start_job_(std::move(start)); }
   [[nodiscard]] LiveEvents& events() override { return events_; }
   void read_audit(const AuditQuery& query, std::move_only_function<void(Result<AuditRows>)> done) override {
     audit_.read(query, std::move(done));
@@ -263,6 +261,7 @@ class NodeState final : public NodeView {
                           {"system", "read_audit"},
                           {"system", "read_calls"},
                           {"system", "read_job"},
+                          {"system", "read_command"},
                           {"system", "follow_command"}}};
   ServiceMetrics& cells_;
   NodeAudit& audit_;

@@ -209,7 +209,8 @@ Result<void> RPCMethods::check_permission(const CallRequest& request, const Meth
                 "this node is at its limit of " + std::to_string(in_flight_.limit()) +
                     " concurrent calls; retry later",
                 Value{{"retry_after", 1}});
-  if (method.role == Role::admin && audit_ != nullptr && !audit_->writable())
+  if (method.role == Role::admin && audit_ != nullptr && !audit_->writable() &&
+      !is_job_follow_up(request.path))
     return fail(audit_unavailable(*audit_));
   return {};
 }
@@ -218,13 +219,13 @@ void RPCMethods::prepare_audit(const CallRequest& request, const MethodEntry& me
   if (call.deferred_ == nullptr) call.deferred_ = std::make_unique<RpcCall::DeferredState>();
   RpcCall::DeferredState& deferred = *call.deferred_;
   deferred.audit = true;
-  deferred.durable = method.role == Role::admin;
+  deferred.durable = method.role == Role::admin && !is_job_follow_up(request.path);
   deferred.started = runner_.executor().clock().now();
   deferred.audited.caller = request.caller;
   deferred.audited.peer = call.peer();
   deferred.audited.path = method.path;
   deferred.audited.params = mask_secrets(request.params, method);
-  deferred.audited.shows_params = deferred.durable;
+  deferred.audited.shows_params = method.role == Role::admin;
   deferred.audited.trace = request.options.trace;
 }
 

@@ -12,7 +12,8 @@ namespace p2p {
 namespace {
 
 constexpr std::string_view list_query[] = {"limit"};
-constexpr std::string_view output_query[] = {"after", "node", "follow"};
+constexpr std::string_view output_query[] = {"after", "node", "follow", "format"};
+constexpr std::string_view job_query[] = {"request"};
 
 std::string_view keeper_of(std::string_view job) {
   const auto mark = job.find('-');
@@ -73,23 +74,35 @@ void call_keeper(ApiContext& api, const Request& request, HttpExchange& exchange
 void start_job(ApiContext& api, const Request& request, HttpExchange& exchange) {
   Result<Value> body = json::parse(request.http.body, api.settings.json);
   if (!body) return respond_error(api, request, exchange, body.error());
-  if (!api.node.can_record())
-    return respond_error(api, request, exchange, cannot_record(api, "the job was not started"));
   const bool is_only_here = (*body)["select"]["nodes"] == Value::array({api.settings.self.node_id});
   if (auto allowed = check_may_forward(api); !allowed && !is_only_here)
     return respond_error(api, request, exchange, allowed.error());
-  const Value command = (*body)["command"], script = (*body)["script"];
-  Result<Value> job = api.node.start_job(*std::move(body), *request.caller, request.trace);
-  if (!job) return respond_error(api, request, exchange, job.error());
-  AuditEvent event = make_audit_event(request, "job.start", (*job)["job_id"].as_string());
-  event.outcome = "started";
-  event.params = Value{{"nodes", (*job)["total_count"]}};
-  event.params.set(command.is_null() ? "script" : "command", command.is_null() ? script : command);
-  respond_when_recorded(api, copy_request(request), exchange, std::move(event), std::move(job));
+  const auto record = [&api, event = make_audit_event(request, "job.start", {})](
+                          const Value& job, Value what_runs,
+                          std::function<void(Result<void>)> recorded) mutable {
+    const auto refusal = [&api] { return fail(cannot_record(api, "the job was not started on any node")); };
+    if (!api.node.can_record()) return recorded(refusal());
+    event.object = job["job_id"].as_string();
+    event.outcome = "started";
+    event.params = Value{{"nodes", job["total_count"]}};
+    for (Member& member : what_runs.make_object()) event.params.set(member.first, std::move(member.second));
+    api.node.record(event, [refusal, recorded = std::move(recorded)](bool written) {
+      recorded(written ? Result<void>() : refusal());
+    });
+  };
+  const auto respond = [&api, &exchange, copy = copy_request(request)](const Result<Value>& job) {
+    job ? respond_json(api, **copy, exchange, *job) : respond_error(api, **copy, exchange, job.error());
+  };
+  api.node.start_job({*std::move(body), *request.caller, request.trace, record, respond});
 }
 
+bool is_on(std::string_view flag) { return flag == "1" || flag == "true"; }
+
 void show_job(ApiContext& api, const Request& request, HttpExchange& exchange) {
-  call_keeper(api, request, exchange, "get_job", Value::object(), [](Value job) { return job; });
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  Value params = is_on(query->get("request")) ? Value{{"with_request", true}} : Value::object();
+  call_keeper(api, request, exchange, "get_job", std::move(params), [](Value job) { return job; });
 }
 
 void cancel_job(ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -109,6 +122,7 @@ class JobList final : public BroadcastListener {
   void start(const Request& request) {
     BroadcastOptions all;
     all.include_self = true;
+    all.include_left = true;
     std::vector<std::string> nodes = choose_nodes(all, api_.node.known_nodes(), {}).ids;
     accounts_.resize(nodes.size());
     read_nodes(api_, request, "list_jobs", Value::object(), std::move(nodes), *this);
@@ -134,7 +148,17 @@ class JobList final : public BroadcastListener {
     std::ranges::sort(jobs_, std::greater(), [](const Value& job) {
       return std::pair(job["started_at"].get<std::string>(), job["job_id"].get<std::string>());
     });
-    if (jobs_.size() > limit_) jobs_.resize(limit_);
+    // Running jobs are always listed, however old they are: the list is how users find them again.
+    const auto is_running = [](const Value& job) { return job["status"] == Value("running"); };
+    std::size_t room =
+        limit_ - std::min(limit_, static_cast<std::size_t>(std::ranges::count_if(jobs_, is_running)));
+    Array kept;
+    for (Value& job : jobs_) {
+      if (!is_running(job) && room == 0) continue;
+      if (!is_running(job)) --room;
+      kept.push_back(std::move(job));
+    }
+    jobs_ = std::move(kept);
   }
 
   ApiContext& api_;
@@ -226,8 +250,12 @@ void job_output(ApiContext& api, const Request& request, HttpExchange& exchange)
     params.set("after", std::stoll(std::string(after)));
   }
   if (query->has("node")) params.set("node", query->get("node"));
-  const std::string_view follow = query->get("follow");
-  if (follow != "1" && follow != "true")
+  const std::string_view format = query->get("format");
+  if (!format.empty() && format != "lines" && format != "chunks")
+    return respond_error(api, request, exchange,
+                         Error(Errc::invalid_request, "format: expected lines or chunks"));
+  if (format == "chunks") params.set("chunks", true);
+  if (!is_on(query->get("follow")))
     return call_keeper(api, request, exchange, "read_job", std::move(params), &output_document);
   if (auto known = check_keeper(api, request); !known)
     return respond_error(api, request, exchange, known.error());
@@ -240,7 +268,7 @@ void job_output(ApiContext& api, const Request& request, HttpExchange& exchange)
 std::vector<Route> job_routes() {
   return {{"POST", "/jobs", &start_job},
           {"GET", "/jobs", &list_jobs, list_query},
-          {"GET", "/jobs/{id}", &show_job},
+          {"GET", "/jobs/{id}", &show_job, job_query},
           {"GET", "/jobs/{id}/output", &job_output, output_query},
           {"DELETE", "/jobs/{id}", &cancel_job}};
 }

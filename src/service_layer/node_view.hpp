@@ -17,6 +17,7 @@
 #include "bridge/catalogue_view.hpp"
 #include "bridge/placement.hpp"
 #include "model/call.hpp"
+#include "model/job_start.hpp"
 #include "net/http_server.hpp"
 #include "telemetry/trace_reader.hpp"
 
@@ -171,8 +172,7 @@ class NodeView {
   /// another node. May call `done` inside.
   virtual void read_page(std::string_view service, std::string_view path, bool only_here,
                          std::move_only_function<void(Result<std::string>)> done) = 0;
-  /// Starts the job that is the body of POST /jobs, and returns its document. `chance`: for a random choice.
-  [[nodiscard]] virtual Result<Value> start_job(Value body, const Caller& by, const TraceId& chance) = 0;
+  virtual void start_job(JobStart start) = 0;
   /// The events for GET /events.
   [[nodiscard]] virtual LiveEvents& events() = 0;
   /// Reads a page of the audit log. `done` is called later, from the event loop.

@@ -12,6 +12,7 @@
 #include <p2p/error.hpp>
 #include <stdlib.h>
 
+#include "../job_script.hpp"
 #include "../steady.hpp"
 
 namespace system_service {
@@ -33,9 +34,9 @@ struct Commands {
   [[nodiscard]] std::string output_of(const std::string& job) const {
     const auto running = commands.find(job);
     const std::int64_t give_up = steady_ns() + 20 * std::int64_t{1'000'000'000};
-    while (!running->lines->is_finished() && steady_ns() < give_up) std::this_thread::yield();
+    while (!running->output->is_finished() && steady_ns() < give_up) std::this_thread::yield();
     std::string text;
-    for (const OutputLine& line : running->lines->read_after(0).lines) text += line.text + '|';
+    for (const OutputChunk& chunk : running->output->read(0, 1000).chunks) text += chunk.bytes;
     return text;
   }
 };
@@ -44,7 +45,7 @@ TEST(JobCommands, keeps_the_output_and_the_end_of_a_command) {
   Commands all;
   all.start("job-1", "echo one; echo two >&2; exit 3");
   EXPECT_EQ(all.output_of("job-1").size(), std::string("one|two|").size());
-  EXPECT_EQ(all.commands.find("job-1")->ticket->outcome().return_code, 3);
+  EXPECT_EQ(all.commands.find("job-1")->outcome().return_code, 3);
   EXPECT_EQ(all.commands.find("job-2"), nullptr);
 }
 
@@ -54,9 +55,26 @@ TEST(JobCommands, ends_a_command_that_is_cancelled) {
   EXPECT_TRUE(all.commands.cancel("job-1"));
   (void)all.output_of("job-1");
   EXPECT_TRUE(all.commands.find("job-1")->is_cancelled);
-  EXPECT_EQ(all.commands.find("job-1")->ticket->outcome().end, CommandOutcome::End::stopped);
+  EXPECT_EQ(all.commands.find("job-1")->outcome().end, CommandOutcome::End::stopped);
   EXPECT_FALSE(all.commands.cancel("job-1")) << "it has ended";
   EXPECT_FALSE(all.commands.cancel("job-2"));
+}
+
+TEST(JobCommands, a_start_that_arrives_after_its_cancel_is_refused) {
+  Commands all;
+  EXPECT_FALSE(all.commands.cancel("job-1"));
+  EXPECT_THROW(all.start("job-1", "true"), p2p::Error);
+  EXPECT_EQ(all.commands.find("job-1"), nullptr);
+}
+
+TEST(JobCommands, an_outcome_is_kept_when_many_commands_have_run_since) {
+  Commands all;
+  for (int i = 0; i < 100; ++i) {
+    all.start("job-" + std::to_string(i), "exit 3");
+    (void)all.output_of("job-" + std::to_string(i));
+  }
+  ASSERT_NE(all.commands.find("job-0"), nullptr) << "its start could be repeated";
+  EXPECT_EQ(all.commands.find("job-0")->outcome().return_code, 3);
 }
 
 TEST(JobCommands, scripts_of_a_node_that_was_killed_are_removed) {

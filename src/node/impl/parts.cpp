@@ -244,9 +244,7 @@ void P2PAdminSystem::Parts::make_api(const Config& config, const std::string& no
   node->set_cache(*results);
   if (trace_exporter) node->set_trace_exporter(*trace_exporter);
   node->set_scanned([this] { return folder->first_scan_done(); });
-  node->set_job_starter([this](Value body, const Caller& by, const TraceId& chance) {
-    return jobs->start(std::move(body), by, chance);
-  });
+  node->set_job_starter([this](JobStart start) { jobs->start(std::move(start)); });
   node->set_service_command_runner([this, limit = config.compile_timeout + reload_margin](
                                        std::string_view service, ServiceCommand command, auto done) {
     actions->run(

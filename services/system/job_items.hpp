@@ -1,0 +1,21 @@
+// The results of system.read_command and system.follow_command, made from a command's output and outcome.
+#pragma once
+
+#include <cstdint>
+
+#include <p2p/value.hpp>
+
+#include "job_commands.hpp"
+
+namespace system_service {
+
+/// For read_command: `chunks` with their bytes in base64, `next`, and the `last_line` that is not blank.
+[[nodiscard]] p2p::Value chunk_item(const OutputBuffer::Part& part);
+
+/// For follow_command: `lines`, and in `last` the number of the last one. `lines_before` came before the part.
+[[nodiscard]] p2p::Value line_item(const OutputBuffer::Part& part, std::uint64_t lines_before);
+
+/// How the command has ended: `status` is that of the node in the job.
+[[nodiscard]] p2p::Value end_item(const JobCommands::Running& running);
+
+}  // namespace system_service

@@ -1,0 +1,133 @@
+#include "jobs/job_files.hpp"
+
+#include <algorithm>
+#include <map>
+
+#include <fcntl.h>
+#include <p2p/detail/base64.hpp>
+#include <unistd.h>
+
+#include "base/json.hpp"
+#include "base/unique_fd.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr json::Limits saved_limits{.values = 1'000'000, .string = 2 * JobLog::max_row_bytes};
+
+struct LoggedOutput {
+  std::uint64_t bytes = 0, lines = 0;
+};
+
+void apply_logged_row(const Value& row, JobRecord& job, std::map<std::string, LoggedOutput>& outputs) {
+  if (const Value& node = row["node"]; !node.is_null()) job.apply_row(node);
+  if (const Value& lines = row["read"]; !lines.is_null())
+    outputs[text_in(row["node_id"])].lines = unsigned_in(lines);
+  if (const Value& data = row["data"]; data.is_string())
+    outputs[text_in(row["node_id"])].bytes =
+        unsigned_in(row["offset"]) + detail::size_from_base64(data.as_string());
+  if (row.find("dropped") == nullptr) return;
+  const auto node = std::ranges::find(job.nodes, text_in(row["node_id"]), &JobNode::id);
+  if (node != job.nodes.end()) node->has_dropped_output = true;
+}
+
+/// The log is written more often than the record but is not synced, so after a crash either may be the newer one. The
+/// output of a running command is read again from where the log ends.
+void apply_log(JobRecord& job, const JobLog& log) {
+  std::map<std::string, LoggedOutput> outputs;
+  for (std::uint64_t at = 0;;) {
+    const Result<JobLog::Part> part = log.read(at);
+    if (!part || part->rows.empty()) break;
+    at = part->begin + part->rows.size();
+    for (std::string_view text = part->rows; !text.empty(); text.remove_prefix(text.find('\n') + 1))
+      if (const Result<Value> row = json::parse(text.substr(0, text.find('\n')), saved_limits))
+        apply_logged_row(*row, job, outputs);
+  }
+  for (JobNode& node : job.nodes) {
+    if (log.begin() > 0 && !outputs.contains(node.id)) continue;
+    const LoggedOutput& logged = outputs[node.id];
+    if (node.has_ended() && node.certainty != Certainty::lost) {
+      node.has_dropped_output = node.has_dropped_output || logged.bytes < node.output_bytes;
+    } else {
+      node.output_bytes = logged.bytes;
+      node.lines = logged.lines;
+    }
+  }
+  job.log_end = log.end();
+}
+
+bool has_lost_node(const JobRecord& job) {
+  return std::ranges::find(job.nodes, Certainty::lost, &JobNode::certainty) != job.nodes.end();
+}
+
+}  // namespace
+
+Result<JobFiles> JobFiles::open(const StateDir& state, std::string folder) {
+  Result<std::filesystem::path> path = state.directory(folder);
+  if (!path) return fail(path.error());
+  return JobFiles(state, std::move(folder), *std::move(path));
+}
+
+std::vector<JobFiles::Loaded> JobFiles::load(Log& log) const {
+  constexpr std::string_view ending = ".json";
+  std::map<std::string, std::vector<std::uint64_t>> pieces;
+  std::vector<std::string> ids;
+  std::error_code failed;
+  for (const auto& file : std::filesystem::directory_iterator(path_, failed)) {
+    std::string name = file.path().filename().string(), job;
+    std::uint64_t begin = 0;
+    if (JobLog::parse_name(name, job, begin)) pieces[job].push_back(begin);
+    if (name.ends_with(ending)) ids.push_back(name.substr(0, name.size() - ending.size()));
+  }
+  std::vector<Loaded> all;
+  for (const std::string& id : ids) {
+    Result<JobRecord> job = read_record(id);
+    if (!job) {
+      log.warn("Jobs", "{} cannot be read, so this job is unknown: {}", record_of(id), job.error().message());
+      continue;
+    }
+    std::ranges::sort(pieces[id]);
+    auto rows = std::make_shared<JobLog>(path_, id, std::move(pieces[id]));
+    if (job->ended_at.empty() || has_lost_node(*job)) apply_log(*job, *rows);
+    all.push_back({*std::move(job), std::move(rows)});
+  }
+  std::ranges::sort(all, {}, [](const Loaded& each) -> const std::string& { return each.job.started_at; });
+  return all;
+}
+
+Result<JobRecord> JobFiles::read_record(const std::string& id) const {
+  const Result<Secret> text = state_->read(record_of(id));
+  const Result<Value> saved = text ? json::parse(text->reveal(), saved_limits) : fail(text.error());
+  Result<JobRecord> job = saved ? JobRecord::from_saved(*saved) : fail(saved.error());
+  if (job && job->id != id) return fail(Errc::parse_error, "it has another id");
+  std::error_code ignored;
+  if (job && job->ended_at.empty() && job->stopped_by.empty() &&
+      std::filesystem::exists(mark_of(id), ignored))
+    job->stopped_by = "write_failed";
+  return job;
+}
+
+std::shared_ptr<JobLog> JobFiles::new_log(const std::string& job) const {
+  return std::make_shared<JobLog>(path_, job);
+}
+
+Result<void> JobFiles::save(const std::string& job, const std::string& document) const {
+  Result<void> saved = state_->write(record_of(job), document);
+  if (!saved) saved.error().with("is_marked", mark_stopped(job));
+  return saved;
+}
+
+bool JobFiles::mark_stopped(const std::string& job) const {
+  const UniqueFd mark(::open(mark_of(job).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
+  const UniqueFd folder(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return mark && folder && ::fsync(folder.get()) == 0;
+}
+
+void JobFiles::remove(const std::string& job, JobLog& log) const {
+  std::error_code ignored;
+  std::filesystem::remove(state_->path() / record_of(job), ignored);
+  std::filesystem::remove(mark_of(job), ignored);
+  log.remove();
+}
+
+}  // namespace p2p

@@ -1,0 +1,55 @@
+// JobFiles: the records of jobs in the state directory, JOB.json, and reading them back with their logs after a restart.
+//
+// When a record cannot be saved, its job starts no further commands, and its user is told so. That promise must hold after
+// a restart too, although the record on disk still has waiting nodes. So an empty file JOB.stopped is left beside it, for
+// which even a full disk has room.
+//
+// Threads: any; all functions block. Lifetime: the state directory outlives it.
+#pragma once
+
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/log.hpp"
+#include "jobs/job.hpp"
+#include "jobs/job_log.hpp"
+#include "state/state_dir.hpp"
+
+namespace p2p {
+
+class JobFiles {
+ public:
+  /// `folder`: relative to the state directory; it is created.
+  [[nodiscard]] static Result<JobFiles> open(const StateDir& state, std::string folder);
+
+  struct Loaded {
+    JobRecord job;
+    std::shared_ptr<JobLog> log;
+  };
+  /// The oldest first. Records that cannot be read are reported in `log`.
+  [[nodiscard]] std::vector<Loaded> load(Log& log) const;
+
+  [[nodiscard]] std::shared_ptr<JobLog> new_log(const std::string& job) const;
+  /// Durable when it returns.
+  [[nodiscard]] Result<void> save(const std::string& job, const std::string& document) const;
+  void remove(const std::string& job, JobLog& log) const;
+
+ private:
+  JobFiles(const StateDir& state, std::string folder, std::filesystem::path path)
+      : state_(&state), folder_(std::move(folder)), path_(std::move(path)) {}
+
+  [[nodiscard]] Result<JobRecord> read_record(const std::string& job) const;
+  [[nodiscard]] bool mark_stopped(const std::string& job) const;
+  [[nodiscard]] std::string record_of(const std::string& job) const { return folder_ + '/' + job + ".json"; }
+  [[nodiscard]] std::filesystem::path mark_of(const std::string& job) const {
+    return path_ / (job + ".stopped");
+  }
+
+  const StateDir* state_;
+  std::string folder_;
+  std::filesystem::path path_;
+};
+
+}  // namespace p2p

@@ -1,0 +1,108 @@
+#include "jobs/job_output_rows.hpp"
+
+#include <fmt/format.h>
+#include <p2p/detail/base64.hpp>
+
+#include "base/json.hpp"
+#include "jobs/job_log.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_last_line = 500;  // bytes
+
+void write_row(const Value& row, std::string& rows) {
+  json::write(row, rows);
+  rows += '\n';
+}
+
+void add_dropped_row(JobNode& node, std::uint64_t count, std::string_view text, std::string& rows) {
+  node.has_dropped_output = true;
+  write_row(Value{{"node_id", node.id}, {"stream", "stderr"}, {"text", text}, {"dropped", count}}, rows);
+}
+
+void skip_to(std::uint64_t offset, JobNode& node, std::string& rows) {
+  if (offset <= node.output_bytes) return;
+  const std::uint64_t count = offset - std::exchange(node.output_bytes, offset);
+  add_dropped_row(
+      node, count,
+      fmt::format("{} bytes of output are missing here: the node could not keep them until they were read",
+                  count),
+      rows);
+}
+
+/// The row is written by hand, since a Value would copy the data once more.
+void add_chunk(const Value& chunk, std::string_view data, JobNode& node, bool has_room, std::string& rows) {
+  const std::size_t size = detail::size_from_base64(data), before = rows.size();
+  const std::uint64_t offset = std::exchange(node.output_bytes, node.output_bytes + size);
+  if (has_room) {
+    rows += R"({"node_id":)";
+    json::write_string(node.id, rows);
+    rows += fmt::format(R"(,"offset":{},"stream":"{}",{}"data":)", offset,
+                        chunk["stream"] == Value("stderr") ? "stderr" : "stdout",
+                        chunk["continues"] == Value(true) ? R"("continues":true,)" : "");
+    json::write_string(data, rows);
+    rows += "}\n";
+    if (rows.size() - before <= JobLog::max_row_bytes) return;
+    rows.resize(before);
+  }
+  if (!node.has_dropped_output)  // once: these rows take room too
+    add_dropped_row(node, size, "output is missing from here on: the job's node cannot store it", rows);
+}
+
+void add_chunks(const Value& item, JobNode& node, bool has_room, std::string& rows) {
+  for (const Value& chunk : item["chunks"].as_array()) {
+    if (!chunk["data"].is_string()) continue;  // the next offset shows the gap
+    skip_to(unsigned_in(chunk["offset"]), node, rows);
+    add_chunk(chunk, chunk["data"].as_string(), node, has_room, rows);
+  }
+  skip_to(unsigned_in(item["next"]), node, rows);
+  if (const Value& last = item["last_line"]; last.is_string())
+    node.last_line = shortened(last.as_string(), max_last_line);
+}
+
+/// Lines of one stream that follow each other become one chunk.
+void add_lines(const Value& item, JobNode& node, bool has_room, std::string& rows) {
+  if (const std::uint64_t dropped = unsigned_in(item["dropped"]); dropped > 0)
+    add_dropped_row(
+        node, dropped,
+        fmt::format("{} lines are missing here: the node could not keep them until they were read", dropped),
+        rows);
+  const Value& lines = item["lines"];
+  std::string bytes;
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    const std::string text = text_in(lines[i]["text"]);
+    if (text.find_first_not_of(" \t\r") != std::string::npos) node.last_line = shortened(text, max_last_line);
+    bytes += text + '\n';
+    if (i + 1 == lines.size() || lines[i + 1]["stream"] != lines[i]["stream"])
+      add_chunk(lines[i], detail::to_base64(std::exchange(bytes, {})), node, has_room, rows);
+  }
+  node.lines = unsigned_in(item["last"]);
+  if (has_room) write_row(Value{{"read", node.lines}, {"node_id", node.id}}, rows);
+}
+
+}  // namespace
+
+void add_output_rows(const Value& item, JobNode& node, bool has_room, std::string& rows) {
+  if (item["chunks"].is_array())
+    add_chunks(item, node, has_room, rows);
+  else if (item["lines"].is_array())
+    add_lines(item, node, has_room, rows);
+}
+
+void add_notice_row(const std::string& node, std::string_view text, std::string& rows) {
+  write_row(Value{{"node_id", node}, {"stream", "stderr"}, {"text", text}, {"notice", true}}, rows);
+}
+
+void add_state_row(const JobNode& node, std::string& rows) {
+  write_row(Value{{"node", node.to_value()}}, rows);
+}
+
+std::string shortened(std::string text, std::size_t max) {
+  if (text.size() <= max) return text;
+  while (max > 0 && (static_cast<unsigned char>(text[max]) & 0xC0U) == 0x80U) --max;
+  text.resize(max);
+  return text + "...";
+}
+
+}  // namespace p2p

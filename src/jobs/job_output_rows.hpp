@@ -1,0 +1,27 @@
+// Turns what a node sends of a command's output into rows of the job's log, and notes in its JobNode how far it was read.
+//
+//   {"node_id":"web-1","offset":0,"stream":"stdout","data":"aGkK"}       a chunk of whole lines, in base64
+//   {"node_id":"web-1","stream":"stderr","text":"...","dropped":4096}    a notice; `dropped`: output is missing
+//   {"read":17,"node_id":"web-1"}                                        lines read from a node of protocol level 1
+//   {"node":{...}}                                                       the state of a node has changed
+//
+// Logs of earlier releases have a row with `text` for each line. No I/O. Threads: one.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "jobs/job.hpp"
+
+namespace p2p {
+
+/// `item`: of system.read_command or system.follow_command. Without `has_room` its output is counted as dropped.
+void add_output_rows(const Value& item, JobNode& node, bool has_room, std::string& rows);
+
+void add_notice_row(const std::string& node, std::string_view text, std::string& rows);
+void add_state_row(const JobNode& node, std::string& rows);
+
+/// At most `max` bytes, whole characters, and "..." if it was longer.
+[[nodiscard]] std::string shortened(std::string text, std::size_t max);
+
+}  // namespace p2p

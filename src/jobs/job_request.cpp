@@ -1,0 +1,104 @@
+#include "jobs/job_request.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include <p2p/detail/base64.hpp>
+#include <p2p/detail/nearest.hpp>
+
+namespace p2p {
+namespace {
+
+constexpr std::array<std::string_view, 12> request_members{
+    "command",       "script",       "script_base64", "arguments",   "select",  "batch",
+    "batch_wait_ms", "max_failures", "timeout_ms",    "working_dir", "dry_run", "retry_of"};
+constexpr std::size_t max_command = std::size_t{96} << 10;  // bytes: what the kernel takes as one argument
+constexpr std::size_t max_shown_command = 4096;
+constexpr std::int64_t max_timeout_ms = std::int64_t{366} * 24 * 3600 * 1000;
+constexpr std::size_t max_job_id = 255;
+
+std::unexpected<Error> invalid(std::string message) { return fail(Errc::invalid_params, std::move(message)); }
+
+Result<void> check_members(const Value& body) {
+  if (!body.is_object()) return fail(Errc::invalid_request, "the body must be an object");
+  for (const Member& member : body.as_object()) {
+    if (std::ranges::find(request_members, member.first) != request_members.end()) continue;
+    Error error(Errc::invalid_request, "unknown member " + member.first.substr(0, 64));
+    if (const std::string close = nearest(member.first, request_members); !close.empty())
+      error.with("hint", "did you mean " + close + "?");
+    return fail(std::move(error));
+  }
+  return {};
+}
+
+Result<void> check_text(const Value& text, const std::string& name) {
+  if (!text.is_string() || text.as_string().find_first_not_of(" \t\r\n") == std::string::npos)
+    return invalid(name + ": expected a text that is not empty");
+  if (text.as_string().contains('\0')) return invalid(name + ": contains a zero byte");
+  return {};
+}
+
+Result<void> check_what_runs(const Value& body) {
+  const Value &command = body["command"], &script = body["script"], &exact = body["script_base64"];
+  if (std::ranges::count(std::array{command.is_null(), script.is_null(), exact.is_null()}, false) != 1)
+    return invalid("command: expected either command or script");
+  if (!script.is_null()) return check_text(script, "script");
+  if (!exact.is_null()) {
+    std::string bytes;
+    if (detail::append_from_base64(text_in(exact), bytes) && !bytes.empty()) return {};
+    return invalid("script_base64: expected a script in base64");
+  }
+  if (text_in(command).size() > max_command) return invalid("command: longer than 96 KiB; send it as script");
+  return check_text(command, "command");
+}
+
+Result<void> check_arguments(const Value& body) {
+  const Value& arguments = body["arguments"];
+  if (arguments.is_null()) return {};
+  if (!body["command"].is_null()) return invalid("arguments: only a script takes them");
+  if (!arguments.is_array() ||
+      !std::ranges::all_of(arguments.as_array(), [](const Value& each) { return each.is_string(); }))
+    return invalid("arguments: expected a list of texts");
+  if (std::ranges::any_of(arguments.as_array(),
+                          [](const Value& each) { return each.as_string().contains('\0'); }))
+    return invalid("arguments: one contains a zero byte");
+  return {};
+}
+
+}  // namespace
+
+Result<JobRequest> JobRequest::read(Value body) {
+  if (auto known = check_members(body); !known) return fail(known.error());
+  if (auto checked = check_what_runs(body); !checked) return fail(checked.error());
+  if (auto checked = check_arguments(body); !checked) return fail(checked.error());
+  if (const Value& first = body["retry_of"];
+      !first.is_null() && (text_in(first).empty() || text_in(first).size() > max_job_id))
+    return invalid("retry_of: expected the id of a job");
+  const Value &timeout = body["timeout_ms"], &folder = body["working_dir"];
+  if (!timeout.is_null() &&
+      (timeout.kind() != Value::Kind::integer || timeout.as_int() < 0 || timeout.as_int() > max_timeout_ms))
+    return invalid("timeout_ms: expected milliseconds, at most a year; 0: no limit");
+  if (!folder.is_null() && !text_in(folder).starts_with('/'))
+    return invalid("working_dir: expected a path that starts with /");
+  Value selection{{"method", "system/start_command"}};
+  for (const char* name : {"select", "batch", "batch_wait_ms", "max_failures", "dry_run"})
+    if (const Value& value = body[name]; !value.is_null()) selection.set(name, value);
+  Result<BroadcastOptions> nodes = BroadcastOptions::read(std::move(selection));
+  if (!nodes) return fail(nodes.error());
+  const bool has_batch = !body["batch"].is_null();
+  return JobRequest{std::move(body), *std::move(nodes), has_batch};
+}
+
+std::string JobRequest::source() const {
+  std::string text = text_in(body["command"]) + text_in(body["script"]);
+  (void)detail::append_from_base64(text_in(body["script_base64"]), text);  // `read` has checked it
+  return text;
+}
+
+std::string JobRequest::text() const { return source().substr(0, max_shown_command); }
+
+std::chrono::milliseconds JobRequest::timeout() const {
+  return std::chrono::milliseconds(unsigned_in(body["timeout_ms"]));
+}
+
+}  // namespace p2p

@@ -1,0 +1,39 @@
+// JobRequest: the body of POST /jobs, checked. No I/O. Threads: one.
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "base/result.hpp"
+#include "bridge/broadcast_options.hpp"
+
+namespace p2p {
+
+struct JobRequest {
+  Value body;              ///< as it was sent
+  BroadcastOptions nodes;  ///< select, batch, batch_wait, max_failures, dry_run
+  bool has_batch = false;  ///< without it, all nodes begin at once
+
+  /// invalid_request and invalid_params name the member.
+  [[nodiscard]] static Result<JobRequest> read(Value body);
+  /// The command, or the whole script.
+  [[nodiscard]] std::string source() const;
+  /// For lists: the beginning of `source`.
+  [[nodiscard]] std::string text() const;
+  /// For each node; zero: none.
+  [[nodiscard]] std::chrono::milliseconds timeout() const;
+};
+
+/// The text; empty when it is none.
+[[nodiscard]] inline std::string text_in(const Value& value) {
+  return value.is_string() ? value.as_string() : std::string();
+}
+
+/// The number; 0 when it is none or negative.
+[[nodiscard]] inline std::uint64_t unsigned_in(const Value& value) {
+  return value.kind() == Value::Kind::integer && value.as_int() > 0
+             ? static_cast<std::uint64_t>(value.as_int())
+             : 0;
+}
+
+}  // namespace p2p
