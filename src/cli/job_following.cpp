@@ -2,66 +2,222 @@
 
 #include <fmt/format.h>
 
+#include "cli/cells.hpp"
 #include "cli/error_output.hpp"
+#include "cli/job_summary.hpp"
 #include "client/response_error.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::chrono::milliseconds pause_before_reconnect{1000};
-constexpr int max_reconnects = 60;  // one after another: a node that restarts is back by then
+constexpr std::chrono::seconds pause_before_reconnect{1};
+constexpr std::chrono::minutes time_for_reconnect{5};  // a machine that reboots is back by then
+constexpr std::chrono::seconds max_silence{35};        // the node sends a keep-alive every 15 s
 constexpr std::string_view job_rows_type = "application/x-ndjson";
 
 Error left_by_user() { return Error(Errc::cancelled, "interrupted").with("interrupted", true); }
 
 Error lost_error(const std::string& job, Error why) {
-  return std::move(why).with("hint", "the job goes on; to see it again: p2p_admin jobs attach " + job);
+  return std::move(why).with("hint", "the job continues; to see it again: p2p_admin jobs attach " + job);
+}
+
+JobView view_of(const Invocation& args) {
+  if (args.has("raw")) return JobView::raw;
+  return args.has("group") ? JobView::groups : JobView::lines;
+}
+
+/// Reads the rows of one job into a JobOutput.
+class JobReader {
+ public:
+  JobReader(const Invocation& args, CliContext& cli, const Value& job)
+      : cli_(cli),
+        id_(cell_text(job["job_id"])),
+        output_(cli, job, view_of(args)),
+        wants_chunks_(job["protocol_level"].get<int>(1) >= 2),
+        needs_chunks_(args.has("raw")) {}
+
+  /// The job's document at its end; null when the reader of stdout has gone.
+  Result<Value> follow(NodeSession& session);
+  Result<void> read_log(NodeSession& session);
+  [[nodiscard]] JobOutput& output() { return output_; }
+
+ private:
+  [[nodiscard]] QueryBuilder query(std::int64_t after) const;
+  [[nodiscard]] bool fall_back_to_lines(const Error& error);
+  Result<void> read_stream(P2PClient& client);
+  bool take_line(std::string_view line);
+
+  CliContext& cli_;
+  const std::string id_;
+  JobOutput output_;
+  bool wants_chunks_;
+  const bool needs_chunks_;
+  Value end_;
+  std::optional<Error> keeper_error_;
+  std::optional<Instant> lost_since_;
+};
+
+QueryBuilder JobReader::query(std::int64_t after) const {
+  QueryBuilder query(job_path(id_) + "/output");
+  query.add("after", std::to_string(after));
+  if (wants_chunks_) query.add("format", "chunks");
+  return query;
+}
+
+/// The connected node may be of an earlier release than the one that keeps the job.
+bool JobReader::fall_back_to_lines(const Error& error) {
+  if (error.code() != Errc::invalid_request || needs_chunks_ || !std::exchange(wants_chunks_, false))
+    return false;
+  output_.expect_lines();
+  return true;
+}
+
+bool JobReader::take_line(std::string_view line) {
+  const Result<Value> row = parse_response_body(line);
+  if (!row || row->find("end") != nullptr)
+    return true;  // of the stream: the node stops, the token has expired
+  if (const Value& why = (*row)["error"]; why.is_string() && row->find("node_id") == nullptr) {
+    keeper_error_ =
+        Error(Errc::node_unreachable, "the node that keeps the job does not respond: " + why.as_string());
+    return true;
+  }
+  if (std::exchange(lost_since_, std::nullopt)) cli_.terminal.note("--- connected again ---\n");
+  if (const Value& ended = (*row)["job"]; ended.is_object()) end_ = ended;
+  output_.show(*row);
+  return !cli_.terminal.reader_has_gone();
+}
+
+Result<void> JobReader::read_stream(P2PClient& client) {
+  const ClientRequest request{.target = query(output_.resume_position()).add("follow", "1").text(),
+                              .headers = fmt::format("Accept: {}\r\n", job_rows_type),
+                              .max_silence = max_silence};
+  const Result<ClientResponse> response =
+      client.stream(request, job_rows_type, [this](std::string_view line) { return take_line(line); });
+  if (!response) return fail(response.error());
+  if (response->status >= 400) return fail(parse_response(*response, client.address()).error());
+  return {};
+}
+
+/// A node that restarts refuses requests, or does not know the other nodes, for a moment.
+bool may_pass(const Error& error) {
+  const Errc code = error.code();
+  return code == Errc::node_unreachable || code == Errc::node_not_found || code == Errc::unavailable ||
+         code == Errc::draining || code == Errc::timeout;
+}
+
+Result<Value> JobReader::follow(NodeSession& session) {
+  P2PClient& client = session.client();
+  client.set_timeout({});
+  session.cancel_without_reader(cli_.terminal);
+  while (true) {
+    const Instant began = cli_.clock.now();
+    const Result<void> read = read_stream(client);
+    if (!end_.is_null() || cli_.terminal.reader_has_gone()) return end_;
+    if (client.cancelled()) return fail(left_by_user());
+    if (keeper_error_) return fail(lost_error(id_, *keeper_error_));
+    if (!read && fall_back_to_lines(read.error())) continue;
+    if (!read && !may_pass(read.error())) return fail(read.error());
+    const Instant now = cli_.clock.now();
+    if (!lost_since_)
+      cli_.terminal.note(fmt::format("--- {} does not respond; the job continues, connecting again ---\n",
+                                     client.address()));
+    // A silent job shows no row, but a connection that lasted has received keep-alives.
+    if (!lost_since_ || now - began > 2 * max_silence) lost_since_ = now;
+    if (now - *lost_since_ > time_for_reconnect)
+      return fail(
+          lost_error(id_, Error(Errc::node_unreachable, client.address() + " does not respond any more")));
+    if (!client.wait(pause_before_reconnect)) return fail(left_by_user());
+  }
+}
+
+Result<void> JobReader::read_log(NodeSession& session) {
+  P2PClient& client = session.client();
+  for (std::int64_t after = 0; !cli_.terminal.reader_has_gone();) {
+    client.set_timeout(session.timeout());  // for each page: a pager may take any time between them
+    const Result<Value> page = client.get(query(after).text());
+    if (!page && fall_back_to_lines(page.error())) continue;
+    if (!page) return fail(page.error());
+    for (const Value& row : (*page)["output"].as_array()) output_.show(row);
+    if ((*page)["output"].size() == 0 || (*page)["next"].is_null()) break;
+    after = (*page)["next"].get<std::int64_t>();
+  }
+  return {};
+}
+
+/// After Ctrl-C: ends the job and shows the rest. A second Ctrl-C leaves at once.
+int cancel_and_finish(const Invocation& args, CliContext& cli, const std::string& job, JobReader& reader) {
+  cli.terminal.err(fmt::format("cancelling job {}; Ctrl-C again leaves at once\n", job));
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
+  const Result<Value> cancelled =
+      session ? (*session)->client().remove(job_path(job)) : fail(session.error());
+  const Result<Value> end = cancelled ? reader.follow(**session) : cancelled;
+  if (!end) (void)reader.output().abort(end.error());
+  if (!cancelled) cli.terminal.err("the job may still be running: p2p_admin jobs cancel " + job + '\n');
+  if (end && !end->is_null()) reader.output().finish(*end);
+  return exit_interrupted;
+}
+
+/// `| head`: the job continues without its reader. A short one can still give its exit status.
+int leave_without_reader(const Invocation& args, CliContext& cli, const std::string& id) {
+  constexpr std::chrono::seconds time_for_end{1};
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
+  const Value job = session ? await_job((*session)->client(), id, time_for_end).value_or(Value()) : Value();
+  if (job.is_null() || job["status"] == Value("running"))
+    cli.terminal.err(fmt::format(
+        "the output was closed before the job ended; its result: p2p_admin jobs attach {}\n", id));
+  if (job_failure_lines(job).empty()) return 0;
+  cli.terminal.err(job_summary_text(job));
+  return exit_partial;
 }
 
 }  // namespace
 
 std::string job_path(std::string_view job) { return "/jobs/" + percent_encoded(job); }
 
-int exit_code_of_job(const Value& job) { return job["status"] == Value("done") ? 0 : exit_partial; }
+Result<void> check_raw_view(const Invocation& args, const CliContext& cli, const Value& job) {
+  if (!args.has("raw")) return {};
+  if (args.has("group") || is_machine_readable(cli.output))
+    return fail(Errc::invalid_params, "--raw: cannot be combined with --group, or with JSON or YAML output");
+  if (const std::size_t count = job["nodes"].size(); count != 1)
+    return fail(Errc::invalid_params, fmt::format("--raw: needs exactly one node, not {}", count),
+                Value{{"hint", "p2p_admin run --node NAME --raw -- COMMAND"}});
+  const Value& node = job["nodes"][0];
+  if (node["protocol_level"].get<int>(1) >= 2 || node["was_off"] == Value(true)) return {};
+  return fail(Errc::invalid_params,
+              fmt::format("--raw: {} is unknown or runs an earlier release, which sends only lines of text",
+                          cell_text(node["node_id"])));
+}
 
-Result<Value> follow_job(CliContext& cli, NodeSession& session, const std::string& job, JobOutput& output) {
-  P2PClient& client = session.client();
-  client.set_timeout({});
-  session.cancel_without_reader(cli.terminal);
-  Value end;
-  std::optional<Error> failure;
-  for (int tries = 0; tries <= max_reconnects; ++tries) {
-    QueryBuilder query(job_path(job) + "/output");
-    query.add("follow", "1").add("after", std::to_string(output.position()));
-    const ClientRequest request{.target = query.text(),
-                                .headers = fmt::format("Accept: {}\r\n", job_rows_type)};
-    const Result<ClientResponse> response = client.stream(request, job_rows_type, [&](std::string_view line) {
-      if (line.empty()) return true;
-      Result<Value> row = parse_response_body(line);
-      if (!row || row->find("end") != nullptr)
-        return true;  // of the stream: the node stops, the token has expired
-      if (tries > 0) cli.terminal.note("--- connected again ---\n");
-      tries = 0;
-      if (const Value& why = (*row)["error"]; why.is_string() && row->find("node_id") == nullptr)
-        failure =
-            Error(Errc::node_unreachable, "the node that keeps the job does not respond: " + why.as_string());
-      if (const Value& ended = (*row)["job"]; ended.is_object()) end = ended;
-      output.show(*std::move(row));
-      return !cli.terminal.reader_has_gone();
-    });
-    if (!end.is_null() || cli.terminal.reader_has_gone()) return end;
-    if (client.cancelled()) return fail(left_by_user());
-    if (failure) return fail(lost_error(job, *failure));
-    if (response && response->status >= 400) return fail(parse_response(*response, client.address()).error());
-    if (!response && response.error().code() != Errc::node_unreachable)
-      return fail(lost_error(job, response.error()));
-    if (tries == 0)
-      cli.terminal.note(
-          fmt::format("--- {} does not respond; the job goes on, connecting again ---\n", client.address()));
-    if (!client.wait(pause_before_reconnect)) return fail(left_by_user());
+Result<Value> await_job(P2PClient& client, const std::string& job, std::chrono::milliseconds longest) {
+  constexpr std::chrono::milliseconds interval{50};
+  const Instant until = client.loop().clock().now() + longest;
+  while (true) {
+    Result<Value> document = client.get(job_path(job));
+    if (!document || (*document)["status"] != Value("running") || client.loop().clock().now() >= until)
+      return document;
+    if (!client.wait(interval)) return fail(left_by_user());
   }
-  return fail(
-      lost_error(job, Error(Errc::node_unreachable, client.address() + " does not respond any more")));
+}
+
+Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& session, const Value& job,
+                       OnInterrupt on_interrupt) {
+  const std::string id = cell_text(job["job_id"]);
+  JobReader reader(args, cli, job);
+  const Result<Value> end = reader.follow(session);
+  if (cli.terminal.reader_has_gone()) return leave_without_reader(args, cli, id);
+  if (!end && session.client().cancelled()) {
+    if (on_interrupt == OnInterrupt::cancel_job) return cancel_and_finish(args, cli, id, reader);
+    cli.terminal.err(fmt::format("the job continues; to end it: p2p_admin jobs cancel {}\n", id));
+  }
+  if (!end) return reader.output().abort(end.error());
+  const bool is_complete = reader.output().finish(*end);
+  return is_complete && (*end)["status"] == Value("done") ? 0 : exit_partial;
+}
+
+Result<int> print_job_log(const Invocation& args, CliContext& cli, NodeSession& session, const Value& job) {
+  JobReader reader(args, cli, job);
+  if (auto read = reader.read_log(session); !read) return reader.output().abort(read.error());
+  return cli.terminal.reader_has_gone() || reader.output().finish(job) ? 0 : exit_partial;
 }
 
 }  // namespace p2p

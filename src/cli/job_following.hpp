@@ -1,5 +1,5 @@
-// Follows the output of a job until it ends, for `run` and `jobs attach`. When the connection is lost, the job goes on;
-// this connects again and reads on behind the last line.
+// Shows the output of a job, for `run` and `jobs`. When the connection is lost or goes silent, the job continues; this
+// connects again and resumes where it was.
 #pragma once
 
 #include "cli/job_output.hpp"
@@ -7,13 +7,23 @@
 
 namespace p2p {
 
-/// Prints the rows and returns the job's document at its end; null when the reader of stdout has gone. `cancelled` when
-/// Ctrl-C was pressed.
-[[nodiscard]] Result<Value> follow_job(CliContext& cli, NodeSession& session, const std::string& job,
-                                       JobOutput& output);
+enum class OnInterrupt { cancel_job, leave_job };
 
-/// 0 when the job has succeeded on all nodes, else 7.
-[[nodiscard]] int exit_code_of_job(const Value& job);
+/// Prints the output until the job ends, and then its summary. `job`: its document. Returns the exit status: 0 when the
+/// command succeeded on every node and all output was printed, else 7.
+[[nodiscard]] Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& session,
+                                     const Value& job, OnInterrupt on_interrupt);
+
+/// Prints the output so far. Returns 0, or 7 when some of it is missing.
+[[nodiscard]] Result<int> print_job_log(const Invocation& args, CliContext& cli, NodeSession& session,
+                                        const Value& job);
+
+/// invalid_params when --raw was given but cannot work with the other options, or for this job or plan.
+[[nodiscard]] Result<void> check_raw_view(const Invocation& args, const CliContext& cli, const Value& job);
+
+/// The job's document once it has ended, or as it is after `longest`.
+[[nodiscard]] Result<Value> await_job(P2PClient& client, const std::string& job,
+                                      std::chrono::milliseconds longest);
 
 [[nodiscard]] std::string job_path(std::string_view job);
 

@@ -3,185 +3,167 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <p2p/detail/base64.hpp>
 
-#include "base/log_line.hpp"
 #include "cli/cells.hpp"
+#include "cli/error_output.hpp"
+#include "cli/job_summary.hpp"
+#include "cli/job_text.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::size_t max_name_width = 30;
-constexpr std::size_t max_group_bytes = std::size_t{4} << 20;  // of one node, while outputs are compared
-constexpr std::size_t max_reasons = 20, max_named = 5;
-constexpr Colour node_colours[] = {Colour::cyan, Colour::green, Colour::yellow, Colour::blue,
-                                   Colour::magenta};
+/// A crash of the job's node can lose the end of its log, which it then writes again at other positions.
+constexpr std::int64_t rewind_bytes = std::int64_t{8} << 20;
 
-bool is_final_byte(char c) { return c >= '@' && c <= '~'; }
-
-/// The length of the escape sequence at the start of `text`, which begins with ESC.
-std::size_t sequence_length(std::string_view text) {
-  if (text.size() < 2) return text.size();
-  if (text[1] == '[') {  // colours, cursor
-    const auto end = std::ranges::find_if(text.substr(2), is_final_byte);
-    return static_cast<std::size_t>(end - text.begin()) + (end == text.end() ? 0 : 1);
-  }
-  if (text[1] == ']') {  // titles, links: until BEL or ESC backslash
-    const std::size_t bell = text.find('\a'), escape = text.find("\x1b\\", 2);
-    const std::size_t end =
-        std::min(bell == text.npos ? bell : bell + 1, escape == text.npos ? escape : escape + 2);
-    return std::min(end, text.size());
-  }
-  return 2;
+OutputSource source_of(const Value& row) {
+  return {row["node_id"].get<std::string>(), row["stream"] == Value("stderr")};
 }
 
-std::string reason_of(const Value& node) {
-  std::string text;
-  if (const Value& error = node["error"]; error.is_string())
-    text = job_line_text(first_line(error.as_string()));
-  if (const Value& code = node["return_code"]; code.kind() == Value::Kind::integer) {
-    const std::string how = code.as_int() < 0 ? fmt::format("ended by signal {}", -code.as_int())
-                                              : fmt::format("exit code {}", code.as_int());
-    text += (text.empty() ? "" : ", ") + how;
-  }
-  if (const Value& last = node["last_line"]; last.is_string() && node["status"] == Value("failed"))
-    text += ": " + cut_to(job_line_text(last.as_string()), 200);
-  return text.empty() ? cell_text(node["status"]) : text;
+std::string_view without_return(std::string_view line) {
+  return line.ends_with('\r') ? line.substr(0, line.size() - 1) : line;
 }
 
-std::string text_at(const Value& row, const char* member) {
-  const Value& value = row[member];
-  return value.is_string() ? value.as_string() : std::string();
+/// The length of `bytes` without their last character if that has several bytes, since it may be incomplete.
+std::size_t before_last_character(std::string_view bytes) {
+  constexpr std::size_t longest = 4;
+  for (std::size_t back = 1; back <= std::min(longest, bytes.size()); ++back)
+    if (static_cast<unsigned char>(bytes[bytes.size() - back]) >= 0xC0) return bytes.size() - back;
+  return bytes.size();
 }
 
 }  // namespace
 
-std::string job_line_text(std::string_view text) {
-  while (text.ends_with('\r')) text.remove_suffix(1);
-  text.remove_prefix(text.rfind('\r') + 1);  // npos + 1 is 0
-  std::string plain;
-  while (!text.empty()) {
-    if (text.front() == '\x1b') {
-      text.remove_prefix(sequence_length(text));
-      continue;
-    }
-    if (text.front() == '\t') {
-      plain += '\t';
-      text.remove_prefix(1);
-      continue;
-    }
-    const std::size_t next = std::min(text.find_first_of("\x1b\t"), text.size());
-    plain += escape_control(text.substr(0, next));
-    text.remove_prefix(next);
+JobOutput::JobOutput(CliContext& cli, const Value& job, JobView view)
+    : cli_(cli), view_(view), job_(job), printer_(cli, job, view == JobView::groups) {}
+
+std::int64_t JobOutput::resume_position() const noexcept {
+  return has_chunks_ ? position_ - std::min(position_, rewind_bytes) : position_;
+}
+
+void JobOutput::show(const Value& row) {
+  position_ = row["position"].get<std::int64_t>(position_);
+  if (row["data"].is_string())
+    show_chunk(row);
+  else if (row["text"].is_string() && position_ > furthest_position_)
+    show_text(row);
+  else if (row["node"].is_object())
+    show_state(row);
+  furthest_position_ = std::max(furthest_position_, position_);
+}
+
+void JobOutput::show_chunk(const Value& row) {
+  has_chunks_ = true;
+  const OutputSource source = source_of(row);
+  NodeOutput& output = outputs_[source.node];
+  const auto offset = row["offset"].get<std::uint64_t>();
+  bytes_.clear();
+  if (!detail::append_from_base64(row["data"].as_string(), bytes_)) return;  // the next offset shows the gap
+  if (offset + bytes_.size() <= output.offset) return;
+  if (offset > output.offset) {
+    output.missing += offset - output.offset;
+    end_lines(source.node, output);
   }
-  return plain;
+  const std::size_t skipped = output.offset - std::min(output.offset, offset);
+  const std::string_view bytes = std::string_view(bytes_).substr(skipped);
+  output.offset = offset + bytes_.size();
+  if (view_ == JobView::raw) return source.is_stderr ? cli_.terminal.err(bytes) : cli_.terminal.out(bytes);
+  printer_.set_source(source);
+  show_lines(bytes, row, skipped, output.unfinished[source.is_stderr ? 1 : 0]);
+  printer_.flush();
 }
 
-std::string joined_nodes(const std::vector<std::string>& nodes, std::size_t most) {
+void JobOutput::show_lines(std::string_view bytes, const Value& row, std::size_t skipped,
+                           std::string& unfinished) {
+  const bool is_plain = is_plain_ascii(bytes), continues = row["continues"] == Value(true);
+  std::int64_t position = row["start"].get<std::int64_t>() + static_cast<std::int64_t>(skipped);
+  while (!bytes.empty()) {
+    const std::string_view line = bytes.substr(0, bytes.find('\n'));
+    if (line.size() == bytes.size() && continues) break;
+    bytes.remove_prefix(std::min(bytes.size(), line.size() + 1));
+    position = bytes.empty() ? position_ : position + static_cast<std::int64_t>(line.size() + 1);
+    if (unfinished.empty())
+      printer_.add_line({without_return(line), position, is_plain});
+    else
+      printer_.add_line({without_return(std::exchange(unfinished, {}).append(line)), position});
+  }
+  unfinished += bytes;
+  if (unfinished.size() <= max_line_bytes) return;
+  const std::size_t size = before_last_character(unfinished);
+  printer_.add_line(
+      {.text = std::string_view(unfinished).substr(0, size), .position = position_, .continues = true});
+  unfinished.erase(0, size);
+}
+
+void JobOutput::end_lines(const std::string& node, NodeOutput& output) {
+  for (const bool is_stderr : {false, true}) {
+    const std::string line = std::exchange(output.unfinished[is_stderr ? 1 : 0], {});
+    if (line.empty()) continue;
+    printer_.set_source({node, is_stderr});
+    printer_.add_line({line, position_});
+  }
+  printer_.flush();
+}
+
+/// A notice, or a line from a node of an earlier release.
+void JobOutput::show_text(const Value& row) {
+  const bool is_gap = row.find("dropped") != nullptr;
+  has_gap_ = has_gap_ || is_gap;
+  if (is_gap || row.find("notice") != nullptr) return printer_.add_row(row);
+  printer_.set_source(source_of(row));
+  printer_.add_line(
+      {.text = row["text"].as_string(), .position = position_, .continues = row["continues"] == Value(true)});
+  printer_.flush();
+}
+
+void JobOutput::show_state(const Value& row) {
+  std::vector<Value>& shown = outputs_[row["node"]["node_id"].get<std::string>()].states;
+  if (std::ranges::find(shown, row) != shown.end()) return;
+  shown.push_back(row);
+  printer_.add_row(row);
+}
+
+/// The totals of a node that still runs may be ahead of the log.
+std::string JobOutput::missing_text(const Value& job) {
   std::string text;
-  const std::size_t shown = nodes.size() <= most + 1 ? nodes.size() : most;
-  for (std::size_t i = 0; i < shown; ++i) text += (i > 0 ? ", " : "") + escape_control(nodes[i]);
-  return shown == nodes.size() ? text : fmt::format("{} and {} more", text, nodes.size() - shown);
-}
-
-std::string job_summary_text(const Value& job) {
-  std::map<std::string, std::size_t> counts;
-  std::vector<std::pair<std::string, std::vector<std::string>>> reasons;  // in the order of the nodes
   const Value& nodes = job["nodes"];
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    const std::string status = text_at(nodes[i], "status");
-    ++counts[status];
-    if (status != "failed" && status != "unreachable") continue;
-    const std::string reason = reason_of(nodes[i]);
-    auto same = std::ranges::find(reasons, reason, &decltype(reasons)::value_type::first);
-    if (same == reasons.end()) same = reasons.insert(same, {reason, {}});
-    same->second.push_back(text_at(nodes[i], "node_id"));
+    const std::string name = cell_text(nodes[i]["node_id"]);
+    const NodeOutput& output = outputs_[name];
+    const bool is_counted =
+        job["status"] != Value("running") && nodes[i]["may_still_run"] != Value(true) && !expects_lines_;
+    const std::uint64_t total = is_counted ? nodes[i]["output_bytes"].get<std::uint64_t>() : 0;
+    const std::uint64_t missing = output.missing + total - std::min(total, output.offset);
+    if (missing > 0) text += fmt::format("  {}: {} missing\n", name, quantity(missing, "byte"));
   }
-  std::string text = fmt::format("{} of {} ok", counts["done"], nodes.size());
-  for (const auto& [status, word] : {std::pair{"failed", "failed"},
-                                     {"unreachable", "unreachable"},
-                                     {"cancelled", "cancelled"},
-                                     {"skipped", "not begun"},
-                                     {"running", "still running"},
-                                     {"waiting", "waiting"}})
-    if (const std::size_t count = counts[status]; count > 0) text += fmt::format(", {} {}", count, word);
-  text += '\n';
-  for (std::size_t i = 0; i < std::min(reasons.size(), max_reasons); ++i)
-    text += fmt::format("  {}: {}\n", joined_nodes(reasons[i].second, max_named), reasons[i].first);
-  if (reasons.size() > max_reasons)
-    text += fmt::format("  and {} other reasons\n", reasons.size() - max_reasons);
   return text;
 }
 
-JobOutput::JobOutput(CliContext& cli, const Value& job, bool groups) : cli_(cli), groups_(groups) {
-  const Value& nodes = job["nodes"];
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    nodes_.push_back(text_at(nodes[i], "node_id"));
-    width_ = std::clamp(text_width(escape_control(nodes_.back())), width_, std::max(width_, max_name_width));
+bool JobOutput::finish(Value job) {
+  for (auto& [node, output] : outputs_) end_lines(node, output);
+  std::string missing = missing_text(job);
+  bool is_complete = missing.empty() && !has_gap_;
+  job.set("output_complete", is_complete);
+  if (auto printed = printer_.finish(Value{{"job", job}}); !printed) {
+    missing += "  " + printed.error().message() + '\n';
+    is_complete = false;
   }
+  const std::string summary = job_summary_text(job);
+  if (!job_failure_lines(job).empty())
+    cli_.terminal.err(summary);
+  else if (!is_machine_readable(cli_.output))
+    cli_.terminal.note(summary);
+  if (!is_complete) cli_.terminal.err("error: the output is incomplete\n" + missing);
+  return is_complete;
 }
 
-std::string JobOutput::label(const std::string& node, bool is_stderr) {
-  const auto at = static_cast<std::size_t>(std::ranges::find(nodes_, node) - nodes_.begin());
-  const std::string name = escape_control(node);
-  const std::string padded = name + std::string(width_ - std::min(width_, text_width(name)), ' ');
-  const Colour colour = node_colours[at % std::size(node_colours)];
-  return (is_stderr ? cli_.terminal.paint_err(colour, padded) : cli_.terminal.paint_out(colour, padded)) +
-         " | ";
-}
-
-void JobOutput::show(Value row) {
-  if (const Value& position = row["position"]; position.kind() == Value::Kind::integer)
-    position_ = position.as_int();
-  if (cli_.output == OutputFormat::ndjson) return print_document(cli_.terminal, OutputFormat::ndjson, row);
-  if (row.find("text") == nullptr) return;
-  if (is_machine_readable(cli_.output)) {
-    rows_.push_back(std::move(row));
-    return;
-  }
-  const std::string node = text_at(row, "node_id"), line = job_line_text(text_at(row, "text")) + '\n';
-  const bool is_stderr = row["stream"] == Value("stderr");
-  if (groups_) {
-    NodeOutput& output = outputs_[node];
-    output.is_cut = output.is_cut || output.text.size() > max_group_bytes;
-    if (!output.is_cut) output.text += line;
-  } else if (is_stderr) {
-    cli_.terminal.err(label(node, true) + line);
-  } else {
-    cli_.terminal.out(label(node, false) + line);
-  }
-}
-
-void JobOutput::print_groups(const Value& job) {
-  std::vector<std::pair<std::string, std::vector<std::string>>> groups;
-  const Value& nodes = job["nodes"];
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    const std::string node = text_at(nodes[i], "node_id"), status = text_at(nodes[i], "status");
-    NodeOutput& output = outputs_[node];
-    if (output.text.empty() && status != "done") continue;  // the summary names it
-    if (output.is_cut)
-      output.text += "... the rest is in: p2p_admin jobs log " + text_at(job, "job_id") + '\n';
-    auto same = std::ranges::find(groups, output.text, &decltype(groups)::value_type::first);
-    if (same == groups.end()) same = groups.insert(same, {output.text, {}});
-    same->second.push_back(node);
-  }
-  std::ranges::sort(groups, [](const auto& a, const auto& b) {
-    return a.second.size() == b.second.size() ? a.second < b.second : a.second.size() > b.second.size();
-  });
-  for (const auto& [text, names] : groups) {
-    const std::string head =
-        fmt::format("{}: {}", quantity(names.size(), "node"),
-                    joined_nodes(names, cli_.terminal.info().out_is_terminal ? 20 : names.size()));
-    cli_.terminal.out(cli_.terminal.paint_out(Colour::bold, head) + '\n' +
-                      (text.empty() ? "(no output)\n" : text));
-  }
-}
-
-void JobOutput::finish(const Value& job) {
-  if (cli_.output == OutputFormat::ndjson) return;
-  if (is_machine_readable(cli_.output))
-    return print_document(cli_.terminal, cli_.output, Value{{"job", job}, {"output", std::move(rows_)}});
-  if (groups_) print_groups(job);
-  cli_.terminal.note(job_summary_text(job));
+int JobOutput::abort(const Error& error) {
+  for (auto& [node, output] : outputs_) end_lines(node, output);
+  if (is_machine_readable(cli_.output) && !printer_.has_open_document())
+    return print_error(cli_.terminal, cli_.output, error);
+  (void)printer_.finish(error_document(error).set("job", Value(job_).set("output_complete", false)));
+  return is_machine_readable(cli_.output) ? exit_code_of(error)
+                                          : print_error(cli_.terminal, cli_.output, error);
 }
 
 }  // namespace p2p

@@ -1,57 +1,64 @@
-// JobOutput: prints what a job prints on its nodes: line by line with the node in front, or equal outputs once.
+// JobOutput: takes the rows of GET /jobs/{id}/output, joins chunks into lines for JobPrinter or writes their exact bytes, and
+// checks that nothing is missing.
 //
-//   web-1 | active
-//   db-1  | inactive
-//
-// Text of the nodes cannot control the terminal: escape sequences are left out, other control characters escaped.
+// Every chunk has its offset in the output of its node, and the job's document has the totals. So a repeated chunk is
+// skipped and a gap is noticed, wherever between the command and this program it arose.
 #pragma once
 
+#include <array>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
 
-#include "cli/cli_context.hpp"
+#include "cli/job_printer.hpp"
 
 namespace p2p {
 
+enum class JobView { lines, groups, raw };
+
 class JobOutput {
  public:
+  /// A longer line is printed in pieces. That shows only when other output comes between them, or as `continues` in JSON.
+  static constexpr std::size_t max_line_bytes = std::size_t{16} << 20;
+
   /// `job`: its document.
-  JobOutput(CliContext& cli, const Value& job, bool groups);
+  JobOutput(CliContext& cli, const Value& job, JobView view);
 
-  /// A row of GET /jobs/{id}/output.
-  void show(Value row);
-  /// After the last row. `job`: the document at its end, or as it is now. With -o json prints it all.
-  void finish(const Value& job);
+  void show(const Value& row);
+  /// The rows will be lines although the job has chunks, so bytes cannot be counted. Gaps still have their rows.
+  void expect_lines() noexcept { expects_lines_ = true; }
+  /// After the last row; prints the summary. `job`: the document at its end, or as it is now. Returns whether all of the
+  /// output was printed.
+  bool finish(Value job);
+  /// The rest of the output cannot be read. Prints what has come and the error, and returns the exit status.
+  [[nodiscard]] int abort(const Error& error);
 
-  /// The position of the last row, to read on behind it.
-  [[nodiscard]] std::int64_t position() const noexcept { return position_; }
+  /// Where to continue after a broken connection.
+  [[nodiscard]] std::int64_t resume_position() const noexcept;
 
  private:
   struct NodeOutput {
-    std::string text;
-    bool is_cut = false;
+    std::uint64_t offset = 0, missing = 0;
+    std::array<std::string, 2> unfinished;  // the last lines of stdout and stderr
+    std::vector<Value> states;              // rows that were shown
   };
 
-  [[nodiscard]] std::string label(const std::string& node, bool is_stderr);
-  void print_groups(const Value& job);
+  void show_chunk(const Value& row);
+  void show_lines(std::string_view bytes, const Value& row, std::size_t skipped, std::string& unfinished);
+  void show_text(const Value& row);
+  void show_state(const Value& row);
+  void end_lines(const std::string& node, NodeOutput& output);
+  [[nodiscard]] std::string missing_text(const Value& job);
 
   CliContext& cli_;
-  const bool groups_;
-  std::vector<std::string> nodes_;  // their order gives the colours
-  std::size_t width_ = 0;           // of the names
+  const JobView view_;
+  const Value job_;
+  JobPrinter printer_;
   std::map<std::string, NodeOutput> outputs_;
-  Value rows_ = Value::array();  // for -o json and yaml
-  std::int64_t position_ = 0;
+  std::string bytes_;  // of the present chunk
+  std::int64_t position_ = 0, furthest_position_ = 0;
+  bool has_chunks_ = false, has_gap_ = false, expects_lines_ = false;
 };
-
-/// One line of a node as it may be printed: "\rloading 10%\rdone" is "done".
-[[nodiscard]] std::string job_line_text(std::string_view text);
-
-/// "2 of 3 ok, 1 failed", and below it who has not succeeded and why; nodes with the same reason share a line.
-[[nodiscard]] std::string job_summary_text(const Value& job);
-
-/// "web-1, web-2 and 98 more"
-[[nodiscard]] std::string joined_nodes(const std::vector<std::string>& nodes, std::size_t most);
 
 }  // namespace p2p

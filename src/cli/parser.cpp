@@ -328,6 +328,7 @@ std::optional<ParsedCommandLine> parse_run(const std::vector<std::string>& typed
   std::vector<std::string> command = args.values_of("COMMAND");
   command.insert(command.end(), dashes + 1, typed.end());
   args.set_values("COMMAND", std::move(command));
+  find_options_in_command(typed, result);
   return result;
 }
 
@@ -354,6 +355,7 @@ ParsedCommandLine parse_command_line(const std::vector<std::string>& typed) {
   }
   find_unquoted_command(words, result);
   find_undivided_command(typed, result);
+  find_options_in_command(typed, result);
   check_required_arguments(result);
   return result;
 }

@@ -14,6 +14,7 @@ namespace p2p {
 struct ParsedCommandLine {
   Invocation invocation;
   std::optional<Error> error;  ///< invalid_params with a hint: exit 2
+  std::string warning;         ///< about a line that is run as it always was, but may not mean that
 };
 
 /// `words` without the program's name.

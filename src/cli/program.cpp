@@ -94,8 +94,9 @@ int run_program(const std::vector<std::string>& words, CliContext& cli) {
   if (auto prepared = apply_common_options(result.invocation, cli); !prepared && !result.error)
     result.error = prepared.error();
   if (result.error) return print_error(cli.terminal, cli.output, *result.error);
+  cli.terminal.err(result.warning);
   const Result<int> code = run_command(result.invocation, cli);
-  if (cli.terminal.reader_has_gone()) return 0;
+  if (cli.terminal.reader_has_gone()) return code == exit_partial ? exit_partial : 0;
   if (const int error_number = cli.terminal.out_error(); error_number != 0)
     return print_error(
         cli.terminal, OutputFormat::table,

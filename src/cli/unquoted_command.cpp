@@ -1,6 +1,7 @@
 #include "cli/unquoted_command.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "cli/commands.hpp"
 #include "model/method_path.hpp"
@@ -42,6 +43,26 @@ bool is_long_option_of(const Command& command, const std::string& word) {
 
 bool is_selector(const std::string& word) {
   return word == "--node" || word == "--role" || word == "--tag" || word == "--service";
+}
+
+/// The option of `command` that the word begins with: "--batch=2", "-y", "-ojson". Null for other words.
+const Option* option_in(const Command& command, std::string_view word) {
+  if (word.size() < 2 || !word.starts_with('-')) return nullptr;
+  for (const Option* option : options_of(command)) {
+    const bool is_it = word.starts_with("--") ? option->key() == word.substr(2, word.find('=') - 2)
+                                              : option->names.starts_with(word.substr(0, 2));
+    if (is_it) return option;
+  }
+  return nullptr;
+}
+
+bool takes_next_word(const Command& command, std::string_view word) {
+  if (word.starts_with("--")) return !word.contains('=') && !option_in(command, word)->is_flag();
+  for (std::size_t at = 1; at < word.size(); ++at) {  // -qo json
+    const Option* option = option_in(command, std::string{'-', word[at]});
+    if (option != nullptr && !option->is_flag()) return at + 1 == word.size();
+  }
+  return false;
 }
 
 }  // namespace
@@ -100,6 +121,37 @@ void find_undivided_command(const CommandWords& words, ParsedCommandLine& line) 
       args.help ? "-h asks for the help of run, not of " + command.front() : line.error->message();
   args.help = false;
   line.error = Error(Errc::invalid_params, message, Value{{"hint", quoted_line(corrected)}});
+}
+
+void find_options_in_command(const CommandWords& words, ParsedCommandLine& line) {
+  const Invocation& args = line.invocation;
+  if (line.error || args.command == nullptr || args.command->name != "run") return;
+  auto first = words.end(), option = words.end(), word = words.begin();
+  bool is_after_verb = false, is_inside = false;
+  for (; word < words.end() && *word != "--"; ++word) {
+    if (option_in(*args.command, *word) != nullptr) {
+      if (first != words.end() && option == words.end()) option = word;
+      if (takes_next_word(*args.command, *word) && word + 1 != words.end()) ++word;
+    } else if (std::exchange(is_after_verb, true)) {
+      first = std::min(first, word);
+      is_inside = option != words.end();
+    }
+  }
+  const bool has_more = words.end() - word > 1;
+  if (first == words.end() || (option == words.end() && !has_more)) return;
+  CommandWords corrected = words;
+  corrected.insert(corrected.begin() + (first - words.begin()), "--");
+  if (option != words.end() && (is_inside || has_more))
+    line.error = Error(
+        Errc::invalid_params,
+        *option +
+            " stands between the words of the command, but would be taken as an option of run; nothing was "
+            "run",
+        Value{{"hint", "write options of run first, and the command after --: " + quoted_line(corrected)}});
+  else
+    line.warning = "warning: " + (option == words.end() ? "--" : *option) +
+                   " was taken by run and is not passed to " + *first +
+                   "\nhint:  to pass it: " + quoted_line(corrected) + '\n';
 }
 
 std::string line_with_run(const CommandWords& words) {

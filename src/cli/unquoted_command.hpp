@@ -23,6 +23,10 @@ void find_unquoted_command(const std::vector<std::string>& words, ParsedCommandL
 /// `run df -h` without `--`, where -h would be taken for an option of `run`: sets an error with the line to type.
 void find_undivided_command(const std::vector<std::string>& words, ParsedCommandLine& line);
 
+/// `run apt-get -y upgrade`, where -y would be taken for --yes: sets an error for an option of ours between the words of the
+/// command, and a warning for one after them.
+void find_options_in_command(const std::vector<std::string>& words, ParsedCommandLine& line);
+
 /// What other tools call `exec`, `ssh` or `cmd.run`, as the line with `run` that does it here; else empty.
 [[nodiscard]] std::string line_with_run(const std::vector<std::string>& words);
 

@@ -1,14 +1,20 @@
 // jobs: ls, attach, cancel and log: what `run` has started, on whichever node.
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "cli/confirmation.hpp"
 #include "cli/error_output.hpp"
 #include "cli/job_following.hpp"
+#include "cli/job_lookup.hpp"
+#include "cli/job_summary.hpp"
 #include "cli/lists.hpp"
 #include "cli/verbs/verbs.hpp"
 
 namespace p2p {
 namespace {
+
+constexpr std::int64_t max_listed_jobs = 1000;  // of GET /jobs
 
 constexpr Column job_columns[] = {
     {.title = "JOB", .member = "job_id"},
@@ -16,6 +22,7 @@ constexpr Column job_columns[] = {
     {.title = "NODES", .member = "total_count", .cell = Cell::count},
     {.title = "OK", .member = "success_count", .cell = Cell::count},
     {.title = "FAILED", .member = "failed_count", .cell = Cell::count},
+    {.title = "UNKNOWN", .member = "unknown_count", .cell = Cell::count, .wide = true},
     {.title = "BY", .member = "by", .drop_order = 1},
     {.title = "STARTED", .member = "started_at", .cell = Cell::ago},
     {.title = "ENDED", .member = "ended_at", .cell = Cell::ago, .wide = true},
@@ -34,20 +41,6 @@ constexpr ListLayout job_list{.member = "jobs",
                               .row_note = nullptr,
                               .paged = false};
 
-/// The whole id for its first letters.
-Result<std::string> find_job_id(P2PClient& client, const std::string& typed) {
-  if (typed.contains('-')) return typed;
-  const Result<Value> document = client.get("/jobs?limit=1000");
-  if (!document) return fail(document.error());
-  std::vector<std::string> matches;
-  for (const Value& job : (*document)["jobs"].as_array())
-    if (const std::string id = cell_text(job["job_id"]); id.starts_with(typed)) matches.push_back(id);
-  if (matches.size() == 1) return matches.front();
-  if (matches.empty()) return fail(Errc::not_found, "no job " + typed, Value{{"hint", "p2p_admin jobs"}});
-  return fail(Errc::invalid_params, fmt::format("{} jobs begin with {}", matches.size(), typed),
-              Value{{"cause", joined_nodes(matches, 5)}, {"hint", "type more of the id"}});
-}
-
 struct OpenJob {
   std::unique_ptr<NodeSession> session;
   std::string id;
@@ -64,32 +57,56 @@ Result<OpenJob> open_job(const Invocation& args, CliContext& cli) {
   return OpenJob{*std::move(session), *std::move(id), *std::move(document)};
 }
 
+/// The nodes on which the command may still be running.
+std::vector<std::string> unconfirmed_nodes(const Value& job) {
+  std::vector<std::string> names;
+  for (const Value& node : job["nodes"].as_array())
+    if (node["status"] == Value("running") || node["may_still_run"] == Value(true))
+      names.push_back(cell_text(node["node_id"]));
+  return names;
+}
+
+/// Cancels the job, and waits a while for its nodes to confirm.
+Result<Value> cancel_and_wait(const OpenJob& job) {
+  constexpr std::chrono::milliseconds time_for_nodes{10'000};  // a command gets SIGKILL 2 s after SIGTERM
+  P2PClient& client = job.session->client();
+  if (Result<Value> cancelled = client.remove(job_path(job.id)); !cancelled) return cancelled;
+  return await_job(client, job.id,
+                   std::min(time_for_nodes, client.time_left().value_or(2 * time_for_nodes) / 2));
+}
+
+void note_missing_jobs(CliContext& cli, const Value& document) {
+  std::vector<std::string> silent;
+  for (const Value& node : document["nodes"].as_array())
+    if (node["outcome"] != Value("ok"))
+      silent.push_back(fmt::format("{} ({})", cell_text(node["node_id"]), cell_text(node["outcome"])));
+  if (!silent.empty())
+    cli.terminal.err(fmt::format("not included: the jobs that are kept by {}\n", joined_nodes(silent)));
+  const std::size_t shown = document["jobs"].size(), total = document["total"].get<std::size_t>();
+  if (total > shown)
+    cli.terminal.err(fmt::format("not shown: {}; use --limit {}\n", quantity(total - shown, "older job"),
+                                 std::min<std::size_t>(total, max_listed_jobs)));
+}
+
 }  // namespace
 
 Result<int> list_jobs(const Invocation& args, CliContext& cli) {
+  const Result<std::int64_t> limit = args.number("limit", 100, 1, max_listed_jobs);
+  if (!limit) return fail(limit.error());
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
-  const Result<Value> document = (*session)->client().get("/jobs");
+  const Result<Value> document = (*session)->client().get("/jobs?limit=" + std::to_string(*limit));
   if (!document) return fail(document.error());
   print_list(cli, job_list, *document);
-  for (const Value& node : (*document)["nodes"].as_array())
-    if (node["outcome"] != Value("ok"))
-      cli.terminal.note(fmt::format("not included: the jobs that {} keeps ({})\n", cell_text(node["node_id"]),
-                                    cell_text(node["outcome"])));
+  note_missing_jobs(cli, *document);
   return 0;
 }
 
 Result<int> attach_job(const Invocation& args, CliContext& cli) {
   const Result<OpenJob> job = open_job(args, cli);
   if (!job) return fail(job.error());
-  JobOutput output(cli, job->document, args.has("group"));
-  const Result<Value> end = follow_job(cli, *job->session, job->id, output);
-  if (!end && job->session->client().cancelled() && !cli.terminal.reader_has_gone())
-    cli.terminal.err(fmt::format("the job goes on; to end it: p2p_admin jobs cancel {}\n", job->id));
-  if (!end) return fail(end.error());
-  if (end->is_null()) return 0;  // nobody reads on
-  output.finish(*end);
-  return exit_code_of_job(*end);
+  if (auto usable = check_raw_view(args, cli, job->document); !usable) return fail(usable.error());
+  return follow_job(args, cli, *job->session, job->document, OnInterrupt::leave_job);
 }
 
 Result<int> cancel_job(const Invocation& args, CliContext& cli) {
@@ -97,35 +114,32 @@ Result<int> cancel_job(const Invocation& args, CliContext& cli) {
   if (!job) return fail(job.error());
   if (auto agreed = confirm(args, cli, *job->session, "jobs cancel " + job->id); !agreed)
     return fail(agreed.error());
-  const Result<Value> cancelled = job->session->client().remove(job_path(job->id));
-  if (!cancelled) return fail(cancelled.error());
-  if (is_machine_readable(cli.output)) {
-    print_document(cli.terminal, cli.output, *cancelled);
-    return 0;
-  }
-  const bool had_ended = job->document["status"] != Value("running");
-  cli.terminal.out(
-      had_ended ? fmt::format("{} has ended already: {}\n", job->id, cell_text(job->document["status"]))
-                : fmt::format("{} is cancelled\n", job->id));
-  return 0;
+  const Result<Value> after = cancel_and_wait(*job);
+  if (!after) return fail(after.error());
+  const std::vector<std::string> unconfirmed = unconfirmed_nodes(*after);
+  const bool has_stopped_it =
+      job->document["status"] == Value("running") && (*after)["status"] != Value("done");
+  if (is_machine_readable(cli.output))
+    print_document(cli.terminal, cli.output, *after);
+  else if (unconfirmed.empty())
+    cli.terminal.out(has_stopped_it
+                         ? job->id + " is cancelled\n"
+                         : fmt::format("{} has ended already: {}\n", job->id, cell_text((*after)["status"])));
+  if (const Value& error = (*after)["write_error"]; error.is_string())
+    cli.terminal.err("warning: the cancel cannot be saved yet: " + cell_text(error) + '\n');
+  if (unconfirmed.empty()) return 0;
+  cli.terminal.err(fmt::format(
+      "{}: the cancel is not confirmed, and the command may still be running on {}; it is repeated "
+      "until it arrives\n",
+      job->id, joined_nodes(unconfirmed)));
+  return exit_partial;
 }
 
 Result<int> show_job_log(const Invocation& args, CliContext& cli) {
   const Result<OpenJob> job = open_job(args, cli);
   if (!job) return fail(job.error());
-  JobOutput output(cli, job->document, args.has("group"));
-  for (std::string after = "0";;) {
-    const Result<Value> page = job->session->client().get(job_path(job->id) + "/output?after=" + after);
-    if (!page) return fail(page.error());
-    for (const Value& row : (*page)["output"].as_array()) output.show(row);
-    const Value& next = (*page)["next"];
-    if ((*page)["output"].size() == 0 || next.kind() != Value::Kind::integer ||
-        cli.terminal.reader_has_gone())
-      break;
-    after = std::to_string(next.as_int());
-  }
-  output.finish(job->document);
-  return 0;
+  if (auto usable = check_raw_view(args, cli, job->document); !usable) return fail(usable.error());
+  return print_job_log(args, cli, *job->session, job->document);
 }
 
 }  // namespace p2p

@@ -33,6 +33,7 @@ Result<int> bench(const Invocation& args, CliContext& cli);
 Result<int> broadcast(const Invocation& args, CliContext& cli);
 Result<int> call(const Invocation& args, CliContext& cli);
 Result<int> run_job(const Invocation& args, CliContext& cli);    // run_job.cpp
+Result<int> retry_job(const Invocation& args, CliContext& cli);  // run_job.cpp
 Result<int> list_jobs(const Invocation& args, CliContext& cli);  // jobs.cpp, as the next three
 Result<int> attach_job(const Invocation& args, CliContext& cli);
 Result<int> cancel_job(const Invocation& args, CliContext& cli);

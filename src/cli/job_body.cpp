@@ -1,0 +1,152 @@
+#include "cli/job_body.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <p2p/detail/base64.hpp>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "base/log_line.hpp"
+#include "base/text_encoding.hpp"
+#include "base/utf8.hpp"
+#include "cli/broadcast_body.hpp"
+#include "cli/secret_file.hpp"
+#include "state/ownership.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_script_bytes = std::size_t{768} << 10;  // a request has at most 1 MiB
+
+bool is_shell_operator(std::string_view word) {
+  return word.find_first_of("|&;<>") != std::string_view::npos &&
+         word.find_first_not_of("|&;<>0123456789") == std::string_view::npos;
+}
+
+/// The words as one line for the shell: joined as ssh does it, or with --exec quoted so that they stay as they are.
+std::string command_line(const std::vector<std::string>& words, bool is_exact) {
+  std::string line = is_exact ? "exec" : "";
+  for (const std::string& word : words)
+    line += (line.empty() ? "" : " ") + (is_exact ? shell_quote(word) : word);
+  return line;
+}
+
+struct LineEndings {
+  std::size_t lf = 0, crlf = 0, cr = 0;
+};
+
+LineEndings count_line_endings(std::string_view text) {
+  LineEndings counts;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (text[at] == '\n') ++(at > 0 && text[at - 1] == '\r' ? counts.crlf : counts.lf);
+    if (text[at] == '\r' && text.substr(at, 2) != "\r\n") ++counts.cr;
+  }
+  return counts;
+}
+
+/// A single CR is a line end only in a text that has no others.
+std::string with_line_feeds(std::string text) {
+  if (!text.contains('\n')) std::ranges::replace(text, '\r', '\n');
+  std::string converted;
+  for (std::size_t at = 0; at < text.size(); ++at)
+    if (text.compare(at, 2, "\r\n") != 0) converted += text[at];
+  return converted;
+}
+
+Result<void> check_line_endings(const LineEndings& counts) {
+  const Value hint{
+      {"hint", "add --line-endings lf to convert them, or --line-endings keep to send the exact bytes"}};
+  if (counts.lf > 0 && counts.crlf > 0)
+    return fail(Errc::invalid_params,
+                fmt::format("--script: it has mixed line endings, {} CRLF and {} LF, and the shell takes a "
+                            "CR as part of a word",
+                            counts.crlf, counts.lf),
+                hint);
+  if (counts.cr > 0 && counts.lf + counts.crlf == 0)
+    return fail(Errc::invalid_params,
+                "--script: its line endings are CR, so the shell would read it as one line", hint);
+  return {};
+}
+
+Result<Value> what_runs(const Invocation& args, CliContext& cli) {
+  const std::vector<std::string>& words = args.all("COMMAND");
+  if (!std::ranges::all_of(words, is_utf8) || !is_utf8(args.text("dir")))
+    return fail(Errc::invalid_params,
+                "run: the command line is not valid UTF-8, so the nodes would get other bytes",
+                Value{{"hint", "put the command into a file and use --script"}});
+  if (args.has("script")) {
+    Result<std::string> script = read_file_or_stdin(args.text("script"), max_script_bytes);
+    Result<Value> members =
+        script ? script_members(*std::move(script), args.text("line-endings", "auto")) : fail(script.error());
+    if (members) members->set("arguments", Value(Array(words.begin(), words.end())));
+    return members;
+  }
+  if (words.empty())
+    return fail(Errc::invalid_params, "run: COMMAND is missing", Value{{"hint", "p2p_admin run -- uptime"}});
+  const std::string line = command_line(words, args.has("exec"));
+  if (const std::string* word = args.has("exec") ? nullptr : word_that_loses_quotes(words))
+    cli.terminal.err(
+        fmt::format("warning: {} loses its quotes: the shell of each node gets: {}\n"
+                    "hint:  add --exec to pass the arguments exactly, or quote the whole command\n",
+                    escape_control(shell_quote(*word)), escape_control(line)));
+  return Value{{"command", line}};
+}
+
+}  // namespace
+
+const std::string* word_that_loses_quotes(const std::vector<std::string>& words) {
+  if (words.size() < 2) return nullptr;
+  const auto found = std::ranges::find_if(words, [](const std::string& word) {
+    if (word.empty() || word.starts_with('#')) return true;
+    return word.find_first_of(" \t\n'\"\\$`*?|&;<>()") != std::string::npos && !is_shell_operator(word);
+  });
+  return found == words.end() ? nullptr : &*found;
+}
+
+Result<Value> script_members(std::string script, std::string_view line_endings) {
+  if (is_utf16(script)) return fail(Errc::invalid_params, "--script: the file " + encoding_error(script));
+  // What follows the text of a self-extracting script is an archive, in which nothing may change.
+  const bool is_exact = line_endings == "keep" || (line_endings == "auto" && script.contains('\0'));
+  if (!is_exact) {
+    script = std::string(without_byte_order_mark(script));
+    const LineEndings counts = count_line_endings(script);
+    if (auto checked = check_line_endings(counts); !checked && line_endings == "auto")
+      return fail(checked.error());
+    script = with_line_feeds(std::move(script));
+  }
+  // Nodes convert `script` from CRLF and drop its byte order mark; earlier releases know no other member.
+  const bool stays_as_text = is_utf8(script) && !script.contains('\0') && !script.contains("\r\n") &&
+                             without_byte_order_mark(script).size() == script.size();
+  if (stays_as_text) return Value{{"script", std::move(script)}};
+  return Value{{"script_base64", detail::to_base64(script)}};
+}
+
+bool warn_of_ignored_input(const Invocation& args, CliContext& cli) {
+  const std::string script = args.text("script");
+  int waiting = 0;
+  if (cli.terminal.info().in_is_terminal || script == "-" || script == "/dev/stdin" ||
+      ::ioctl(STDIN_FILENO, FIONREAD, &waiting) != 0 || waiting == 0)
+    return false;
+  cli.terminal.err("warning: standard input is ignored: the command reads an empty input on every node\n");
+  return true;
+}
+
+Result<Value> job_body(const Invocation& args, CliContext& cli) {
+  Result<Value> body = what_runs(args, cli);
+  if (!body) return body;
+  if (Value select = selectors_of(args); select.size() > 0) body->set("select", std::move(select));
+  if (args.has("batch")) body->set("batch", parse_amount(args.text("batch")));
+  // --batch implies --max-failures 0.
+  if (args.has("max-failures") || args.has("batch"))
+    body->set("max_failures", parse_amount(args.text("max-failures", "0")));
+  if (args.has("dir")) body->set("working_dir", args.text("dir"));
+  for (const auto& [key, member] : {std::pair{"timeout", "timeout_ms"}, {"batch-wait", "batch_wait_ms"}}) {
+    const auto span = args.duration(key, {});
+    if (!span) return fail(span.error());
+    if (args.has(key)) body->set(member, span->count());
+  }
+  return body;
+}
+
+}  // namespace p2p

@@ -1,0 +1,22 @@
+// What `run` and `jobs` say about a job as a whole: its plan, and in the end which nodes did not succeed and why.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+
+namespace p2p {
+
+/// "2 of 3 ok, 1 failed", and below it every node that has not succeeded and why; nodes with the same reason share a line.
+[[nodiscard]] std::string job_summary_text(const Value& job);
+/// Only the lines below the counts.
+[[nodiscard]] std::string job_failure_lines(const Value& job);
+
+/// For --dry-run; `plan` is the response of POST /jobs.
+[[nodiscard]] std::string job_plan_text(const Value& plan);
+
+/// "web-1, web-2 and 98 more"
+[[nodiscard]] std::string joined_nodes(const std::vector<std::string>& nodes, std::size_t most = SIZE_MAX);
+
+}  // namespace p2p
