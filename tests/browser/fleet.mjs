@@ -35,7 +35,7 @@ test('a command shows its output with the nodes, and who failed', async () => {
   await page.getByText('3 nodes: control, web-1, web-2').waitFor();
   assert.deepEqual(await faultsOf(page), []);
   job = new URL(page.url()).hash.slice(2).split('?')[0];
-  await button(page, 'Run again where it failed').click();
+  await button(page, 'Run again where it failed or did not run').click();
   await page.getByRole('button', { name: 'Run on 3 nodes' }).waitFor();
   assert.match(await page.getByLabel('Command', { exact: true }).inputValue(), /^echo same/);
   await close(page);

@@ -7,6 +7,7 @@ import { append } from './ring.ts';
 export interface JobNode {
   node_id: string;
   status: string;
+  outcome?: 'ok' | 'failed' | 'not_run' | 'unknown' | null;
   return_code: number | null;
   duration_ms: number;
   last_line: string | null;
@@ -24,6 +25,8 @@ export interface Job {
   success_count: number;
   failed_count: number;
   stopped_by: string | null;
+  output_complete?: boolean;
+  write_error?: string;
   nodes?: JobNode[];
 }
 export interface JobList {
@@ -35,6 +38,8 @@ export interface OutputLine {
   node_id: string;
   stream: 'stdout' | 'stderr';
   text: string;
+  /** Output is missing here. */
+  dropped?: number;
 }
 
 /** What a browser keeps of an output. For each node as much, so that equal outputs stay equal. */
@@ -42,26 +47,44 @@ export interface Output {
   lines: OutputLine[];
   ofNode: Map<string, string[]>;
   isCut: boolean;
+  hasGap: boolean;
+  /** Of all lines of each node, also those that are no longer kept here. */
+  hashes: Map<string, number>;
 }
-export const emptyOutput: Output = { lines: [], ofNode: new Map(), isCut: false };
+export const emptyOutput: Output = { lines: [], ofNode: new Map(), isCut: false, hasGap: false, hashes: new Map() };
 const mostLines = 5000;
 const mostOfNode = 1000;
 
+/** ECMA-48: control strings, control sequences and other escape sequences, in their 7-bit and 8-bit forms. */
+const escapeSequences = new RegExp(
+  ['(?:\x1b[\\]PX^_]|[\x90\x98\x9d-\x9f])[^\x07\x1b\x80-\x9f]*(?:\x07|\x1b\\\\|\x9c)', '(?:\x1b\\[|\x9b)[ -?]*[@-~]?', '\x1b[ -/]*[0-~]?', '[\x80-\x9f]'].join('|'),
+  'g',
+);
+
+/** FNV-1a. */
+function withHashOf(hash: number, line: OutputLine): number {
+  for (const character of `${line.text}\n`) hash = Math.imul(hash ^ character.codePointAt(0)!, 0x01000193);
+  return hash;
+}
+
 export function withLines(before: Output, added: OutputLine[]): Output {
   const ofNode = new Map(before.ofNode);
+  const hashes = new Map(before.hashes);
   let isCut = before.isCut || before.lines.length + added.length > mostLines;
   for (const [node, rows] of groupsBy(added, (line) => line.node_id)) {
+    if (node === '') continue; // a notice about the whole job
+    hashes.set(node, rows.reduce(withHashOf, hashes.get(node) ?? 0x811c9dc5));
     const known = ofNode.get(node) ?? [];
     isCut ||= known.length + rows.length > mostOfNode;
     ofNode.set(node, append(known, rows.map((line) => line.text), mostOfNode));
   }
-  return { lines: append(before.lines, added, mostLines), ofNode, isCut };
+  return { lines: append(before.lines, added, mostLines), ofNode, isCut, hashes, hasGap: before.hasGap || added.some((line) => line.dropped !== undefined) };
 }
 
 /** Nodes with the same output, the most frequent first. */
 export function equalOutputs(output: Output): { nodes: string[]; text: string }[] {
   const texts = [...output.ofNode].map(([node, rows]) => ({ node, text: rows.join('\n') }));
-  const groups = groupsBy(texts, (one) => one.text).map(([text, same]) => ({ text, nodes: same.map((one) => one.node).sort() }));
+  const groups = groupsBy(texts, (one) => `${output.hashes.get(one.node)} ${one.text}`).map(([, same]) => ({ text: same[0]!.text, nodes: same.map((one) => one.node).sort() }));
   return groups.sort((a, b) => b.nodes.length - a.nodes.length);
 }
 
@@ -98,7 +121,7 @@ export async function followJob(id: string, update: (news: News) => void, signal
         else if (row['node']) {
           if (!hasEnded) news.nodes.push(row['node'] as unknown as JobNode); // else the job tells how each has ended
         } else if (row['text'] !== undefined) {
-          news.lines.push(row as unknown as OutputLine);
+          news.lines.push({ ...(row as unknown as OutputLine), text: String(row['text']).replace(escapeSequences, '') });
           after = Number(row['position']);
         }
         if (row['job']) return flush();

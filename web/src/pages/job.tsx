@@ -17,16 +17,18 @@ import { draft } from './run.tsx';
 const t = texts({
   en: {
     all: 'All jobs', job: 'Job {id}', about: '{ok} of {total} ok, {failed} failed. Started by {by}, {at}.', cancel: 'Cancel', cancelEffect: 'The command ends on all nodes where it runs, and begins on no further one.',
-    again: 'Run again', failed: 'Run again where it failed', node: 'Node', state: 'State', code: 'Exit code', time: 'Time', last: 'Last line', nodes: 'Nodes', output: 'Output', view: 'View of the output',
+    again: 'Run again', failed: 'Run again where it failed or did not run', node: 'Node', state: 'State', code: 'Exit code', time: 'Time', last: 'Last line', nodes: 'Nodes', output: 'Output', view: 'View of the output',
     coming: 'As it comes', together: 'Equal outputs together', of: 'Output of', every: 'all nodes', none: 'No output yet.', silent: 'It has printed nothing.', same: { one: '{n} node: {names}', other: '{n} nodes: {names}' },
     cut: 'The beginning is left out here. All of it:', stopped: 'More nodes failed than allowed, so the others were left out.',
+    incomplete: 'The output is incomplete: part of it was dropped.', unsaved: 'The job could not be saved, so it began on no further nodes.', unknown: 'The outcome is unknown on {names}. The command may have run there.',
   },
   ru: {
     all: 'Все задания', job: 'Задание {id}', about: 'Успешно {ok} из {total}, сбоев {failed}. Начато: {by}, {at}.', cancel: 'Отменить', cancelEffect: 'Команда завершится на всех узлах, где она выполняется, и не начнётся на других.',
-    again: 'Выполнить снова', failed: 'Повторить там, где был сбой', node: 'Узел', state: 'Состояние', code: 'Код', time: 'Время', last: 'Последняя строка', nodes: 'Узлы', output: 'Вывод', view: 'Вид вывода',
+    again: 'Выполнить снова', failed: 'Повторить там, где не выполнено', node: 'Узел', state: 'Состояние', code: 'Код', time: 'Время', last: 'Последняя строка', nodes: 'Узлы', output: 'Вывод', view: 'Вид вывода',
     coming: 'По мере поступления', together: 'Одинаковый вывод вместе', of: 'Вывод узла', every: 'всех', none: 'Вывода пока нет.', silent: 'Ничего не выведено.',
     same: { one: '{n} узел: {names}', few: '{n} узла: {names}', many: '{n} узлов: {names}', other: '{n} узла: {names}' },
     cut: 'Начало здесь опущено. Весь вывод:', stopped: 'Сбоев больше, чем разрешено, поэтому остальные узлы пропущены.',
+    incomplete: 'Вывод неполный: часть его потеряна.', unsaved: 'Задание не удалось сохранить, поэтому на остальных узлах оно не начато.', unknown: 'Результат неизвестен на узлах: {names}. Команда могла там выполниться.',
   },
 });
 
@@ -63,10 +65,11 @@ function again(job: Job, nodes: JobNode[]): void {
 
 function Overview({ job }: { job: Job }) {
   const nodes = (job.nodes ?? []).toSorted((a, b) => order.indexOf(a.status) - order.indexOf(b.status));
-  const failed = nodes.filter((node) => node.status === 'failed' || node.status === 'unreachable');
+  const unknown = nodes.filter((node) => node.outcome === 'unknown');
+  const failed = nodes.filter((node) => node.status !== 'done' && node.outcome !== 'unknown');
   const columns: Column<JobNode>[] = [
     { id: 'node', title: t('node'), value: (node) => node.node_id, cell: (node) => <a href={link(['nodes', node.node_id])}>{node.node_id}</a> },
-    { id: 'state', title: t('state'), value: (node) => node.status, cell: (node) => <Status of={node.status} /> },
+    { id: 'state', title: t('state'), value: (node) => node.status, cell: (node) => <Status of={node.outcome === 'unknown' ? 'unknown' : node.status} /> },
     { id: 'code', title: t('code'), value: (node) => node.return_code, numeric: true },
     { id: 'time', title: t('time'), value: (node) => node.duration_ms, cell: (node) => (node.duration_ms ? duration(node.duration_ms / 1000) : '–'), numeric: true },
     { id: 'last', title: t('last'), value: (node) => node.error ?? node.last_line, cell: (node) => <code class="wrap">{node.error ?? node.last_line}</code> },
@@ -78,6 +81,9 @@ function Overview({ job }: { job: Job }) {
       <pre tabIndex={0} aria-label={t('job', { id: job.job_id })}>{job.command}</pre>
       <p aria-live="polite">{t('about', { ok: job.success_count, total: job.total_count, failed: job.failed_count, by: job.by, at: dateAndTime(job.started_at) })}</p>
       {job.stopped_by === 'max_failures' && <p class="note warn">{t('stopped')}</p>}
+      {job.stopped_by === 'write_failed' && <p class="note warn">{t('unsaved')}</p>}
+      {job.write_error && <p class="note warn">{job.write_error}</p>}
+      {unknown.length > 0 && <p class="note warn">{t('unknown', { names: unknown.map((node) => node.node_id).join(', ') })}</p>}
       <div class="row">
         {job.status === 'running' && <ActButton needs="admin" onClick={cancel}>{t('cancel')}</ActButton>}
         {job.status !== 'running' && job.command.length < longestCommand && (
@@ -114,6 +120,7 @@ function OutputView({ job, output }: { job: Job; output: Output }) {
           </label>
         )}
       </div>
+      {(output.hasGap || job.output_complete === false) && <p class="note warn">{t('incomplete')}</p>}
       {output.isCut && <p class="mute">{t('cut')} <code>p2p_admin jobs log {job.job_id}</code></p>}
       {output.lines.length === 0 && <Empty title={t(job.status === 'running' ? 'none' : 'silent')} />}
       {output.lines.length > 0 && (isTogether ? <Together output={output} /> : <Lines output={output} only={only} />)}

@@ -12,7 +12,7 @@ import { Missing } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { chosenTargets, TargetPicker } from '../parts/targets.tsx';
+import { chosenTargets, fleetOf, TargetPicker } from '../parts/targets.tsx';
 import { link } from '../route.ts';
 import { may } from '../session.ts';
 import { texts } from '../texts.ts';
@@ -53,7 +53,7 @@ function Starter() {
   const [folder, setFolder] = useState('');
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>(null);
-  const targets = chosenTargets((nodes.value ?? []).filter((node) => node.status === 'alive' || node.status === 'suspected'), true);
+  const targets = chosenTargets(fleetOf(nodes.value), true);
   const { nodes: chosen, batch, maxFailures } = targets;
   const listed = words.split('\n').filter(Boolean);
   const change = (part: Partial<typeof draft.value>) => (draft.value = { ...draft.value, ...part });

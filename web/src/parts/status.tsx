@@ -8,7 +8,7 @@ const t = texts({
     failed: 'failed', error: 'failed', pending: 'waiting', timeout: 'timeout', unreachable: 'unreachable',
     cancelled: 'cancelled', calling: 'calling', done: 'done', waiting: 'waiting', skipped: 'skipped', interrupted: 'interrupted',
     rolled_back: 'rolled back', removed: 'removed', fetching: 'fetching', active: 'active', inactive: 'inactive', activating: 'starting',
-    deactivating: 'stopping',
+    deactivating: 'stopping', unknown: 'unknown',
   },
   ru: {
     alive: 'работает', ready: 'готов', running: 'работает', ok: 'успешно', suspected: 'не отвечает', dead: 'мёртв',
@@ -16,7 +16,7 @@ const t = texts({
     stopped: 'остановлен', failed: 'сбой', error: 'сбой', pending: 'ждёт', timeout: 'нет ответа вовремя',
     unreachable: 'недоступен', cancelled: 'отменён', calling: 'вызывается', done: 'выполнено', waiting: 'ждёт', skipped: 'пропущен', interrupted: 'прервано',
     rolled_back: 'возвращён', removed: 'удалён', fetching: 'загружает', active: 'работает', inactive: 'не запущен', activating: 'запускается',
-    deactivating: 'останавливается',
+    deactivating: 'останавливается', unknown: 'неизвестно',
   },
 });
 
@@ -26,7 +26,7 @@ const looks: Record<string, [tone: string, shape: string]> = {
   suspected: ['warn', '◐'], degraded: ['warn', '▲'], draining: ['warn', '▮'], pending: ['warn', '◐'],
   starting: ['mute', '◌'], stopping: ['mute', '◌'], stopped: ['mute', '■'], left: ['mute', '○'], calling: ['mute', '◌'], cancelled: ['mute', '○'],
   done: ['ok', '●'], active: ['ok', '●'], waiting: ['mute', '◌'], fetching: ['mute', '◌'], activating: ['mute', '◌'], deactivating: ['mute', '◌'],
-  skipped: ['mute', '○'], removed: ['mute', '○'], inactive: ['mute', '■'], rolled_back: ['warn', '▲'],
+  skipped: ['mute', '○'], removed: ['mute', '○'], inactive: ['mute', '■'], rolled_back: ['warn', '▲'], unknown: ['warn', '?'],
 };
 
 export function Status({ of }: { of: string }) {
