@@ -1,9 +1,12 @@
 #include "cli/deployment_lines.hpp"
 
+#include <algorithm>
+#include <functional>
 #include <map>
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cli/cells.hpp"
 #include "cli/error_output.hpp"
@@ -11,8 +14,6 @@
 
 namespace p2p {
 namespace {
-
-constexpr std::size_t most_names = 5;
 
 std::string short_hash(const Value& package) {
   return package.is_string() ? package.as_string().substr(0, 7) : "none";
@@ -28,12 +29,40 @@ const Array& nodes_in(const Value& deployment) {
   return deployment["nodes"].is_array() ? deployment["nodes"].as_array() : none;
 }
 
-/// "web-1, web-2 and 7 more"
-std::string names_text(const std::vector<std::string>& names) {
-  std::string text;
-  for (std::size_t at = 0; at < names.size() && at < most_names; ++at)
-    text += (at == 0 ? "" : ", ") + names[at];
-  return names.size() <= most_names ? text : fmt::format("{} and {} more", text, names.size() - most_names);
+std::string listed_nodes(const std::vector<std::string>& names) {
+  return fmt::to_string(fmt::join(names, ", "));
+}
+
+std::vector<std::string> nodes_where(const Value& deployment,
+                                     const std::function<bool(const Value&)>& holds) {
+  std::vector<std::string> names;
+  for (const Value& node : nodes_in(deployment))
+    if (holds(node)) names.push_back(cell_text(node["node_id"]));
+  return names;
+}
+
+/// A canary does not concern the other nodes of the deployment.
+std::vector<std::string> pending_nodes(const Value& deployment) {
+  const std::vector<std::string> removed = removed_nodes(deployment);
+  const bool is_canary = deployment["rollout"]["canary"] == Value(true);
+  return nodes_where(deployment, [&](const Value& node) {
+    return is_pending(node) &&
+           (number_at(node, "step") > 0 || (!is_canary && node["running"] != node["wanted"]) ||
+            std::ranges::count(removed, cell_text(node["node_id"])) > 0);
+  });
+}
+
+bool is_left_out(const Value& node) {
+  return node["state"] == Value("waiting") && !is_pending(node) && !node["error"].is_null();
+}
+
+/// Live nodes that still have the version that was rolled back.
+std::vector<std::string> not_rolled_back(const Value& deployment) {
+  if (deployment["rollout"]["status"] != Value("rolled_back")) return {};
+  return nodes_where(deployment, [&](const Value& node) {
+    return !is_pending(node) && node["running"] == deployment["rollout"]["package"] &&
+           node["running"] != node["wanted"];
+  });
 }
 
 /// "2b90d14 on 38, none on 2"
@@ -49,81 +78,176 @@ std::string before_text(const Value& deployment) {
   return text.empty() ? "none" : text;
 }
 
+std::string batches_text(const Value& deployment) {
+  std::map<std::int64_t, std::vector<std::string>> batches;
+  for (const Value& node : nodes_in(deployment))
+    if (const std::int64_t step = number_at(node, "step"); step > 0 && !is_pending(node))
+      batches[step].push_back(cell_text(node["node_id"]));
+  std::string text;
+  for (const auto& [step, names] : batches) text += fmt::format("batch {}  {}\n", step, listed_nodes(names));
+  return text;
+}
+
+std::string plan_text(const Value& deployment) {
+  const Value& rollout = deployment["rollout"];
+  const auto steps = static_cast<std::size_t>(number_at(rollout, "steps"));
+  std::string text;
+  if (steps > 0)
+    text = fmt::format("{} {} → {} in {}{}; before: {}\n", cell_text(deployment["service"]),
+                       short_hash(rollout["package"]),
+                       quantity(static_cast<std::size_t>(number_at(rollout, "total_count")), "node"),
+                       quantity(steps, "step"), rollout["canary"] == Value(true) ? ", as a canary" : "",
+                       before_text(deployment));
+  text += batches_text(deployment);
+  const auto edited = nodes_where(
+      deployment, [](const Value& node) { return number_at(node, "step") > 0 && node["edits"].is_string(); });
+  if (!edited.empty())
+    text += fmt::format("replace edited files (a copy is kept) on {}\n", counted_nodes(edited));
+  return text + removal_line(deployment) + pending_line(deployment);
+}
+
 struct Step {
   std::size_t total = 0, running = 0;
-  std::vector<std::string> failed, unreached, left_out;
+  std::vector<std::string> failed, left_out;
 };
 
 Step read_step(const Value& deployment, std::int64_t number) {
   Step step;
   for (const Value& node : nodes_in(deployment)) {
-    if (number_at(node, "step") != number) continue;
+    const Value& error = node["rollout_error"].is_string() ? node["rollout_error"] : node["error"];
+    const bool has_failed = node["state"] == Value("failed") || node["rollout_error"].is_string();
+    if (number_at(node, "step") != number || (is_pending(node) && !has_failed)) continue;
     ++step.total;
     const std::string name = cell_text(node["node_id"]);
-    if (node["state"] == Value("failed"))
-      step.failed.push_back(name + " failed: " + first_line(cell_text(node["error"])));
+    if (has_failed)
+      step.failed.push_back(name + " failed: " + first_line(cell_text(error)));
     else if (node["state"] == Value("running") && node["running"] == node["wanted"])
       ++step.running;
-    else if (node["state"] == Value("waiting") && !node["error"].is_null())
-      (node["error"] == Value(not_reachable) ? step.unreached : step.left_out).push_back(name);
+    else if (is_left_out(node))
+      step.left_out.push_back(name);
   }
   return step;
 }
 
 std::string step_text(const Value& deployment, std::int64_t number, bool is_stopped) {
   const Step step = read_step(deployment, number);
-  std::string text = fmt::format("step {}  ", number);
+  std::vector<std::string> parts;
   if (!is_stopped) {
     const std::int64_t healthy = number_at(deployment["rollout"], "healthy_for_ms");
-    text += fmt::format("{} of {} running", step.running, step.total);
-    if (healthy > 0) text += ", healthy for " + text_of_duration(std::chrono::milliseconds(healthy));
+    parts.push_back(fmt::format("{} of {} running", step.running, step.total));
+    if (healthy > 0 && step.running > 0)
+      parts.back() += ", healthy for " + text_of_duration(std::chrono::milliseconds(healthy));
   }
-  for (std::size_t at = 0; at < step.failed.size() && at < most_names; ++at)
-    text += (text.ends_with("  ") ? "" : "; ") + step.failed[at];
-  if (!step.unreached.empty())
-    text += fmt::format("{}not reached: {}", text.ends_with("  ") ? "" : "; ", names_text(step.unreached));
-  if (!step.left_out.empty())
-    text += fmt::format("{}left out: {}", text.ends_with("  ") ? "" : "; ", names_text(step.left_out));
+  parts.insert(parts.end(), step.failed.begin(), step.failed.end());
+  if (!step.left_out.empty()) parts.push_back("left out: " + listed_nodes(step.left_out));
+  return fmt::format("step {}  {}\n", number, fmt::join(parts, "; "));
+}
+
+std::string rolled_back_text(const Value& deployment) {
+  const auto returned =
+      nodes_where(deployment, [](const Value& node) { return node["state"] == Value("rolled_back"); });
+  const auto on_package = nodes_where(deployment, [&](const Value& node) {
+    return node["state"] == Value("rolled_back") && node["running"].is_string() &&
+           node["running"] == deployment["package"];
+  });
+  const bool is_one = returned.size() == 1;
+  std::string text =
+      fmt::format("rolled back on {}: {}\n", quantity(returned.size(), "node"),
+                  returned != on_package || deployment["package"].is_null()
+                      ? std::string(is_one ? "it has" : "they have") + " what was there before"
+                      : (is_one ? "it runs " : "they run ") + short_hash(deployment["package"]) + " again");
+  if (const auto behind = not_rolled_back(deployment); !behind.empty())
+    text += fmt::format("not rolled back on {}; see p2p_admin deploy ls\n", counted_nodes(behind));
+  return text;
+}
+
+std::string done_text(const Value& deployment) {
+  const Value& rollout = deployment["rollout"];
+  const std::string service = cell_text(deployment["service"]);
+  if (deployment["package"].is_null()) return service + " is to run nowhere\n";
+  const auto running = nodes_where(deployment, [&](const Value& node) {
+    return node["state"] == Value("running") && node["running"] == rollout["package"] &&
+           node["wanted"] == node["running"];
+  });
+  std::string text = fmt::format("{} {} runs on {}", service, short_hash(rollout["package"]),
+                                 quantity(running.size(), "node"));
+  if (rollout["canary"] == Value(true))
+    text += " as a canary; deploy it without --canary to update the others, or: p2p_admin deploy rollback " +
+            service;
+  if (const auto removed = removed_nodes(deployment); !removed.empty())
+    text += ", and is being removed from " + counted_nodes(removed);
   return text + '\n';
 }
 
 std::string end_text(const Value& deployment) {
-  const Value& rollout = deployment["rollout"];
-  std::size_t running = 0, returned = 0;
-  std::vector<std::string> unreached;
+  const Value& status = deployment["rollout"]["status"];
+  std::string text = status == Value("rolled_back") ? rolled_back_text(deployment)
+                     : status == Value("done")      ? done_text(deployment)
+                                                    : "";
+  text += pending_line(deployment);
   std::map<std::string, std::vector<std::string>> left_out;  // by the reason
-  for (const Value& node : nodes_in(deployment)) {
-    if (node["state"] == Value("running")) ++running;
-    if (node["state"] == Value("rolled_back")) ++returned;
-    if (node["state"] != Value("waiting")) continue;
-    const bool is_unreached = node["error"].is_null() || node["error"] == Value(not_reachable);
-    (is_unreached ? unreached : left_out[first_line(cell_text(node["error"]))])
-        .push_back(cell_text(node["node_id"]));
-  }
-  std::string text;
-  if (rollout["status"] == Value("rolled_back"))
-    text = fmt::format(
-        "rolled back on {}: {}\n", quantity(returned, "node"),
-        deployment["package"].is_null()
-            ? std::string(returned == 1 ? "it has" : "they have") + " what was there before"
-            : (returned == 1 ? "it runs " : "they run ") + short_hash(deployment["package"]) + " again");
-  else if (rollout["status"] == Value("done") && deployment["package"].is_null())
-    text = cell_text(deployment["service"]) + " is removed from all nodes\n";
-  else if (rollout["status"] == Value("done"))
-    text = fmt::format("{} {} runs on {}\n", cell_text(deployment["service"]),
-                       short_hash(deployment["package"]), quantity(running, "node"));
-  if (!unreached.empty())
-    text += fmt::format("not reached: {}; {} when {}\n", names_text(unreached),
-                        unreached.size() == 1 ? "it follows" : "they follow",
-                        unreached.size() == 1 ? "it returns" : "they return");
+  for (const Value& node : nodes_in(deployment))
+    if (is_left_out(node))
+      left_out[first_line(cell_text(node["error"]))].push_back(cell_text(node["node_id"]));
   for (const auto& [reason, names] : left_out)
-    text += fmt::format("left out: {}: {}\n", names_text(names), reason);
+    text += fmt::format("left out: {}: {}\n", listed_nodes(names), reason);
   return text;
 }
 
 }  // namespace
 
+bool is_pending(const Value& node) {
+  return node["error"] == Value(not_reachable);  // nodes of protocol level 1 have no member `pending`
+}
+
+std::string counted_nodes(const std::vector<std::string>& names) {
+  return quantity(names.size(), "node") + (names.empty() ? "" : ": ") + listed_nodes(names);
+}
+
+std::vector<std::string> removed_nodes(const Value& deployment) {
+  std::vector<std::string> names;
+  if (const Value& removes = deployment["rollout"]["removes"]; removes.is_array())
+    for (const Value& name : removes.as_array()) names.push_back(cell_text(name));
+  return names;
+}
+
+std::string removal_line(const Value& deployment) {
+  const std::vector<std::string> names = removed_nodes(deployment);
+  return names.empty()
+             ? ""
+             : fmt::format("remove {} from {}\n", cell_text(deployment["service"]), counted_nodes(names));
+}
+
+std::string pending_line(const Value& deployment) {
+  const std::vector<std::string> names = pending_nodes(deployment);
+  if (names.empty()) return {};
+  return fmt::format(
+      "pending: {} ({})\n", listed_nodes(names),
+      names.size() == 1 ? "off; it catches up when it returns" : "off; they catch up when they return");
+}
+
+bool is_incomplete(const Value& deployment) {
+  return !pending_nodes(deployment).empty() || std::ranges::any_of(nodes_in(deployment), &is_left_out);
+}
+
+bool has_returned(const Value& deployment) {
+  return deployment["rollout"]["status"] == Value("rolled_back") && not_rolled_back(deployment).empty();
+}
+
 bool is_rolling(const Value& deployment) { return deployment["rollout"]["status"] == Value("running"); }
+
+std::string DeploymentLines::plan(const Value& deployment) {
+  const Value& rollout = deployment["rollout"];
+  if (rollout["rolling_back"] != Value(true)) return plan_ = plan_text(deployment);
+  has_begun_ = true;
+  shown_steps_ = number_at(rollout, "step") - 1;
+  const auto reached = nodes_where(deployment, [&](const Value& node) {
+    return number_at(node, "step") > 0 && number_at(node, "step") <= number_at(rollout, "step");
+  });
+  return fmt::format("undo {} {} on {}\n", cell_text(deployment["service"]), short_hash(rollout["package"]),
+                     counted_nodes(reached)) +
+         removal_line(deployment) + pending_line(deployment);
+}
 
 std::string DeploymentLines::update(const Value& deployment) {
   const Value& rollout = deployment["rollout"];
@@ -131,11 +255,7 @@ std::string DeploymentLines::update(const Value& deployment) {
   const bool is_stopped = !rollout["error"].is_null();
   const bool has_ended = !is_rolling(deployment);
   std::string text;
-  if (!std::exchange(has_begun_, true) && steps > 0)
-    text += fmt::format("{} {} → {} in {}; before: {}\n", cell_text(deployment["service"]),
-                        short_hash(rollout["package"]),
-                        quantity(static_cast<std::size_t>(number_at(rollout, "total_count")), "node"),
-                        quantity(static_cast<std::size_t>(steps), "step"), before_text(deployment));
+  if (!std::exchange(has_begun_, true) && plan_text(deployment) != plan_) text += plan_text(deployment);
   const std::int64_t complete = has_ended && !is_stopped ? steps : step - 1;
   for (; shown_steps_ < complete; ++shown_steps_) text += step_text(deployment, shown_steps_ + 1, false);
   if (is_stopped && !std::exchange(has_stopped_, true)) {
@@ -158,7 +278,8 @@ std::string DeploymentLines::progress(const Value& deployment) {
                      number_at(rollout, "steps"), step.running, step.total);
 }
 
-int rollout_exit_code(const Value& deployment) {
+int rollout_exit_code(const Value& deployment, bool require_all) {
+  if (require_all && is_incomplete(deployment)) return exit_partial;
   const Value& rollout = deployment["rollout"];
   return rollout["status"] == Value("done") && number_at(rollout, "failed_count") == 0 ? 0 : exit_partial;
 }

@@ -1,6 +1,8 @@
 // DeploymentLines: what `deploy` prints of a rollout, from the documents of GET /deployments/{service}?follow=1.
 //
 //   web_check 7f3a91c → 40 nodes in 4 steps; before: 2b90d14 on 38, none on 2
+//   batch 1  web-1, web-2, ...
+//   remove from 2 nodes: db-1, db-2
 //   step 1  10 of 10 running, healthy for 10 s
 //   step 2  web-17 failed: main.py:12: SyntaxError: invalid syntax
 //   stopped: 1 of 40 failed (--max-failures 0)
@@ -9,6 +11,7 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include <p2p/value.hpp>
 
@@ -16,18 +19,37 @@ namespace p2p {
 
 class DeploymentLines {
  public:
+  /// What the rollout will do, from a dry run. `update` repeats it only if the real one differs.
+  [[nodiscard]] std::string plan(const Value& deployment);
   /// The lines that this document adds to the ones before.
   [[nodiscard]] std::string update(const Value& deployment);
   /// "step 2  3 of 10 running": how it is at the moment; empty when nothing is going on.
   [[nodiscard]] static std::string progress(const Value& deployment);
 
  private:
+  std::string plan_;
   bool has_begun_ = false, has_stopped_ = false, has_ended_ = false;
   std::int64_t shown_steps_ = 0;
 };
 
 [[nodiscard]] bool is_rolling(const Value& deployment);
 /// 0 when all of it was done; 7 when it was stopped, rolled back, or does not run on some nodes.
-[[nodiscard]] int rollout_exit_code(const Value& deployment);
+/// Nodes that are off or were left out count only with `require_all`.
+[[nodiscard]] int rollout_exit_code(const Value& deployment, bool require_all = false);
+/// Whether the rollout was undone on every live node.
+[[nodiscard]] bool has_returned(const Value& deployment);
+/// Whether nodes are off or were left out.
+[[nodiscard]] bool is_incomplete(const Value& deployment);
+/// Whether the node with this row of the deployment is off.
+[[nodiscard]] bool is_pending(const Value& node);
+
+/// The nodes that lose the service.
+[[nodiscard]] std::vector<std::string> removed_nodes(const Value& deployment);
+/// A line that names them; empty when there are none.
+[[nodiscard]] std::string removal_line(const Value& deployment);
+/// A line that names the nodes that are off and have yet to follow; empty when there are none.
+[[nodiscard]] std::string pending_line(const Value& deployment);
+/// "2 nodes: web-1, web-2"
+[[nodiscard]] std::string counted_nodes(const std::vector<std::string>& names);
 
 }  // namespace p2p

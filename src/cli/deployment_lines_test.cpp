@@ -36,7 +36,8 @@ TEST(DeploymentLines, tell_each_step_once) {
   const Value first = deployment("running", 1,
                                  Value::array({deployed_node("a", 1, "fetching", old_package),
                                                deployed_node("b", 2, "waiting", old_package)}));
-  EXPECT_EQ(lines.update(first), "web_check 7f3a91c → 2 nodes in 2 steps; before: 2b90d14 on 2\n");
+  EXPECT_EQ(lines.update(first),
+            "web_check 7f3a91c → 2 nodes in 2 steps; before: 2b90d14 on 2\nbatch 1  a\nbatch 2  b\n");
   EXPECT_EQ(lines.update(first), "");
   EXPECT_EQ(DeploymentLines::progress(first), "step 1 of 2  0 of 1 running");
   EXPECT_EQ(lines.update(deployment("running", 2,
@@ -81,11 +82,12 @@ TEST(DeploymentLines, tell_why_a_node_was_left_out) {
                                               deployed_node("b", 2, "waiting", old_package, not_reachable)}));
   DeploymentLines lines;
   const std::string text = lines.update(last);
-  EXPECT_NE(text.find("step 1  0 of 1 running, healthy for 10s; left out: a\n"), text.npos) << text;
-  EXPECT_NE(text.find("step 2  0 of 1 running, healthy for 10s; not reached: b\n"), text.npos) << text;
+  EXPECT_NE(text.find("step 1  0 of 1 running; left out: a\n"), text.npos) << text;
+  EXPECT_EQ(rollout_exit_code(last), 0);
+  EXPECT_EQ(rollout_exit_code(last, true), 7);
   EXPECT_TRUE(
       text.ends_with("web_check 7f3a91c runs on 0 nodes\n"
-                     "not reached: b; it follows when it returns\n"
+                     "pending: b (off; it catches up when it returns)\n"
                      "left out: a: it runs an older p2p_admin, without deployments; upgrade it\n"))
       << text;
 }

@@ -1,4 +1,4 @@
-// Marks services in the list of `services` whose nodes do not all run the version that is deployed.
+// Says where a service does not run as it was deployed, in the lists of `services` and `deploy ls`.
 #pragma once
 
 #include "client/p2p_client.hpp"
@@ -11,5 +11,11 @@ void mark_deployments(P2PClient& client, Value& services);
 
 /// The same for one deployment; empty when all its nodes run what is wanted.
 [[nodiscard]] std::string different_versions(const Value& deployment);
+
+/// The lines below `deploy ls`: the canaries, and every node that is off, has failed, or has edited files.
+[[nodiscard]] std::string deployment_notes(const Value& deployment);
+
+/// The row of `deploy ls`, with the members that its columns show.
+[[nodiscard]] Value deployment_list_row(Value deployment);
 
 }  // namespace p2p

@@ -66,7 +66,9 @@ Value rollout_value(const Rollout& rollout) {
                {"rollback", rollout.may_roll_back},
                {"rolling_back", rollout.is_rolling_back},
                {"error", rollout.error},
-               {"nodes", std::move(nodes)}};
+               {"nodes", std::move(nodes)},
+               {"canary", rollout.is_canary},
+               {"removes", list_of(rollout.removes)}};
 }
 
 Rollout rollout_of(const Value& value) {
@@ -78,7 +80,9 @@ Rollout rollout_of(const Value& value) {
                   .healthy_for = std::chrono::milliseconds(size_of(value["healthy_for_ms"])),
                   .may_roll_back = value["rollback"].get<bool>(),
                   .is_rolling_back = value["rolling_back"].get<bool>(),
-                  .error = value["error"].get<std::string>()};
+                  .error = value["error"].get<std::string>(),
+                  .is_canary = value["canary"].get<bool>(),
+                  .removes = words_of(value["removes"])};
   for (const Value& node : value["nodes"].as_array())
     rollout.nodes.push_back({.id = node["id"].as_string(),
                              .step = size_of(node["step"]),
@@ -88,35 +92,65 @@ Rollout rollout_of(const Value& value) {
   return rollout;
 }
 
+std::vector<std::string> other_packages(const std::vector<Deployment::Release>& history,
+                                        const std::string& package) {
+  std::vector<std::string> others;
+  for (const Deployment::Release& release : history)
+    if (release.package != package && std::ranges::count(others, release.package) == 0)
+      others.push_back(release.package);
+  return others;
+}
+
+/// `previous` is for nodes of protocol level 1, which know neither `history` nor `canaries`.
+Value placement_value(const Deployment::Before& placement) {
+  Value history = Value::array(), canaries = Value::object();
+  for (const Deployment::Release& release : placement.history)
+    history.push_back(Value{{"package", release.package}, {"select", selector_value(release.select)}});
+  for (const auto& [node, package] : placement.canaries) canaries.set(node, package);
+  return Value{{"package", placement.package},
+               {"select", selector_value(placement.select)},
+               {"previous", list_of(other_packages(placement.history, placement.package))},
+               {"history", std::move(history)},
+               {"canaries", std::move(canaries)}};
+}
+
+/// A table of protocol level 1 does not say where earlier versions ran, so they get today's selection.
+Deployment::Before placement_of(const Value& value) {
+  Deployment::Before placement{value["package"].as_string(), selector_of(value["select"]), {}};
+  if (value["history"].is_null())
+    for (std::string& package : words_of(value["previous"]))
+      placement.history.push_back({std::move(package), placement.select});
+  else
+    for (const Value& release : value["history"].as_array())
+      placement.history.push_back({release["package"].as_string(), selector_of(release["select"])});
+  if (!value["canaries"].is_null())
+    for (const auto& [node, package] : value["canaries"].as_object())
+      placement.canaries[node] = package.as_string();
+  return placement;
+}
+
 Value deployment_value(const Deployment& deployment) {
-  Value value{{"service", deployment.service},
-              {"package", deployment.package},
-              {"select", selector_value(deployment.select)},
-              {"previous", list_of(deployment.previous)},
-              {"replace", deployment.replace},
-              {"by", deployment.by},
-              {"at", deployment.at},
-              {"rollout", rollout_value(deployment.rollout)}};
-  if (const auto& before = deployment.before)
-    value.set("before", Value{{"package", before->package},
-                              {"select", selector_value(before->select)},
-                              {"previous", list_of(before->previous)}});
+  Value value =
+      placement_value({deployment.package, deployment.select, deployment.history, deployment.canaries});
+  value.set("service", deployment.service).set("replace", deployment.replace);
+  value.set("by", deployment.by).set("at", deployment.at).set("rollout", rollout_value(deployment.rollout));
+  if (deployment.before) value.set("before", placement_value(*deployment.before));
   return value;
 }
 
 Deployment deployment_of(const Value& value) {
+  Deployment::Before placement = placement_of(value);
   Deployment deployment{.service = value["service"].as_string(),
-                        .package = value["package"].as_string(),
-                        .select = selector_of(value["select"]),
-                        .previous = words_of(value["previous"]),
+                        .package = std::move(placement.package),
+                        .select = std::move(placement.select),
+                        .canaries = std::move(placement.canaries),
+                        .history = std::move(placement.history),
                         .replace = value["replace"].get<bool>(),
                         .by = value["by"].get<std::string>(),
                         .at = value["at"].get<std::string>(),
                         .before = {},
                         .rollout = rollout_of(value["rollout"])};
-  if (const Value& before = value["before"]; !before.is_null())
-    deployment.before = {before["package"].as_string(), selector_of(before["select"]),
-                         words_of(before["previous"])};
+  if (const Value& before = value["before"]; !before.is_null()) deployment.before = placement_of(before);
   return deployment;
 }
 
@@ -139,6 +173,8 @@ bool Rollout::has_reached(std::string_view node) const noexcept {
 std::size_t Rollout::count(Outcome outcome) const noexcept {
   return static_cast<std::size_t>(std::ranges::count(nodes, outcome, &RolloutNode::outcome));
 }
+
+std::vector<std::string> Deployment::previous() const { return other_packages(history, package); }
 
 const Deployment* DeploymentTable::find(std::string_view service) const noexcept {
   const auto found = std::ranges::find(deployments, service, &Deployment::service);
@@ -189,12 +225,18 @@ Result<DeploymentTable> DeploymentTable::parse(std::string_view text) {
 
 Wanted wanted_on(const Deployment& deployment, const Value& node, const std::vector<Value>& neighbours) {
   const Rollout& rollout = deployment.rollout;
-  const Wanted package{Wanted::Kind::package, deployment.package};
   const bool is_partial =
       (deployment.is_rolling() && !rollout.is_rolling_back) || rollout.status == RolloutStatus::failed;
-  if (is_partial) return rollout.has_reached(node["node_id"].get<std::string>()) ? package : Wanted{};
+  const auto id_of = [](const Value& row) { return row["node_id"].get<std::string>(); };
+  if (is_partial)
+    return rollout.has_reached(id_of(node)) ? Wanted{Wanted::Kind::package, rollout.package} : Wanted{};
+  if (const auto canary = deployment.canaries.find(id_of(node)); canary != deployment.canaries.end())
+    return {Wanted::Kind::package, canary->second};
+  if (std::ranges::any_of(neighbours,
+                          [&](const Value& row) { return deployment.canaries.contains(id_of(row)); }))
+    return {};
   const auto is_selected = [&](const Value& row) { return deployment.select.matches(row); };
-  if (!deployment.package.empty() && is_selected(node)) return package;
+  if (!deployment.package.empty() && is_selected(node)) return {Wanted::Kind::package, deployment.package};
   if (!deployment.package.empty() && std::ranges::any_of(neighbours, is_selected)) return {};
   const bool was_rolled_back = rollout.is_rolling_back || rollout.status == RolloutStatus::rolled_back;
   if (was_rolled_back) return {Wanted::Kind::own_before, rollout.package};

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -47,6 +48,8 @@ struct Rollout {
   bool is_rolling_back = false;  ///< and still `running`
   std::string error{};           ///< why it stopped
   std::vector<RolloutNode> nodes{};
+  bool is_canary = false;              ///< it changes its own nodes and no others
+  std::vector<std::string> removes{};  ///< the nodes that lose the service when it is done
 
   [[nodiscard]] const RolloutNode* find(std::string_view node) const noexcept;
   /// Whether the node was told to take the package.
@@ -55,25 +58,37 @@ struct Rollout {
 };
 
 struct Deployment {
-  static constexpr std::size_t max_previous = 3;  ///< as many as nodes keep
+  static constexpr std::size_t max_previous = 3;  ///< versions; as many as nodes keep
+  static constexpr std::size_t max_history = 8;   ///< releases, which may differ only in their selection
+
+  /// A version and the nodes that it was deployed to.
+  struct Release {
+    std::string package;
+    NodeSelector select{};
+  };
+  using Canaries = std::map<std::string, std::string, std::less<>>;  ///< packages by node id
 
   /// What was wanted before the running rollout.
   struct Before {
     std::string package;
     NodeSelector select;
-    std::vector<std::string> previous;
+    std::vector<Release> history;
+    Canaries canaries{};
   };
 
   std::string service;
   std::string package;  ///< empty: it is to run nowhere
   NodeSelector select{};
-  std::vector<std::string> previous{};  ///< packages, the last one first
-  bool replace = false;                 ///< also where a folder was put there by hand
-  std::string by{}, at{};               ///< who deployed it, and when (RFC 3339)
+  Canaries canaries{};             ///< these nodes run another package, whether they are selected or not
+  std::vector<Release> history{};  ///< what a rollback returns to, the last one first
+  bool replace = false;            ///< also where a folder was put there by hand
+  std::string by{}, at{};          ///< who deployed it, and when (RFC 3339)
   std::optional<Before> before{};
   Rollout rollout{};
 
   [[nodiscard]] bool is_rolling() const noexcept { return rollout.status == RolloutStatus::running; }
+  /// The other packages of `history`, the last one first.
+  [[nodiscard]] std::vector<std::string> previous() const;
 };
 
 struct DeploymentTable {

@@ -16,6 +16,7 @@ Result<DeploymentTable> DeploymentStore::read(std::string_view document, bool is
 void DeploymentStore::use(DeploymentTable table, std::string document) {
   table_ = std::move(table);
   document_ = std::move(document);
+  lacks_seal_ = seal_.is_missing && seal_.is_missing(document_);
 }
 
 Result<bool> DeploymentStore::refresh() {
@@ -73,7 +74,8 @@ Result<bool> DeploymentStore::accept(std::string_view document) {
     const bool is_newer = !current || newer->version > current->version;
     return Secret(std::string(is_newer ? document : old));
   });
-  if (!written) return fail(written.error());
+  if (!written)
+    return fail(written.error().code(), written.error().message(), Value{{"reason", "not_stored"}});
   use(*std::move(newer), std::string(document));
   return true;
 }

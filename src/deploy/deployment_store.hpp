@@ -29,6 +29,8 @@ class DeploymentStore {
     std::function<Result<std::string>(std::string_view text)> close;
     /// The text in a document, if it was made by who may. `is_own`: it is this machine's file.
     std::function<Result<std::string>(std::string_view document, bool is_own)> open;
+    /// Whether a document that `open` has accepted is one that other machines would refuse. May be null.
+    std::function<bool(std::string_view document)> is_missing{};
   };
   using Edit = std::function<Result<void>(DeploymentTable& table)>;
   /// By how much a restored table may be older than those of other nodes. What is further ahead is taken for a false
@@ -41,11 +43,13 @@ class DeploymentStore {
   [[nodiscard]] const DeploymentTable& table() const noexcept { return table_; }
   [[nodiscard]] const std::string& document() const noexcept { return document_; }
   [[nodiscard]] bool may_change() const noexcept { return seal_.close != nullptr; }
+  /// The table was written in local mode, so other machines accept it only after a `change`.
+  [[nodiscard]] bool lacks_seal() const noexcept { return lacks_seal_; }
 
   /// Makes the next version, which is greater than all of `known` as well: those that other nodes say they have. It is on
   /// disk when this returns. Errors of `edit` change nothing.
   [[nodiscard]] Result<void> change(const Edit& edit, const std::vector<std::uint64_t>& known = {});
-  /// Takes over a newer version; false when it is not newer.
+  /// Takes over a newer version; false when it is not newer. When it cannot be stored, the error has the reason "not_stored".
   [[nodiscard]] Result<bool> accept(std::string_view document);
   /// Reads the file again if it has changed. Returns whether there is a newer version.
   [[nodiscard]] Result<bool> refresh();
@@ -58,6 +62,7 @@ class DeploymentStore {
   const Seal seal_;
   DeploymentTable table_;
   std::string document_;
+  bool lacks_seal_ = false;
   struct timespec changed_{};  // of the file that was read last
   ino_t inode_ = 0;
 };

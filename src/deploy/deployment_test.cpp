@@ -20,14 +20,25 @@ Deployment web_check() {
 TEST(Deployment, is_the_same_after_it_was_written_and_read) {
   DeploymentTable table{.version = 7, .deployments = {web_check()}};
   Deployment& deployment = table.deployments.front();
-  deployment.previous = {"old", "older"};
-  deployment.before = {"old", {.nodes = {"w*"}, .tags = {"zone=a"}}, {"older"}};
+  deployment.history = {{"old", {.nodes = {"w1"}}}, {"older"}};
+  deployment.canaries = {{"w2", "newer"}};
+  deployment.before = {"old", {.nodes = {"w*"}, .tags = {"zone=a"}}, {{"older"}}};
   deployment.rollout.nodes.front().outcome = RolloutNode::Outcome::skipped;
   const Result<DeploymentTable> read = DeploymentTable::parse(table.serialise());
   ASSERT_TRUE(read) << read.error().message();
   EXPECT_EQ(read->version, 7U);
   EXPECT_EQ(read->serialise(), table.serialise());
   EXPECT_EQ(read->deployments.front().before->select.tags, std::vector<std::string>{"zone=a"});
+}
+
+TEST(Deployment, a_table_of_protocol_level_1_has_a_history_with_todays_selection) {
+  const Result<DeploymentTable> read = DeploymentTable::parse(
+      R"({"version":1,"deployments":[{"service":"web","package":"new","select":{"role":["worker"]},)"
+      R"("previous":["old"],"rollout":{"status":"done","nodes":[]}}]})");
+  ASSERT_TRUE(read) << read.error().message();
+  EXPECT_EQ(read->deployments.at(0).history.at(0).package, "old");
+  EXPECT_EQ(read->deployments.at(0).history.at(0).select.roles, std::vector<std::string>{"worker"});
+  EXPECT_NE(read->serialise().find(R"("previous":["old"])"), std::string::npos);
 }
 
 TEST(Deployment, a_damaged_table_is_an_error) {

@@ -1,10 +1,19 @@
 #include "deploy/ignore_rules.hpp"
 
 #include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdint>
 #include <ranges>
 #include <span>
+#include <system_error>
 
+#include <fcntl.h>
 #include <fnmatch.h>
+
+#include "base/text_encoding.hpp"
+#include "base/unique_fd.hpp"
+#include "state/file_io.hpp"
 
 namespace p2p {
 namespace {
@@ -35,34 +44,112 @@ std::vector<std::string> parts_of(std::string_view path) {
   return parts;
 }
 
+/// After a mismatch only the last "**" takes one more part, so the time is not exponential in their number.
 bool fits(std::span<const std::string> rule, std::span<const std::string> path) {
-  for (; !rule.empty(); rule = rule.subspan(1), path = path.subspan(1)) {
-    if (rule.front() == "**") {
-      if (rule.size() == 1) return !path.empty();
-      for (std::size_t skipped = 0; skipped <= path.size(); ++skipped)
-        if (fits(rule.subspan(1), path.subspan(skipped))) return true;
+  std::size_t at = 0, after_stars = 0, resume = 0;
+  for (std::size_t part = 0; part < path.size();) {
+    if (at < rule.size() && rule[at] == "**") {
+      if (at + 1 == rule.size()) return true;
+      after_stars = ++at;
+      resume = part;
+    } else if (at < rule.size() && ::fnmatch(rule[at].c_str(), path[part].c_str(), 0) == 0) {
+      ++at;
+      ++part;
+    } else if (after_stars > 0) {
+      at = after_stars;
+      part = ++resume;
+    } else {
       return false;
     }
-    if (path.empty() || ::fnmatch(rule.front().c_str(), path.front().c_str(), 0) != 0) return false;
   }
-  return path.empty();
+  return at == rule.size();
+}
+
+void append_as_utf8(std::string& text, std::uint32_t code) {
+  constexpr std::array<std::uint32_t, 4> lead{0x00, 0xC0, 0xE0, 0xF0};
+  const unsigned more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+  text += static_cast<char>(lead[more] | (code >> (6 * more)));
+  for (unsigned left = more; left > 0; --left)
+    text += static_cast<char>(0x80U | ((code >> (6 * (left - 1))) & 0x3FU));
+}
+
+/// UTF-16 with a byte order mark as UTF-8; any other bytes as they are.
+Result<std::string> decode_rules(std::string_view bytes) {
+  const bool is_big_endian = bytes.starts_with("\xFE\xFF");
+  if (!is_big_endian && !bytes.starts_with("\xFF\xFE")) return std::string(bytes);
+  const auto unit = [&](std::size_t at) -> std::uint32_t {
+    const std::uint32_t first = static_cast<unsigned char>(bytes[at]);
+    const std::uint32_t second = static_cast<unsigned char>(bytes[at + 1]);
+    return is_big_endian ? (first << 8U) | second : (second << 8U) | first;
+  };
+  const auto mixed = [] { return fail(Errc::invalid_request, "is only partly UTF-16; save it as UTF-8"); };
+  if (bytes.size() % 2 != 0) return mixed();
+  std::string text;
+  for (std::size_t at = 2; at < bytes.size(); at += 2) {
+    std::uint32_t code = unit(at);
+    // `echo x >> file` appends UTF-8, whose line feed is then half of a unit. At the end it gives that away.
+    if (at + 2 == bytes.size() && bytes.back() == '\n' && code != '\n') return mixed();
+    if ((code & 0xFC00U) == 0xD800 && at + 2 < bytes.size() && (unit(at + 2) & 0xFC00U) == 0xDC00) {
+      at += 2;
+      code = 0x10000 + ((code & 0x3FFU) << 10U) + (unit(at) & 0x3FFU);
+    }
+    append_as_utf8(text, code);
+  }
+  return text;
+}
+
+/// Whether a backslash stands where it has nothing to escape.
+bool is_windows_path(std::string_view line) {
+  for (auto at = line.find('\\'); at != line.npos; at = line.find('\\', at + 2))
+    if (at + 1 == line.size() || std::string_view("\\*?[]#! ").find(line[at + 1]) == line.npos) return true;
+  return false;
+}
+
+/// Why the line cannot be used as a rule; empty when it can.
+std::string rule_problem(std::string_view line) {
+  if (line.contains('\0')) return "has zero bytes, as UTF-16 without a byte order mark has; save it as UTF-8";
+  if (line.starts_with('#')) return {};
+  if (valid_utf8_bytes(line) < line.size()) return "is not UTF-8 text; save it as UTF-8";
+  if (is_windows_path(line)) return "has a backslash that escapes nothing; separate folders with /";
+  return {};
 }
 
 }  // namespace
 
-IgnoreRules::IgnoreRules() { add(built_in_rules); }
+IgnoreRules::IgnoreRules() { (void)add(built_in_rules); }
 
-void IgnoreRules::add(std::string_view text) {
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
+Result<IgnoreRules> IgnoreRules::of_folder(const std::filesystem::path& folder) {
+  constexpr std::size_t max_bytes = std::size_t{1024} * 1024;  // each rule is tried on each file
+  const std::string file = folder / ".deployignore";
+  const auto refuse = [&](const std::string& why) { return fail(Errc::invalid_request, file + ' ' + why); };
+  IgnoreRules rules;
+  const UniqueFd open(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  if (!open && errno == ENOENT) return rules;
+  if (!open) return refuse("cannot be read: " + std::generic_category().message(errno));
+  const Result<std::string> bytes = read_at(open.get(), 0, max_bytes + 1, file);
+  if (!bytes) return fail(bytes.error());
+  if (bytes->size() > max_bytes) return refuse("is larger than 1 MiB; use patterns instead of single names");
+  if (auto added = rules.add(*bytes); !added) return refuse(added.error().message());
+  return rules;
+}
+
+Result<void> IgnoreRules::add(std::string_view bytes) {
+  const Result<std::string> decoded = decode_rules(bytes);
+  if (!decoded) return fail(decoded.error());
+  std::string_view text = *decoded;
+  for (std::size_t number = 1; !text.empty(); ++number) {
+    const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());
+    const std::string_view line = without_byte_order_mark(text.substr(0, end));  // files may have been joined
+    text.remove_prefix(std::min(text.size(), end + (text.substr(end).starts_with("\r\n") ? 2 : 1)));
+    if (const std::string problem = rule_problem(line); !problem.empty())
+      return fail(Errc::invalid_request, "line " + std::to_string(number) + ' ' + problem);
     add_line(line);
   }
+  return {};
 }
 
 void IgnoreRules::add_line(std::string_view line) {
-  if (line.ends_with('\r')) line.remove_suffix(1);
-  while (line.ends_with(' ') && !line.ends_with("\\ ")) line.remove_suffix(1);
+  while (line.ends_with('\t') || (line.ends_with(' ') && !line.ends_with("\\ "))) line.remove_suffix(1);
   if (line.empty() || line.starts_with('#')) return;
   Rule rule;
   if (line.starts_with('!')) {
@@ -74,6 +161,7 @@ void IgnoreRules::add_line(std::string_view line) {
     line.remove_suffix(1);
   }
   const bool is_path = line.find('/') != line.npos;
+  if (line.starts_with("./")) line.remove_prefix(1);
   if (line.starts_with('/')) line.remove_prefix(1);
   if (line.empty()) return;
   rule.parts = parts_of(line);

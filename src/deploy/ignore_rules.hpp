@@ -5,9 +5,12 @@
 // Threads: any, after the last `add`.
 #pragma once
 
+#include <filesystem>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "base/result.hpp"
 
 namespace p2p {
 
@@ -15,8 +18,11 @@ class IgnoreRules {
  public:
   /// Begins with what editors, version control and running services leave in a folder.
   IgnoreRules();
-  /// Adds the lines of a file.
-  void add(std::string_view text);
+  /// The built-in rules and those of the folder's `.deployignore`, if it has one. Errors name the file.
+  [[nodiscard]] static Result<IgnoreRules> of_folder(const std::filesystem::path& folder);
+  /// Adds the lines of a file in UTF-8 or UTF-16, with any line endings. A rule that would silently match nothing could
+  /// publish a secret, so other encodings and Windows paths are refused with invalid_request.
+  [[nodiscard]] Result<void> add(std::string_view bytes);
 
   /// `path` is relative to the service's folder: "util/text.py".
   [[nodiscard]] bool ignores(std::string_view path, bool is_folder) const;

@@ -7,7 +7,7 @@ namespace {
 
 bool ignores(std::string_view rules, std::string_view path, bool is_folder = false) {
   IgnoreRules all;
-  all.add(rules);
+  EXPECT_TRUE(all.add(rules));
   return all.ignores(path, is_folder);
 }
 
@@ -54,6 +54,47 @@ TEST(IgnoreRules, comments_spaces_and_line_ends_of_windows_do_not_count) {
   EXPECT_FALSE(ignores("# data\r\ntmp  \r\n", "data"));
   EXPECT_TRUE(ignores("\\#1", "#1"));
   EXPECT_FALSE(ignores("/\n\n", "a"));
+}
+
+std::string as_utf16(std::u16string_view text, bool is_big_endian) {
+  std::string bytes;
+  for (const char16_t unit : text)
+    for (const bool is_high : {is_big_endian, !is_big_endian})
+      bytes += static_cast<char>(is_high ? unit >> 8U : unit);
+  return bytes;
+}
+
+TEST(IgnoreRules, mean_the_same_however_the_file_was_saved) {
+  constexpr std::u16string_view wide = u"\uFEFF.env\r\nä😀/\r\n";
+  for (const std::string& file :
+       {std::string("\xEF\xBB\xBF.env\r\nä😀/\r\n"), std::string("# caf\xE9\r.env\rä😀/"),
+        std::string("./.env\t\n\xEF\xBB\xBFä😀/\n"), as_utf16(wide, false), as_utf16(wide, true)}) {
+    IgnoreRules rules;
+    ASSERT_TRUE(rules.add(file)) << file;
+    EXPECT_TRUE(rules.ignores(".env", false)) << file;
+    EXPECT_TRUE(rules.ignores("ä😀", true)) << file;
+    EXPECT_FALSE(rules.ignores("main.py", false)) << file;
+  }
+}
+
+TEST(IgnoreRules, that_would_silently_match_nothing_are_refused) {
+  for (const std::string& file :
+       {as_utf16(u".env\n", false), "a\n" + as_utf16(u".env\n", false),
+        as_utf16(u"\uFEFFa\n", false) + "key\n", as_utf16(u"\uFEFFa\n", false) + ".env\n",
+        std::string("schl\xFCssel\n"), std::string("config\\key\n")})
+    EXPECT_FALSE(IgnoreRules().add(file)) << file;
+}
+
+TEST(IgnoreRules, many_double_stars_take_no_exponential_time) {
+  std::string rule, path;
+  for (int i = 0; i < 30; ++i) {
+    rule += "**/a/";
+    path += "a/a/";
+  }
+  IgnoreRules rules;
+  ASSERT_TRUE(rules.add(rule + "b"));
+  EXPECT_FALSE(rules.ignores(path + "c", false));
+  EXPECT_TRUE(rules.ignores(path + "b", false));
 }
 
 }  // namespace

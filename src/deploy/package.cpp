@@ -28,6 +28,7 @@ namespace fs = std::filesystem;
 struct Item {
   std::string path;  // relative to the folder
   mode_t type = 0;   // S_IFREG, S_IFDIR or S_IFLNK
+  mode_t mode = 0;
   std::string target{};
 };
 
@@ -54,7 +55,9 @@ class Collector {
   explicit Collector(const fs::path& folder) : folder_(folder) {}
 
   Result<std::vector<Item>> collect() {
-    if (auto rules = read_rules(); !rules) return fail(rules.error());
+    Result<IgnoreRules> rules = IgnoreRules::of_folder(folder_);
+    if (!rules) return fail(rules.error());
+    rules_ = *std::move(rules);
     if (auto listed = list({}); !listed) return fail(listed.error());
     std::ranges::sort(items_, {}, &Item::path);
     if (auto checked = check_links(); !checked) return fail(checked.error());
@@ -62,18 +65,6 @@ class Collector {
   }
 
  private:
-  Result<void> read_rules() {
-    const fs::path file = folder_ / ".deployignore";
-    const UniqueFd rules(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-    if (!rules && errno == ENOENT) return {};
-    if (!rules) return refused(file, "cannot be read: " + reason(errno));
-    constexpr std::size_t max_rules = 1024 * 1024;
-    Result<std::string> text = read_at(rules.get(), 0, max_rules, file.native());
-    if (!text) return fail(text.error());
-    rules_.add(*text);
-    return {};
-  }
-
   Result<void> list(const std::string& inside) {
     std::error_code error;
     fs::directory_iterator entry(folder_ / inside, error);
@@ -88,7 +79,8 @@ class Collector {
 
   Result<void> add(const std::string& path, const fs::path& file) {
     struct stat facts{};
-    if (::lstat(file.c_str(), &facts) != 0) return {};  // gone meanwhile
+    if (::lstat(file.c_str(), &facts) != 0)  // ENOENT: it has been deleted meanwhile
+      return errno == ENOENT ? Result<void>() : refused(file, "cannot be read: " + reason(errno));
     const mode_t type = facts.st_mode & S_IFMT;
     if (type == S_IFSOCK || rules_.ignores(path, type == S_IFDIR)) return {};
     if (type != S_IFREG && type != S_IFDIR && type != S_IFLNK)
@@ -96,7 +88,9 @@ class Collector {
     if (type == S_IFDIR && is_virtual_environment(file)) return {};
     if (items_.size() >= max_package_files)
       return too_much(folder_, std::to_string(max_package_files) + " files");
-    items_.push_back({path, type});
+    if (const std::string problem = path_problem(path); !problem.empty())
+      return refused(file, problem + "; move it, or name it in .deployignore");
+    items_.push_back({path, type, package_mode(facts.st_mode)});
     if (type == S_IFDIR) return list(path);
     if (type != S_IFLNK) return {};
     std::error_code error;
@@ -145,12 +139,12 @@ class ArchiveWriter {
     ::archive_write_open(archive_.get(), &bytes_, nullptr, append, nullptr);
   }
 
-  [[nodiscard]] bool add(const Item& item, bool is_executable, std::string_view content) {
+  [[nodiscard]] bool add(const Item& item, std::string_view content) {
     const std::unique_ptr<archive_entry, void (*)(archive_entry*)> entry(::archive_entry_new(),
                                                                          &::archive_entry_free);
     ::archive_entry_set_pathname(entry.get(), item.path.c_str());
     ::archive_entry_set_filetype(entry.get(), item.type);
-    ::archive_entry_set_perm(entry.get(), item.type != S_IFREG || is_executable ? 0755 : 0644);
+    ::archive_entry_set_perm(entry.get(), item.mode);
     ::archive_entry_set_mtime(entry.get(), 0, 0);
     ::archive_entry_set_size(entry.get(), static_cast<la_int64_t>(content.size()));
     if (item.type == S_IFLNK) ::archive_entry_set_symlink(entry.get(), item.target.c_str());
@@ -179,15 +173,18 @@ class ArchiveWriter {
 Result<Package> pack_folder(const fs::path& folder) {
   std::error_code error;
   if (!fs::is_directory(folder, error)) return refused(folder, "is no folder");
-  const Result<std::vector<Item>> items = Collector(folder).collect();
+  Result<std::vector<Item>> items = Collector(folder).collect();
   if (!items) return fail(items.error());
   if (items->empty()) return refused(folder, "is empty: there is nothing to deploy");
+  // The folder itself is listed only if it is private, so that other folders keep the hash that they have always had.
+  if (struct stat facts{}; ::stat(folder.c_str(), &facts) == 0 && (facts.st_mode & S_IROTH) == 0)
+    items->insert(items->begin(), {".", S_IFDIR, package_mode(facts.st_mode)});
+  Package package;
   ArchiveWriter writer;
   const std::string most = std::to_string(max_package_bytes / 1024 / 1024) + " MiB";
   for (const Item& item : *items) {
     const fs::path path = folder / item.path;
     std::string content;
-    bool is_executable = false;
     if (item.type == S_IFREG) {
       const UniqueFd file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
       struct stat facts{};
@@ -198,15 +195,28 @@ Result<Package> pack_folder(const fs::path& folder) {
           read_at(file.get(), 0, static_cast<std::size_t>(facts.st_size), path.native());
       if (!read) return fail(read.error());
       content = *std::move(read);
-      is_executable = (facts.st_mode & S_IXUSR) != 0;
     }
-    if (!writer.add(item, is_executable, content)) return refused(path, writer.problem());
+    if (!writer.add(item, content)) return refused(path, writer.problem());
+    if ((item.mode & S_IROTH) == 0) package.private_paths.push_back(item.path);
   }
-  Package package;
   package.archive = writer.finish();
   if (package.archive.size() > max_package_bytes) return too_much(folder, most);
   package.hash = hex(as_text(sha256(package.archive)));
   return package;
+}
+
+mode_t package_mode(mode_t mode) noexcept {
+  if (S_ISLNK(mode)) return 0755;
+  if ((mode & S_IROTH) == 0) return (mode & 0750) | (S_ISDIR(mode) ? S_IRWXU : S_IRUSR);
+  return S_ISDIR(mode) || (mode & S_IXUSR) != 0 ? 0755 : 0644;
+}
+
+std::string path_problem(std::string_view path) {
+  if (static_cast<std::size_t>(std::ranges::count(path, '/')) >= max_package_depth)
+    return "is more than " + std::to_string(max_package_depth) + " folders deep";
+  if (path.size() > max_package_path)
+    return "has a path of more than " + std::to_string(max_package_path) + " bytes";
+  return {};
 }
 
 bool is_package_hash(std::string_view text) noexcept {

@@ -1,5 +1,5 @@
 // A package: the folder of a service as a tar archive, named by the SHA-256 of its content. Equal folders have equal
-// names: neither owners and times nor the order of the files count, only names, contents and the executable bit.
+// names: neither owners and times nor the order of the files count, only names, contents and modes (`package_mode`).
 //
 // To upload one: GET /packages/{hash} tells how many bytes the node has, PUT /packages/{hash}?offset=N&size=ALL sends
 // the next piece and responds in the same way.
@@ -11,6 +11,9 @@
 #include <filesystem>
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include <sys/stat.h>
 
 #include "base/result.hpp"
 
@@ -18,12 +21,30 @@ namespace p2p {
 
 constexpr std::size_t max_package_bytes = 64 * 1024 * 1024;  ///< of the archive; a node reads one into memory
 constexpr std::size_t max_package_files = 10'000;            ///< folders and links included
-constexpr std::size_t package_piece = 1024 * 1024;           ///< bytes that one request carries
+constexpr std::size_t max_package_depth = 64;   ///< parts of a path; walking a folder takes memory for each
+constexpr std::size_t max_package_path = 2048;  ///< bytes; the rest of PATH_MAX is for the services folder
+constexpr std::size_t package_piece = 1024 * 1024;  ///< bytes that one request carries
 
 struct Package {
-  std::string hash;     ///< 64 hexadecimal digits
-  std::string archive;  ///< tar, not compressed
+  std::string hash;                          ///< 64 hexadecimal digits
+  std::string archive;                       ///< tar, not compressed
+  std::vector<std::string> private_paths{};  ///< files and folders that other users may not read
 };
+
+/// A file, folder or symbolic link of a package.
+struct PackageEntry {
+  std::string path{};  ///< empty: the service's folder itself
+  mode_t type = S_IFDIR;
+  mode_t mode = 0755;
+  std::size_t size = 0;
+  std::string content{};  ///< the SHA-256 of a file, or the target of a link
+};
+
+/// The permissions that a file with this `st_mode` has in a package. What other users may not read keeps its mode, except
+/// that the group may not write and the owner may always read. Everything else gets 0644 or 0755, whatever the umask was.
+[[nodiscard]] mode_t package_mode(mode_t mode) noexcept;
+/// Why a path is too deep or too long for a package; empty when it is not.
+[[nodiscard]] std::string path_problem(std::string_view path);
 
 /// In the folder of a deployed service: the package it came from. No package contains it.
 constexpr std::string_view deployed_mark = ".deployed";
@@ -33,8 +54,12 @@ constexpr std::string_view deployed_mark = ".deployed";
 /// nowhere, a file that cannot be read, or too much of them.
 [[nodiscard]] Result<Package> pack_folder(const std::filesystem::path& folder);
 
-/// Unpacks an archive into an empty folder, outside of which nothing is written. The archive may come from anywhere:
-/// names and links that lead out, devices, hard links and more than the limits are refused.
+/// The entries of an archive, sorted by path. The archive may come from anywhere: names that lead out of the folder,
+/// devices, hard links and anything beyond the limits are refused with invalid_params.
+[[nodiscard]] Result<std::vector<PackageEntry>> list_package(std::string_view archive);
+
+/// Unpacks an archive into an empty folder, outside of which nothing is written. It writes nothing when `list_package`
+/// refuses the archive, and also refuses links that lead out.
 [[nodiscard]] Result<void> unpack_package(std::string_view archive, const std::filesystem::path& folder);
 
 /// Whether `text` can be the hash of a package.

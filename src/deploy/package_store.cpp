@@ -11,7 +11,7 @@
 
 #include "base/digest.hpp"
 #include "base/unique_fd.hpp"
-#include "state/file_io.hpp"
+#include "deploy/disk_full.hpp"
 
 namespace p2p {
 namespace {
@@ -35,10 +35,16 @@ void set_time(const fs::path& file, WallTime now) {
 Result<UniqueFd> lock_packages(const fs::path& directory) {
   const fs::path file = directory / "lock";
   UniqueFd lock(::open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
-  if (!lock) return system_failure(file.native(), "open");
+  if (!lock) return write_failure(file.native(), "open");
   if (!lock_file(lock.get(), package_lock_timeout))
     return fail(Errc::unavailable, file.native() + ": another node holds the lock; try again later");
   return lock;
+}
+
+/// The beginning of a package that does not fit would keep the disk full.
+std::unexpected<Error> give_up(const fs::path& part, const Error& why) {
+  ::unlink(part.c_str());
+  return fail(why.code(), why.message() + "; the package was not stored", why.detail());
 }
 
 bool ends_like_an_archive(int file, std::uint64_t size) {
@@ -87,14 +93,13 @@ Result<PackageStore::Progress> PackageStore::add(std::string_view hash, std::uin
     return too_large();
   }
   const UniqueFd file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
-  if (!file) return system_failure(path.native(), "open");
+  if (!file) return write_failure(path.native(), "open");
   const std::uint64_t known = before.received - offset;
   if (known < piece.size()) {
     ::lseek(file.get(), 0, SEEK_END);
-    if (auto written = write_all(file.get(), piece.substr(known), path.native()); !written) {
-      (void)::ftruncate(file.get(), static_cast<off_t>(before.received));
-      return fail(written.error());
-    }
+    const auto written =
+        check_write(write_all(file.get(), piece.substr(known), path.native()), directory_.native());
+    if (!written) return give_up(path, written.error());
   }
   const std::uint64_t received = std::max(before.received, offset + piece.size());
   const bool is_all = size > 0 ? received >= size : ends_like_an_archive(file.get(), received);
@@ -114,9 +119,10 @@ Result<PackageStore::Progress> PackageStore::finish(std::string_view hash, int p
                 "package " + std::string(short_hash(hash)) +
                     ": the bytes do not have this hash, and were discarded; send them from the beginning");
   }
-  if (auto synced = sync_file(part, path.native()); !synced) return fail(synced.error());
+  if (auto synced = check_write(sync_file(part, path.native()), directory_.native()); !synced)
+    return give_up(path, synced.error());
   if (::rename(path.c_str(), complete_file(hash).c_str()) != 0)
-    return system_failure(path.native(), "rename");
+    return give_up(path, write_failure(path.native(), "rename").error());
   if (const UniqueFd folder(::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)); folder)
     (void)sync_file(folder.get(), directory_.native());
   return Progress{size, size, true};
@@ -138,6 +144,10 @@ Result<std::string> PackageStore::load(std::string_view hash) const {
   if (!all || hex(as_text(sha256(*all))) == hash) return all;
   ::unlink(path.c_str());
   return fail(Errc::not_found, path.native() + ": was damaged, and has been removed; get it again");
+}
+
+void PackageStore::discard(std::string_view hash) const {
+  if (is_package_hash(hash)) ::unlink(complete_file(hash).c_str());
 }
 
 void PackageStore::keep(const std::vector<std::string>& needed, WallTime now) const {

@@ -40,7 +40,8 @@ class PackageStore {
 
   /// Adds a piece that begins at `offset`. Bytes that are here already are skipped. `size`: of the whole package; 0
   /// when the sender has not said it. Errors: conflict when the bytes before it are missing; invalid_request when the
-  /// whole does not have this hash, which begins anew; too_large; unavailable when the disk is full.
+  /// whole does not have this hash, which begins anew; too_large; unavailable when the disk is full, which discards
+  /// the earlier pieces too.
   [[nodiscard]] Result<Progress> add(std::string_view hash, std::uint64_t offset, std::string_view piece,
                                      std::uint64_t size) const;
   /// Up to package_piece bytes of a complete package, fewer at its end; not_found when it is not here.
@@ -48,6 +49,7 @@ class PackageStore {
   /// A whole package, checked against its hash. A damaged one is removed: not_found.
   [[nodiscard]] Result<std::string> load(std::string_view hash) const;
 
+  void discard(std::string_view hash) const;
   /// Keeps these packages for another `unneeded_time`, and removes what nobody has needed for so long.
   void keep(const std::vector<std::string>& needed, WallTime now) const;
 

@@ -1,5 +1,7 @@
 #include "deploy/package.hpp"
 
+#include <map>
+
 #include <archive.h>
 #include <archive_entry.h>
 #include <gmock/gmock.h>
@@ -22,7 +24,7 @@ TEST(Package, equal_content_has_an_equal_hash_whatever_the_order_and_the_times) 
   put(temp / "b/util/text.py", "two");
   put(temp / "b/main.py", "one");
   fs::last_write_time(temp / "b/main.py", fs::file_time_type::clock::now() - std::chrono::hours(99));
-  fs::permissions(temp / "b/main.py", fs::perms::owner_read | fs::perms::owner_write);
+  fs::permissions(temp / "b/main.py", fs::perms(0664));
   const Package package = packed(temp / "a");
   EXPECT_TRUE(is_package_hash(package.hash));
   EXPECT_EQ(package.hash, packed(temp / "b").hash);
@@ -45,7 +47,7 @@ TEST(Package, is_unpacked_as_it_was_packed) {
   put(temp / "a/main.py", "one");
   put(temp / ("a/" + long_name + "/" + long_name), "deep");
   put(temp / "a/run.sh", "#!/bin/sh");
-  fs::permissions(temp / "a/run.sh", fs::perms(0700));
+  fs::permissions(temp / "a/run.sh", fs::perms(0775));
   fs::create_directories(temp / "a/empty");
   fs::create_symlink("../main.py", temp / "a/empty/link");
   const Package package = packed(temp / "a");
@@ -56,6 +58,26 @@ TEST(Package, is_unpacked_as_it_was_packed) {
   EXPECT_EQ(fs::status(temp / "b/run.sh").permissions(), fs::perms(0755));
   EXPECT_EQ(fs::status(temp / "b/main.py").permissions(), fs::perms(0644));
   EXPECT_EQ(fs::read_symlink(temp / "b/empty/link"), "../main.py");
+}
+
+TEST(Package, private_files_and_folders_stay_private) {
+  const TempFolder temp;
+  const std::map<std::string, int> modes{{"key", 0600}, {"read_only", 0400}, {"group", 0640}, {"tool", 0700}};
+  for (const auto& [name, mode] : modes) {
+    put(temp / "a/secrets" / name, name);
+    fs::permissions(temp / "a/secrets" / name, fs::perms(mode));
+  }
+  fs::permissions(temp / "a/secrets", fs::perms(0700));
+  fs::permissions(temp / "a", fs::perms(0750));
+  const Package package = packed(temp / "a");
+  EXPECT_EQ(package.private_paths.size(), 6U);
+  fs::create_directories(temp / "b");
+  ASSERT_EQ(message_of(unpack_package(package.archive, temp / "b")), "");
+  for (const auto& [name, mode] : modes)
+    EXPECT_EQ(fs::status(temp / "b/secrets" / name).permissions(), fs::perms(mode)) << name;
+  EXPECT_EQ(fs::status(temp / "b/secrets").permissions(), fs::perms(0700));
+  EXPECT_EQ(fs::status(temp / "b").permissions(), fs::perms(0750));
+  EXPECT_EQ(packed(temp / "b").hash, package.hash);
 }
 
 TEST(Package, what_is_not_the_services_own_stays_out) {
@@ -172,6 +194,42 @@ TEST(Package, an_archive_has_files_folders_and_symbolic_links_only) {
   EXPECT_THAT(refusal_of({{"x", AE_IFCHR}}), HasSubstr("is neither"));
   EXPECT_THAT(refusal_of({{"x", AE_IFIFO}}), HasSubstr("is neither"));
   EXPECT_THAT(refusal_of({{".deployed"}}), HasSubstr("must not be"));
+}
+
+std::string nested(std::size_t depth) {
+  std::string path = "f";
+  while (--depth > 0) path.insert(0, "d/");
+  return path;
+}
+
+TEST(Package, a_folder_that_is_too_deep_is_not_packed) {
+  const TempFolder temp;
+  put(temp / "a" / nested(max_package_depth), "");
+  EXPECT_EQ(message_of(list_package(packed(temp / "a").archive)), "");
+  put(temp / "a" / nested(max_package_depth + 1), "");
+  EXPECT_THAT(message_of(pack_folder(temp / "a")), HasSubstr("is more than 64 folders deep"));
+}
+
+TEST(Package, nothing_is_written_of_an_archive_beyond_the_limits) {
+  const TempFolder temp;
+  const std::string deep = nested(1500);
+  EXPECT_THAT(message_of(unpack_package(archive_of({{"main.py"}, {deep.c_str()}}), temp.path())),
+              HasSubstr("is more than 64 folders deep"));
+  std::vector<std::string> names(200);  // of few files in many folders that the archive does not list
+  std::vector<Strange> entries;
+  for (std::string& name : names) {
+    name = std::to_string(entries.size()) + '/' + nested(60);
+    entries.push_back({name.c_str()});
+  }
+  EXPECT_THAT(message_of(unpack_package(archive_of(entries), temp.path())),
+              HasSubstr("more than 10000 files"));
+  const TempFolder source;
+  put(source / "hole", "");
+  fs::resize_file(source / "hole", max_package_bytes + 1);
+  ASSERT_EQ(std::system(("cd " + source.path().native() + " && tar --sparse -cf x.tar hole").c_str()), 0);
+  EXPECT_THAT(message_of(unpack_package(content(source / "x.tar"), temp.path())),
+              HasSubstr("expands to more than 64 MiB"));
+  EXPECT_EQ(names_in(temp.path()), "");
 }
 
 TEST(Package, an_archive_that_is_none_is_refused) {

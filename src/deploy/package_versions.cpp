@@ -1,10 +1,21 @@
 #include "deploy/package_versions.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/pool_job.hpp"
+#include "deploy/disk_full.hpp"
 
 namespace p2p {
+namespace {
+
+ServiceVersions::Restored without_value(ServiceVersions::Done done) {
+  return [done = std::move(done)](const Result<bool>& changed) mutable {
+    done(changed ? Result<void>() : fail(changed.error()));
+  };
+}
+
+}  // namespace
 
 PackageVersions::PackageVersions(Executor& loop, Log& log, ServiceFolders folders, PackageStore store,
                                  PackageFetches::Network network, Hooks hooks)
@@ -29,11 +40,21 @@ void PackageVersions::start() {
 }
 
 void PackageVersions::install(std::string service, std::string package, bool replace, Done done) {
-  add({std::move(service), std::move(package), replace, false, std::move(done)});
+  add({.service = std::move(service),
+       .package = std::move(package),
+       .replace = replace,
+       .done = without_value(std::move(done))});
+}
+
+void PackageVersions::restore(std::string service, std::string package, Restored done) {
+  add({.service = std::move(service),
+       .package = std::move(package),
+       .restore = true,
+       .done = std::move(done)});
 }
 
 void PackageVersions::remove(std::string service, Done done) {
-  add({std::move(service), {}, false, false, std::move(done)});
+  add({.service = std::move(service), .package = {}, .done = without_value(std::move(done))});
 }
 
 void PackageVersions::add(Task task) {
@@ -51,13 +72,21 @@ void PackageVersions::run_next() {
   Task task = std::move(tasks_.front());
   tasks_.pop_front();
   auto work = [folders = folders_, store = store_, service = task.service, package = task.package,
-               replace = task.replace] {
-    Change change =
-        package.empty() ? folders.remove(service) : folders.install(service, package, replace, store);
+               replace = task.replace, restore = task.restore, was_fetched = task.was_fetched] {
+    Change change = package.empty() ? folders.remove(service)
+                                    : folders.install(service, package, replace, store, restore);
+    // A package that fits but cannot be unpacked would keep the disk full. Another node has it.
+    if (!change && was_fetched && is_disk_full(change.error())) store.discard(package);
     return Outcome{std::move(change), folders.installed()};
   };
   run_on_pool(loop_, alive_, std::move(work), [this, task = std::move(task)](Outcome outcome) mutable {
     busy_ = false;
+    ++tasks_done_;
+    for (Installed& now : outcome.installed) {
+      const auto before = std::ranges::find(installed_, now.service, &Installed::service);
+      const bool is_new = now.service == task.service && outcome.change;
+      if (before != installed_.end() && !is_new) now.edits = before->edits;
+    }
     installed_ = std::move(outcome.installed);
     on_changed(std::move(task), std::move(outcome.change));
     run_next();
@@ -67,13 +96,13 @@ void PackageVersions::run_next() {
 void PackageVersions::on_changed(Task task, Change change) {
   if (change) {
     report(task, *change);
-    return task.done({});
+    return task.done(change->was_changed);
   }
   if (change.error().code() != Errc::not_found || task.package.empty() || task.was_fetched)
     return task.done(fail(change.error()));
   const std::string package = task.package;
   fetches_.get(package, [this, task = std::move(task)](Result<void> fetched) mutable {
-    if (!fetched) return task.done(std::move(fetched));
+    if (!fetched) return task.done(fail(fetched.error()));
     task.was_fetched = true;
     add(std::move(task));
   });
@@ -96,9 +125,17 @@ void PackageVersions::report(const Task& task, const ServiceFolders::Change& cha
 
 void PackageVersions::look() {
   run_on_pool(
-      loop_, alive_, [folders = folders_] { return folders.installed(); },
-      [this](std::vector<Installed> installed) {
-        if (!busy_) installed_ = std::move(installed);
+      loop_, alive_,
+      [folders = folders_, store = store_, caches = edit_caches_] {
+        std::vector<Installed> installed = folders.installed();
+        EditCaches before = std::exchange(*caches, {});
+        for (Installed& each : installed)
+          each.edits =
+              folders.edits(each.service, store, (*caches)[each.service] = std::move(before[each.service]));
+        return installed;
+      },
+      [this, tasks_before = tasks_done_](std::vector<Installed> installed) {
+        if (!busy_ && tasks_done_ == tasks_before) installed_ = std::move(installed);
         look_timer_ = loop_.post_at(loop_.clock().now() + look_interval, [this] { look(); });
       });
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
@@ -41,6 +42,7 @@ class PackageVersions final : public ServiceVersions {
   void start();
 
   void install(std::string service, std::string package, bool replace, Done done) override;
+  void restore(std::string service, std::string package, Restored done) override;
   void remove(std::string service, Done done) override;
   [[nodiscard]] std::vector<Installed> installed() const override { return installed_; }
 
@@ -48,8 +50,8 @@ class PackageVersions final : public ServiceVersions {
   using Change = Result<ServiceFolders::Change>;
   struct Task {
     std::string service, package;  // no package: remove it
-    bool replace = false, was_fetched = false;
-    Done done;
+    bool replace = false, restore = false, was_fetched = false;
+    Restored done;
   };
   void add(Task task);
   void run_next();
@@ -65,6 +67,10 @@ class PackageVersions final : public ServiceVersions {
   PackageFetches fetches_;
   Hooks hooks_;
   std::vector<Installed> installed_;
+  using EditCaches = std::map<std::string, ServiceFolders::EditCache>;
+  std::shared_ptr<EditCaches> edit_caches_ =
+      std::make_shared<EditCaches>();  // only `look` uses it, on the pool
+  std::uint64_t tasks_done_ = 0;
   std::map<std::string, std::string> reported_;  // service -> package
   std::deque<Task> tasks_;
   bool busy_ = false;

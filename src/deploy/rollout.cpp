@@ -32,6 +32,18 @@ void end_rollout(Deployment& deployment, RolloutStatus status) {
   if (status != RolloutStatus::failed) deployment.before.reset();
 }
 
+/// The releases before `next`, as far as nodes keep their packages.
+std::vector<Deployment::Release> history_before(const Deployment& next, const Deployment::Before& before) {
+  Deployment kept{.service = {}, .package = next.package, .history = before.history};
+  if (!before.package.empty()) kept.history.insert(kept.history.begin(), {before.package, before.select});
+  std::erase_if(kept.history, [&](const Deployment::Release& release) {
+    return release.package == next.package && selector_value(release.select) == selector_value(next.select);
+  });
+  while (kept.history.size() > Deployment::max_history || kept.previous().size() > Deployment::max_previous)
+    kept.history.pop_back();
+  return std::move(kept.history);
+}
+
 }  // namespace
 
 bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now) {
@@ -47,7 +59,7 @@ bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now
   bool is_changed = false, is_open = false;
   for (RolloutNode& node : rollout.nodes) {
     if (node.step != rollout.step || node.outcome != Outcome::open) continue;
-    judge(node, rollout, look(node.id), now);
+    judge(node, deployment, look(node.id), now);
     is_changed = is_changed || node.outcome == Outcome::failed;  // good ones are found again after a restart
     is_open = is_open || node.outcome == Outcome::open;
   }
@@ -69,8 +81,9 @@ bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now
 
 /// A node that was gone before it got the version is left out. One that ends afterwards has failed: a service can take
 /// its node with it.
-void RolloutWatch::judge(RolloutNode& node, const Rollout& rollout, const NodeProgress& progress,
+void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const NodeProgress& progress,
                          Instant now) {
+  const Rollout& rollout = deployment.rollout;
   const auto age = now - since_;
   if (progress.presence == Presence::unsuitable)
     return end_node(node, Outcome::skipped, std::string(older_program));
@@ -92,7 +105,14 @@ void RolloutWatch::judge(RolloutNode& node, const Rollout& rollout, const NodePr
   const ServiceReport& report = progress.report;
   const bool has_package = report.package == rollout.package;
   if (has_package) reported_[node.id] = now;
-  const bool knows_it = report.wanted == rollout.package;  // else this is how the version before does
+  // Otherwise the report is about the version before, or about an earlier try with this one.
+  const bool knows_it =
+      report.wanted == rollout.package && (report.attempt.empty() || report.attempt == deployment.at);
+  if (!knows_it && !progress.problem.empty()) return end_node(node, Outcome::failed, progress.problem);
+  if (!knows_it && age > longest_unaware)
+    return end_node(
+        node, Outcome::failed,
+        fmt::format("it has not accepted the deployment within {} s; see its log", longest_unaware.count()));
   if (knows_it && report.state == ServiceState::failed)
     return end_node(node, Outcome::failed, report.error.empty() ? "the service does not run" : report.error);
   if (knows_it && has_package && report.state == ServiceState::running &&
@@ -111,7 +131,9 @@ bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Insta
   const bool is_waiting = std::ranges::any_of(rollout.nodes, [&](const RolloutNode& node) {
     if (!rollout.has_reached(node.id) || node.outcome == Outcome::skipped) return false;
     const NodeProgress progress = look(node.id);
-    if (progress.presence != Presence::alive) return false;
+    const auto canary = deployment.canaries.find(node.id);
+    const bool keeps_it = canary != deployment.canaries.end() && canary->second == rollout.package;
+    if (progress.presence != Presence::alive || !progress.problem.empty() || keeps_it) return false;
     const ServiceState state = progress.report.state;
     return !progress.has_report || progress.report.package == rollout.package ||
            state == ServiceState::fetching || state == ServiceState::starting;
@@ -122,11 +144,13 @@ bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Insta
 }
 
 std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& nodes, const Amount& batch) {
-  const std::size_t size = batch.resolve(nodes.size(), 1);
+  const std::size_t size =
+      batch.resolve(static_cast<std::size_t>(std::ranges::count(nodes, false, &NodeToPlan::is_off)), 1);
   std::vector<RolloutNode> planned;
   std::map<std::string, std::size_t> step_of_folder;
   std::size_t step = 1, in_step = 0;
   for (const NodeToPlan& node : nodes) {
+    if (node.is_off) continue;
     const auto known = node.folder.empty() ? step_of_folder.end() : step_of_folder.find(node.folder);
     if (known != step_of_folder.end()) {
       planned.push_back({.id = node.id, .step = known->second, .before = node.before});
@@ -141,6 +165,9 @@ std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& nodes, const 
     if (!node.folder.empty()) step_of_folder[node.folder] = step;
     planned.push_back({.id = node.id, .step = step, .before = node.before});
   }
+  for (const NodeToPlan& node : nodes)
+    if (node.is_off)
+      planned.push_back({node.id, step, node.before, Outcome::skipped, std::string(not_reachable)});
   return planned;
 }
 
@@ -148,15 +175,10 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
   if (current != nullptr && is_partial(*current))
     next.before = current->before;
   else if (current != nullptr && !current->package.empty())
-    next.before = {current->package, current->select, current->previous};
-  if (next.before) {
-    next.previous = next.before->previous;
-    if (!next.before->package.empty()) next.previous.insert(next.previous.begin(), next.before->package);
-    std::erase(next.previous, next.package);
-    if (next.previous.size() > Deployment::max_previous) next.previous.resize(Deployment::max_previous);
-  }
+    next.before = {current->package, current->select, current->history, current->canaries};
+  if (next.before) next.history = history_before(next, *next.before);
   Rollout& rollout = next.rollout;
-  rollout.package = next.package;
+  if (!rollout.is_canary) rollout.package = next.package;
   rollout.status = RolloutStatus::running;
   rollout.step = 1;
   for (const RolloutNode& node : rollout.nodes) rollout.steps = std::max(rollout.steps, node.step);
@@ -167,7 +189,9 @@ void roll_back(Deployment& deployment, std::string why) {
   const auto before = std::exchange(deployment.before, std::nullopt).value_or(Deployment::Before{});
   deployment.package = before.package;
   deployment.select = before.select;
-  deployment.previous = before.previous;
+  deployment.history = before.history;
+  deployment.canaries = before.canaries;
+  deployment.rollout.removes.clear();
   deployment.rollout.status = RolloutStatus::running;
   deployment.rollout.is_rolling_back = true;
   deployment.rollout.error = std::move(why);

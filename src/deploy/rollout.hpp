@@ -38,6 +38,7 @@ struct NodeProgress {
   Presence presence = Presence::unknown;
   bool has_report = false;  ///< a recent one
   ServiceReport report{};
+  std::string problem{};  ///< why it cannot store the current table of deployments
 };
 
 class RolloutWatch {
@@ -45,13 +46,15 @@ class RolloutWatch {
   /// For a service that compiles or installs packages.
   static constexpr std::chrono::minutes longest_start{15}, longest_return{5};
   static constexpr std::chrono::seconds longest_silence{30};
+  /// For a node that responds but keeps an older table. Nodes of protocol level 1 do not say why.
+  static constexpr std::chrono::seconds longest_unaware{45};
   using Look = std::function<NodeProgress(const std::string& node)>;
 
   /// Call it once a second. Returns whether the deployment has changed.
   [[nodiscard]] bool advance(Deployment& deployment, const Look& look, Instant now);
 
  private:
-  void judge(RolloutNode& node, const Rollout& rollout, const NodeProgress& progress, Instant now);
+  void judge(RolloutNode& node, const Deployment& deployment, const NodeProgress& progress, Instant now);
   [[nodiscard]] bool finish_return(Deployment& deployment, const Look& look, Instant now);
 
   std::string watched_;  // which rollout and step
@@ -63,11 +66,14 @@ struct NodeToPlan {
   std::string id;
   std::string folder{};  ///< nodes with the same one share a services folder, and get the version together
   std::string before{};
+  bool is_off = false;
 };
+/// Nodes that are off take no place in a batch and cannot fail. They are put into the last step, so that one that returns
+/// early does not get an untested version.
 [[nodiscard]] std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& nodes, const Amount& batch);
 
 /// Begins a rollout of `next`, whose `nodes` are planned, in place of what `current` wants (null: nothing). `next` has the
-/// service, the package and how the rollout is to go.
+/// service, the package and how the rollout is to go; for a canary also the rollout's package.
 [[nodiscard]] Deployment begin_rollout(const Deployment* current, Deployment next);
 /// Lets all nodes return to what was wanted before the rollout.
 void roll_back(Deployment& deployment, std::string why);

@@ -61,7 +61,7 @@ TEST(Rollout, goes_on_when_all_nodes_of_a_step_have_been_healthy_long_enough) {
   fleet.runs("c", "new", 10s);
   EXPECT_TRUE(fleet.advance());
   EXPECT_EQ(fleet.rollout().status, RolloutStatus::done);
-  EXPECT_EQ(fleet.deployment.previous, std::vector<std::string>{"old"});
+  EXPECT_EQ(fleet.deployment.previous(), std::vector<std::string>{"old"});
 }
 
 TEST(Rollout, returns_to_the_version_before_after_a_failure) {
@@ -137,6 +137,29 @@ TEST(Rollout, a_node_that_does_not_respond_any_more_has_failed) {
   EXPECT_FALSE(fleet.advance(30s));
   EXPECT_TRUE(fleet.advance());
   EXPECT_TRUE(fleet.rollout().is_rolling_back);
+}
+
+TEST(Rollout, a_node_that_cannot_store_the_table_fails_with_its_reason) {
+  Fleet fleet({"a"});
+  fleet.nodes["a"].problem = "disk full";
+  EXPECT_TRUE(fleet.advance());
+  EXPECT_EQ(fleet.rollout().nodes.front().error, "disk full");
+}
+
+TEST(Rollout, a_node_that_never_learns_of_it_fails_within_a_minute) {
+  Fleet fleet({"a"});
+  EXPECT_FALSE(fleet.advance());
+  EXPECT_TRUE(fleet.advance(59s));
+  EXPECT_TRUE(fleet.rollout().is_rolling_back);
+}
+
+TEST(Rollout, a_failure_of_an_earlier_try_with_this_version_does_not_count) {
+  Fleet fleet({"a"});
+  fleet.fails("a", "disk full");
+  fleet.nodes["a"].report.attempt = "yesterday";
+  EXPECT_FALSE(fleet.advance());
+  fleet.nodes["a"].report.attempt = "today";
+  EXPECT_TRUE(fleet.advance());
 }
 
 TEST(Rollout, another_node_goes_on_with_it) {

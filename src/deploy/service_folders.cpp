@@ -17,8 +17,8 @@
 #include "base/digest.hpp"
 #include "base/json.hpp"
 #include "base/user_name.hpp"
+#include "deploy/disk_full.hpp"
 #include "model/method_path.hpp"
-#include "state/file_io.hpp"
 
 namespace p2p {
 namespace {
@@ -35,6 +35,8 @@ bool is_there(const fs::path& path) {
 }
 
 std::unexpected<Error> not_writable(const fs::path& services, int error) {
+  errno = error;
+  if (is_out_of_space(error)) return write_failure(services.native(), "write");
   return fail(Errc::unavailable, "services folder " + services.string() +
                                      ": cannot be written: " + std::generic_category().message(error) +
                                      "; make it writable for " + user_in_words(::geteuid()));
@@ -52,7 +54,7 @@ std::unexpected<Error> move_failure(const fs::path& path) {
   const fs::path parent = path.parent_path();
   if (::faccessat(AT_FDCWD, parent.c_str(), W_OK | X_OK, AT_EACCESS) != 0) return not_writable(parent, error);
   errno = error;
-  if (error != EXDEV) return system_failure(path.native(), "rename");
+  if (error != EXDEV) return write_failure(path.native(), "rename");
   return fail(Errc::unavailable,
               path.string() +
                   ": cannot be moved, since it belongs to the image of a container; mount a "
@@ -66,7 +68,7 @@ Result<void> move(const fs::path& from, const fs::path& to) {
 
 Result<void> make_private_folder(const fs::path& path) {
   if (::mkdir(path.c_str(), 0700) == 0 || errno == EEXIST) return {};
-  return system_failure(path.native(), "mkdir");
+  return write_failure(path.native(), "mkdir");
 }
 
 /// Not syncfs, which waits for what other programs write.
@@ -79,7 +81,8 @@ Result<void> sync_folder(const fs::path& folder) {
   for (const fs::path& path : paths) {
     const UniqueFd open(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     if (!open) return system_failure(path.native(), "open");
-    if (auto synced = sync_file(open.get(), path.native()); !synced) return synced;
+    if (auto synced = check_write(sync_file(open.get(), path.native()), path.native()); !synced)
+      return synced;
   }
   return {};
 }
@@ -149,10 +152,13 @@ Result<void> ServiceFolders::write_mark(const fs::path& folder, const Mark& mark
   const fs::path file = place("mark");
   ::unlink(file.c_str());
   const UniqueFd open(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
-  if (!open) return system_failure(file.native(), "open");
-  if (auto written = write_all(open.get(), json::dump(text) + '\n', file.native()); !written) return written;
-  if (auto synced = sync_file(open.get(), file.native()); !synced) return synced;
-  return move(file, place_of_mark);
+  if (!open) return write_failure(file.native(), "open");
+  Result<void> done =
+      check_write(write_all(open.get(), json::dump(text) + '\n', file.native()), services_.native());
+  if (done) done = check_write(sync_file(open.get(), file.native()), services_.native());
+  if (done) done = move(file, place_of_mark);
+  if (!done) ::unlink(file.c_str());
+  return done;
 }
 
 std::vector<ServiceVersions::Installed> ServiceFolders::installed() const {
@@ -166,6 +172,27 @@ std::vector<ServiceVersions::Installed> ServiceFolders::installed() const {
   }
   std::ranges::sort(all, {}, &ServiceVersions::Installed::service);
   return all;
+}
+
+std::string ServiceFolders::edits(const std::string& service, const PackageStore& store,
+                                  EditCache& cache) const {
+  const fs::path folder = services_ / service;
+  const std::optional<Mark> mark = read_mark(folder, service);
+  if (!mark) return {};
+  if (std::exchange(cache.package, mark->package) != mark->package) cache.edits.reset();
+  if (!cache.edits) {
+    // A folder that was deployed in its place may never have been a package on this machine.
+    Result<std::string> archive = store.load(mark->package);
+    if (!archive) {
+      Result<Package> packed = pack_folder(folder);
+      if (!packed || packed->hash != mark->content) return "some files";
+      archive = std::move(packed->archive);
+    }
+    Result<std::vector<PackageEntry>> entries = list_package(*archive);
+    if (!entries) return {};
+    cache.edits.emplace(*std::move(entries));
+  }
+  return summarise_edits(cache.edits->find(folder));
 }
 
 // ---------------------------------------------------------------- changes
@@ -216,7 +243,8 @@ Result<void> ServiceFolders::finish_interrupted() const {
 }
 
 Result<ServiceFolders::Change> ServiceFolders::install(const std::string& service, const std::string& package,
-                                                       bool replace, const PackageStore& store) const {
+                                                       bool replace, const PackageStore& store,
+                                                       bool restore) const {
   if (!is_service_name(service) || service == "system")
     return fail(
         Errc::invalid_params,
@@ -230,7 +258,9 @@ Result<ServiceFolders::Change> ServiceFolders::install(const std::string& servic
   Mark next{.service = service, .package = package, .previous = {}};
   if (is_there(folder)) {
     const std::optional<Mark> mark = read_mark(folder, service);
-    if (mark && mark->package == package) return Change{};
+    EditCache cache;
+    if (mark && mark->package == package && (!restore || edits(service, store, cache).empty()))
+      return Change{};
     const std::string content = content_of(folder);
     next.previous = mark ? mark->previous : std::vector<std::string>();
     next.previous.insert(next.previous.begin(), mark ? mark->package : content);
@@ -268,12 +298,12 @@ Result<void> ServiceFolders::prepare(Mark mark, const PackageStore& store) const
   if (!archive) return fail(archive.error());
   if (auto made = make_private_folder(fresh); !made) return made;
   Result<void> done = unpack_package(*archive, fresh);
-  if (done && ::chmod(fresh.c_str(), 0755) != 0) done = system_failure(fresh.native(), "chmod");
-  mark.content = content_of(fresh);
+  if (done) mark.content = content_of(fresh);
   if (done) done = write_mark(fresh, mark);
   if (done) done = sync_folder(fresh);  // the files must be on disk before the exchange is
   if (done) done = move(fresh, swap);
-  if (!done) discard(fresh);
+  std::error_code ignored;  // finish_interrupted tries again
+  if (!done) fs::remove_all(fresh, ignored);
   return done;
 }
 

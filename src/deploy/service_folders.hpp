@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "base/unique_fd.hpp"
+#include "deploy/folder_edits.hpp"
 #include "deploy/package_store.hpp"
 #include "deploy/service_versions.hpp"
 
@@ -34,13 +35,23 @@ class ServiceFolders {
 
   [[nodiscard]] std::vector<ServiceVersions::Installed> installed() const;
 
+  /// Lets `edits` read only the files that have changed since its last call for the service.
+  struct EditCache {
+    std::string package;
+    std::optional<FolderEdits> edits;
+  };
+  /// The files of a deployed service that differ from its package, as one line; empty when none do.
+  [[nodiscard]] std::string edits(const std::string& service, const PackageStore& store,
+                                  EditCache& cache) const;
+
   struct Change {
     bool was_changed = false;    ///< false: this version was there
     std::filesystem::path kept;  ///< where the replaced folder is, if people made or changed it
   };
-  /// As ServiceVersions::install, with a package of `store`; not_found when it is not there.
+  /// As ServiceVersions::install, with a package of `store`; not_found when it is not there. `restore`: replace the
+  /// folder also when it has this version, if its files were edited.
   [[nodiscard]] Result<Change> install(const std::string& service, const std::string& package, bool replace,
-                                       const PackageStore& store) const;
+                                       const PackageStore& store, bool restore = false) const;
   [[nodiscard]] Result<Change> remove(const std::string& service) const;
 
   /// Completes or undoes what a crash has interrupted. Every change does this too.

@@ -1,5 +1,7 @@
 #include "deploy/service_folders.hpp"
 
+#include <thread>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -65,6 +67,34 @@ TEST(ServiceFolders, a_version_that_is_there_is_not_touched) {
   ASSERT_TRUE(again);
   EXPECT_FALSE(again->was_changed);
   EXPECT_EQ(at.running(), "changed on this node");
+}
+
+TEST(ServiceFolders, edits_are_named_and_can_be_restored_but_data_of_the_service_is_no_edit) {
+  const Services at;
+  put(at.temp / "source/util/text.py", "");
+  put(at.temp / "source/key", "");
+  fs::permissions(at.temp / "source/key", fs::perms(0600));
+  const std::string hash = at.package("1");
+  ASSERT_EQ(at.install(hash), "");
+  const fs::path web = at.temp / "services/web";
+  ServiceFolders::EditCache cache;
+  const auto edits = [&] { return at.folders.edits("web", at.store, cache); };
+  for (const char* file : {"state.json", "__pycache__/main.pyc", "today.log"}) put(web / file, "");
+  EXPECT_EQ(edits(), "");
+  std::this_thread::sleep_for(
+      std::chrono::milliseconds(20));  // the times of files advance in ticks of the kernel
+  EXPECT_FALSE(at.folders.install("web", hash, false, at.store, true)->was_changed);
+  put(web / "main.py", "22");
+  fs::remove(web / "util/text.py");
+  fs::permissions(web / "key", fs::perms(0644));
+  put(web / "service.toml", "");
+  EXPECT_EQ(edits(), "key (mode), main.py, service.toml (added) and 1 more");
+
+  const auto restored = at.folders.install("web", hash, false, at.store, true);
+  ASSERT_EQ(message_of(restored), "");
+  EXPECT_EQ(at.running(), "1");
+  EXPECT_EQ(content(restored->kept / "main.py"), "22");
+  EXPECT_EQ(edits(), "");
 }
 
 TEST(ServiceFolders, a_folder_that_people_put_there_is_replaced_only_when_told_and_comes_back) {

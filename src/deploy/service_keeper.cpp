@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "deploy/disk_full.hpp"
 #include "deploy/package.hpp"
 
 namespace p2p {
@@ -14,7 +15,7 @@ using Kind = Wanted::Kind;
 using LoadedState = ServiceKeeper::Loaded::State;
 
 std::string first_line(const std::string& text) {
-  return text.substr(0, std::min(text.find('\n'), std::size_t{300}));
+  return text.substr(0, std::min(text.find('\n'), std::size_t{500}));
 }
 
 }  // namespace
@@ -28,16 +29,22 @@ void ServiceKeeper::keep(const std::vector<Order>& orders) {
     const auto found = std::ranges::find(installed, order.service, &ServiceVersions::Installed::service);
     service.installed = found == installed.end() ? "" : found->package;
     service.previous = found == installed.end() ? std::vector<std::string>() : found->previous;
+    service.edits = found == installed.end() ? "" : found->edits;
     if (is_new) service.loaded = service.installed;  // the node has loaded it at its start
-    if (is_new || service.wanted != order.wanted) {
+    if (is_new || service.wanted != order.wanted ||
+        (order.is_deploying && service.attempt != order.attempt)) {
+      service.is_repeated =
+          !is_new && order.is_deploying && order.wanted == Wanted{Kind::package, service.installed};
       service.wanted = order.wanted;
       service.wanted_since = service.next_try = loop_.clock().now();
       service.tries = 0;
       service.is_final = false;
       service.error.clear();
     }
+    service.attempt = order.attempt;
     if (service.work == Work::none) keep_one(order, service);
-    if (order.is_watched && service.work == Work::none) check_health(order.service, service);
+    const bool may_recover = service.unhealthy_since != Instant{};
+    if ((order.is_watched || may_recover) && service.work == Work::none) check_health(order.service, service);
   }
 }
 
@@ -48,6 +55,7 @@ void ServiceKeeper::keep_one(const Order& order, Service& service) {
   if (wanted.kind == Kind::package && service.installed != wanted.package)
     return install(order, service, wanted.package);
   if (wanted.kind == Kind::package && service.loaded != wanted.package) return load(order.service, service);
+  if (wanted.kind == Kind::package && service.is_repeated) return restore(order.service, service);
   const bool is_removal = wanted.kind == Kind::nothing || wanted.kind == Kind::own_before;
   if (!is_removal || service.installed.empty() || now - service.wanted_since < before_removal) return;
   if (wanted.kind == Kind::nothing) return remove(order.service, service);
@@ -68,8 +76,24 @@ void ServiceKeeper::install(const Order& order, Service& service, const std::str
                       if (!done) return;
                       Service& installed = services_.at(name);
                       installed.installed = package;
+                      installed.edits.clear();
                       load(name, installed);
                     });
+}
+
+/// Deploying the same version again undoes edits, and gives a service that has failed another try.
+void ServiceKeeper::restore(const std::string& name, Service& service) {
+  service.work = Work::installing;
+  versions_.restore(name, service.installed, [this, alive = alive_, name](const Result<bool>& restored) {
+    if (!*alive) return;
+    end_work(name, "restore its files", restored ? Result<void>() : fail(restored.error()));
+    if (!restored) return;
+    Service& repeated = services_.at(name);
+    repeated.is_repeated = false;
+    repeated.edits.clear();
+    if (*restored || !hooks_.loaded(name).error.empty() || repeated.unhealthy_since != Instant{})
+      load(name, repeated);
+  });
 }
 
 void ServiceKeeper::remove(const std::string& name, Service& service) {
@@ -111,6 +135,8 @@ void ServiceKeeper::end_work(const std::string& name, const std::string& what, c
                                       : std::min<std::chrono::seconds>(
                                             first_pause * (1 << std::min(service.tries, 10)), longest_pause);
   ++service.tries;
+  service.is_final =
+      service.is_final || is_disk_full(done.error());  // reported at once, and retried as usual
   service.next_try = loop_.clock().now() + pause;
   service.error = first_line(done.error().message());
   log_.warn("Deploy", "{}: {}: {}; next try in {} s", name, what, service.error, pause.count());
@@ -146,6 +172,8 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   report.package = service.installed;
   if (service.wanted.kind == Kind::package) report.wanted = service.wanted.package;
   report.error = service.error;
+  report.edits = service.edits;
+  report.attempt = service.attempt;
   const auto state = [&] {
     if (service.work == Work::installing) return ServiceState::fetching;
     if (service.work == Work::loading) return ServiceState::starting;
@@ -155,6 +183,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
                                                                      : ServiceState::waiting;
     if (service.installed.empty()) return ServiceState::absent;
     if (!service.error.empty()) return ServiceState::failed;
+    if (service.is_repeated) return ServiceState::starting;
     if (!loaded.error.empty() && loaded.state != LoadedState::busy) {
       report.error = first_line(loaded.error);
       return ServiceState::failed;

@@ -1,6 +1,6 @@
 // ServiceKeeper: brings the services of this node to what the deployments want of it, and keeps them there: installs,
 // reloads, removes, and tries again with growing pauses. A version that does not run is not tried again: it stays as it
-// is until another one is wanted.
+// is until it or another one is deployed again.
 //
 //   keeper.keep({{"web_check", wanted, ...}});     // once a second, and after each change
 //
@@ -33,8 +33,10 @@ class ServiceKeeper {
   struct Order {
     std::string service;
     Wanted wanted;
-    bool may_replace = false;  ///< a folder that was put there by hand
-    bool is_watched = false;   ///< a rollout waits until it is healthy
+    bool may_replace = false;   ///< a folder that was put there by hand
+    bool is_watched = false;    ///< a rollout waits until it is healthy
+    bool is_deploying = false;  ///< a rollout brings `wanted` to this node right now
+    std::string attempt{};      ///< changes when the service is deployed again, even in the same version
   };
   /// How the loader of services sees a folder.
   struct Loaded {
@@ -65,7 +67,10 @@ class ServiceKeeper {
     std::string installed;  // the package in its folder
     std::vector<std::string> previous;
     std::string loaded;  // the package that was loaded last
+    std::string edits;
     Wanted wanted;
+    std::string attempt;
+    bool is_repeated = false;  // the installed version was deployed again, and has not been checked yet
     Instant wanted_since{};
     Work work = Work::none;
     int tries = 0;          // that have failed, of the wanted package
@@ -80,6 +85,7 @@ class ServiceKeeper {
 
   void keep_one(const Order& order, Service& service);
   void install(const Order& order, Service& service, const std::string& package);
+  void restore(const std::string& name, Service& service);
   void remove(const std::string& name, Service& service);
   void load(const std::string& name, Service& service);
   void check_health(const std::string& name, Service& service);

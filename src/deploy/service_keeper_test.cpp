@@ -25,6 +25,10 @@ class FakeVersions final : public ServiceVersions {
     services.push_back({service, package, before});
     done({});
   }
+  void restore(std::string, std::string package, Restored done) override {
+    calls.push_back("restore " + package);
+    done(!std::exchange(services.front().edits, {}).empty());
+  }
   void remove(std::string service, Done done) override {
     calls.push_back("remove");
     std::erase_if(services, [&](const Installed& old) { return old.service == service; });
@@ -41,7 +45,11 @@ struct KeeperNode {
   ServiceReport keep(Wanted wanted, std::chrono::seconds time = 1s) {
     for (; time > 0s; time -= 1s) {
       executor.advance(1s);
-      keeper.keep({{.service = "web", .wanted = wanted, .is_watched = true}});
+      keeper.keep({{.service = "web",
+                    .wanted = wanted,
+                    .is_watched = true,
+                    .is_deploying = true,
+                    .attempt = attempt}});
     }
     return keeper.report("web");
   }
@@ -52,6 +60,7 @@ struct KeeperNode {
   FakeVersions versions;
   ServiceKeeper::Loaded loaded{LoadedState::running};
   Result<void> health;
+  std::string attempt = "first";
   int reloads = 0;
   ServiceKeeper keeper{
       executor,
@@ -65,6 +74,29 @@ struct KeeperNode {
            },
        .check_health = [this](const std::string&, ServiceKeeper::Done done) { done(health); }}};
 };
+
+TEST(ServiceKeeper, a_full_disk_is_a_failure_at_once_and_deploying_again_retries_at_once) {
+  KeeperNode node;
+  node.versions.problem = Error(Errc::unavailable, "disk full").with("reason", "disk_full");
+  EXPECT_EQ(node.keep({Kind::package, "one"}).state, ServiceState::failed);
+  (void)node.keep({Kind::package, "one"}, 70s);
+  node.versions.problem.reset();
+  node.attempt = "second";
+  EXPECT_EQ(node.keep({Kind::package, "one"}).state, ServiceState::running);
+}
+
+TEST(ServiceKeeper, edits_are_reported_and_stay_until_the_version_is_deployed_again) {
+  KeeperNode node;
+  (void)node.keep({Kind::package, "one"});
+  node.versions.services.front().edits = "main.py";
+  EXPECT_EQ(node.keep({Kind::package, "one"}, 60s).edits, "main.py");
+  node.attempt = "second";
+  EXPECT_EQ(node.keep({Kind::package, "one"}).edits, "");
+  EXPECT_EQ(node.reloads, 2);
+  node.attempt = "third";
+  (void)node.keep({Kind::package, "one"});
+  EXPECT_EQ(node.reloads, 2) << "nothing was edited";
+}
 
 TEST(ServiceKeeper, installs_and_loads_what_is_wanted_once) {
   KeeperNode node;

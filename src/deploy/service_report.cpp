@@ -33,6 +33,8 @@ Value ServiceReport::to_value() const {
   if (!error.empty()) value.set("error", error);
   if (healthy_for.count() > 0) value.set("healthy_for_ms", healthy_for.count());
   if (is_by_hand) value.set("by_hand", true);
+  if (!edits.empty()) value.set("edits", edits);
+  if (!attempt.empty()) value.set("attempt", attempt);
   return value;
 }
 
@@ -47,7 +49,9 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .state = static_cast<ServiceState>(state - state_names.begin()),
         .error = value["error"].get<std::string>().substr(0, 500),
         .healthy_for = std::chrono::milliseconds(value["healthy_for_ms"].get<std::int64_t>()),
-        .is_by_hand = value["by_hand"].get<bool>()};
+        .is_by_hand = value["by_hand"].get<bool>(),
+        .edits = value["edits"].get<std::string>().substr(0, 500),
+        .attempt = value["attempt"].get<std::string>().substr(0, 64)};
   } catch (const Error& error) {  // of Value, for a member of another type
     return fail(error);
   }

@@ -29,6 +29,9 @@ struct ServiceReport {
   /// How long it has been running without a problem in its `health_check`. Only known during a rollout.
   std::chrono::milliseconds healthy_for{0};
   bool is_by_hand = false;  ///< its folder was put there by hand
+  std::string edits{};      ///< the files that were edited on the node, as one line
+  /// `Deployment::at` of the deployment that this report is about. Nodes of protocol level 1 do not say.
+  std::string attempt{};
 
   [[nodiscard]] Value to_value() const;
   /// invalid_params when it is not one.

@@ -20,6 +20,7 @@ class ServiceVersions {
   struct Installed {
     std::string service, package;
     std::vector<std::string> previous;  ///< packages that ran before and are kept, the last one first
+    std::string edits{};                ///< the files that were edited here, as one line; a few seconds old
   };
 
   ServiceVersions() = default;
@@ -32,6 +33,9 @@ class ServiceVersions {
   /// by hand, and `replace` is false; not_found when no node that can be reached has the package; unavailable when the
   /// disk is full or read-only, or another node of this machine is writing: try again later.
   virtual void install(std::string service, std::string package, bool replace, Done done) = 0;
+  /// Installs `package` again if its files were edited here; the edited folder is kept. The result says whether they were.
+  using Restored = std::move_only_function<void(Result<bool>)>;
+  virtual void restore(std::string service, std::string package, Restored done) = 0;
   /// Removes the folder of a deployed service; succeeds when there is none. A folder that was put there by hand stays:
   /// conflict.
   virtual void remove(std::string service, Done done) = 0;

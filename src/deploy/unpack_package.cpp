@@ -1,6 +1,10 @@
-// Unpacking an archive from a stranger. All names are relative and without "..", and symbolic links are made last, so that
-// no file is written through one. Where the links lead is then looked up as the kernel sees it.
+// Reads an archive that may come from anywhere. It is checked as a whole before the first file is written. All names are
+// relative and without "..", nothing lies below a symbolic link, and links are made last. Where they lead is then looked up
+// as the kernel sees it.
+#include <algorithm>
 #include <cerrno>
+#include <functional>
+#include <map>
 #include <memory>
 #include <system_error>
 #include <utility>
@@ -9,12 +13,15 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/digest.hpp"
+#include "base/text_encoding.hpp"
 #include "base/unique_fd.hpp"
+#include "deploy/disk_full.hpp"
 #include "deploy/package.hpp"
-#include "state/file_io.hpp"
 
 namespace p2p {
 namespace {
@@ -22,139 +29,206 @@ namespace {
 namespace fs = std::filesystem;
 
 std::unexpected<Error> bad_package(std::string_view name, std::string_view why) {
-  return fail(Errc::invalid_params, "package: " + std::string(name) + ' ' + std::string(why));
+  constexpr std::size_t longest_shown = 100;
+  std::string_view shown = name.substr(0, longest_shown);
+  shown = shown.substr(0, valid_utf8_bytes(shown));
+  return fail(Errc::invalid_params,
+              fmt::format("package: {}{} {}", shown, shown.size() < name.size() ? "..." : "", why));
 }
 
-/// "a/b" and "a/b/", without ".", ".." and empty parts.
+/// "a/b", without ".", ".." and empty parts.
 bool stays_inside(std::string_view name) {
-  if (name.ends_with('/')) name.remove_suffix(1);
+  constexpr std::size_t longest_part = 255;  // NAME_MAX
   for (;;) {
     const std::string_view part = name.substr(0, name.find('/'));
-    if (part.empty() || part == "." || part == "..") return false;
+    if (part.empty() || part == "." || part == ".." || part.size() > longest_part) return false;
     if (part.size() == name.size()) return true;
     name.remove_prefix(part.size() + 1);
   }
 }
 
-class Unpacker {
+/// Empty for the service's folder itself: `tar -cf x.tar .` lists it as "./", and names files "./main.py".
+Result<std::string> name_in_package(archive_entry* entry) {
+  const char* const named = ::archive_entry_pathname(entry);
+  std::string_view name = named == nullptr ? "" : named;
+  if (name == "." || name == "./") return std::string();
+  if (name.starts_with("./")) name.remove_prefix(2);
+  if (name.ends_with('/')) name.remove_suffix(1);
+  if (const std::string problem = path_problem(name); !problem.empty()) return bad_package(name, problem);
+  if (!stays_inside(name)) return bad_package(name, "is no name in the service's folder");
+  if (name.substr(0, name.find('/')) == deployed_mark) return bad_package(name, "must not be in a package");
+  return std::string(name);
+}
+
+class ArchiveReader {
  public:
-  Unpacker(std::string_view bytes, const fs::path& folder)
-      : folder_(folder), archive_(::archive_read_new(), &::archive_read_free) {
+  explicit ArchiveReader(std::string_view bytes) : archive_(::archive_read_new(), &::archive_read_free) {
     ::archive_read_support_format_tar(archive_.get());  // and no compression, which has no bounds
     ::archive_read_open_memory(archive_.get(), bytes.data(), bytes.size());
   }
 
-  Result<void> unpack() {
-    archive_entry* entry = nullptr;
+  Result<void> each_entry(const std::function<Result<void>(const std::string& name, archive_entry*)>& take) {
     for (;;) {
-      const int read = ::archive_read_next_header(archive_.get(), &entry);
-      if (read == ARCHIVE_EOF) break;
-      if (read != ARCHIVE_OK) return bad_package("the archive", "cannot be read" + problem());
-      if (++files_ > max_package_files)
-        return bad_package("the archive", "holds more than " + std::to_string(max_package_files) + " files");
-      if (auto made = make(entry); !made) return made;
+      const int read = ::archive_read_next_header(archive_.get(), &entry_);
+      if (read == ARCHIVE_EOF) return {};
+      if (read != ARCHIVE_OK) return unreadable();
+      const Result<std::string> name = name_in_package(entry_);
+      if (!name) return fail(name.error());
+      if (auto taken = take(*name, entry_); !taken) return taken;
     }
-    return make_links();
+  }
+
+  /// The content of the current entry.
+  Result<void> each_piece(const std::function<Result<void>(std::string_view)>& take) {
+    for (la_int64_t left = ::archive_entry_size(entry_); left > 0;) {
+      la_ssize_t got = ::archive_read_data(archive_.get(), piece_.data(), piece_.size());
+      if (got < 0) return unreadable();
+      if (got == 0) {  // libarchive does not return the hole at the end of a sparse file
+        std::ranges::fill(piece_, '\0');
+        got = std::min<la_int64_t>(left, std::ssize(piece_));
+      }
+      if (auto taken = take({piece_.data(), static_cast<std::size_t>(got)}); !taken) return taken;
+      left -= got;
+    }
+    return {};
   }
 
  private:
-  Result<void> make(archive_entry* entry) {
-    const char* const named = ::archive_entry_pathname(entry);
-    std::string name = named == nullptr ? "" : named;
-    if (name == "." || name == "./") return {};  // `tar -cf x.tar .` lists it, and names files "./main.py"
-    if (name.starts_with("./")) name.erase(0, 2);
-    if (!stays_inside(name)) return bad_package("'" + name + "'", "is no name in the service's folder");
-    if (name.ends_with('/')) name.pop_back();
-    if (name == deployed_mark) return bad_package(name, "must not be in a package");
-    if (::archive_entry_hardlink(entry) != nullptr) return bad_package(name, "is a hard link");
-    const fs::path path = folder_ / name;
-    switch (::archive_entry_filetype(entry)) {
-      case AE_IFREG: {
-        auto made = make_parents(name);
-        return made ? write(entry, path) : made;
-      }
-      case AE_IFDIR: {
-        auto made = make_parents(name);
-        return made ? make_folder(path) : made;
-      }
-      case AE_IFLNK: {
-        const char* const target = ::archive_entry_symlink(entry);
-        links_.emplace_back(name, target == nullptr ? "" : target);
-        return make_parents(name);  // before there is any link
-      }
-      default: return bad_package(name, "is neither a file, a folder nor a symbolic link");
-    }
-  }
-
-  /// Modes are set explicitly: a node loads no files that others can write, and the umask may take too much.
-  static Result<void> make_folder(const fs::path& path) {
-    constexpr mode_t mode = 0755;
-    if (::mkdir(path.c_str(), mode) != 0 && errno != EEXIST) return system_failure(path.native(), "mkdir");
-    if (::chmod(path.c_str(), mode) != 0) return system_failure(path.native(), "chmod");
-    return {};
-  }
-
-  /// Archives of ours list each folder before its files.
-  [[nodiscard]] Result<void> make_parents(const std::string& name) const {
-    std::error_code error;
-    if (fs::is_directory((folder_ / name).parent_path(), error)) return {};
-    for (auto slash = name.find('/'); slash != name.npos; slash = name.find('/', slash + 1))
-      if (auto made = make_folder(folder_ / name.substr(0, slash)); !made) return made;
-    return {};
-  }
-
-  Result<void> write(archive_entry* entry, const fs::path& path) {
-    const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
-    if (!file) return system_failure(path.native(), "open");
-    std::vector<char> piece(std::size_t{256} * 1024);
-    for (;;) {
-      const la_ssize_t got = ::archive_read_data(archive_.get(), piece.data(), piece.size());
-      if (got < 0) return bad_package(path.filename().native(), "cannot be read" + problem());
-      if (got == 0) break;
-      size_ += static_cast<std::size_t>(got);
-      if (size_ > max_package_bytes) return bad_package("the archive", "holds more than its size allows");
-      if (auto done = write_all(file.get(), {piece.data(), static_cast<std::size_t>(got)}, path.native());
-          !done)
-        return done;
-    }
-    const bool is_executable = (::archive_entry_perm(entry) & S_IXUSR) != 0;
-    if (::fchmod(file.get(), is_executable ? 0755 : 0644) != 0) return system_failure(path.native(), "chmod");
-    return {};
-  }
-
-  Result<void> make_links() {
-    for (const auto& [name, target] : links_) {
-      if (target.empty() || target.starts_with('/'))
-        return bad_package(name, "is a symbolic link to '" + target + "', outside the service's folder");
-      const fs::path path = folder_ / name;
-      if (::symlink(target.c_str(), path.c_str()) != 0) return system_failure(path.native(), "symlink");
-    }
-    std::error_code error;
-    const fs::path root = fs::canonical(folder_, error);
-    for (const auto& [name, target] : links_) {
-      const std::string inside = fs::canonical(folder_ / name, error).lexically_relative(root).native();
-      if (error || inside == ".." || inside.starts_with("../"))
-        return bad_package(name,
-                           "is a symbolic link to " + target + ", which is not in the service's folder");
-    }
-    return {};
-  }
-
-  [[nodiscard]] std::string problem() const {
+  [[nodiscard]] std::unexpected<Error> unreadable() const {
     const char* text = ::archive_error_string(archive_.get());
-    return text == nullptr ? "" : std::string(": ") + text;
+    return bad_package("the archive",
+                       text == nullptr ? "cannot be read" : std::string("cannot be read: ") + text);
   }
 
-  const fs::path& folder_;
   std::unique_ptr<archive, int (*)(archive*)> archive_;
-  std::vector<std::pair<std::string, std::string>> links_;
-  std::size_t files_ = 0, size_ = 0;
+  archive_entry* entry_ = nullptr;
+  std::vector<char> piece_ = std::vector<char>(std::size_t{256} * 1024);
 };
+
+class PackageLister {
+ public:
+  explicit PackageLister(std::string_view archive) : reader_(archive) { entries_[""] = {}; }
+
+  Result<std::vector<PackageEntry>> list() {
+    const auto read = reader_.each_entry(
+        [this](const std::string& name, archive_entry* entry) { return take(name, entry); });
+    if (!read) return fail(read.error());
+    std::vector<PackageEntry> all;
+    for (auto& [name, entry] : entries_) all.push_back(std::move(entry));
+    return all;
+  }
+
+ private:
+  Result<void> take(const std::string& name, archive_entry* from) {
+    if (::archive_entry_hardlink(from) != nullptr) return bad_package(name, "is a hard link");
+    PackageEntry entry{.path = name,
+                       .type = ::archive_entry_filetype(from),
+                       .mode = package_mode(::archive_entry_mode(from))};
+    if (entry.type == S_IFREG) {
+      if (auto read = read_content(entry); !read) return read;
+    } else if (entry.type == S_IFLNK) {
+      const char* const target = ::archive_entry_symlink(from);
+      entry.content = target == nullptr ? "" : target;
+      if (entry.content.empty() || entry.content.starts_with('/') || entry.content.size() > max_package_path)
+        return bad_package(name, "is a symbolic link that leads outside the service's folder");
+    } else if (entry.type != S_IFDIR) {
+      return bad_package(name, "is neither a file, a folder nor a symbolic link");
+    }
+    // Folders that the archive does not list are created too, so they count.
+    for (auto slash = name.find('/'); slash != name.npos; slash = name.find('/', slash + 1))
+      if (auto added = add({.path = name.substr(0, slash)}, false); !added) return added;
+    return add(std::move(entry), true);
+  }
+
+  /// Counts the bytes as they are read: a sparse file is larger than its place in the archive.
+  Result<void> read_content(PackageEntry& entry) {
+    Sha256 sum;
+    const Result<void> read = reader_.each_piece([&](std::string_view piece) -> Result<void> {
+      entry.size += piece.size();
+      if ((size_ += piece.size()) > max_package_bytes)
+        return bad_package("the archive",
+                           fmt::format("expands to more than {} MiB", max_package_bytes / 1024 / 1024));
+      sum.add(piece);
+      return {};
+    });
+    entry.content = as_text(sum.finish());
+    return read;
+  }
+
+  Result<void> add(PackageEntry entry, bool is_listed) {
+    const auto [known, is_new] = entries_.try_emplace(entry.path, entry);
+    if (!is_new && (known->second.type != S_IFDIR || entry.type != S_IFDIR))
+      return bad_package(entry.path, "is in the archive twice, or is both a folder and a file or link");
+    if (is_listed) known->second.mode = entry.mode;
+    if (entries_.size() - 1 > max_package_files)
+      return bad_package("the archive", fmt::format("holds more than {} files", max_package_files));
+    return {};
+  }
+
+  ArchiveReader reader_;
+  std::map<std::string, PackageEntry> entries_;
+  std::size_t size_ = 0;
+};
+
+/// Modes are set explicitly: a node loads no files that others can write, and the umask may take too much.
+Result<void> unpack_folders(const std::vector<PackageEntry>& entries, const fs::path& folder) {
+  for (const PackageEntry& entry : entries) {
+    if (entry.type != S_IFDIR) continue;
+    const fs::path path = folder / entry.path;
+    if (!entry.path.empty() && ::mkdir(path.c_str(), S_IRWXU) != 0)
+      return write_failure(path.native(), "mkdir");
+    if (::chmod(path.c_str(), entry.mode) != 0) return write_failure(path.native(), "chmod");
+  }
+  return {};
+}
+
+Result<void> unpack_files(std::string_view archive, const fs::path& folder) {
+  ArchiveReader reader(archive);
+  return reader.each_entry([&](const std::string& name, archive_entry* entry) -> Result<void> {
+    if (::archive_entry_filetype(entry) != AE_IFREG) return {};
+    const std::string path = folder / name;
+    const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
+    if (!file) return write_failure(path, "open");
+    const auto write = [&](std::string_view piece) {
+      return check_write(write_all(file.get(), piece, path), path);
+    };
+    if (auto written = reader.each_piece(write); !written) return written;
+    if (::fchmod(file.get(), package_mode(::archive_entry_mode(entry))) != 0)
+      return write_failure(path, "chmod");
+    return {};
+  });
+}
+
+Result<void> unpack_links(const std::vector<PackageEntry>& entries, const fs::path& folder) {
+  for (const PackageEntry& entry : entries) {
+    if (entry.type != S_IFLNK) continue;
+    const fs::path path = folder / entry.path;
+    if (::symlink(entry.content.c_str(), path.c_str()) != 0) return write_failure(path.native(), "symlink");
+  }
+  std::error_code error;
+  const fs::path root = fs::canonical(folder, error);
+  for (const PackageEntry& entry : entries) {
+    if (entry.type != S_IFLNK) continue;
+    const std::string inside = fs::canonical(folder / entry.path, error).lexically_relative(root).native();
+    if (error || inside == ".." || inside.starts_with("../"))
+      return bad_package(entry.path,
+                         "is a symbolic link to " + entry.content + ", which is not in the service's folder");
+  }
+  return {};
+}
 
 }  // namespace
 
+Result<std::vector<PackageEntry>> list_package(std::string_view archive) {
+  return PackageLister(archive).list();
+}
+
 Result<void> unpack_package(std::string_view archive, const fs::path& folder) {
-  return Unpacker(archive, folder).unpack();
+  const Result<std::vector<PackageEntry>> entries = list_package(archive);
+  if (!entries) return fail(entries.error());
+  if (auto made = unpack_folders(*entries, folder); !made) return made;
+  if (auto made = unpack_files(archive, folder); !made) return made;
+  return unpack_links(*entries, folder);
 }
 
 }  // namespace p2p

@@ -20,6 +20,7 @@
 #include "base/log.hpp"
 #include "cluster/cluster_view.hpp"
 #include "deploy/deployment_store.hpp"
+#include "deploy/fleet.hpp"
 #include "deploy/rollout.hpp"
 #include "deploy/service_keeper.hpp"
 #include "node/node_reports.hpp"
@@ -34,6 +35,7 @@ class Deployments final : public DeploymentView {
     std::string folder;  ///< the same on all nodes with this services folder, and on no others
     std::function<ClusterViewPtr()> view;
     std::function<Value(const ClusterMember&)> row_of;  ///< as in /cluster/nodes
+    std::function<Value()> rows;                        ///< all of them, also of machines that are off
     NodeReports::Send send;
     std::function<void(std::string tag)> announce;
     /// The hash of the package that the service's folder would make; empty when it cannot be read.
@@ -56,21 +58,27 @@ class Deployments final : public DeploymentView {
 
   void read(const std::string& service, Done done) override;
   void deploy(const Value& request, const Caller& by, Done done) override;
-  void roll_back(const std::string& service, const Caller& by, Done done) override;
+  void roll_back(const std::string& service, bool is_dry_run, const Caller& by, Done done) override;
   void remove(const std::string& service, const Caller& by, Done done) override;
+  [[nodiscard]] std::vector<std::string> problems() const override;
   [[nodiscard]] std::string_view document() const override { return store_.document(); }
   void report(const std::string& from, std::uint64_t version, const std::string& also, Done done) override;
 
  private:
-  struct Request;
+  /// The service's next entry in the table; `current` is null when it has none.
+  using Plan = std::function<Result<Deployment>(const Deployment* current)>;
+
+  [[nodiscard]] static std::string_view folder_in(const ClusterMember& member);
   [[nodiscard]] Result<void> check_may_change() const;
   /// As ServiceKeeper::report. Of a folder that was put there by hand it also tells the package that it would make.
   void report_one(const std::string& service, std::move_only_function<void(ServiceReport)> done);
-  void plan(const Request& request, const Caller& by, const ServiceReport& own, Done done);
   void ask_all(const std::string& also, Job done);
-  [[nodiscard]] Result<void> begin_return(DeploymentTable& table, const std::string& service,
-                                          const std::string& by) const;
-  void change(const DeploymentStore::Edit& edit, const std::string& service, Done done);
+  [[nodiscard]] Result<void> check_canaries_survive(const FleetNodes& nodes) const;
+  /// Stores what `plan` makes, unless it is a dry run, and returns its page.
+  [[nodiscard]] Result<Value> change(const std::string& service, const FleetNodes& nodes, bool is_dry_run,
+                                     const Plan& plan);
+  /// As DeploymentStore::change, for what this node does by itself. A failure is logged once and kept in `stalled_`.
+  [[nodiscard]] bool save(const DeploymentStore::Edit& edit);
   void table_changed(const DeploymentTable& before);
   void keep_services();
   [[nodiscard]] bool is_leading() const;
@@ -78,16 +86,12 @@ class Deployments final : public DeploymentView {
   void advance_rollouts();
   [[nodiscard]] NodeProgress progress_of(const std::string& node, const std::string& service) const;
   [[nodiscard]] std::vector<Value> neighbours_of(const ClusterMember& member) const;
-  void fetch(const std::string& node);
+  void fetch(const std::string& node, std::uint64_t version);
   /// The versions of the table that other nodes announce.
   [[nodiscard]] std::vector<std::uint64_t> known_versions() const;
 
-  // deployments_page.cpp
-  [[nodiscard]] Value page_of(const Deployment& deployment) const;
-  [[nodiscard]] Value node_page(const Deployment& deployment, const std::string& id) const;
-  [[nodiscard]] std::vector<std::string> nodes_of(const Deployment& deployment) const;
-  [[nodiscard]] std::optional<ServiceReport> report_of(const std::string& node,
-                                                       const std::string& service) const;
+  /// All machines with their last reports. `own` takes the place of this node's report about that service.
+  [[nodiscard]] FleetNodes fleet(const ServiceReport* own = nullptr) const;
 
   Executor& loop_;
   Log& log_;
@@ -99,6 +103,11 @@ class Deployments final : public DeploymentView {
   bool is_asking_ = false, is_fetching_ = false;
   Instant fetch_again_at_{};  // after a failure
   std::string problem_;       // of the table's file, already logged
+  std::string stalled_;       // why the last `save` failed
+  struct {
+    std::uint64_t version = 0;
+    std::string why;
+  } unstored_;  // a newer table that this node has fetched but could not write
 };
 
 }  // namespace p2p

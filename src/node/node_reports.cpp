@@ -56,6 +56,8 @@ void NodeReports::take(const std::string& node, const Result<std::string>& respo
   }
   const Value &folder = (*document)["folder"], &services = (*document)["services"];
   Report report{.at = clock_.now(), .folder = folder.is_string() ? folder.as_string() : "", .services = {}};
+  if (const Value& problem = (*document)["problem"]; problem.is_string())
+    report.problem = problem.as_string().substr(0, 500);
   if (services.is_array())
     for (const Value& row : services.as_array())
       if (Result<ServiceReport> service = ServiceReport::parse(row))

@@ -29,6 +29,7 @@ class NodeReports {
     std::string folder;  ///< identifies its services folder
     std::map<std::string, ServiceReport, std::less<>> services;
     bool is_unsuitable = false;  ///< its version of this program has no deployments
+    std::string problem{};       ///< why it cannot store the table of this node
   };
   using Send = std::function<void(PeerHttpRequest, PeerHttpClient::Done)>;
 

@@ -37,6 +37,8 @@ void list_deployments(ApiContext& api, const Request& request, HttpExchange& exc
 void deploy(ApiContext& api, const Request& request, HttpExchange& exchange) {
   const Result<Value> body = json::parse(request.http.body, api.settings.json);
   if (!body) return respond_error(api, request, exchange, body.error());
+  if ((*body)["dry_run"] == Value(true))
+    return api.node.deployments()->deploy(*body, *request.caller, responder(api, request, exchange));
   const Value &service = (*body)["service"], &package = (*body)["package"];
   std::string object = service.is_string() ? service.as_string().substr(0, 64) : std::string();
   if (package.is_string()) object += '@' + package.as_string().substr(0, 64);
@@ -67,13 +69,28 @@ void show_deployment(ApiContext& api, const Request& request, HttpExchange& exch
   });
 }
 
+/// The body of a rollback is empty, or has only this member.
+Result<bool> read_dry_run(const ApiContext& api, const Request& request) {
+  if (request.http.body.empty()) return false;
+  const Result<Value> body = json::parse(request.http.body, api.settings.json);
+  if (!body) return fail(body.error());
+  if (!body->is_object()) return fail(Errc::invalid_request, "body: expected an object");
+  for (const auto& [key, value] : body->as_object())
+    if (key != "dry_run" || value.kind() != Value::Kind::boolean)
+      return fail(Errc::invalid_request, key.substr(0, 64) + ": expected only dry_run, as true or false");
+  return (*body)["dry_run"] == Value(true);
+}
+
 void roll_back_deployment(ApiContext& api, const Request& request, HttpExchange& exchange) {
-  if (auto empty = check_no_body(request, api.settings.json); !empty)
-    return respond_error(api, request, exchange, empty.error());
+  const Result<bool> is_dry_run = read_dry_run(api, request);
+  if (!is_dry_run) return respond_error(api, request, exchange, is_dry_run.error());
   const std::string service(request.path_params[0].substr(0, 64));
+  if (*is_dry_run)
+    return api.node.deployments()->roll_back(service, true, *request.caller,
+                                             responder(api, request, exchange));
   change_deployment(api, request, exchange, "deploy.rollback", service,
                     [&](DeploymentView& deployments, DeploymentView::Done done) {
-                      deployments.roll_back(service, *request.caller, std::move(done));
+                      deployments.roll_back(service, false, *request.caller, std::move(done));
                     });
 }
 

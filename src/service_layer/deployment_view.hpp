@@ -8,6 +8,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <p2p/value.hpp>
 
@@ -24,10 +25,14 @@ class DeploymentView {
   /// how they are, unless they have told it within the last second.
   virtual void read(const std::string& service, Done done) = 0;
 
-  /// Changes. They give `unavailable` with the address of the coordinator on a node that may not make them.
+  /// Changes. They give `unavailable` with the address of the coordinator on a node that may not make them. A dry
+  /// run gives the deployment as it would be, and changes nothing.
   virtual void deploy(const Value& request, const Caller& by, Done done) = 0;
-  virtual void roll_back(const std::string& service, const Caller& by, Done done) = 0;
+  virtual void roll_back(const std::string& service, bool is_dry_run, const Caller& by, Done done) = 0;
   virtual void remove(const std::string& service, const Caller& by, Done done) = 0;
+
+  /// What is wrong on this node, one line each: edited files, or a table that cannot be written.
+  [[nodiscard]] virtual std::vector<std::string> problems() const = 0;
 
   /// For another node: the table of deployments.
   [[nodiscard]] virtual std::string_view document() const = 0;

@@ -2,6 +2,8 @@
 services folder of its own, as on machines of their own."""
 
 import json
+import os
+import pty
 import subprocess
 import time
 import unittest
@@ -45,14 +47,14 @@ class Deploy(ClusterCase):
         (folder / "main.py").write_text(text)
         return folder
 
-    def start_program(self, *words, at=None):
+    def start_program(self, *words, at=None, terminal=None):
         return subprocess.Popen(
             [str(PROGRAM), *map(str, words), "--coord", f"{LOOP}:{(at or self.first).port}"],
             env=environment(self.folders, P2P_STATE_DIR=str(self.folders.state)),
             cwd=self.folders.path,
-            stdin=subprocess.DEVNULL,
+            stdin=terminal or subprocess.DEVNULL,
             stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE,
+            stderr=terminal or subprocess.PIPE,
             text=True,
         )
 
@@ -68,6 +70,106 @@ class Deploy(ClusterCase):
 
     def deployment(self, node=None):
         return (node or self.first).get("/deployments/greeter").json
+
+    def deploy(self, word, *options, code=0):
+        """In one batch."""
+        folder = self.folder(SOURCE.format(word=word))
+        return self.program("deploy", folder, "--batch", "100%", "--healthy-for", "100ms", *options, code=code)
+
+    def installed(self, name):
+        return self.folders.path / f"services-{name}" / "greeter"
+
+    def wait_versions(self, *words):
+        """Until the folders of c1, w1 and w2 have these versions; None: no folder."""
+
+        def version(name):
+            try:
+                return (self.installed(name) / "main.py").read_text().split('"')[-2]
+            except FileNotFoundError:
+                return None
+
+        until(lambda: tuple(map(version, ("c1", "w1", "w2"))) == words, lambda: json.dumps(self.deployment()), 60)
+
+    def answer(self, reply, *words):
+        """Runs the program on a terminal. Returns its exit status and what it asked."""
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        self.addCleanup(os.close, theirs)
+        os.write(ours, reply.encode() + b"\n")
+        process = self.start_program(*words, terminal=theirs)
+        process.communicate(timeout=180)
+        return process.returncode, os.read(ours, 65536).decode()
+
+    def test_removals_are_shown_confirmed_on_a_terminal_and_undone_by_a_rollback(self):
+        self.deploy("one")
+        narrower = ("deploy", self.folder(SOURCE.format(word="two")), "--node", "w1", "--healthy-for", "100ms")
+        before = self.deployment()["at"]
+        for words in (narrower, ("deploy", "rm", "greeter")):
+            code, asked = self.answer("n", *words)
+            self.assertNotEqual(code, 0)
+            self.assertRegex(asked, r"removing it from \d nodes. Continue\?")
+        self.assertEqual(self.deployment()["at"], before)
+        self.assertIn("remove greeter from 2 nodes: c1, w2", self.program(*narrower))
+        self.wait_versions(None, "two", None)
+        self.program("deploy", "rollback", "greeter")
+        self.wait_versions("one", "one", "one")
+
+    def test_a_dry_run_prints_the_batches_and_changes_nothing(self):
+        out = self.deploy("one", "--dry-run")
+        self.assertIn("batch 1  c1, w1, w2\n", out)
+        self.assertEqual(self.first.get("/deployments").json["total"], 0)
+        self.assertEqual([path.name for path in (self.folders.state / "packages").iterdir()], [])
+        self.deploy("one")
+        self.deploy("two")
+        table = (self.folders.state / "deployments.json").read_text()
+        plan = json.loads(self.deploy("three", "--node", "w1", "--dry-run", "-o", "json"))
+        self.assertEqual(plan["rollout"]["removes"], ["c1", "w2"])
+        self.assertIn("batch 1  c1, w1, w2\n", self.program("deploy", "rollback", "greeter", "--dry-run"))
+        self.assertIn("from 3 nodes: c1, w1, w2", self.program("deploy", "rm", "greeter", "--dry-run"))
+        self.assertEqual((self.folders.state / "deployments.json").read_text(), table)
+
+    def test_a_canary_leaves_the_other_nodes_alone(self):
+        self.deploy("one")
+        self.deploy("two", "--canary", code=2)
+        self.assertNotIn("remove", self.deploy("two", "--canary", "--node", "w1"))
+        self.assertEqual([node.call("greeter/version") for node in self.nodes], ["one", "two", "one"])
+        wanted = [node["wanted"] == self.deployment()["package"] for node in self.deployment()["nodes"]]
+        self.assertEqual(wanted, [True, False, True])
+        self.assertRegex(self.program("deploy", "ls"), r"(?s)3 of 3 nodes +canary.*greeter on w1: canary")
+        self.program("deploy", "rollback", "greeter")
+        self.wait_versions("one", "one", "one")
+
+    def test_a_machine_that_was_shut_down_is_pending(self):
+        self.nodes[2].stop()
+        self.wait_status(self.first, self.nodes[2], "left")
+        self.assertIn("pending: w2", self.deploy("one"))
+        self.assertIn("pending: w2", self.deploy("two", "--require-all", code=7))
+        self.assertIn("pending: w2", self.program("deploy", "rollback", "greeter", "--require-all", code=7))
+        self.assertIn("greeter on w2: pending", self.program("deploy", "ls"))
+        self.assertIn("pending: w2", self.program("deploy", "rm", "greeter", "--require-all", code=7))
+        self.assertNotIn("pending", self.deploy("one", "--status", "alive", "--require-all"))
+
+    def test_edited_files_are_reported_until_the_next_deployment_restores_them(self):
+        key = self.folder("") / "key"
+        key.touch(mode=0o600)
+        self.deploy("one")
+        self.assertEqual((self.installed("w1") / "key").stat().st_mode & 0o777, 0o600)
+        (self.installed("w1") / "main.py").write_text(SOURCE.format(word="edited"))
+        note = "greeter on w1: files differ from the deployed version: main.py"
+        until(lambda: note in self.program("deploy", "ls"), lambda: self.program("deploy", "ls"), 60)
+        self.assertIn("files differ", self.program("status"))
+        self.assertIn("replace edited files (a copy is kept) on 1 node: w1", self.deploy("one"))
+        self.wait_version(self.nodes[1], "one")
+        self.assertNotIn("differ", self.program("deploy", "ls"))
+
+    def test_a_node_whose_retry_succeeds_is_no_longer_listed_as_failed(self):
+        obstacle = self.folders.path / "services-w1" / ".deploy"
+        obstacle.touch()
+        self.deploy("one", "--no-rollback", code=7)
+        self.assertIn("failed", self.program("deploy", "ls"))
+        obstacle.unlink()
+        self.wait_version(self.nodes[1], "one")
+        until(lambda: "failed" not in self.program("deploy", "ls"), lambda: self.program("deploy", "ls"), 60)
 
     def test_a_morning_with_three_nodes(self):
         out = self.program("deploy", self.folder(SOURCE.format(word="one")), "--batch", 1, "--healthy-for", "1s")
@@ -106,7 +208,7 @@ class Deploy(ClusterCase):
         self.kill(off)
         self.wait_status(self.first, off, "dead")
         out = self.program("deploy", self.folder(SOURCE.format(word="one")), "--healthy-for", "1s")
-        self.assertIn("not reached: w2", out)
+        self.assertIn("pending: w2", out)
         back = self.node("worker", "w2", "--coord", f"{LOOP}:{self.first.port}", port=off.port)
         self.nodes[2] = back
         self.wait_version(back, "one")

@@ -1,12 +1,13 @@
 """A service is deployed to several machines: over node links, from the table that the coordinator signs."""
 
+import contextlib
 import os
 import signal
 import sys
 import unittest
 
 sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
+from machines import Machines, NetworkCase, cluster, done
 from wire import until
 
 SOURCE = """from service_framework import BaseService, service_method
@@ -16,6 +17,28 @@ class Run(BaseService):
     async def version(self) -> str:
         return "{word}"
 """
+
+
+@contextlib.contextmanager
+def small_disk(machine):
+    """Gives the machine a home of 8 MB."""
+    owner = f"uid={machine.user},gid={machine.user}"
+    done("mount", "-t", "tmpfs", "-o", f"size=8m,mode=755,{owner}", "tmpfs", machine.home)
+    try:
+        (machine.home / "services").mkdir()
+        os.chown(machine.home / "services", machine.user, machine.user)
+        machine.log = machine.home.with_suffix(".log")
+        yield
+    finally:
+        machine.stop()
+        done("umount", "--lazy", machine.home)
+
+
+def fill_disk(machine):
+    filler = machine.home / "filler"
+    with contextlib.suppress(OSError):
+        filler.write_bytes(bytes(9_000_000))
+    return filler
 
 
 class Deploying(NetworkCase):
@@ -45,7 +68,7 @@ class Deploying(NetworkCase):
             third.stop(signal.SIGKILL)
             until(lambda: first.nodes("dead") == ["web3"], lambda: first.run("nodes"), 60)
             printed = first.run("deploy", self.folder(first, "two"), "--healthy-for", "1s")
-            self.assertIn("not reached: web3", printed)
+            self.assertIn("pending: web3", printed)
             third.start("worker")
             self.wait_version(third, "two")
 
@@ -53,6 +76,58 @@ class Deploying(NetworkCase):
             self.assertIn(first.at, refused.stdout + refused.stderr)
             first.run("deploy", "rollback", "greeter")
             self.wait_version(third, "one")
+
+    def test_a_deployment_of_local_mode_reaches_a_machine_that_joins_later(self):
+        with Machines("web1", "web2") as net:
+            first, second = net["web1"], net["web2"]
+            first.start("coordinator", "--node-id", "web1")
+            first.run("deploy", self.folder(first, "one"), "--healthy-for", "100ms")
+            first.stop()
+            first.start("coordinator", "--listen", "0.0.0.0", "--node-id", "web1")
+            second.joins(first)
+            self.wait_version(second, "one")
+
+    def assert_disk_full(self, machine, ran, code):
+        self.assertEqual(ran.returncode, code, ran.stdout + ran.stderr)
+        self.assertIn("No space left on device", ran.stdout + ran.stderr)
+        left = [*(machine.state / "packages").glob("*.part"), *(machine.home / "services/.deploy/new").glob("*")]
+        self.assertEqual(left, [])
+
+    def test_a_full_disk_on_a_node_fails_its_batch_and_leaves_nothing_behind(self):
+        with cluster("web1", spare=("web2",)) as net, small_disk(net["web2"]):
+            first, second = net["web1"], net["web2"]
+            second.joins(first)
+            first.wait_nodes("web1", "web2")
+            deploy = ("deploy", self.folder(first, "one"), "--node", "web2", "--healthy-for", "100ms")
+            first.run(*deploy)
+            data = self.folder(first, "two") / "data"
+            for size in (12_000_000, 5_000_000):  # too much to download, and too much to unpack
+                data.write_bytes(bytes(size))
+                self.assert_disk_full(second, first.ran(*deploy), 7)
+                self.assertEqual(len(list((second.state / "packages").glob("*.tar"))), 1)
+            data.unlink()
+            filler = fill_disk(second)
+            self.assert_disk_full(second, first.ran(*deploy), 7)
+            self.wait_version(second, "one")
+            filler.unlink()
+            first.run(*deploy)
+            self.wait_version(second, "two")
+
+    def test_a_full_disk_on_the_coordinator_ends_the_command_with_the_cause(self):
+        with Machines("web1", "laptop") as net, small_disk(net["web1"]):
+            first, folder = net["web1"], self.folder(net["laptop"], "one")
+            first.start("coordinator", "--listen", "0.0.0.0", "--node-id", "web1")
+            (folder / "data").write_bytes(bytes(12_000_000))
+            refused = first.ran("deploy", folder)
+            self.assert_disk_full(first, refused, 3)
+            self.assertRegex(refused.stderr, r"disk full \(No space left on device\).*nothing was deployed")
+            (folder / "data").unlink()
+            first.run("deploy", folder, "--healthy-for", "5s", "--detach")
+            self.wait_version(first, "one")
+            filler = fill_disk(first)
+            self.assert_disk_full(first, first.ran("deploy", "watch", "greeter"), 3)
+            filler.unlink()
+            until(lambda: first.ran("deploy", "watch", "greeter").returncode == 0, first.text, 60)
 
 
 if __name__ == "__main__":

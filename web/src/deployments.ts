@@ -7,12 +7,15 @@ export interface DeployedNode {
   error: string | null;
   step?: number; // in which it gets the version, from 1 on
   before?: string | null;
+  edits?: string | null; // the files that were edited there
 }
 export interface Deployment {
   service: string;
   package: string | null;
   previous: string | null;
   select: { [kind: string]: string[] };
+  canaries?: { [node: string]: string };
+  can_roll_back: boolean;
   by: string;
   at: string;
   rollout: {
@@ -26,6 +29,9 @@ export interface Deployment {
     healthy_for_ms: number;
     total_count: number;
     failed_count: number;
+    canary?: boolean;
+    removes?: string[];
+    stalled?: string | null;
   };
   nodes: DeployedNode[];
 }
@@ -40,7 +46,7 @@ const isLeftOut = ({ rollout }: Deployment, node: DeployedNode): boolean =>
   ['failed', 'cancelled'].includes(rollout.status) && (node.step ?? 0) > rollout.step;
 
 /** What the node is to run. During a rollout that is what it has, until its turn comes. */
-export const wantedOn = (deployment: Deployment, node: DeployedNode): string | null => (isLeftOut(deployment, node) ? deployment.package : node.wanted);
+export const wantedOn = (deployment: Deployment, node: DeployedNode): string | null => (isLeftOut(deployment, node) ? deployment.rollout.package : node.wanted);
 
 /** Nodes that run another version than they should. */
 export function differing(deployment: Deployment): DeployedNode[] {
@@ -48,7 +54,7 @@ export function differing(deployment: Deployment): DeployedNode[] {
 }
 
 export function runningAsWanted(deployment: Deployment, nodes = deployment.nodes): number {
-  return nodes.filter((node) => node.state === 'running' && node.running === wantedOn(deployment, node)).length;
+  return nodes.filter((node) => node.state === 'running' && !node.edits && node.running === wantedOn(deployment, node)).length;
 }
 
 export interface Step {

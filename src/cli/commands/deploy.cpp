@@ -16,7 +16,11 @@ constexpr Argument watched_service[] = {{.name = "NAME",
                                          .value_kind = ValueKind::service}};
 constexpr Option detach_option = {.names = "--detach",
                                   .purpose = "return at once; `deploy watch` shows the rest"};
+constexpr Option plan_only_option = {.names = "--dry-run", .purpose = "print the plan and change nothing"};
+constexpr Option require_all_option = {.names = "--require-all",
+                                       .purpose = "exit with status 7 if a selected machine is off"};
 constexpr Option deploy_options[] = {
+    {.names = "--canary", .purpose = "update only the selected nodes and leave the others alone"},
     {.names = "--batch",
      .value = "N|N%",
      .purpose = "number of nodes that get it in one step",
@@ -30,18 +34,23 @@ constexpr Option deploy_options[] = {
      .purpose = "how long it must run on each node before the next step",
      .default_value = "10s"},
     {.names = "--no-rollback", .purpose = "when it stops, leave the nodes as they are"},
-    {.names = "--replace", .purpose = "also where people put the folder there by hand; theirs is kept"},
+    {.names = "--replace", .purpose = "overwrite a manually installed copy (keeps a backup)"},
     {.names = "--watch", .purpose = "show the steps until the end, which is the default"},
-    detach_option};
+    detach_option,
+    plan_only_option,
+    require_all_option};
 constexpr std::string_view deploy_examples[] = {
-    "p2p_admin deploy services/web_check --role worker --batch 25%", "p2p_admin deploy ls",
+    "p2p_admin deploy services/web_check --role worker --batch 25%",
+    "p2p_admin deploy services/web_check --canary --node web-1", "p2p_admin deploy ls",
     "p2p_admin deploy rollback web_check"};
 constexpr std::string_view deploy_about =
-    "Brings the folder to the chosen nodes, all without selectors, in steps, and keeps it there: nodes\n"
-    "that are off or join later get it too. Ctrl-C leaves the rollout running. Exit 7 when it was\n"
-    "stopped.\n";
+    "Installs the folder on the selected nodes (all without selectors) in batches, and removes it from\n"
+    "all other nodes unless --canary is given. Nodes that are off or join later catch up. Ctrl-C leaves\n"
+    "the rollout running. Exits with status 7 when a node failed.\n";
 constexpr OptionSets deployment_option_sets = message_options | connection_options | output_options;
-constexpr Option deploy_rollback_options[] = {detach_option};
+constexpr Option deploy_rollback_options[] = {detach_option, plan_only_option, require_all_option};
+constexpr Option deploy_rm_options[] = {plan_only_option, require_all_option};
+constexpr Option deploy_watch_options[] = {require_all_option};
 constexpr std::string_view deploy_ls_examples[] = {"p2p_admin deploy ls"};
 constexpr std::string_view deploy_watch_examples[] = {"p2p_admin deploy watch web_check"};
 constexpr std::string_view deploy_rollback_examples[] = {"p2p_admin deploy rollback web_check"};
@@ -49,7 +58,7 @@ constexpr std::string_view deploy_rm_examples[] = {"p2p_admin deploy rm web_chec
 constexpr Command deploy_verbs[] = {
     {.name = "ls",
      .group = Group::act,
-     .purpose = "what is to run where, what does, and who said so",
+     .purpose = "list deployments with their desired and running versions",
      .run = &list_deployments,
      .option_sets = deployment_option_sets,
      .examples = deploy_ls_examples,
@@ -59,12 +68,13 @@ constexpr Command deploy_verbs[] = {
      .purpose = "show the steps of a rollout until its end",
      .run = &watch_deployment,
      .arguments = watched_service,
+     .options = deploy_watch_options,
      .option_sets = deployment_option_sets,
      .examples = deploy_watch_examples,
      .any_node = true},
     {.name = "rollback",
      .group = Group::act,
-     .purpose = "back to the version before, on all its nodes",
+     .purpose = "undo the canaries, or else the last deployment and its selection",
      .run = &roll_back_deployment,
      .arguments = deployed_service,
      .options = deploy_rollback_options,
@@ -75,6 +85,7 @@ constexpr Command deploy_verbs[] = {
      .purpose = "remove the service from all nodes",
      .run = &remove_deployment,
      .arguments = deployed_service,
+     .options = deploy_rm_options,
      .option_sets = deployment_option_sets | confirmation_options,
      .examples = deploy_rm_examples},
 };

@@ -1,16 +1,22 @@
 // deploy: brings a service to many nodes and shows the steps; deploy ls | watch | rollback | rm.
+#include <algorithm>
+
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cli/broadcast_body.hpp"
 #include "cli/confirmation.hpp"
 #include "cli/deployment_lines.hpp"
+#include "cli/deployment_marks.hpp"
 #include "cli/error_output.hpp"
 #include "cli/lists.hpp"
+#include "cli/node_selection.hpp"
 #include "cli/package_upload.hpp"
 #include "cli/suggestions.hpp"
 #include "cli/verbs/verbs.hpp"
 #include "client/response_error.hpp"
 #include "model/method_path.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -26,16 +32,23 @@ std::string place_of(const std::string& service) { return "/deployments/" + perc
 class RolloutView {
  public:
   /// `at`: when the rollout began; a node may not know it yet. Empty: the newest one.
-  RolloutView(CliContext& cli, NodeSession& session, std::string service, std::string at)
-      : cli_(cli), client_(session.client()), service_(std::move(service)), at_(std::move(at)) {
+  RolloutView(CliContext& cli, NodeSession& session, std::string service, std::string at = {},
+              DeploymentLines lines = {})
+      : cli_(cli),
+        client_(session.client()),
+        service_(std::move(service)),
+        at_(std::move(at)),
+        lines_(std::move(lines)) {
     if (!session.deadline()) client_.set_timeout({});
   }
 
-  Result<int> run() {
+  /// `is_return`: the user has ordered this rollout to be undone, so that is its success.
+  Result<int> run(bool require_all, bool is_return = false) {
     for (;;) {
       const Result<void> read = read_stream();
       if (cli_.terminal.reader_has_gone()) return 0;
-      if (!last_.is_null() && !is_rolling(last_)) return finish();
+      if (!last_.is_null() && !is_rolling(last_)) return finish(require_all, is_return);
+      if (is_stalled()) return give_up();
       if (client_.cancelled()) return leave();
       const bool may_pass = read || read.error().code() == Errc::node_unreachable ||
                             read.error().code() == Errc::unavailable ||
@@ -53,7 +66,7 @@ class RolloutView {
         {.target = place_of(service_) + "?follow=1", .headers = "Accept: application/x-ndjson\r\n"},
         lines_of_json, [this](std::string_view line) {
           if (const Result<Value> document = parse_response_body(line)) take(*document);
-          return !cli_.terminal.reader_has_gone();
+          return !cli_.terminal.reader_has_gone() && !is_stalled();
         });
     if (!response) return fail(response.error());
     if (response->status >= 400) return fail(parse_response(*response, client_.address()).error());
@@ -77,11 +90,24 @@ class RolloutView {
     if (std::exchange(has_progress_, false)) cli_.terminal.note("\r\x1b[K");
   }
 
-  int finish() {
+  [[nodiscard]] bool is_stalled() const { return last_["rollout"]["stalled"].is_string(); }
+  Result<int> give_up() {
+    clear_progress();
+    const Value& rollout = std::as_const(last_)["rollout"];
+    return fail(
+        Error(Errc::unavailable, fmt::format("the rollout of {} is stuck at step {} of {}: {}", service_,
+                                             cell_text(rollout["step"]), cell_text(rollout["steps"]),
+                                             cell_text(rollout["stalled"])))
+            .with("hint", "p2p_admin deploy ls shows which nodes have it"));
+  }
+
+  int finish(bool require_all, bool is_return) {
     clear_progress();
     if (cli_.output == OutputFormat::json || cli_.output == OutputFormat::yaml)
       print_document(cli_.terminal, cli_.output, last_);
-    return rollout_exit_code(last_);
+    if (is_machine_readable(cli_.output)) cli_.terminal.note(pending_line(last_));
+    if (is_return && has_returned(last_)) return require_all && is_incomplete(last_) ? exit_partial : 0;
+    return rollout_exit_code(last_, require_all);
   }
   Result<int> leave() {
     clear_progress();
@@ -101,15 +127,17 @@ class RolloutView {
   bool has_progress_ = false;
 };
 
-Result<int> watch_or_leave(const Invocation& args, CliContext& cli, NodeSession& session,
-                           const Value& begun) {
+Result<int> watch_or_leave(const Invocation& args, CliContext& cli, NodeSession& session, const Value& begun,
+                           DeploymentLines lines) {
   const std::string service = cell_text(begun["service"]);
-  if (!args.has("detach")) return RolloutView(cli, session, service, cell_text(begun["at"])).run();
+  if (!args.has("detach"))
+    return RolloutView(cli, session, service, cell_text(begun["at"]), std::move(lines))
+        .run(args.has("require-all"), begun["rollout"]["rolling_back"] == Value(true));
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, begun);
   else
     cli.terminal.out(fmt::format("begun; watch it: p2p_admin deploy watch {}\n", service));
-  return 0;
+  return args.has("require-all") && is_incomplete(begun) ? exit_partial : 0;
 }
 
 Error with_deployment_hint(P2PClient& client, const std::string& name, Error error) {
@@ -119,6 +147,98 @@ Error with_deployment_hint(P2PClient& client, const std::string& name, Error err
     for (const Value& deployment : (*all)["deployments"].as_array())
       known.push_back(cell_text(deployment["service"]));
   return error.with("hint", suggest(name, std::move(known), "p2p_admin deploy ls"));
+}
+
+// ---------------------------------------------------------------- the plan
+
+/// Whether the node that makes changes may be of a release without dry runs. Such a node refuses the unknown member.
+bool is_refused_as_unknown(P2PClient& client, const Error& error) {
+  if (error.code() != Errc::invalid_params && error.code() != Errc::invalid_request) return false;
+  const Result<Value> known = client.get("/cluster/nodes");
+  return known && std::ranges::any_of((*known)["nodes"].as_array(), [](const Value& row) {
+           return (row["self"] == Value(true) || row["role"] == Value("coordinator")) &&
+                  protocol_level_of(row) < 2;
+         });
+}
+
+Error too_old_for(std::string_view option) {
+  return Error(Errc::conflict,
+               fmt::format("{}: the coordinator runs an older p2p_admin; nothing was changed", option))
+      .with("hint", "upgrade the coordinator first");
+}
+
+/// Programs get only the document of the result, so removals go to stderr for them, also with --quiet.
+DeploymentLines show_plan(const Invocation& args, CliContext& cli, const Value& plan) {
+  DeploymentLines lines;
+  if (!is_machine_readable(cli.output))
+    cli.terminal.out(lines.plan(plan) + (args.has("dry-run") ? "dry run: nothing was changed\n" : ""));
+  else if (args.has("dry-run"))
+    print_document(cli.terminal, cli.output, plan);
+  else
+    cli.terminal.err(removal_line(plan));
+  return lines;
+}
+
+/// Asks on a protected context, and on a terminal when the plan removes something or has another `risk`.
+Result<void> confirm_plan(const Invocation& args, CliContext& cli, const NodeSession& session,
+                          std::string what, const Value& plan, std::string risk = {}) {
+  if (const std::vector<std::string> removed = removed_nodes(plan); !removed.empty())
+    risk += ", removing it from " + quantity(removed.size(), "node");
+  what += risk;
+  const bool can_ask = cli.terminal.info().in_is_terminal && cli.terminal.info().err_is_terminal;
+  if (risk.empty() || !can_ask || session.is_protected()) return confirm(args, cli, session, what);
+  return confirm_risk(args, cli, what);
+}
+
+/// The nodes of the current deployment that have the service, except those of `staying`.
+Value nodes_to_clear(const Value& deployment, const Array& staying = {}) {
+  Value ids = Value::array();
+  if (!deployment["nodes"].is_array()) return ids;
+  for (const Value& node : deployment["nodes"].as_array()) {
+    const auto is_it = [&](const Value& row) { return row["node_id"] == node["node_id"]; };
+    const bool may_have_it = !node["running"].is_null() || !node["wanted"].is_null();
+    if (may_have_it && std::ranges::none_of(staying, is_it)) ids.push_back(node["node_id"]);
+  }
+  return ids;
+}
+
+/// For a coordinator without dry runs: the selected nodes and the removals, but no batches.
+Result<Value> estimate_plan(const Invocation& args, P2PClient& client, const std::string& service) {
+  QueryBuilder query("/cluster/nodes");
+  add_selectors(args, query);
+  const Result<Value> selected = client.get(query.text());
+  if (!selected) return selected;
+  const Result<Value> current = client.get(place_of(service));
+  if (!current && current.error().code() != Errc::not_found) return current;
+  const Array& nodes = (*selected)["nodes"].as_array();
+  const Value removes = current && !nodes.empty() ? nodes_to_clear(*current, nodes) : Value::array();
+  return Value{
+      {"service", service}, {"nodes", (*selected)["nodes"]}, {"rollout", Value{{"removes", removes}}}};
+}
+
+/// Warns about the nodes of the plan that would make private files readable. Returns it as a risk to confirm.
+Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const Package& package,
+                                       const Value& plan) {
+  if (package.private_paths.empty()) return std::string();
+  const Result<Value> known = client.get("/cluster/nodes");
+  if (!known) return known.error().code() == Errc::forbidden ? Result<std::string>("") : fail(known.error());
+  std::vector<std::string> older, paths;
+  for (const Value& row : (*known)["nodes"].as_array()) {
+    const auto is_planned = [&](const Value& node) {
+      return node["node_id"] == row["node_id"] && (plan["dry_run"].is_null() || !node["step"].is_null());
+    };
+    // The release of a machine that is off may not be known.
+    const Value& version = row["metadata"]["version"];
+    const bool is_older = version.is_string() && !version.as_string().empty() && protocol_level_of(row) < 2;
+    if (is_older && std::ranges::any_of(plan["nodes"].as_array(), is_planned))
+      older.push_back(cell_text(row["node_id"]));
+  }
+  if (older.empty()) return std::string();
+  for (const std::string& path : package.private_paths) paths.push_back(cell_text(Value(path)));
+  cli.terminal.err(fmt::format(
+      "warning: an older p2p_admin runs on {}; there every user can read these private files: {}\n",
+      counted_nodes(older), fmt::join(paths, ", ")));
+  return ", making private files readable on " + quantity(older.size(), "node");
 }
 
 // ---------------------------------------------------------------- deploy
@@ -133,6 +253,7 @@ Result<Value> deployment_body(const Invocation& args, const std::string& service
   body.set("healthy_for_ms", healthy->count());
   if (args.has("no-rollback")) body.set("rollback", false);
   if (args.has("replace")) body.set("replace", true);
+  if (args.has("canary")) body.set("canary", true);
   return body;
 }
 
@@ -145,68 +266,79 @@ Result<std::filesystem::path> folder_of(const std::string& text) {
   return folder;
 }
 
-/// Asks when there is a folder that people put there.
-Result<Value> begin_deployment(const Invocation& args, CliContext& cli, P2PClient& client, Value body) {
-  Result<Value> begun = client.post("/deployments", body);
-  if (begun || begun.error().detail()["reason"] != Value("by_hand") || !cli.terminal.info().in_is_terminal)
+/// Asks when there is a folder that was put there by hand, and keeps the answer in `body`.
+Result<Value> post_deployment(const Invocation& args, CliContext& cli, P2PClient& client, Value& body,
+                              bool is_dry_run) {
+  const auto post = [&] {
+    return client.post("/deployments", is_dry_run ? Value(body).set("dry_run", true) : body);
+  };
+  Result<Value> begun = post();
+  if (begun || begun.error().detail()["reason"] != Value("by_hand") || !cli.terminal.info().in_is_terminal ||
+      args.has("dry-run"))
     return begun;
   if (auto agreed =
           confirm_risk(args, cli, begun.error().message() + "; it is replaced, and kept for a rollback");
       !agreed)
     return fail(agreed.error());
-  return client.post("/deployments", body.set("replace", true));
+  body.set("replace", true);
+  return post();
+}
+
+Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& client, Value& body) {
+  Result<Value> plan = post_deployment(args, cli, client, body, true);
+  if (plan || !is_refused_as_unknown(client, plan.error())) return plan;
+  if (args.has("dry-run") || args.has("canary"))
+    return fail(too_old_for(args.has("canary") ? "--canary" : "--dry-run"));
+  plan = estimate_plan(args, client, cell_text(body["service"]));
+  if (plan || plan.error().code() != Errc::forbidden) return plan;
+  cli.terminal.err(
+      "warning: this token cannot read the plan; nodes that are not selected lose the service\n");
+  return Value{{"nodes", Value::array()}};
+}
+
+Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession& session,
+                           const Package& package, Value body) {
+  P2PClient& client = session.client();
+  // A token that may deploy need not be allowed to list the nodes.
+  if (auto checked = check_selection(args, cli, session);
+      !checked && checked.error().code() != Errc::forbidden)
+    return fail(checked.error());
+  const Result<Value> plan = fetch_plan(args, cli, client, body);
+  if (!plan) return fail(plan.error());
+  DeploymentLines lines = show_plan(args, cli, *plan);
+  if (!removed_nodes(*plan).empty())
+    cli.terminal.note("to update only the selected nodes and leave the others alone, add --canary\n");
+  const Result<std::string> risk = warn_of_lost_modes(cli, client, package, *plan);
+  if (!risk) return fail(risk.error());
+  if (args.has("dry-run")) return 0;
+  if (auto agreed = confirm_plan(args, cli, session, "deploy " + cell_text(body["service"]), *plan, *risk);
+      !agreed)
+    return fail(agreed.error());
+  if (auto uploaded = upload_package(cli, client, package); !uploaded) {
+    const Error& why = uploaded.error();
+    return fail(why.code(), why.message() + "; nothing was deployed", why.detail());
+  }
+  const Result<Value> begun = post_deployment(args, cli, client, body, false);
+  if (!begun) return fail(begun.error());
+  return watch_or_leave(args, cli, session, *begun, std::move(lines));
 }
 
 // ---------------------------------------------------------------- deploy ls
 
-constexpr Column deployment_columns[] = {
-    {.title = "SERVICE", .member = "service", .min_width = 12},
-    {.title = "VERSION", .member = "version"},
-    {.title = "RUNS ON", .member = "runs_on"},
-    {.title = "ROLLOUT", .member = "rollout.status", .cell = Cell::state},
-    {.title = "BY", .member = "by", .min_width = 8},
-    {.title = "SINCE", .member = "at", .cell = Cell::ago},
-    {.title = "BEFORE", .member = "before", .wide = true}};
+constexpr Column deployment_columns[] = {{.title = "SERVICE", .member = "service", .min_width = 12},
+                                         {.title = "VERSION", .member = "version"},
+                                         {.title = "RUNS ON", .member = "runs_on"},
+                                         {.title = "ROLLOUT", .member = "state", .cell = Cell::state},
+                                         {.title = "BY", .member = "by", .min_width = 8},
+                                         {.title = "SINCE", .member = "at", .cell = Cell::ago},
+                                         {.title = "BEFORE", .member = "before", .wide = true}};
 
 std::string count_deployments(const Value& document) {
   return quantity(document["deployments"].size(), "deployment");
 }
 
-/// The nodes that are not as they should be.
-std::string differences(const Value& row) {
-  std::string text;
-  for (const Value& node : row["nodes"].as_array()) {
-    const bool is_as_wanted = node["running"] == node["wanted"] && node["error"].is_null();
-    if (is_as_wanted) continue;
-    text += (text.empty() ? "" : "; ") + cell_text(node["node_id"]) + ' ' + cell_text(node["state"]);
-    if (!node["error"].is_null()) text += ": " + first_line(cell_text(node["error"]));
-  }
-  return text;
-}
-
-const ListLayout deployment_list{"deployments",      "deploy ls",  deployment_columns,
-                                 &count_deployments, &differences, false};
-
-Value short_or_null(const Value& package) {
-  return package.is_string() ? Value(package.as_string().substr(0, 7)) : Value();
-}
-
-/// With what the columns show besides the API's members.
-Value with_list_columns(const Value& document) {
-  Value rows = Value::array();
-  for (Value row : document["deployments"].as_array()) {
-    std::size_t wanted = 0, running = 0;
-    for (const Value& node : row["nodes"].as_array()) {
-      if (!node["wanted"].is_null()) ++wanted;
-      if (!node["wanted"].is_null() && node["running"] == row["package"] && node["state"] != Value("failed"))
-        ++running;
-    }
-    row.set("version", short_or_null(row["package"])).set("before", short_or_null(row["previous"]));
-    row.set("runs_on", fmt::format("{} of {}", running, quantity(wanted, "node")));
-    rows.push_back(std::move(row));
-  }
-  return Value{{"deployments", std::move(rows)}};
-}
+const ListLayout deployment_list{"deployments",      "deploy ls", deployment_columns,
+                                 &count_deployments, nullptr,     false};
 
 }  // namespace
 
@@ -225,18 +357,11 @@ Result<int> deploy_service(const Invocation& args, CliContext& cli) {
   if (!body) return fail(body.error());
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
-  P2PClient& client = (*session)->client();
-  if (auto agreed = confirm(args, cli, **session, "deploy " + service); !agreed) return fail(agreed.error());
-  if (auto uploaded = upload_package(cli, client, *package); !uploaded) return fail(uploaded.error());
-  const Result<Value> begun = begin_deployment(args, cli, client, *std::move(body));
-  const bool is_nothing_chosen = !begun && begun.error().detail()["reason"] == Value("no_match");
-  if (is_nothing_chosen && args.has("allow-empty")) return 0;
-  if (is_nothing_chosen) {
-    (void)print_error(cli.terminal, cli.output, begun.error());
-    return exit_nothing_matched;
-  }
-  if (!begun) return fail(begun.error());
-  return watch_or_leave(args, cli, **session, *begun);
+  Result<int> end = deploy_package(args, cli, **session, *package, *std::move(body));
+  if (end || end.error().detail()["reason"] != Value("no_match")) return end;
+  if (args.has("allow-empty")) return 0;
+  (void)print_error(cli.terminal, cli.output, end.error());
+  return exit_nothing_matched;
 }
 
 Result<int> list_deployments(const Invocation& args, CliContext& cli) {
@@ -244,8 +369,18 @@ Result<int> list_deployments(const Invocation& args, CliContext& cli) {
   if (!session) return fail(session.error());
   const Result<Value> document = (*session)->client().get("/deployments");
   if (!document) return fail(document.error());
-  print_list(cli, deployment_list,
-             is_machine_readable(cli.output) ? *document : with_list_columns(*document));
+  if (is_machine_readable(cli.output)) {
+    print_list(cli, deployment_list, *document);
+    return 0;
+  }
+  Value rows = Value::array();
+  std::string notes;  // below the table, which would cut them to the width of the terminal
+  for (const Value& deployment : (*document)["deployments"].as_array()) {
+    rows.push_back(deployment_list_row(deployment));
+    notes += deployment_notes(deployment);
+  }
+  print_list(cli, deployment_list, Value{{"deployments", std::move(rows)}});
+  cli.terminal.out(notes);
   return 0;
 }
 
@@ -264,7 +399,7 @@ Result<int> watch_deployment(const Invocation& args, CliContext& cli) {
       return 0;
     }
   }
-  Result<int> end = RolloutView(cli, **session, service, {}).run();
+  Result<int> end = RolloutView(cli, **session, service).run(args.has("require-all"));
   if (!end) return fail(with_deployment_hint(client, service, end.error()));
   return end;
 }
@@ -274,30 +409,50 @@ Result<int> roll_back_deployment(const Invocation& args, CliContext& cli) {
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
   const std::string service = args.text("NAME");
-  if (auto agreed = confirm(args, cli, **session, "deploy rollback " + service); !agreed)
+  const std::string target = place_of(service) + "/rollback";
+  Result<Value> plan = client.post(target, Value{{"dry_run", true}});
+  if (!plan && is_refused_as_unknown(client, plan.error())) {
+    if (args.has("dry-run")) return fail(too_old_for("--dry-run"));
+    cli.terminal.note(
+        "the coordinator runs an older p2p_admin, which restores the version but not the selection\n");
+    plan = Value::object();
+  }
+  if (!plan) return fail(with_deployment_hint(client, service, plan.error()));
+  DeploymentLines lines = show_plan(args, cli, *plan);
+  if (args.has("dry-run")) return 0;
+  if (auto agreed = confirm_plan(args, cli, **session, "deploy rollback " + service, *plan); !agreed)
     return fail(agreed.error());
-  const Result<Value> begun = client.post(place_of(service) + "/rollback", Value::object());
+  const Result<Value> begun = client.post(target, Value::object());
   if (!begun) return fail(with_deployment_hint(client, service, begun.error()));
-  const Result<int> end = watch_or_leave(args, cli, **session, *begun);
-  return end && (*begun)["rollout"]["rolling_back"] == Value(true) ? Result<int>(0)
-                                                                   : end;  // as it was ordered
+  return watch_or_leave(args, cli, **session, *begun, std::move(lines));
 }
 
 Result<int> remove_deployment(const Invocation& args, CliContext& cli) {
-  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
   const std::string service = args.text("NAME");
-  if (auto agreed = confirm(args, cli, **session, "deploy rm " + service); !agreed)
+  const Result<Value> current = client.get(place_of(service));
+  // A token that may remove a service need not be allowed to read where it runs.
+  if (!current && (current.error().code() != Errc::forbidden || args.has("dry-run")))
+    return fail(with_deployment_hint(client, service, current.error()));
+  const Value plan{{"service", service},
+                   {"dry_run", true},
+                   {"rollout", Value{{"removes", nodes_to_clear(current.value_or(Value()))}}}};
+  (void)show_plan(args, cli, plan);
+  if (args.has("dry-run")) return 0;
+  if (auto agreed = confirm_plan(args, cli, **session, "deploy rm " + service, plan); !agreed)
     return fail(agreed.error());
   const Result<Value> removed = client.remove(place_of(service));
   if (!removed) return fail(with_deployment_hint(client, service, removed.error()));
-  if (is_machine_readable(cli.output))
+  if (is_machine_readable(cli.output)) {
     print_document(cli.terminal, cli.output, *removed);
-  else
-    cli.terminal.out(
-        fmt::format("{} is being removed from {}\n", service, quantity((*removed)["nodes"].size(), "node")));
-  return 0;
+    cli.terminal.note(pending_line(*removed));
+  } else {
+    cli.terminal.out(fmt::format("{} is being removed from {}\n{}", service,
+                                 quantity((*removed)["nodes"].size(), "node"), pending_line(*removed)));
+  }
+  return args.has("require-all") && is_incomplete(*removed) ? exit_partial : 0;
 }
 
 }  // namespace p2p

@@ -82,6 +82,10 @@ DeploymentStore::Seal P2PAdminSystem::Parts::deployment_seal() {
       return fail(verified.error());
     return table.as_string();
   };
+  seal.is_missing = [](std::string_view document) {
+    const Result<Value> parsed = json::parse(document, {.string = DeploymentTable::max_bytes});
+    return parsed && (*parsed)["table"].is_null();
+  };
   return seal;
 }
 
@@ -101,6 +105,7 @@ void P2PAdminSystem::Parts::make_deployments(const Config& config) {
   hooks.folder = folder_mark(config.services_dir);
   hooks.view = [this] { return cluster->view(); };
   hooks.row_of = [this](const ClusterMember& member) { return node->row_of(member); };
+  hooks.rows = [this] { return node->known_nodes(); };
   hooks.send = [this](PeerHttpRequest request, PeerHttpClient::Done done) {
     cluster->peer_client().send(std::move(request), std::move(done));
   };

@@ -1,4 +1,5 @@
 // What should run where, what does, and who said so; of one service also its rollout, step by step.
+import { useState } from 'preact/hooks';
 import { path, post, send } from '../api.ts';
 import { type DeployedNode, type Deployment, differing, isRolling, runningAsWanted, shortHash, statusOf, type Step, stepsOf, wantedOn } from '../deployments.ts';
 import { ActButton } from '../parts/allowed.tsx';
@@ -20,6 +21,7 @@ const t = texts({
     backEffect: 'These nodes run {before} again instead of {version}.', stopEffect: 'The rollout stops, and these nodes return to what they had before.', removeEffect: 'The service {service} stops, and its folder is removed from these nodes. Its calls fail then.',
     noBefore: 'There is no version before this one.', steps: 'Steps', step: 'Step {n}', running: '{n} of {total} running', healthy: ', healthy for {time}', node: 'Node', wanted: 'Should run', has: 'Runs', state: 'State', why: 'Reason', nodes: 'Nodes',
     other: '{node} runs {has} instead of {wanted}', nothing: 'no version', going: 'Rolling back',
+    edited: '{node} has edited files: {files}', canary: '{node} runs the canary {version}', loses: 'The service is removed from {nodes}.',
   },
   ru: {
     title: 'Развёртывания', role: 'Для развёртываний нужна роль operator.', none: 'Пока ничего не развёрнуто. Так папка сервиса попадёт на все узлы:', service: 'Сервис', version: 'Версия', runs: 'Работает', of: '{n} из {total}',
@@ -27,6 +29,7 @@ const t = texts({
     backEffect: 'На этих узлах снова заработает {before} вместо {version}.', stopEffect: 'Раскатка остановится, и эти узлы вернутся к тому, что у них было.', removeEffect: 'Сервис {service} остановится, его папка будет удалена с этих узлов. Его вызовы перестанут работать.',
     noBefore: 'Прежней версии нет.', steps: 'Шаги', step: 'Шаг {n}', running: 'работает {n} из {total}', healthy: ', исправен {time}', node: 'Узел', wanted: 'Должна быть', has: 'Работает', state: 'Состояние', why: 'Причина', nodes: 'Узлы',
     other: '{node}: {has} вместо {wanted}', nothing: 'нет версии', going: 'Возврат к прежней',
+    edited: '{node}: изменены файлы {files}', canary: '{node}: пробная версия {version}', loses: 'Сервис будет удалён с узлов: {nodes}.',
   },
 });
 
@@ -48,6 +51,12 @@ function Differences({ deployment }: { deployment: Deployment }) {
     <>
       {differing(deployment).map((node) => (
         <div key={node.node_id} class="warn">▲ {t('other', { node: node.node_id, has: version(node.running), wanted: version(wantedOn(deployment, node)) })}</div>
+      ))}
+      {deployment.nodes.filter((node) => node.edits).map((node) => (
+        <div key={node.node_id} class="warn">▲ {t('edited', { node: node.node_id, files: node.edits ?? '' })}</div>
+      ))}
+      {Object.entries(deployment.canaries ?? {}).map(([node, hash]) => (
+        <div key={node}>{t('canary', { node, version: shortHash(hash) })}</div>
       ))}
     </>
   );
@@ -95,14 +104,20 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
   const select = Object.entries(deployment.select).map(([kind, words]) => `${kind}: ${words.join(', ')}`).join('; ');
   const returns = isRolling(deployment) || rollout.status === 'failed'; // then back to what each node had
   const change = (act: () => Promise<unknown>) => () => act().then(reload);
-  const rollBack = () =>
+  const [refusal, setRefusal] = useState<unknown>(null);
+  const confirmRollback = (plan: Deployment) => {
+    const removed = plan.rollout.removes ?? [];
+    const effect = returns ? t('stopEffect') : t('backEffect', { before: shortHash(plan.package), version: rollout.canary ? shortHash(rollout.package) : version });
+    setRefusal(null);
     ask({
       title: t('back'),
-      effect: returns ? t('stopEffect') : t('backEffect', { before: shortHash(deployment.previous), version }),
-      nodes: deployment.nodes.filter((node) => !returns || (node.step ?? 0) <= rollout.step).map((node) => node.node_id),
+      effect: removed.length > 0 ? `${effect} ${t('loses', { nodes: removed.join(', ') })}` : effect,
+      nodes: plan.nodes.filter((node) => node.step !== undefined && node.step <= plan.rollout.step).map((node) => node.node_id),
       command: `p2p_admin deploy rollback ${service}`,
       run: change(() => post(path`/deployments/${service}/rollback`)),
     });
+  };
+  const rollBack = () => void post<Deployment>(path`/deployments/${service}/rollback`, { dry_run: true }).then(confirmRollback, setRefusal);
   const remove = () =>
     ask({ title: t('remove'), effect: t('removeEffect', { service }), nodes: deployment.nodes.filter((node) => node.running).map((node) => node.node_id), command: `p2p_admin deploy rm ${service}`, run: change(() => send('DELETE', path`/deployments/${service}`)) });
   const columns: Column<DeployedNode>[] = [
@@ -121,11 +136,13 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
           <div><dt>{t('before')}</dt><dd><code>{shortHash(deployment.previous)}</code></dd></div>
         </dl>
       )}
+      {rollout.stalled && <p class="note bad lines">{rollout.stalled}</p>}
+      {refusal !== null && <ProblemBox error={refusal} />}
       {rollout.error && <p class="note bad lines">{rollout.error}</p>}
       {(deployment.package !== null || isRolling(deployment)) && (
         <div class="row">
-          <ActButton needs="admin" disabled={rollout.rolling_back || (!returns && !deployment.previous)} onClick={rollBack}>{t('back')}</ActButton>
-          {!returns && !deployment.previous && <small class="mute">{t('noBefore')}</small>}
+          <ActButton needs="admin" disabled={!deployment.can_roll_back} onClick={rollBack}>{t('back')}</ActButton>
+          {!returns && !deployment.can_roll_back && <small class="mute">{t('noBefore')}</small>}
           <ActButton needs="admin" onClick={remove}>{t('remove')}</ActButton>
         </div>
       )}

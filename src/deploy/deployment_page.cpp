@@ -1,0 +1,133 @@
+#include "deploy/deployment_page.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "deploy/rollout.hpp"
+
+namespace p2p {
+namespace {
+
+Value text_or_null(const std::string& text) { return text.empty() ? Value() : Value(text); }
+
+Value texts_page(const std::vector<std::string>& texts) {
+  Value list = Value::array();
+  for (const std::string& text : texts) list.push_back(text);
+  return list;
+}
+
+Value rollout_page(const Rollout& rollout, const std::string& stalled) {
+  return Value{{"status", rollout_status_name(rollout.status)},
+               {"package", rollout.package},
+               {"step", rollout.step},
+               {"steps", rollout.steps},
+               {"error", text_or_null(rollout.error)},
+               {"rolling_back", rollout.is_rolling_back},
+               {"max_failures", rollout.max_failures},
+               {"healthy_for_ms", rollout.healthy_for.count()},
+               {"total_count", rollout.nodes.size()},
+               {"failed_count", rollout.count(RolloutNode::Outcome::failed)},
+               {"canary", rollout.is_canary},
+               {"removes", texts_page(rollout.removes)},
+               {"stalled", rollout.status == RolloutStatus::running ? text_or_null(stalled) : Value()}};
+}
+
+/// Those of the rollout, those that are selected, and those that may still have the service.
+std::set<std::string> nodes_of(const Deployment& deployment, const FleetNodes& fleet) {
+  std::set<std::string> ids;
+  for (const RolloutNode& node : deployment.rollout.nodes) {
+    const FleetNode* const known = find_node(fleet, node.id);
+    const bool is_forgotten = known == nullptr || !known->is_expected();
+    if (!is_forgotten || deployment.is_rolling() || node.outcome == RolloutNode::Outcome::failed)
+      ids.insert(node.id);
+  }
+  for (const FleetNode& node : fleet) {
+    const bool is_selected = !deployment.package.empty() && deployment.select.matches(node.row);
+    const bool is_unconfirmed = node.report(deployment.service) == nullptr &&
+                                std::ranges::count(deployment.rollout.removes, node.id) > 0;
+    if (node.is_expected() && (is_selected || is_unconfirmed || deployment.canaries.contains(node.id) ||
+                               !node.installed(deployment.service).empty()))
+      ids.insert(node.id);
+  }
+  return ids;
+}
+
+bool can_roll_back(const Deployment& deployment) {
+  const bool is_unfinished = deployment.is_rolling() || deployment.rollout.status == RolloutStatus::failed;
+  return !deployment.rollout.is_rolling_back &&
+         (is_unfinished || !deployment.canaries.empty() || !deployment.history.empty());
+}
+
+struct NodeCondition {
+  std::string_view state;
+  std::string error{};
+};
+
+NodeCondition condition_of(const Deployment& deployment, const FleetNode& node, const Wanted& wanted) {
+  const Rollout& rollout = deployment.rollout;
+  const ServiceReport* const report = node.report(deployment.service);
+  const RolloutNode* const planned = rollout.find(node.id);
+  const std::string running = node.installed(deployment.service);
+  const bool has_failed = planned != nullptr && planned->outcome == RolloutNode::Outcome::failed;
+  const bool is_running = report != nullptr && report->state == ServiceState::running;
+  const bool is_absent = report == nullptr || report->state == ServiceState::absent;
+  if (node.is_off) return {"waiting", std::string(not_reachable)};
+  if (rollout.status == RolloutStatus::rolled_back && rollout.has_reached(node.id) &&
+      (is_running || is_absent) && (running != rollout.package || running == wanted.package))
+    return {"rolled_back", has_failed ? planned->error : ""};
+  const bool has_recovered = !deployment.is_rolling() && is_running && running == wanted.package;
+  if (has_failed && !has_recovered) return {"failed", planned->error};
+  if (node.is_unsuitable) return {"waiting", std::string(older_program)};
+  if (deployment.is_rolling() && !rollout.has_reached(node.id)) return {"waiting"};
+  if (!node.problem.empty() && wanted.kind != Wanted::Kind::as_it_is && running != wanted.package)
+    return {"failed", node.problem};
+  if (!is_absent) return {service_state_name(report->state), report->error};
+  return {wanted.kind == Wanted::Kind::package ? "waiting" : "removed",
+          report == nullptr ? "" : report->error};
+}
+
+Value node_page(const Deployment& deployment, const FleetNode& node) {
+  const Wanted wanted = node.row.is_null() ? Wanted{} : node.wanted(deployment);
+  const std::string running = node.installed(deployment.service);
+  const NodeCondition condition = condition_of(deployment, node, wanted);
+  Value row{{"node_id", node.id},
+            {"wanted", wanted.kind == Wanted::Kind::package    ? Value(wanted.package)
+                       : wanted.kind == Wanted::Kind::as_it_is ? text_or_null(running)
+                                                               : Value()},
+            {"running", text_or_null(running)},
+            {"state", condition.state},
+            {"error", text_or_null(condition.error)},
+            {"pending", node.is_off},
+            {"edits", running.empty() ? Value() : text_or_null(node.report(deployment.service)->edits)}};
+  const RolloutNode* const planned = deployment.rollout.find(node.id);
+  if (planned == nullptr) return row;
+  row.set("step", planned->step).set("before", text_or_null(planned->before));
+  if (planned->outcome == RolloutNode::Outcome::failed) row.set("rollout_error", planned->error);
+  return row;
+}
+
+}  // namespace
+
+Value deployment_page(const Deployment& deployment, const FleetNodes& fleet, const std::string& stalled) {
+  Value nodes = Value::array(), canaries = Value::object();
+  for (const std::string& id : nodes_of(deployment, fleet)) {
+    const FleetNode* const known = find_node(fleet, id);
+    nodes.push_back(known != nullptr ? node_page(deployment, *known)
+                                     : node_page(deployment, {.id = id, .is_off = true}));
+  }
+  for (const auto& [node, package] : deployment.canaries) canaries.set(node, package);
+  const std::vector<std::string> previous = deployment.previous();
+  return Value{{"service", deployment.service},
+               {"package", text_or_null(deployment.package)},
+               {"previous", previous.empty() ? Value() : Value(previous.front())},
+               {"versions", texts_page(previous)},
+               {"select", selector_value(deployment.select)},
+               {"canaries", std::move(canaries)},
+               {"can_roll_back", can_roll_back(deployment)},
+               {"by", deployment.by},
+               {"at", deployment.at},
+               {"rollout", rollout_page(deployment.rollout, stalled)},
+               {"nodes", std::move(nodes)}};
+}
+
+}  // namespace p2p

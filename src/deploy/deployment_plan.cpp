@@ -1,0 +1,281 @@
+#include "deploy/deployment_plan.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "bridge/broadcast.hpp"
+#include "deploy/package.hpp"
+#include "deploy/rollout.hpp"
+#include "model/method_path.hpp"
+#include "model/protocol_level.hpp"
+
+namespace p2p {
+namespace {
+
+using Chosen = std::vector<const FleetNode*>;
+
+constexpr std::chrono::milliseconds most_healthy{3'600'000};
+
+std::vector<std::string> ids_of(const Chosen& nodes, const std::function<bool(const FleetNode&)>& is_meant) {
+  std::vector<std::string> ids;
+  for (const FleetNode* node : nodes)
+    if (is_meant(*node)) ids.push_back(node->id);
+  return ids;
+}
+
+Value fleet_rows(const FleetNodes& fleet) {
+  Value rows = Value::array();
+  for (const FleetNode& node : fleet) rows.push_back(node.row);
+  return rows;
+}
+
+Result<Chosen> choose(const BroadcastOptions& options, const FleetNodes& fleet) {
+  Chosen chosen;
+  for (const std::string& id : choose_nodes(options, fleet_rows(fleet), {}).ids) {
+    chosen.push_back(find_node(fleet, id));
+    if (chosen.back() == nullptr)
+      return fail(Error(Errc::node_not_found, "no node " + id).with("hint", "p2p_admin nodes"));
+  }
+  if (chosen.empty())
+    return fail(
+        Error(Errc::node_not_found, "no node matches; see p2p_admin nodes").with("reason", "no_match"));
+  return chosen;
+}
+
+/// Nodes that share a services folder cannot run different versions.
+Chosen with_neighbours(const Chosen& chosen, const FleetNodes& fleet) {
+  std::set<std::string_view> ids, folders;
+  for (const FleetNode* node : chosen) {
+    ids.insert(node->id);
+    if (!node->folder.empty()) folders.insert(node->folder);
+  }
+  Chosen all;
+  for (const FleetNode& node : fleet)
+    if (ids.contains(node.id) || (!node.is_off && folders.contains(node.folder))) all.push_back(&node);
+  return all;
+}
+
+/// Each node decides by the stored selector whether the service belongs to it. Where that could differ from the plan, the
+/// ids are stored instead: services and states change, and a node that restarts must not lose its service.
+NodeSelector settled(const NodeSelector& select, const Chosen& chosen, const FleetNodes& fleet) {
+  const bool is_stable =
+      select.services.empty() && select.status.empty() &&
+      std::ranges::all_of(fleet, [&](const FleetNode& node) {
+        return !node.is_expected() || select.matches(node.row) == (std::ranges::count(chosen, &node) > 0);
+      });
+  return is_stable ? select : NodeSelector{.nodes = ids_of(chosen, [](const FleetNode&) { return true; })};
+}
+
+Result<void> check_by_hand(const DeploymentRequest& request, const Chosen& chosen) {
+  const auto by_hand = ids_of(chosen, [&](const FleetNode& node) {
+    const ServiceReport* const report = node.report(request.service);
+    return report != nullptr && report->is_by_hand && report->package != request.package;
+  });
+  if (by_hand.empty() || request.replace) return {};
+  return fail(Error(Errc::conflict,
+                    fmt::format("{} {} a folder {} that was put there by hand", fmt::join(by_hand, ", "),
+                                by_hand.size() == 1 ? "has" : "have", request.service))
+                  .with("reason", "by_hand")
+                  .with("hint", "--replace takes its place; the old one is kept for a rollback"));
+}
+
+Result<void> check_canary(const Deployment& current, const Chosen& chosen) {
+  if (current.rollout.status == RolloutStatus::failed && !current.rollout.is_canary)
+    return fail(
+        Error(Errc::conflict, "canary: the last rollout of " + current.service + " stopped halfway")
+            .with("hint", "deploy it without --canary, or: p2p_admin deploy rollback " + current.service));
+  const auto older =
+      ids_of(chosen, [](const FleetNode& node) { return !node.is_off && protocol_level_of(node.row) < 2; });
+  if (older.empty()) return {};
+  return fail(Error(Errc::conflict,
+                    fmt::format("canary: p2p_admin on {} is too old for canaries; nothing was changed",
+                                fmt::join(older, ", ")))
+                  .with("hint", "upgrade it there, or select other nodes"));
+}
+
+/// The canaries that run now: a rollout that stopped has not brought its own to all of its nodes.
+Deployment::Canaries present_canaries(const Deployment& current) {
+  if (current.rollout.status != RolloutStatus::failed || !current.before) return current.canaries;
+  Deployment::Canaries canaries = current.before->canaries;
+  for (const RolloutNode& node : current.rollout.nodes)
+    if (node.step <= current.rollout.step) canaries[node.id] = current.rollout.package;
+  return canaries;
+}
+
+std::vector<RolloutNode> steps_for(const Chosen& chosen, const std::string& service, const Amount& batch) {
+  std::vector<NodeToPlan> nodes;
+  for (const FleetNode* node : chosen) {
+    const ServiceReport* const report = node->report(service);
+    nodes.push_back({node->id, node->folder, report == nullptr ? "" : report->package, node->is_off});
+  }
+  return plan_steps(nodes, batch);
+}
+
+/// The nodes that have the service, or would get it on their return, and will not have it once `next` is done.
+std::vector<std::string> losing(const Deployment& current, Deployment next, const FleetNodes& fleet) {
+  std::vector<std::string> ids;
+  if (current.package.empty() && !current.is_rolling()) return ids;
+  next.rollout = {.status = RolloutStatus::done};
+  for (const FleetNode& node : fleet) {
+    const bool is_known = !node.is_off && node.report(current.service) != nullptr;
+    const bool was_selected = current.before && current.before->select.matches(node.row);
+    const bool may_have_it = was_selected || node.wanted(current).kind == Wanted::Kind::package;
+    const bool has_it = !node.installed(current.service).empty() || (!is_known && may_have_it);
+    if (node.is_expected() && has_it && node.wanted(next).kind == Wanted::Kind::nothing)
+      ids.push_back(node.id);
+  }
+  return ids;
+}
+
+/// Undoes the rollout that is running or has stopped.
+Deployment plan_stop(const Deployment& current, const FleetNodes& fleet, const Author& author) {
+  Deployment next = current;
+  roll_back(next, "by " + author.by);
+  for (const FleetNode& node : fleet) {
+    const RolloutNode* const planned = current.rollout.find(node.id);
+    if (planned != nullptr && planned->step <= current.rollout.step && planned->before.empty() &&
+        node.wanted(next).kind == Wanted::Kind::own_before)
+      next.rollout.removes.push_back(node.id);
+  }
+  return next;
+}
+
+}  // namespace
+
+Result<DeploymentRequest> DeploymentRequest::read(Value body) {
+  if (!body.is_object()) return fail(Errc::invalid_request, "body: expected an object");
+  DeploymentRequest request;
+  Value options = Value::object();
+  const std::map<std::string_view, bool*> flags{{"rollback", &request.may_roll_back},
+                                                {"replace", &request.replace},
+                                                {"canary", &request.is_canary},
+                                                {"dry_run", &request.is_dry_run}};
+  for (auto& [key, value] : body.make_object()) {
+    if (value.is_null()) continue;
+    if (key == "service" && value.is_string()) {
+      request.service = value.as_string();
+    } else if (key == "package" && value.is_string()) {
+      request.package = value.as_string();
+    } else if (flags.contains(key) && value.kind() == Value::Kind::boolean) {
+      *flags.at(key) = value.as_bool();
+    } else if (key == "healthy_for_ms" && value.kind() == Value::Kind::integer && value.as_int() >= 0 &&
+               value.as_int() <= most_healthy.count()) {
+      request.healthy_for = std::chrono::milliseconds(value.as_int());
+    } else if (key == "select" || key == "batch" || key == "max_failures") {
+      options.set(key, std::move(value));
+    } else {
+      return fail(
+          Errc::invalid_params,
+          key.substr(0, 64) +
+              ": expected service and package as texts, select, batch, max_failures, "
+              "healthy_for_ms up to 3600000, and rollback, replace, canary and dry_run as true or false");
+    }
+  }
+  if (!is_service_name(request.service) || request.service == "system")
+    return fail(Errc::invalid_params, "service: expected the name of a service's folder, and not system");
+  if (!is_package_hash(request.package))
+    return fail(Errc::invalid_params, "package: expected its hash, 64 hexadecimal digits");
+  if (options["batch"].is_null()) options.set("batch", "25%");
+  options.set("method", "deploy/" + request.service);  // not called, but a broadcast needs one
+  Result<BroadcastOptions> read = BroadcastOptions::read(std::move(options));
+  if (!read) return fail(read.error());
+  request.options = *std::move(read);
+  request.options.include_left = true;
+  if (request.options.select.empty()) request.options.include_self = true;
+  if (request.is_canary && request.options.select.empty())
+    return fail(Error(Errc::invalid_params, "canary: no nodes are selected").with("hint", "add --node NAME"));
+  return request;
+}
+
+Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRequest& request,
+                                   const FleetNodes& fleet, const Author& author) {
+  Result<Chosen> chosen = choose(request.options, fleet);
+  if (!chosen) return fail(chosen.error());
+  // Without a deployment there are no other nodes to leave alone, so the canary is an ordinary one.
+  const bool is_canary = request.is_canary && current != nullptr && !current->package.empty();
+  if (is_canary) *chosen = with_neighbours(*chosen, fleet);
+  if (current != nullptr && current->is_rolling())
+    return fail(Error(Errc::conflict,
+                      fmt::format("a rollout of {} is running, which {} began", request.service, current->by))
+                    .with("hint", fmt::format("p2p_admin deploy watch {0}, or: deploy rollback {0}",
+                                              request.service)));
+  if (auto checked = check_by_hand(request, *chosen); !checked) return fail(checked.error());
+  Deployment next{.service = request.service, .package = request.package, .replace = request.replace};
+  if (is_canary) {
+    if (auto checked = check_canary(*current, *chosen); !checked) return fail(checked.error());
+    next.package = current->package;
+    next.select = current->select;
+    next.replace = next.replace || current->replace;
+    next.canaries = present_canaries(*current);
+    for (const FleetNode* node : *chosen) next.canaries[node->id] = request.package;
+  } else {
+    next.select = settled(request.options.select, *chosen, fleet);
+  }
+  next.by = author.by;
+  next.at = author.at;
+  const auto live = static_cast<std::size_t>(std::ranges::count(*chosen, false, &FleetNode::is_off));
+  next.rollout = {
+      .package = request.package,
+      .max_failures = request.options.max_failures ? request.options.max_failures->limit(live) : 0,
+      .healthy_for = request.healthy_for,
+      .may_roll_back = request.may_roll_back,
+      .nodes = steps_for(*chosen, request.service, request.options.batch),
+      .is_canary = is_canary};
+  if (current != nullptr && !is_canary) next.rollout.removes = losing(*current, next, fleet);
+  return begin_rollout(current, std::move(next));
+}
+
+Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet, const Author& author) {
+  if (current.rollout.is_rolling_back)
+    return fail(Errc::conflict, current.service + " is being rolled back already");
+  if (current.is_rolling() || current.rollout.status == RolloutStatus::failed)
+    return plan_stop(current, fleet, author);
+  const bool has_canaries = !current.canaries.empty();
+  if (!has_canaries && current.history.empty())
+    return fail(Error(Errc::conflict, "no version of " + current.service + " is known from before")
+                    .with("hint", "p2p_admin deploy rm " + current.service + " removes it from all nodes"));
+  Deployment next = current;
+  next.canaries.clear();
+  if (!has_canaries) {
+    next.package = current.history.front().package;
+    next.select = current.history.front().select;
+    next.history.erase(next.history.begin());
+  }
+  next.by = author.by;
+  next.at = author.at;
+  Chosen chosen;
+  for (const FleetNode& node : fleet)
+    if (node.is_expected() && next.select.matches(node.row) &&
+        (!has_canaries || current.canaries.contains(node.id)))
+      chosen.push_back(&node);
+  next.rollout = {.max_failures = chosen.size(),
+                  .healthy_for = std::chrono::milliseconds(0),
+                  .may_roll_back = false,
+                  .nodes = steps_for(chosen, current.service, {.number = 100, .percent = true}),
+                  .removes = losing(current, next, fleet)};
+  std::vector<Deployment::Release> older = next.history;
+  next = begin_rollout(&current, std::move(next));
+  next.history = std::move(older);  // a further rollback continues from there
+  return next;
+}
+
+/// The entry stays in the table: nodes that are off now learn from it that the service must go.
+Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fleet, const Author& author) {
+  if (current.package.empty() && !current.is_rolling()) return fail(no_deployment(current.service));
+  Deployment next{
+      .service = current.service, .package = {}, .select = current.select, .by = author.by, .at = author.at};
+  next.rollout = {.status = RolloutStatus::done, .removes = losing(current, next, fleet)};
+  return next;
+}
+
+Error no_deployment(const std::string& service) {
+  return Error(Errc::not_found, "no deployment of " + service.substr(0, 64))
+      .with("hint", "p2p_admin deploy ls");
+}
+
+}  // namespace p2p

@@ -1,0 +1,41 @@
+// What a deployment, a rollback or a removal would make of a service's entry in the table: the nodes, their steps, and
+// the nodes that lose the service. A dry run shows the result, and a real one stores it.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "bridge/broadcast_options.hpp"
+#include "deploy/fleet.hpp"
+
+namespace p2p {
+
+/// The body of POST /deployments.
+struct DeploymentRequest {
+  std::string service, package;
+  BroadcastOptions options{};
+  std::chrono::milliseconds healthy_for{10'000};
+  bool may_roll_back = true, replace = false, is_canary = false, is_dry_run = false;
+
+  [[nodiscard]] static Result<DeploymentRequest> read(Value body);
+};
+
+/// Who orders a change, and when (RFC 3339).
+struct Author {
+  std::string by, at;
+};
+
+/// `current` is null when the table does not have the service.
+[[nodiscard]] Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRequest& request,
+                                                 const FleetNodes& fleet, const Author& author);
+/// Undoes an unfinished rollout if there is one, else the canaries, else the last deployment with its selection.
+[[nodiscard]] Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet,
+                                               const Author& author);
+[[nodiscard]] Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fleet,
+                                              const Author& author);
+
+[[nodiscard]] Error no_deployment(const std::string& service);
+
+}  // namespace p2p

@@ -1,0 +1,172 @@
+#include "deploy/deployment_plan.hpp"
+
+#include <random>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "deploy/deployment_page.hpp"
+#include "deploy/rollout.hpp"
+
+namespace p2p {
+namespace {
+
+using testing::ElementsAre;
+
+/// Nodes that do at once what the table wants of them. Versions are single hexadecimal digits.
+struct PlannedCluster {
+  explicit PlannedCluster(std::string_view names) {
+    for (const char name : names) {
+      fleet.push_back({.id = std::string(1, name)});
+      fleet.back().row = Value{{"node_id", fleet.back().id}, {"metadata", Value{{"protocol_level", 2}}}};
+      set_off(fleet.back(), false);
+    }
+  }
+  static void set_off(FleetNode& node, bool is_off) {
+    node.is_off = is_off;
+    node.row.set("status", is_off ? "left" : "alive");
+  }
+
+  [[nodiscard]] Result<Deployment> plan(char version, std::string_view names,
+                                        Value body = Value::object()) const {
+    Value ids = Value::array();
+    for (const char name : names) ids.push_back(std::string(1, name));
+    if (!names.empty()) body.set("select", Value{{"nodes", ids}});
+    body.set("service", "web").set("package", std::string(64, version)).set("healthy_for_ms", 0);
+    const Result<DeploymentRequest> request = DeploymentRequest::read(body);
+    if (!request) return fail(request.error());
+    return plan_deployment(current ? &*current : nullptr, *request, fleet, {"ann", "today"});
+  }
+  [[nodiscard]] Result<Deployment> canary(char version, std::string_view names) const {
+    return plan(version, names, Value{{"canary", true}});
+  }
+  [[nodiscard]] Result<Deployment> rollback() const {
+    return plan_rollback(*current, fleet, {"ann", "today"});
+  }
+
+  /// Runs the rollout to its end, from a table that was written and read. Version 'f' does not start.
+  std::string run(const Result<Deployment>& planned) {
+    if (!planned) return planned.error().message();
+    current = DeploymentTable::parse(DeploymentTable{1, {*planned}}.serialise()).value().deployments.at(0);
+    RolloutWatch watch;
+    const auto look = [&](const std::string& id) {
+      const FleetNode& node = *find_node(fleet, id);
+      if (node.is_off) return NodeProgress{NodeProgress::Presence::gone};
+      return NodeProgress{NodeProgress::Presence::alive, true, *node.report("web")};
+    };
+    for (int turn = 0; follow(), current->is_rolling() && turn < 100; ++turn)
+      (void)watch.advance(*current, look, {});
+    return versions();
+  }
+  void follow() {
+    for (FleetNode& node : fleet) {
+      if (node.is_off) continue;
+      ServiceReport& report = node.reports["web"];
+      const Wanted wanted = node.wanted(*current);
+      if (wanted.kind == Wanted::Kind::package) report.package = report.wanted = wanted.package;
+      if (wanted.kind == Wanted::Kind::nothing ||
+          (wanted.kind == Wanted::Kind::own_before && report.package == wanted.package))
+        report = {};
+      report.state = report.package.empty()            ? ServiceState::absent
+                     : report.package.starts_with('f') ? ServiceState::failed
+                                                       : ServiceState::running;
+    }
+  }
+  /// "12-": the version on each node.
+  [[nodiscard]] std::string versions() const {
+    std::string all;
+    for (const FleetNode& node : fleet) all += (node.installed("web") + '-').front();
+    return all;
+  }
+
+  FleetNodes fleet;
+  std::optional<Deployment> current;
+};
+
+TEST(DeploymentPlan, names_the_nodes_that_lose_the_service_and_a_rollback_brings_it_back) {
+  PlannedCluster cluster("abcd");
+  EXPECT_EQ(cluster.run(cluster.plan('1', "abc")), "111-");
+  EXPECT_THAT(cluster.plan('1', "ad")->rollout.removes, ElementsAre("b", "c"));
+  EXPECT_EQ(cluster.run(cluster.plan('1', "ad")), "1--1");
+  EXPECT_THAT(cluster.rollback()->rollout.removes, ElementsAre("d"));
+  EXPECT_EQ(cluster.run(cluster.rollback()), "111-");
+}
+
+TEST(DeploymentPlan, a_canary_leaves_the_others_alone_and_is_not_a_version_to_return_to) {
+  PlannedCluster cluster("abc");
+  EXPECT_EQ(cluster.run(cluster.plan('1', "ab")), "11-");
+  EXPECT_EQ(cluster.run(cluster.canary('2', "a")), "21-");
+  EXPECT_EQ(cluster.run(cluster.canary('3', "c")), "213");
+  EXPECT_EQ(cluster.run(cluster.canary('f', "ab")), "213");
+  EXPECT_EQ(cluster.run(cluster.rollback()), "11-");
+  EXPECT_EQ(cluster.run(cluster.canary('2', "a")), "21-");
+  EXPECT_EQ(cluster.run(cluster.plan('2', "")), "222");
+  EXPECT_EQ(cluster.run(cluster.rollback()), "11-");
+}
+
+TEST(DeploymentPlan, a_canary_is_refused_for_a_node_that_would_misread_it) {
+  PlannedCluster cluster("ab");
+  cluster.fleet[1].row.set("metadata", Value::object());
+  EXPECT_EQ(cluster.run(cluster.plan('1', "")), "11");
+  EXPECT_THAT(cluster.run(cluster.canary('2', "b")), testing::HasSubstr("on b is too old"));
+  EXPECT_EQ(cluster.run(cluster.canary('2', "a")), "21");
+}
+
+TEST(DeploymentPlan, machines_that_are_off_are_pending_and_count_neither_for_batches_nor_for_failures) {
+  PlannedCluster cluster("abcde");
+  for (const std::size_t off : {0U, 1U, 4U}) PlannedCluster::set_off(cluster.fleet[off], true);
+  cluster.fleet[4].row.set("in_inventory", false);
+  const Result<Deployment> planned = cluster.plan('1', "", Value{{"batch", "50%"}, {"max_failures", "25%"}});
+  EXPECT_EQ(planned->rollout.steps, 2U);
+  EXPECT_EQ(planned->rollout.max_failures, 0U);
+  EXPECT_EQ(cluster.run(planned), "--11-");
+  const Value page = deployment_page(*cluster.current, cluster.fleet);
+  EXPECT_EQ(page["rollout"]["status"], Value("done"));
+  EXPECT_EQ(page["nodes"].size(), 4U);
+  EXPECT_EQ(page["nodes"][0]["pending"], Value(true));
+  EXPECT_THAT(plan_removal(*cluster.current, cluster.fleet, {})->rollout.removes,
+              ElementsAre("a", "b", "c", "d"));
+}
+
+TEST(DeploymentPlan, a_node_whose_retry_has_succeeded_is_not_shown_as_failed) {
+  PlannedCluster cluster("a");
+  (void)cluster.run(cluster.plan('f', "", Value{{"rollback", false}}));
+  EXPECT_EQ(deployment_page(*cluster.current, cluster.fleet)["nodes"][0]["state"], Value("failed"));
+  cluster.fleet[0].reports["web"].state = ServiceState::running;
+  EXPECT_EQ(deployment_page(*cluster.current, cluster.fleet)["nodes"][0]["state"], Value("running"));
+}
+
+/// One random change. Checks that exactly the nodes that the plan names get the version or lose the service.
+void check_random_change(PlannedCluster& cluster, std::minstd_rand& random) {
+  std::string names;
+  for (const char name : std::string_view("abcde"))
+    if (random() % 2 == 0) names += name;
+  const char version = "1234f"[random() % 5];
+  const auto kind = random() % 4;
+  const Result<Deployment> planned = kind == 0   ? cluster.rollback()
+                                     : kind == 1 ? cluster.canary(version, names)
+                                                 : cluster.plan(version, names);
+  if (!planned) return;
+  std::string expected = cluster.versions();
+  if (!planned->rollout.package.starts_with('f')) {
+    for (const RolloutNode& node : planned->rollout.nodes)
+      expected[static_cast<std::size_t>(node.id[0] - 'a')] = planned->rollout.package[0];
+    for (const std::string& id : planned->rollout.removes)
+      expected[static_cast<std::size_t>(id[0] - 'a')] = '-';
+  }
+  EXPECT_EQ(cluster.run(planned), expected);
+  EXPECT_LE(cluster.current->previous().size(), Deployment::max_previous);
+}
+
+TEST(DeploymentPlan, any_sequence_of_changes_does_what_its_plans_say_and_nothing_else) {
+  for (unsigned seed = 1; seed <= 200 && !HasFailure(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    std::minstd_rand random(seed);
+    PlannedCluster cluster("abcde");
+    (void)cluster.run(cluster.plan('1', "abc"));
+    for (int change = 0; change < 20; ++change) check_random_change(cluster, random);
+  }
+}
+
+}  // namespace
+}  // namespace p2p

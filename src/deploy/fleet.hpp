@@ -1,0 +1,51 @@
+// FleetNode: a machine as plans and pages of deployments see it, whether it is on or off.
+//
+// Only values.
+#pragma once
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "deploy/deployment.hpp"
+#include "deploy/service_report.hpp"
+
+namespace p2p {
+
+struct FleetNode {
+  std::string id;
+  Value row{};                      ///< as in /cluster/nodes
+  std::string folder{};             ///< identifies its services folder; empty: not known
+  std::vector<Value> neighbours{};  ///< the rows of the other nodes with this folder
+  bool is_off = false;              ///< dead or left
+  bool is_unsuitable = false;       ///< its version of this program has no deployments
+  std::string problem{};            ///< why it cannot store the current table of deployments
+  std::map<std::string, ServiceReport, std::less<>> reports{};  ///< the last ones, by service
+
+  [[nodiscard]] const ServiceReport* report(std::string_view service) const {
+    const auto found = reports.find(service);
+    return found == reports.end() ? nullptr : &found->second;
+  }
+  /// The deployed package that it reported last; empty: none.
+  [[nodiscard]] std::string installed(std::string_view service) const {
+    const ServiceReport* const known = report(service);
+    return known != nullptr && !known->is_by_hand ? known->package : "";
+  }
+  /// False for a machine that is off and not in the inventory, such as an ephemeral one.
+  [[nodiscard]] bool is_expected() const { return !is_off || row["in_inventory"] != Value(false); }
+  [[nodiscard]] Wanted wanted(const Deployment& deployment) const {
+    return wanted_on(deployment, row, neighbours);
+  }
+};
+
+/// Sorted by id.
+using FleetNodes = std::vector<FleetNode>;
+
+[[nodiscard]] inline const FleetNode* find_node(const FleetNodes& fleet, std::string_view id) {
+  const auto found = std::ranges::lower_bound(fleet, id, std::less<>(), &FleetNode::id);
+  return found != fleet.end() && found->id == id ? &*found : nullptr;
+}
+
+}  // namespace p2p

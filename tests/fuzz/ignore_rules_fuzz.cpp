@@ -1,0 +1,14 @@
+// .deployignore in any encoding: it gives rules that can be applied, or an error with the cause.
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+
+#include "deploy/ignore_rules.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  p2p::IgnoreRules rules;
+  const auto added = rules.add({reinterpret_cast<const char*>(data), size});
+  if (!added && added.error().message().empty()) std::abort();
+  for (const char* path : {"main.py", "a/a/a/a/a/a/a/a/b", "util/.env"}) (void)rules.ignores(path, false);
+  return 0;
+}
