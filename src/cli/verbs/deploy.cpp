@@ -235,9 +235,11 @@ Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const
   }
   if (older.empty()) return std::string();
   for (const std::string& path : package.private_paths) paths.push_back(cell_text(Value(path)));
-  cli.terminal.err(fmt::format(
-      "warning: an older p2p_admin runs on {}; there every user can read these private files: {}\n",
-      counted_nodes(older), fmt::join(paths, ", ")));
+  // An older coordinator does not pass on the protocol levels, so all of its nodes look old.
+  cli.terminal.err(
+      fmt::format("warning: an older p2p_admin makes these private files readable by every user: {}\n"
+                  "it may run on {}\n",
+                  fmt::join(paths, ", "), counted_nodes(older)));
   return ", making private files readable on " + quantity(older.size(), "node");
 }
 
