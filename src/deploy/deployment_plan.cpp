@@ -214,7 +214,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
     next.canaries = present_canaries(*current);
     for (const FleetNode* node : *chosen) next.canaries[node->id] = request.package;
   } else {
-    next.select = settled(request.options.select, *chosen, fleet);
+    next.select = settled(request.options.select.resolved(fleet_rows(fleet)), *chosen, fleet);
   }
   next.by = author.by;
   next.at = author.at;
