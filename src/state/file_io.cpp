@@ -11,9 +11,17 @@
 #include "base/process_limits.hpp"
 
 namespace p2p {
+namespace {
+
+constexpr std::string_view disk_full_text = "disk full (No space left on device)";
+
+}  // namespace
 
 std::unexpected<Error> system_failure(std::string_view path, std::string_view what) {
-  const std::string reason = system_error_text(errno);
+  const int number = errno;
+  std::string reason = system_error_text(number);
+  if (number == ENOSPC) reason = disk_full_text;
+  if (number == EDQUOT) reason = std::string(disk_full_text) + ", " + reason;
   return fail(Errc::unavailable, std::string(path) + ": " + std::string(what) + " failed: " + reason);
 }
 

@@ -11,7 +11,8 @@
 
 namespace p2p {
 
-/// unavailable: "<path>: <what> failed: No space left on device". Reads errno.
+/// unavailable: "<path>: <what> failed: <reason>". Reads errno. For a full disk and an exhausted quota the reason begins
+/// with "disk full (No space left on device)".
 [[nodiscard]] std::unexpected<Error> system_failure(std::string_view path, std::string_view what);
 
 /// Writes all of `bytes`. After a failure part of them may have been written.

@@ -158,7 +158,7 @@ TEST_F(JoinedClusterTest, what_is_no_key_is_refused) {
   EXPECT_EQ(found(), "a");
 }
 
-TEST_F(JoinedClusterTest, interrupted_at_any_file_it_is_one_cluster_or_the_other) {
+TEST_F(JoinedClusterTest, it_keeps_its_own_cluster_when_any_file_cannot_be_written) {
   ASSERT_TRUE(load_cluster_keys(state, random));
   ASSERT_TRUE(state.directory("tls"));
   {
@@ -166,16 +166,13 @@ TEST_F(JoinedClusterTest, interrupted_at_any_file_it_is_one_cluster_or_the_other
     ASSERT_FALSE(adopt_cluster(state, cluster_of('1'), random));
   }
   EXPECT_EQ(found(), "own");
-  std::string digits = "123456";
   for (const char* name :
        {"cluster.key", "gossip.keys", "jwt/ed25519.seed", "access.json", "cluster.json", "tls/ca.pem"}) {
-    const char digit = digits.back();
-    digits.pop_back();
     {
       const Blocked file(root / name);
-      ASSERT_FALSE(adopt_cluster(state, cluster_of(digit), random)) << name;
+      ASSERT_FALSE(adopt_cluster(state, cluster_of('2'), random)) << name;
     }
-    EXPECT_EQ(found(), std::string(1, digit)) << name;
+    EXPECT_EQ(found(), "own") << name;
   }
 }
 

@@ -80,7 +80,7 @@ TEST_F(NetworkFiles, a_renewal_that_was_interrupted_leaves_no_mixed_pair) {
     ASSERT_FALSE(write_node("web1", "new"));
   }
   state = std::move(*StateDir::open(folder / "state"));
-  EXPECT_EQ(read_node("web1"), "new");
+  EXPECT_EQ(read_node("web1"), "old");
 }
 
 TEST_F(NetworkFiles, what_is_no_name_or_no_certificate_is_refused) {

@@ -9,6 +9,7 @@
 
 #include "state/file_io.hpp"
 #include "state/ownership.hpp"
+#include "state/staged_file.hpp"
 
 namespace p2p {
 namespace {
@@ -194,21 +195,8 @@ Result<void> StateDir::remove(std::string_view name) const {
 }
 
 Result<void> StateDir::replace(const Location& at, std::string_view bytes) const {
-  // One fixed name, used under the lock: leftovers of a killed process are overwritten.
-  const std::string temporary = "." + at.name + ".new";
-  const UniqueFd file(::openat(at.folder.get(), temporary.c_str(),
-                               O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600));
-  if (!file) return system_failure(at.path.native(), "open");
-  auto done = write_all(file.get(), bytes, at.path.native());
-  if (done) done = sync_file(file.get(), at.path.native());
-  if (done && ::renameat(at.folder.get(), temporary.c_str(), at.folder.get(), at.name.c_str()) != 0) {
-    done = system_failure(at.path.native(), "rename");
-  }
-  if (!done) {
-    ::unlinkat(at.folder.get(), temporary.c_str(), 0);
-    return done;
-  }
-  return sync_file(at.folder.get(), at.path.native());
+  Result<StagedFile> staged = StagedFile::write(at.folder.get(), at.path, bytes);
+  return staged ? staged->publish() : fail(std::move(staged.error()));
 }
 
 Result<std::vector<std::string>> StateDir::names_in(std::string_view directory) const {

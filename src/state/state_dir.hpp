@@ -58,9 +58,9 @@ class StateDir {
   [[nodiscard]] Result<void> update(std::string_view name,
                                     const std::function<Result<Secret>(std::string_view)>& change) const;
 
-  /// Makes all changes or none, whenever the process or the machine fails. What was begun, also before an error
-  /// such as a full disk, is finished by the next `open`, `finish_changes` or `write_together`. Only who reads
-  /// during the call may find some files changed and others not.
+  /// Makes all changes or none, whenever the process or the machine fails. A full disk changes nothing. Changes that a
+  /// crash has interrupted are finished by the next `open`, `finish_changes` or `write_together`. A reader may find
+  /// some files changed and others not while the call runs.
   [[nodiscard]] Result<void> write_together(std::span<const FileChange> changes) const;
   [[nodiscard]] Result<void> finish_changes() const;
 

@@ -1,15 +1,16 @@
 #include "state/state_dir.hpp"
 
-// StateDir::write_together. How it works: all changes are first written into one file, `unfinished.json`. From
-// then on they will happen, before that none has. Then they are made one by one, and that file is removed. If it
-// is still there later, they are simply made again: it does no harm to repeat some, so it does not matter where
-// the last attempt ended.
+// StateDir::write_together. The new files are staged first, so that a full disk is noticed while nothing has changed.
+// Then all changes are written into one file, `unfinished.json`: from then on they will happen. They are made one by one,
+// and that file is removed. If it is still there later, they are made again. Repeating some does no harm, so it does not
+// matter where the last attempt ended.
 
 #include <cstdint>
 #include <utility>
 
 #include "base/digest.hpp"
 #include "base/json.hpp"
+#include "state/staged_file.hpp"
 
 namespace p2p {
 namespace {
@@ -65,10 +66,22 @@ Result<void> StateDir::write_together(std::span<const FileChange> changes) const
   const Secret text = text_of_changes(changes);
   if (text.size() > max_file_bytes)
     return fail(Errc::too_large, path_.native() + ": changes of more than 16 MiB");
+  std::vector<StagedFile> staged;
+  for (const FileChange& change : changes) {
+    if (!change.bytes) continue;
+    const auto place = locate(change.name, true);
+    if (!place) return fail(place.error());
+    Result<StagedFile> file = StagedFile::write(place->folder.get(), place->path, change.bytes->reveal());
+    if (!file) return fail(std::move(file.error()));
+    staged.push_back(*std::move(file));
+  }
   const auto at = locate(changes_file, false);
   if (!at) return fail(at.error());
   if (auto decided = replace(*at, text.reveal()); !decided) return decided;
-  return finish_changes_locked();
+  auto next = staged.begin();
+  for (const FileChange& change : changes)
+    if (auto made = change.bytes ? (next++)->publish() : remove(change.name); !made) return made;
+  return remove(changes_file);
 }
 
 Result<void> StateDir::finish_changes() const {

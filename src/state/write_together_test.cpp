@@ -1,8 +1,10 @@
+#include <cerrno>
 #include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
 
+#include "state/file_io.hpp"
 #include "state/state_dir.hpp"
 #include "state/state_test_kit.hpp"
 
@@ -46,25 +48,33 @@ TEST_F(WriteTogether, makes_all_changes) {
   ASSERT_TRUE(state.write_together(three_changes())) << "what is to be removed may be gone already";
 }
 
-TEST_F(WriteTogether, what_was_interrupted_is_finished_by_whoever_comes_next) {
-  for (const char* name : {"a/one", "two"}) {
-    SetUp();
+TEST_F(WriteTogether, a_file_that_cannot_be_written_changes_nothing_and_leaves_nothing) {
+  for (const char* name : {"a/one", "two", "unfinished.json"}) {
     {
       const Blocked file(folder / "state" / name);
       ASSERT_FALSE(state.write_together(three_changes())) << name;
-      EXPECT_NE(found(), "new");
-      EXPECT_FALSE(StateDir::open(folder / "state")) << "the disk is still full";
     }
+    for (const char* left : {"a/.one.new", ".two.new", "unfinished.json"})
+      EXPECT_FALSE(std::filesystem::exists(folder / "state" / left)) << name << ' ' << left;
     ASSERT_TRUE(StateDir::open(folder / "state"));
-    EXPECT_EQ(found(), "new") << name;
+    EXPECT_EQ(found(), "old") << name;
   }
-  SetUp();
-  {
-    const Blocked file(folder / "state/two");
-    ASSERT_FALSE(state.write_together(three_changes()));
-  }
-  ASSERT_TRUE(state.finish_changes()) << "also in a directory that was open all the time";
+}
+
+TEST_F(WriteTogether, what_a_crash_has_interrupted_is_finished_by_the_next_process) {
+  put(folder / "state/unfinished.json",
+      R"({"format":1,"changes":[{"name":"a/one","bytes":"bmV3"},{"name":"three"},{"name":"two","bytes":"bmV3"}]})");
+  put(folder / "state/a/one", "new");
+  ASSERT_TRUE(StateDir::open(folder / "state"));
   EXPECT_EQ(found(), "new");
+}
+
+TEST(SystemFailure, a_full_disk_and_an_exhausted_quota_have_the_same_words) {
+  for (const int number : {ENOSPC, EDQUOT}) {
+    errno = number;
+    const std::string message = system_failure("file", "write").error().message();
+    EXPECT_TRUE(message.starts_with("file: write failed: disk full (No space left on device)")) << message;
+  }
 }
 
 TEST_F(WriteTogether, changes_nothing_when_it_fails_before_the_first_change) {
