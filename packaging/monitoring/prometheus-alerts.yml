@@ -24,6 +24,15 @@ groups:
           description: >-
             Which ones: p2p_admin nodes --status dead. Start them again, or remove one that will not return:
             p2p_admin forget NODE
+      - alert: P2pNodeMissing
+        expr: time() - max by (job, node_id) (p2p_node_last_seen_timestamp_seconds) > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node_id }} was last seen {{ $value | humanizeDuration }} ago"
+          description: >-
+            The machine is in the inventory, but it is dead or was shut down. Start it again, or remove it:
+            p2p_admin forget {{ $labels.node_id }}
       - alert: P2pNodeDegraded
         expr: p2p_node_degraded == 1
         for: 5m

@@ -124,6 +124,7 @@ constexpr std::array policies = std::to_array<RoutePolicy>({
     peer_route("GET", "/peer/catalog/{hash}"),
     peer_route("POST", "/peer/catalog"),
     peer_route("GET", "/peer/reachability"),
+    peer_route("POST", "/peer/inventory"),
     peer_route("GET", "/peer/pages/{name}/{path...}"),
     {.verb = "GET", .pattern = "/packages/{hash}", .min_role = Role::operator_, .scope = "admin:services"},
     {.verb = "PUT", .pattern = "/packages/{hash}", .min_role = Role::admin, .scope = "admin:services"},

@@ -122,6 +122,7 @@ constexpr Row table[] = {
     {"GET", "/deployments/{service}", "---yy-"},
     {"POST", "/deployments/{service}/rollback", "----y-"},
     {"DELETE", "/deployments/{service}", "----y-"},
+    {"POST", "/peer/inventory", "-----y"},
     {"GET", "/peer/deployments", "-----y"},
     {"POST", "/peer/deployments", "-----y"},
     {"POST", "/admin/services/{name}/reload", "---yy-"},

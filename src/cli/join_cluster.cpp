@@ -12,6 +12,7 @@
 #include "pki/certificate_request.hpp"
 #include "pki/enrolment_token.hpp"
 #include "state/joined_cluster.hpp"
+#include "state/machine_traits.hpp"
 #include "state/network_files.hpp"
 #include "state/running_node.hpp"
 
@@ -26,13 +27,30 @@ bool is_cluster_of(const StateDir& state, const EnrolmentToken& token) {
   return ca && public_key_hash(ca->certificate).value_or("") == token.ca_key_hash;
 }
 
-/// Whether the node has a valid certificate of the token's cluster.
-bool is_member(const StateDir& state, const EnrolmentToken& token, const std::string& node_id, WallTime now) {
+/// Whether the node has a certificate of the token's cluster. One that has expired is renewed after the start.
+bool is_member(const StateDir& state, const EnrolmentToken& token, const std::string& node_id) {
   if (!is_cluster_of(state, token)) return false;
   const auto own = read_node_certificate(state, node_id);
-  if (!own || !*own) return false;
-  const Result<CertificateInfo> info = read_certificate((*own)->certificate);
-  return info && info->valid_until > now;
+  return own && *own && read_certificate((*own)->certificate);
+}
+
+/// Before the token is spent: the response of the coordinator has to be saved.
+Result<void> check_room(const StateDir& state) {
+  constexpr std::size_t usual_response = 64 * 1024;
+  std::vector<FileChange> trial;
+  trial.push_back({"join.trial", Secret(std::string(usual_response, ' '))});
+  Result<void> written = state.write_together(trial);
+  trial.front().bytes.reset();
+  if (written) written = state.write_together(trial);
+  if (written) return {};
+  return fail(written.error().code(),
+              written.error().message() + "; this machine has not joined, and the join token is still valid");
+}
+
+std::unexpected<Error> not_saved(const Error& error) {
+  return fail(error.code(),
+              error.message() + "; this machine has not joined, but one use of the join token is spent",
+              error.detail());
 }
 
 std::string response_text(const Value& value) {
@@ -172,10 +190,11 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
   if (token->purpose != EnrolmentToken::Purpose::join)
     return fail(Errc::invalid_params, "this token is for p2p_admin login, not for joining",
                 Value{{"hint", "on the coordinator: p2p_admin token join"}});
-  if (is_member(state, *token, order.node_id, cli.clock.wall()) && !was_removed(order, state, cli.clock))
+  if (!order.is_copy && is_member(state, *token, order.node_id) && !was_removed(order, state, cli.clock))
     return std::optional<Endpoint>();
   if (!is_cluster_of(state, *token))  // else other nodes may run here
     if (auto idle = keep_nodes_out(state); !idle) return fail(idle.error());
+  if (auto room = check_room(state); !room) return fail(std::move(room.error()));
   Result<Secret> key = make_private_key();
   if (!key) return fail(std::move(key.error()));
   const Result<std::string> signing_request = make_certificate_request(*key);
@@ -183,6 +202,7 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
   const Value request{{"token_id", token->id},
                       {"secret", std::string(token->secret.reveal())},
                       {"node_id", order.node_id},
+                      {"hostname", host_name()},
                       {"certificate_request", *signing_request}};
   const Result<JoinResponse> response = request_certificate(order, *token, request, cli);
   if (!response) return fail(response.error());
@@ -191,9 +211,9 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
   const std::string certificate = response_text(response->document["certificate"]);
   if (auto fits = check_key_matches(*key, certificate); !fits) return fail(fits.error());
   SystemRandom random;
-  if (auto adopted = adopt_cluster(state, *joined, random); !adopted) return fail(adopted.error());
+  if (auto adopted = adopt_cluster(state, *joined, random); !adopted) return not_saved(adopted.error());
   if (auto written = write_node_certificate(state, order.node_id, {certificate, std::move(*key)}); !written)
-    return fail(written.error());
+    return not_saved(written.error());
   cli.terminal.err(
       fmt::format("joined the cluster {} as {}\n", joined->cluster_id.substr(0, 4) + "…", order.node_id));
   return response->from;

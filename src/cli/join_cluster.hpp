@@ -19,6 +19,7 @@ struct JoinOrder {
   Secret token;
   std::string node_id;
   std::chrono::milliseconds timeout{0};  ///< to reach a coordinator; 0: no limit
+  bool is_copy = false;  ///< the certificates in the state directory belong to another machine
 };
 
 /// Exchanges the token for a certificate and the keys of the cluster, and stores them in the state directory. Does

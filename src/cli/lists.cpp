@@ -24,6 +24,7 @@ constexpr Column node_columns[] = {
     {.title = "UPTIME", .member = "metadata.started_at", .cell = Cell::age, .wide = true},
     {.title = "VERSION", .member = "metadata.version", .wide = true},
     {.title = "TAGS", .member = "tags", .wide = true},
+    {.title = "HOST", .member = "hostname", .wide = true},
 };
 
 constexpr Column service_columns[] = {
@@ -113,6 +114,12 @@ std::string token_summary(const Value& document) {
   return count_summary(document["tokens"], "token", "purpose");
 }
 
+std::string token_note(const Value& row) {
+  const std::string ephemeral = row["ephemeral"] == Value(true) ? "for ephemeral machines" : "";
+  if (!row["replace"].is_string()) return ephemeral;
+  return "replaces " + cell_text(row["replace"]) + (ephemeral.empty() ? "" : "; ") + ephemeral;
+}
+
 /// The API keys one by one: their ids are needed to revoke them.
 std::string api_key_note(const Value& row) {
   std::string text;
@@ -136,7 +143,8 @@ constinit const ListLayout service_list{"services", "services", service_columns,
                                         &service_note};
 constinit const ListLayout method_list{"methods", "methods", method_columns, &method_summary};
 constinit const ListLayout user_list{"users", "user ls", user_columns, &user_summary, &api_key_note, false};
-constinit const ListLayout token_list{"tokens", "token ls", token_columns, &token_summary, nullptr, false};
+constinit const ListLayout token_list{"tokens",       "token ls",  token_columns,
+                                      &token_summary, &token_note, false};
 
 std::span<const ListLayout* const> all_lists() noexcept {
   static constexpr const ListLayout* lists[] = {&node_list, &service_list, &method_list, &user_list,

@@ -1,17 +1,17 @@
 #include "cli/network_start.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <filesystem>
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include "base/lower_case.hpp"
 #include "cli/join_cluster.hpp"
 #include "cli/secret_file.hpp"
 #include "node/listening.hpp"
+#include "node/node_cluster.hpp"
+#include "state/machine_traits.hpp"
 #include "state/network_files.hpp"
 #include "state/node_id.hpp"
 #include "state/saved_start.hpp"
@@ -23,9 +23,7 @@ bool is_configured(const Config& config, std::string_view key) { return config.o
 
 /// The first part of the machine's name as a node id; empty when it cannot be one.
 std::string machine_name() {
-  std::array<char, 256> name{};
-  if (::gethostname(name.data(), name.size() - 1) != 0) return {};
-  std::string id(name.data());
+  std::string id = host_name();
   id.resize(std::min(id.find('.'), id.size()));
   for (char& c : id) {
     c = c == ' ' ? '-' : lower_case(c);
@@ -85,6 +83,60 @@ Result<void> check_other_workers(const Config& config) {
               Value{{"hint",
                      "stop it first, to start it with other options; a second worker needs a join token: "
                      "--join-token TOKEN --node-id NAME"}});
+}
+
+/// Whether it is a worker with a certificate from another machine. The coordinator may be restored anywhere.
+bool is_enrolled_worker(const StateDir& state, const Config& config) {
+  const Result<CaFiles> ca = read_ca(state);
+  if (config.role != "worker" || !ca || ca->private_key) return false;
+  const auto certificate = read_node_certificate(state, config.node_id);
+  return certificate && *certificate;
+}
+
+MachineTraits own_traits(const StateDir& state, const Config& config) {
+  const Result<Endpoint> listen = Endpoint::parse(config.address, 0);
+  const Result<Endpoint> address = listen ? advertised_address(config, *listen) : listen;
+  return MachineTraits::detect(state, address && !address->is_loopback() ? address->address_text() : "");
+}
+
+/// Says where the worker's certificate comes from if it was copied to this machine; otherwise empty.
+Result<std::string> copy_notice(const StateDir& state, const Config& config) {
+  if (!is_enrolled_worker(state, config)) return std::string();
+  const Result<std::optional<MachineTraits>> last = read_machine_traits(state, config.node_id);
+  if (!last) return fail(last.error());
+  const std::string difference = *last ? (*last)->difference(own_traits(state, config)) : "";
+  if (difference.empty()) return std::string();
+  return fmt::format(
+      "the name {} belongs to another machine ({} at {}): this one has its state directory, with {}",
+      config.node_id, (*last)->hostname, (*last)->address, difference);
+}
+
+/// A failure only weakens the next comparison, so the node starts anyway.
+void remember_machine(const StateDir& state, Config& config) {
+  if (!is_enrolled_worker(state, config)) return;
+  const MachineTraits now = own_traits(state, config);
+  if (const auto last = read_machine_traits(state, config.node_id); last && *last == now) return;
+  if (auto written = write_machine_traits(state, config.node_id, now); !written)
+    config.warnings.push_back(written.error().message() + "; a clone of this machine may not be recognised");
+}
+
+/// For a start without a join token.
+Result<void> check_same_machine(Config& config) {
+  if (config.role != "worker") return {};
+  const Result<StateDir> state = StateDir::open(config.state_dir);
+  if (!state) return {};  // the start of the node reports it
+  const Result<std::string> copy = copy_notice(*state, config);
+  if (!copy) return fail(Error(copy.error()).with("refused", true));
+  if (!copy->empty())
+    return fail(
+        Errc::conflict, *copy,
+        Value{{"refused", true},
+              {"hint",
+               "to add this machine, start it with --join-token TOKEN --node-id NEW_NAME. If it takes "
+               "the place of the other one, use a token from: p2p_admin token join --replace " +
+                   config.node_id}});
+  remember_machine(*state, config);
+  return {};
 }
 
 }  // namespace
@@ -148,14 +200,24 @@ void NetworkSettings::complete(Config& config) const {
 }
 
 Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
-  if (token.empty()) return check_other_workers(config);
+  if (token.empty()) {
+    if (auto alone = check_other_workers(config); !alone) return alone;
+    return check_same_machine(config);
+  }
   if (config.role != "worker")
     return fail(Errc::invalid_params, "a coordinator has a cluster of its own and cannot join another",
                 Value{{"hint", "p2p_admin worker --coord HOST:PORT --join-token TOKEN"}});
   const Result<StateDir> state = StateDir::open(config.state_dir);
   if (!state) return fail(state.error());
   JoinOrder order{config.coordinators, std::move(token), config.node_id, config.join_timeout};
-  if (order.node_id.empty()) order.node_id = machine_name();
+  if (order.node_id.empty()) order.node_id = config.node_id = machine_name();
+  const Result<std::string> copy = copy_notice(*state, config);
+  if (!copy) return fail(Error(copy.error()).with("refused", true));
+  order.is_copy = !copy->empty();
+  if (order.is_copy) {
+    cli.terminal.err(*copy + "; it joins as a new machine\n");
+    if (!is_configured(config, "node.id")) order.node_id = machine_name();
+  }
   if (order.node_id.empty())
     return fail(Errc::invalid_params, "the name of this machine cannot be a node id",
                 Value{{"hint", "choose one: --node-id NAME, with a-z, 0-9, '.', '_' and '-'"}});
@@ -164,6 +226,7 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
   if (!is_configured(config, "node.id")) config.node_id = order.node_id;
   if (*joined && !is_configured(config, "node.address"))  // the nodes of a cluster share one family
     config.address = (*joined)->v6 ? "::" : "0.0.0.0";
+  remember_machine(*state, config);
   return {};
 }
 

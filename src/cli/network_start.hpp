@@ -19,7 +19,8 @@ namespace p2p {
 /// join_token; empty when there is none.
 [[nodiscard]] Result<Secret> read_join_token(const Invocation& args, const Environment& environment);
 
-/// Joins the cluster with this token, if it is not empty.
+/// Joins the cluster with this token, if it is not empty. Without one, a worker whose state directory was copied from
+/// another machine is refused; errors that a restart cannot fix have the detail "refused".
 [[nodiscard]] Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli);
 
 /// In network mode, fills settings that are not configured: those of the last start, else a worker listens on all

@@ -24,7 +24,8 @@ bool has(const Value& list, const Value& item) {
 /// The word for what is wrong with a node; empty: nothing.
 std::string condition_of(const Value& node) {
   const std::string condition = cell_text(Cell::node_condition, node, {});
-  for (const char* bad : {"dead", "suspected", "degraded", "starting", "draining"})
+  if (is_off_as_expected(node)) return {};
+  for (const char* bad : {"dead", "left", "suspected", "degraded", "starting", "draining"})
     if (condition == bad) return condition;
   return {};
 }
@@ -36,6 +37,16 @@ struct NodeGroup {
 };
 
 }  // namespace
+
+bool is_off_as_expected(const Value& node) {
+  if (node["status"] == Value("left")) return node["in_inventory"] != Value(true);
+  return node["status"] == Value("dead") && node["ephemeral"] == Value(true);
+}
+
+std::string condition_phrase(const std::string& condition, bool of_several) {
+  if (condition == "left") return of_several ? "have left" : "has left";
+  return (of_several ? "are " : "is ") + condition;
+}
 
 std::string names_text(const std::vector<std::string>& names, std::size_t most) {
   std::string text;
@@ -79,19 +90,21 @@ std::vector<Problem> ProblemTexts::of_nodes(
   }
   std::vector<Problem> problems;
   for (const auto& [condition, why, members] : groups) {
-    const bool is_silent = condition == "dead" || condition == "suspected";
+    const bool is_silent = condition == "dead" || condition == "left" || condition == "suspected";
     std::vector<std::string> names;
     for (const Value* node : members) names.push_back(cell_text((*node)["node_id"]));
     if (members.size() > names_on_screen) {
       problems.push_back(
-          {fmt::format("{} nodes are {}{}: {}", members.size(), condition, why, names_text(names, max_names)),
+          {fmt::format("{} nodes {}{}: {}", members.size(), condition_phrase(condition, true), why,
+                       names_text(names, max_names)),
            condition == "starting" ? "p2p_admin nodes" : "p2p_admin nodes --status " + condition});
       continue;
     }
     for (std::size_t i = 0; i < members.size(); ++i)
       problems.push_back(
-          {fmt::format("node {} is {}{}", names[i], condition,
-                       is_silent ? ", seen " + cell_text(Cell::ago, (*members[i])["last_seen"], now) : why),
+          {fmt::format(
+               "node {} {}{}", names[i], condition_phrase(condition, false),
+               is_silent ? ", last seen " + cell_text(Cell::ago, (*members[i])["last_seen"], now) : why),
            "p2p_admin nodes " + names[i]});
   }
   return problems;
@@ -142,6 +155,10 @@ Problem ProblemTexts::text_of(const Value& problem) const {
             "p2p_admin services " + name + coord};
   }
   const std::string reason = text_of_reason(problem["reason"]);
+  if (kind == "config" || kind == "inventory")
+    return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
+            std::string("p2p_admin logs --logger ") + (kind == "config" ? "Config" : "Inventory") +
+                (on.empty() ? "" : " --node " + cell_text(ids[0]))};
   if (kind == "audit")
     return {"the audit log" + on + " cannot be written: " + reason,
             "p2p_admin logs --logger Audit" + (on.empty() ? "" : " --node " + cell_text(ids[0]))};
@@ -154,14 +171,15 @@ std::vector<Problem> ProblemTexts::of_cluster(const Value& response) const {
     for (const Value& problem : response["problems"].as_array()) {
       if (problem["versions"].is_array())
         problems.push_back(text_of_versions(problem));
-      else if (!skips_own || !is_own(problem["nodes"]))
+      else if (!skips_own || !is_own(problem["nodes"]) || problem["kind"] == Value("config") ||
+               problem["kind"] == Value("inventory"))
         problems.push_back(text_of(problem));
     }
   if (!response["nodes"].is_array()) return problems;
   for (const Value& account : response["nodes"].as_array()) {
     const std::string outcome = cell_text(account["outcome"]), node = cell_text(account["node_id"]);
     const bool is_known = std::ranges::any_of(nodes.as_array(), [&](const Value& row) {
-      return row["node_id"] == account["node_id"] && !condition_of(row).empty();
+      return row["node_id"] == account["node_id"] && (!condition_of(row).empty() || is_off_as_expected(row));
     });
     const bool is_silent = outcome == "timeout" || outcome == "unreachable" || outcome == "denied";
     if (is_silent && !is_known)

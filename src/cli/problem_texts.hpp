@@ -22,6 +22,12 @@ struct Problem {
 inline constexpr std::size_t all_names = std::numeric_limits<std::size_t>::max();
 inline constexpr std::size_t names_on_screen = 3;
 
+/// Whether this row of /cluster/nodes is of a node that is off without being missing: it is ephemeral, or it has left and
+/// is not in the inventory.
+[[nodiscard]] bool is_off_as_expected(const Value& node);
+/// "is dead", "have left".
+[[nodiscard]] std::string condition_phrase(const std::string& condition, bool of_several);
+
 /// "web-1, web-2, web-3 and 97 more".
 [[nodiscard]] std::string names_text(const std::vector<std::string>& names,
                                      std::size_t most = names_on_screen);
@@ -38,9 +44,9 @@ struct ProblemTexts {
   const Value& nodes;                 ///< rows of /cluster/nodes
   std::size_t max_names = all_names;  ///< of nodes in a sentence
   std::vector<std::string> services{};
-  bool skips_own = false;  ///< leaves out what only the connected node has
+  bool skips_own = false;  ///< leaves out problems of services and files that only the connected node has
 
-  /// Nodes that are dead, suspected, degraded, draining or starting. `reason` of a row, with its colon; empty: unknown.
+  /// Nodes that are missing, suspected, degraded, draining or starting. `reason` of a row, with its colon; empty: unknown.
   [[nodiscard]] std::vector<Problem> of_nodes(
       WallTime now, const std::function<std::string(const Value& node)>& reason) const;
   /// Of the response of GET /cluster/problems.

@@ -26,6 +26,17 @@ std::string_view status_name(MemberStatus status) noexcept {
 
 bool is_reserved_tag(std::string_view key) noexcept { return std::ranges::binary_search(reserved, key); }
 
+gossip::Tags with_node_tags(gossip::Tags tags, std::string_view degraded_reasons, bool draining) {
+  if (!degraded_reasons.empty()) tags["deg"] = degraded_reasons;
+  if (draining) tags["drain"] = "1";
+  for (const char* dispensable : {"cat_index", "scheme", "svc"})
+    if (!gossip::encode_tags(tags)) tags.erase(dispensable);
+  if (!degraded_reasons.empty() && !gossip::encode_tags(tags))
+    tags["deg"] = degraded_reasons.substr(0, degraded_reasons.find(','));  // the worst
+  if (!gossip::encode_tags(tags)) tags.erase("ver");
+  return tags;
+}
+
 std::string_view ClusterMember::tag(std::string_view key) const {
   const auto found = tags.find(key);
   return found == tags.end() ? std::string_view{} : found->second;
@@ -39,6 +50,16 @@ gossip::Tags ClusterMember::operator_tags() const {
 
 ClusterView::ClusterView(std::vector<ClusterMember> members) : members_(std::move(members)) {
   std::ranges::sort(members_, {}, &ClusterMember::id);
+}
+
+ClusterView ClusterView::with_members(std::vector<ClusterMember> members) const {
+  ClusterView view(std::move(members));
+  view.detached = detached;
+  view.joined = joined;
+  view.join_status = join_status;
+  view.is_joining = is_joining;
+  view.health_score = health_score;
+  return view;
 }
 
 const ClusterMember* ClusterView::find(std::string_view id) const {

@@ -34,6 +34,16 @@ struct ClusterMember {
   Instant last_seen;
   bool is_self = false;
 
+  // From the inventory (node/inventory.hpp); gossip does not know them.
+  std::string hostname;       ///< empty: unknown
+  bool is_ephemeral = false;  ///< joined with `token join --ephemeral`
+  bool is_dropped = false;    ///< forgotten or removed, although gossip still lists it
+
+  /// Whether it is a node of p2p_admin, and not another program such as a Serf agent.
+  [[nodiscard]] bool is_node() const { return !tag("inst").empty(); }
+  /// Whether commands for the fleet have to account for it.
+  [[nodiscard]] bool in_inventory() const { return is_node() && !is_ephemeral && !is_dropped; }
+  [[nodiscard]] bool is_missing() const { return !is_living() && in_inventory(); }
   [[nodiscard]] std::string_view tag(std::string_view key) const;
   [[nodiscard]] std::string_view role() const { return tag("role"); }
   /// Alive, or suspected and not refuted yet.
@@ -58,6 +68,8 @@ class ClusterView {
   [[nodiscard]] const std::vector<ClusterMember>& members() const noexcept { return members_; }
   [[nodiscard]] const ClusterMember* find(std::string_view id) const;
   [[nodiscard]] std::size_t count(MemberStatus status) const noexcept;
+  /// The same state of this node with other members.
+  [[nodiscard]] ClusterView with_members(std::vector<ClusterMember> members) const;
 
   bool detached = false;           ///< this node cannot reach most of the cluster
   bool joined = false;             ///< a member has accepted this node, or it has no seeds
@@ -72,5 +84,10 @@ using ClusterViewPtr = std::shared_ptr<const ClusterView>;
 
 /// Whether the node itself sets the tag `key`: operators may not set it.
 [[nodiscard]] bool is_reserved_tag(std::string_view key) noexcept;
+
+/// The tags to announce: `tags` with `deg` and `drain`. `degraded_reasons`: empty when healthy. If the operator's tags
+/// leave too little room, tags that other nodes can do without are left out (docs/protocol/gossip.md).
+[[nodiscard]] gossip::Tags with_node_tags(gossip::Tags tags, std::string_view degraded_reasons,
+                                          bool draining);
 
 }  // namespace p2p

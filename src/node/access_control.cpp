@@ -9,6 +9,7 @@
 #include "auth/jwt_parts.hpp"
 #include "base/digest.hpp"
 #include "base/units.hpp"
+#include "service_layer/change_outcome.hpp"
 #include "state/cluster_keys.hpp"
 
 namespace p2p {
@@ -207,7 +208,10 @@ void AccessControl::claim(const Value& request, Done done) {
       },
       [this, name, role, done = std::make_shared<Done>(std::move(done))](
           const Result<AccessSync::Confirmations>& confirmations) {
-        if (!confirmations) return (*done)(fail(confirmations.error()));
+        if (!confirmations)
+          return (*done)(
+              fail(partly_done(confirmations.error(),
+                               "you are not logged in, and the claim token is used up; ask for a new one")));
         (*done)(with_confirmations({{"user", name},
                                     {"role", role_name(role)},
                                     {"cluster_id", parts_.self.cluster_id},
@@ -239,7 +243,14 @@ void AccessControl::add_user(const Value& request, Done done) {
          [this, name, role, request, done = std::make_shared<Done>(std::move(done))](
              const Result<AccessSync::Confirmations>& confirmations) {
            if (!confirmations) return (*done)(fail(confirmations.error()));
-           add_credential(name, role, request, std::move(*done));
+           add_credential(name, role, request, [name, done, of_user = *confirmations](Result<Value> issued) {
+             if (!issued)
+               return (*done)(fail(partly_done(
+                   issued.error(),
+                   "the user " + name + " was added without a token or key; repeat the command")));
+             const bool is_accounted = issued->find("confirmed") != nullptr;
+             (*done)(is_accounted ? *std::move(issued) : with_confirmations(*std::move(issued), of_user));
+           });
          });
 }
 
@@ -266,7 +277,7 @@ void AccessControl::add_credential(const std::string& name, Role role, const Val
          [result = std::move(result), done = std::make_shared<Done>(std::move(done))](
              const Result<AccessSync::Confirmations>& confirmations) {
            if (!confirmations) return (*done)(fail(confirmations.error()));
-           (*done)(result);
+           (*done)(with_confirmations(result, *confirmations));
          });
 }
 

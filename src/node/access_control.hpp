@@ -41,6 +41,8 @@ class AccessControl final : public AccessView {
     /// From now on signs tokens with this seed.
     std::function<Result<void>(Secret seed)> use_signing_key;
     std::function<void(const std::string& node_id)> forget_node;
+    /// Takes a removed node out of the inventory.
+    std::function<Result<void>(const std::string& node_id)> drop_machine;
   };
 
   explicit AccessControl(Parts parts) : parts_(std::move(parts)) {}
@@ -59,6 +61,8 @@ class AccessControl final : public AccessView {
   [[nodiscard]] Result<Value> accept_document(std::string_view document) override;
   [[nodiscard]] Error only_coordinator() const override;
 
+  /// As `remove_node`, but the machine stays in the inventory: another one takes its place.
+  void revoke_node(const std::string& node_id, Done done);
   /// Removed nodes disappear from the list of nodes once gossip has found them dead.
   void cluster_changed(const ClusterViewPtr& view);
   /// Finishes the replacement of keys that a crash has interrupted, and announces the signing key of a coordinator that

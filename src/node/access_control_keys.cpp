@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/access_control.hpp"
+#include "service_layer/change_outcome.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/node_id.hpp"
 
@@ -32,6 +33,10 @@ struct AccessControl::GossipKeyChange {
           return {};
         },
         [&owner, state, step](Result<AccessSync::Confirmations> confirmations) {
+          if (!confirmations && step > 0)
+            confirmations = fail(partly_done(
+                confirmations.error(),
+                "the change has begun, but the old gossip key is still accepted; repeat the command"));
           if (!confirmations) return end(owner, state, std::move(confirmations));
           next(owner, state, step + 1, *std::move(confirmations));
         });
@@ -59,6 +64,17 @@ void AccessControl::rotate_gossip_key(AccessStore::Edit first, Confirmed done) {
 }
 
 void AccessControl::remove_node(const std::string& node_id, Done done) {
+  revoke_node(node_id, [this, node_id, done = std::move(done)](Result<Value> revoked) mutable {
+    if (!revoked) return done(std::move(revoked));
+    if (auto dropped = parts_.drop_machine(node_id); !dropped)
+      return done(
+          fail(partly_done(dropped.error(), "the certificate of " + node_id +
+                                                " is revoked, but it is still listed; repeat the command")));
+    done(std::move(revoked));
+  });
+}
+
+void AccessControl::revoke_node(const std::string& node_id, Done done) {
   if (parts_.enrolment == nullptr) return done(fail(only_coordinator()));
   if (node_id == parts_.self.node_id)
     return done(fail(Errc::conflict, node_id + " is the coordinator, which cannot be removed"));
@@ -70,7 +86,10 @@ void AccessControl::remove_node(const std::string& node_id, Done done) {
       [node_id, now = parts_.clock.wall()](AccessTable& table) { return table.remove_node(node_id, now); },
       [this, node_id,
        done = std::make_shared<Done>(std::move(done))](Result<AccessSync::Confirmations> confirmations) {
-        if (!confirmations) return (*done)(fail(confirmations.error()));
+        if (!confirmations) {
+          removed_nodes_.erase(node_id);
+          return (*done)(fail(confirmations.error()));
+        }
         std::erase(confirmations->unreachable, node_id);
         cluster_changed(parts_.view());
         (*done)(with_confirmations({{"node_id", node_id}, {"removed", true}}, *confirmations));
@@ -125,7 +144,8 @@ void AccessControl::rotate_token_key(Done done) {
           const Result<AccessSync::Confirmations>& confirmations) {
         if (!confirmations) return (*done)(fail(confirmations.error()));
         if (auto used = parts_.use_signing_key(std::move(*seed)); !used)
-          return (*done)(fail(std::move(used.error())));
+          return (*done)(fail(
+              partly_done(used.error(), "tokens are still signed with the old key; repeat the command")));
         (*done)(with_confirmations({{"key", "jwt"}}, *confirmations));
       });
 }

@@ -62,7 +62,8 @@ struct AccessControlTest : testing::Test {
             signing_seed = std::move(seed);
             return Result<void>();
           },
-          [&test](const std::string& node) { test.forgotten.push_back(node); }});
+          [&test](const std::string& node) { test.forgotten.push_back(node); },
+          [](const std::string&) { return Result<void>(); }});
     }
     const std::string id, role;
     TempFolder folder;

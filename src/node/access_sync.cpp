@@ -57,10 +57,10 @@ void AccessSync::push(std::move_only_function<void(Confirmations)> done) {
   push->hash = hooks_.hash();
   push->done = std::move(done);
   for (const ClusterMember& member : hooks_.view()->members()) {
-    if (member.is_self || member.tag("inst").empty()) continue;
+    if (member.is_self || !member.is_node()) continue;
     if (member.is_living())
       push->waiting.push_back(member.id);
-    else if (member.status == MemberStatus::dead)
+    else if (member.in_inventory())
       push->result.unreachable.push_back(member.id);
   }
   ++push->running;  // until all have been started

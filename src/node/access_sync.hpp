@@ -38,7 +38,8 @@ class AccessSync {
     std::function<std::string()> hash;       ///< likewise
     /// As AccessStore::accept.
     std::function<Result<bool>(std::string_view document, bool also_equal)> accept;
-    std::function<ClusterViewPtr()> view;
+    std::function<ClusterViewPtr()>
+        view;  ///< with the machines of the inventory, which are named when they are off
     std::function<void(PeerHttpRequest, PeerHttpClient::Done)> send;
     /// Gets the table of a coordinator by its configured address, or passes on this node's if that is newer; null on
     /// a coordinator.

@@ -33,8 +33,8 @@ bool is_word(std::string_view text) {
   });
 }
 
-/// The longest tags that the node may set itself, with room for at least one service name. `jwt_keys` and
-/// `access_version`, of which a node has one, take their room from that name.
+/// The room that is reserved for the node's own tags. It must not grow, or configurations that were accepted would be
+/// refused: later tags, such as `access_version` and `proto_level`, take their room from these (with_node_tags).
 gossip::Tags longest_own_tags() {
   return {{"role", "coordinator"},
           {"ver", std::string(16, '9')},
@@ -100,7 +100,9 @@ Result<void> check_tags(const std::map<std::string, std::string>& tags) {
                     "'");
     if (!is_printable(value))
       return refuse("must have values without control characters, unlike that of '" + key + "'");
-    if (is_reserved_tag(key)) return refuse("must not have '" + key + "', which is reserved for the node");
+    // Earlier releases accepted `proto_level`; the node warns that it is not announced.
+    if (is_reserved_tag(key) && key != "proto_level")
+      return refuse("must not have '" + key + "', which is reserved for the node");
     all[key] = value;
     const std::size_t size = key.size() + value.size();
     if (size > longest) name = key;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/cluster_view.hpp"
 #include "gossip/tags.hpp"
 #include "node/degraded_state.hpp"
 
@@ -75,6 +76,32 @@ TEST(Tags, the_longest_ones_can_be_announced_with_the_marks_of_two_secrets) {
                                    {"drain", "1"},
                                    {"inst", std::string(13, 'z')},
                                    {"jwt_keys", "9f86d081,3b1e04c7"}}));
+}
+
+TEST(Tags, the_longest_ones_leave_room_for_the_protocol_level) {
+  std::string value;
+  while (check_tags({{"zone", value + 'x'}})) value += 'x';
+  EXPECT_EQ(value.size(), 343U) << "as in earlier releases";
+  EXPECT_TRUE(check_tags({{"proto_level", "high"}})) << "earlier releases accepted it";
+  for (const auto& [key, text] :
+       gossip::Tags{{"jwt_keys", "9f86d081,3b1e04c7"}, {"access_version", "999999"}}) {
+    const gossip::Tags tags = with_node_tags({{"zone", value},
+                                              {"role", "coordinator"},
+                                              {"ver", "10.10.10"},
+                                              {"proto_level", "2"},
+                                              {"scheme", "https"},
+                                              {"svc", "+100"},
+                                              {"cat", std::string(16, 'f')},
+                                              {"cat_index", std::string(16, 'f')},
+                                              {"inst", std::string(13, 'z')},
+                                              {"deploy_version", "99999." + std::string(8, 'f')},
+                                              {key, text}},
+                                             DegradedReasons::all_reasons().text(), true);
+    EXPECT_TRUE(gossip::encode_tags(tags)) << key;
+    for (const char* needed :
+         {"zone", "role", "proto_level", "cat", "inst", "deploy_version", "deg", "drain"})
+      EXPECT_TRUE(tags.contains(needed)) << needed;
+  }
 }
 
 }  // namespace

@@ -1,6 +1,11 @@
 #include "node/enrolment.hpp"
 
+#include <algorithm>
+
+#include <fmt/format.h>
+
 #include "base/digest.hpp"
+#include "service_layer/change_outcome.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/node_id.hpp"
 
@@ -22,6 +27,40 @@ Result<std::int64_t> read_number(const Value& parameters, const char* name, std:
 
 std::string text_value(const Value& value) { return value.is_string() ? value.as_string() : std::string(); }
 
+Value with_terms(Value token, const JoinTerms& terms) {
+  if (terms.is_ephemeral) token.set("ephemeral", true);
+  if (!terms.replaces.empty()) token.set("replace", terms.replaces);
+  return token;
+}
+
+std::unexpected<Error> name_is_taken(const Machine& owner) {
+  const std::string seen =
+      owner.last_seen == WallTime() ? "not online yet" : "last seen " + rfc3339(owner.last_seen);
+  return fail(
+      Errc::conflict,
+      fmt::format("the name {} belongs to another machine ({}{}, {})", owner.name,
+                  owner.hostname.empty() ? "" : owner.hostname + " at ", owner.endpoint.address_text(), seen),
+      Value{{"hint",
+             "choose another name with --node-id; the join token is still valid. To take that "
+             "machine's place, for example after a reinstall, use a token from: "
+             "p2p_admin token join --replace " +
+                 owner.name}});
+}
+
+/// Whether the certificate of `owner` has to be revoked before `joining` gets its name; conflict if it may not get it.
+Result<bool> must_revoke_owner(const Machine* owner, const Machine& joining, const JoinTerms& terms) {
+  if (owner == nullptr || owner->state == Machine::State::removed) return false;
+  // The same machine tries again: the response was lost, or it could not save it.
+  if (owner->state == Machine::State::joining &&
+      owner->endpoint.address_text() == joining.endpoint.address_text())
+    return false;
+  if (!terms.replaces.empty()) return true;
+  // Revocations are kept for ever, and an autoscaler reuses names without end.
+  if (owner->is_ephemeral) return !joining.is_ephemeral;
+  if (owner->state == Machine::State::forgotten) return true;
+  return name_is_taken(*owner);
+}
+
 }  // namespace
 
 Result<Enrolment> Enrolment::open(ClusterCa ca, Parts parts) {
@@ -41,30 +80,54 @@ Result<void> Enrolment::save(EnrolmentRegister changed) {
   return {};
 }
 
+Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t uses) const {
+  const Value &ephemeral = parameters["ephemeral"], &replace = parameters["replace"];
+  if (!ephemeral.is_null() && ephemeral.kind() != Value::Kind::boolean)
+    return fail(Errc::invalid_params, "ephemeral: expected true or false");
+  const JoinTerms terms{ephemeral == Value(true), text_value(replace)};
+  if (replace.is_null()) return terms;
+  if (!is_node_id(terms.replaces)) return fail(Errc::invalid_params, "replace: expected the name of a node");
+  if (uses != 1)
+    return fail(Errc::invalid_params, "a token that replaces a machine has one use; leave out --uses");
+  const Machine* const owner = parts_.inventory->inventory().find(terms.replaces);
+  if (owner == nullptr)
+    return fail(
+        Errc::node_not_found, "no machine is named " + terms.replaces,
+        Value{{"hint", "check the name with 'p2p_admin nodes'; a new machine joins without --replace"}});
+  if (const auto role = owner->tags.find("role");
+      role != owner->tags.end() && role->second == "coordinator" && owner->state == Machine::State::online)
+    return fail(Errc::conflict, terms.replaces + " is the coordinator, which a worker cannot replace");
+  return terms;
+}
+
 Result<Value> Enrolment::issue_join_token(const Value& parameters) {
   const auto uses = read_number(parameters, "uses", 1, max_uses);
   if (!uses) return fail(uses.error());
   const auto ttl = read_number(parameters, "ttl_seconds", default_ttl, max_ttl);
   if (!ttl) return fail(ttl.error());
+  const Result<JoinTerms> terms = read_terms(parameters, *uses);
+  if (!terms) return fail(terms.error());
   EnrolmentRegister changed = tokens_;
   Result<EnrolmentToken> token =
       changed.issue(EnrolmentToken::Purpose::join, static_cast<int>(*uses), std::chrono::seconds(*ttl),
-                    ca_.key_hash(), parts_.random, parts_.clock.wall());
+                    ca_.key_hash(), parts_.random, parts_.clock.wall(), {}, *terms);
   if (!token) return fail(std::move(token.error()));
   if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
-  return Value{{"token", std::string(token->text().reveal())},
-               {"id", token->id},
-               {"uses", *uses},
-               {"expires_in", *ttl}};
+  return with_terms({{"token", std::string(token->text().reveal())},
+                     {"id", token->id},
+                     {"uses", *uses},
+                     {"expires_in", *ttl}},
+                    *terms);
 }
 
 Value Enrolment::tokens() const {
   Value rows = Value::array();
   for (const EnrolmentEntry& token : tokens_.list())
-    rows.push_back(Value{{"id", token.id},
-                         {"purpose", purpose_name(token.purpose)},
-                         {"uses_left", token.uses_left},
-                         {"expires", rfc3339(token.expires)}});
+    rows.push_back(with_terms({{"id", token.id},
+                               {"purpose", purpose_name(token.purpose)},
+                               {"uses_left", token.uses_left},
+                               {"expires", rfc3339(token.expires)}},
+                              token.terms));
   return rows;
 }
 
@@ -79,11 +142,17 @@ Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node, 
   const Value& signing_request = request["certificate_request"];
   if (!signing_request.is_string())
     return fail(Errc::invalid_request, "certificate_request: expected a PKCS #10 request in PEM");
+  // A removal covers the certificates of its whole second.
+  WallTime issued = parts_.clock.wall();
+  const AccessTablePtr table = parts_.access_table();
+  for (const AccessTable::RemovedNode& removed : table->removed_nodes)
+    if (removed.node_id == node.node_id)
+      issued = std::max<WallTime>(issued, removed.at + std::chrono::seconds(1));
   // Only the address: a name that the machine chooses, as its id, could be that of another one for browsers.
-  return ca_.issue(signing_request.as_string(), node, {from.unmapped().address_text()}, parts_.clock.wall());
+  return ca_.issue(signing_request.as_string(), node, {from.unmapped().address_text()}, issued);
 }
 
-Result<Value> Enrolment::join(const Value& request, const Endpoint& from) {
+Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const Endpoint& from) const {
   const std::string node_id = text_value(request["node_id"]);
   const std::string for_what =
       hex(as_text(sha256(node_id + '\n' + text_value(request["certificate_request"]))));
@@ -95,15 +164,57 @@ Result<Value> Enrolment::join(const Value& request, const Endpoint& from) {
     return fail(std::move(used.error()));
   if (!is_node_id(node_id))
     return fail(Errc::invalid_params, "node_id: expected 1 to 63 characters of a-z, 0-9, '.', '_' and '-'");
+  const JoinTerms terms = changed.find(text_value(request["token_id"]))->terms;
+  if (!terms.replaces.empty() && terms.replaces != node_id)
+    return fail(
+        Errc::conflict,
+        fmt::format("this join token replaces {}, but this machine is named {}", terms.replaces, node_id),
+        Value{{"hint", "add --node-id " + terms.replaces + "; the join token is still valid"}});
   if (parts_.is_member(node_id))
-    return fail(Errc::conflict, "a running node has the id " + node_id,
-                Value{{"hint", "choose another with --node-id; the join token is still valid"}});
+    return fail(
+        Errc::conflict, "a running node has the id " + node_id,
+        Value{{"hint", terms.replaces.empty() ? "choose another with --node-id; the join token is still valid"
+                                              : "stop it, or wait until 'p2p_admin nodes' shows it as dead; "
+                                                "the join token is still valid"}});
+  Machine machine{.name = node_id, .endpoint = from.unmapped(), .is_ephemeral = terms.is_ephemeral};
+  if (std::string hostname = text_value(request["hostname"]); is_host_name(hostname))
+    machine.hostname = std::move(hostname);
+  const Result<bool> must_revoke =
+      must_revoke_owner(parts_.inventory->inventory().find(node_id), machine, terms);
+  if (!must_revoke) return fail(must_revoke.error());
+  return Admission{std::move(changed), std::move(machine), *must_revoke};
+}
+
+void Enrolment::join(const Value& request, const Endpoint& from, Done done) {
+  Result<Admission> admission = check_join(request, from);
+  if (!admission) return done(fail(std::move(admission.error())));
+  if (!admission->must_revoke) return done(admit(*std::move(admission), request, from));
+  const std::string name = admission->machine.name;
+  // An invalid request must not cost the earlier machine its certificate.
+  if (auto trial = certificate_for({parts_.cluster_id, "worker", name}, request, from); !trial)
+    return done(fail(std::move(trial.error())));
+  parts_.revoke(name, [this, name, request, from,
+                       done = std::move(done)](const Result<Value>& revoked) mutable {
+    if (!revoked) return done(fail(revoked.error()));
+    Result<Admission> again = check_join(request, from);  // the token may have been used meanwhile
+    Result<Value> joined = again ? admit(*std::move(again), request, from) : fail(std::move(again.error()));
+    if (joined) return done(std::move(joined));
+    done(fail(partly_done(joined.error(), "the earlier certificate of " + name +
+                                              " is revoked, but this machine has not joined")));
+  });
+}
+
+Result<Value> Enrolment::admit(Admission admission, const Value& request, const Endpoint& from) {
   const Result<ClusterKeys> keys = load_cluster_keys(parts_.state, parts_.random);
   if (!keys) return fail(keys.error());
   const Result<std::string> certificate =
-      certificate_for({parts_.cluster_id, "worker", node_id}, request, from);
+      certificate_for({parts_.cluster_id, "worker", admission.machine.name}, request, from);
   if (!certificate) return fail(certificate.error());
-  if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
+  // The name first: if the token cannot be saved, the same machine may try again with it.
+  if (auto enrolled = parts_.inventory->enrol(std::move(admission.machine)); !enrolled)
+    return fail(std::move(enrolled.error()));
+  if (auto saved = save(std::move(admission.tokens)); !saved)
+    return fail(partly_done(saved.error(), "this machine has not joined; the join token is still valid"));
   return Value{{"cluster_id", parts_.cluster_id},
                {"certificate", *certificate},
                {"ca_certificate", ca_.certificate()},

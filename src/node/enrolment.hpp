@@ -1,15 +1,20 @@
 // Enrolment: how machines join the cluster and users log in for the first time, on the coordinator. It issues join
 // and claim tokens, exchanges join tokens for a certificate and the cluster's keys, and renews certificates.
 //
+// A name belongs to the machine that enrolled it. Another machine gets it only with a token that replaces it, or after it
+// was forgotten, and the earlier certificate is revoked first.
+//
 // Threads: the main loop. Writes small files, which takes milliseconds.
 #pragma once
 
 #include <functional>
 #include <string>
 
+#include "auth/access_table.hpp"
 #include "base/clock.hpp"
 #include "base/random.hpp"
 #include "base/result.hpp"
+#include "node/inventory_sync.hpp"
 #include "pki/certificate_identity.hpp"
 #include "pki/cluster_ca.hpp"
 #include "pki/enrolment_register.hpp"
@@ -28,6 +33,9 @@ class Enrolment final : public EnrolmentView {
     std::function<std::string_view()> access_document;  ///< the signed access table
     /// Whether a living member has this id.
     std::function<bool(const std::string& node_id)> is_member;
+    InventorySync* inventory = nullptr;  ///< this and the next two are needed for joining
+    std::function<AccessTablePtr()> access_table = {};
+    std::function<void(const std::string& node_id, Done done)> revoke = {};  ///< AccessControl::revoke_node
   };
   /// unavailable when the register cannot be read.
   [[nodiscard]] static Result<Enrolment> open(ClusterCa ca, Parts parts);
@@ -35,7 +43,10 @@ class Enrolment final : public EnrolmentView {
   [[nodiscard]] Result<Value> issue_join_token(const Value& parameters) override;
   [[nodiscard]] Value tokens() const override;
   [[nodiscard]] Result<void> revoke_token(std::string_view id) override;
-  [[nodiscard]] Result<Value> join(const Value& request, const Endpoint& from) override;
+  void join(const Value& request, const Endpoint& from, Done done) override;
+  [[nodiscard]] Result<Value> exchange_inventory(const Caller& node, const Value& request) override {
+    return parts_.inventory->exchange(node.subject, request);
+  }
   [[nodiscard]] Result<Value> renew(const Caller& node, const Value& request, const Endpoint& from) override;
 
   /// A claim token, with which `user` logs in; an empty name: the first administrator.
@@ -49,10 +60,20 @@ class Enrolment final : public EnrolmentView {
   [[nodiscard]] const ClusterCa& ca() const noexcept { return ca_; }
 
  private:
+  /// A request to join that may be granted.
+  struct Admission {
+    EnrolmentRegister tokens;  ///< after the use
+    Machine machine;
+    bool must_revoke = false;  ///< another machine has a valid certificate for the name
+  };
+
   Enrolment(ClusterCa ca, EnrolmentRegister tokens, Parts parts)
       : ca_(std::move(ca)), tokens_(std::move(tokens)), parts_(std::move(parts)) {}
   /// Writes the changed register; it counts only then.
   [[nodiscard]] Result<void> save(EnrolmentRegister changed);
+  [[nodiscard]] Result<JoinTerms> read_terms(const Value& parameters, std::int64_t uses) const;
+  [[nodiscard]] Result<Admission> check_join(const Value& request, const Endpoint& from) const;
+  [[nodiscard]] Result<Value> admit(Admission admission, const Value& request, const Endpoint& from);
   [[nodiscard]] Result<std::string> certificate_for(const CertificateIdentity& node, const Value& request,
                                                     const Endpoint& from) const;
 

@@ -10,6 +10,7 @@
 #include "pki/enrolment_token.hpp"
 #include "pki/pki_test_kit.hpp"
 #include "state/state_test_kit.hpp"
+#include "testing/capture_log.hpp"
 #include "testing/manual_clock.hpp"
 
 namespace p2p {
@@ -29,7 +30,14 @@ class EnrolmentTest : public testing::Test {
                          .random = random_,
                          .cluster_id = test_pki::cluster_id,
                          .access_document = [] { return std::string_view("the access table"); },
-                         .is_member = [this](const std::string& id) { return members_.contains(id); }});
+                         .is_member = [this](const std::string& id) { return members_.contains(id); },
+                         .inventory = &inventory_,
+                         .access_table = [this] { return std::make_shared<const AccessTable>(table_); },
+                         .revoke =
+                             [this](const std::string& id, Enrolment::Done done) {
+                               EXPECT_TRUE(table_.remove_node(id, clock_.wall()));
+                               done(Value::object());
+                             }});
     ASSERT_TRUE(opened) << opened.error().message();
     enrolment_.emplace(*std::move(opened));
   }
@@ -40,11 +48,13 @@ class EnrolmentTest : public testing::Test {
   }
   Result<Value> join(const EnrolmentToken& token, const std::string& node_id = "web2",
                      const std::string& request = test_pki::new_request()) {
-    return enrolment_->join(Value{{"token_id", token.id},
-                                  {"secret", std::string(token.secret.reveal())},
-                                  {"node_id", node_id},
-                                  {"certificate_request", request}},
-                            from_);
+    Result<Value> joined;
+    enrolment_->join(Value{{"token_id", token.id},
+                           {"secret", std::string(token.secret.reveal())},
+                           {"node_id", node_id},
+                           {"certificate_request", request}},
+                     from_, [&](Result<Value> result) { joined = std::move(result); });
+    return joined;
   }
 
   const test_state::TempFolder folder_;
@@ -52,8 +62,23 @@ class EnrolmentTest : public testing::Test {
   ManualClock clock_;
   SystemRandom random_;
   const ClusterCa ca_ = ClusterCa::create(test_pki::cluster_id, clock_.wall()).value();
-  const Endpoint from_ = Endpoint::parse("10.0.0.6", 40'000).value();
+  Endpoint from_ = Endpoint::parse("10.0.0.6", 40'000).value();
   std::set<std::string> members_;
+  AccessTable table_;
+  CaptureLog log_;
+  InventorySync inventory_{{.state = state_,
+                            .clock = clock_,
+                            .log = log_,
+                            .file = "inventory.json",
+                            .cluster_id = test_pki::cluster_id,
+                            .node_id = "web1",
+                            .hostname = "web1",
+                            .is_coordinator = true,
+                            .gossip_view = [] { return std::make_shared<const ClusterView>(); },
+                            .services_of = {},
+                            .send = {},
+                            .announce = {},
+                            .forget_member = {}}};
   std::optional<Enrolment> enrolment_;
 };
 
@@ -82,6 +107,43 @@ TEST_F(EnrolmentTest, a_token_is_not_spent_when_joining_fails) {
   EXPECT_EQ(join(token, "Web 3").error().code(), Errc::invalid_params);
   EXPECT_FALSE(join(token, "web3", "no request"));
   EXPECT_TRUE(join(token, "web3"));
+}
+
+TEST_F(EnrolmentTest, a_name_passes_to_another_machine_only_with_a_token_that_replaces_it) {
+  ASSERT_TRUE(join(issue()));
+  EXPECT_TRUE(join(issue())) << "the same machine may try again until it was online";
+  from_ = Endpoint::parse("10.0.0.7", 40'000).value();
+  EXPECT_TRUE(problem(join(issue())).contains("web2 belongs to another machine"));
+  const EnrolmentToken token = issue({{"replace", "web2"}});
+  open();
+  EXPECT_TRUE(problem(join(token, "web3")).contains("replaces web2"));
+  EXPECT_FALSE(join(token, "web2", "no request"));
+  EXPECT_TRUE(table_.removed_nodes.empty());
+  const Result<Value> joined = join(token);
+  ASSERT_TRUE(joined) << problem(joined);
+  const WallTime issued =
+      read_certificate((*joined)["certificate"].as_string())->valid_until - certificate_lifetime;
+  EXPECT_TRUE(table_.is_removed("web2", std::chrono::floor<std::chrono::seconds>(clock_.wall())));
+  EXPECT_FALSE(table_.is_removed("web2", issued)) << "although it is the same second";
+}
+
+TEST_F(EnrolmentTest, the_name_of_a_forgotten_or_ephemeral_machine_is_free) {
+  ASSERT_TRUE(join(issue()));
+  ASSERT_TRUE(join(issue({{"ephemeral", true}}), "auto-1"));
+  from_ = Endpoint::parse("10.0.0.7", 40'000).value();
+  EXPECT_TRUE(join(issue({{"ephemeral", true}}), "auto-1"));
+  EXPECT_TRUE(table_.removed_nodes.empty());
+  ASSERT_TRUE(inventory_.drop("web2", Machine::State::forgotten));
+  EXPECT_TRUE(join(issue()));
+  EXPECT_EQ(table_.removed_nodes.size(), 1U) << "the forgotten machine must not return under this name";
+}
+
+TEST_F(EnrolmentTest, a_token_replaces_one_known_machine) {
+  ASSERT_TRUE(join(issue()));
+  EXPECT_EQ(enrolment_->issue_join_token({{"replace", "wbe2"}}).error().code(), Errc::node_not_found);
+  for (const Value& parameters :
+       {Value{{"replace", "web2"}, {"uses", 2}}, Value{{"replace", 2}}, Value{{"ephemeral", 1}}})
+    EXPECT_EQ(enrolment_->issue_join_token(parameters).error().code(), Errc::invalid_params);
 }
 
 TEST_F(EnrolmentTest, without_a_valid_token_nobody_learns_which_nodes_there_are) {

@@ -3,6 +3,16 @@
 #include "base/pool_job.hpp"
 
 namespace p2p {
+namespace {
+
+std::string place_of_mistake(const Error& error) {
+  const Value& all = error.detail()["errors"];
+  if (all.size() == 0 || !all[0]["pointer"].is_string()) return "see the log";
+  return all[0]["pointer"].as_string() +
+         (all.size() == 1 ? "" : " and " + std::to_string(all.size() - 1) + " more");
+}
+
+}  // namespace
 
 void LiveConfig::reload() {
   if (!read_) return;
@@ -12,8 +22,22 @@ void LiveConfig::reload() {
   run_on_pool(loop_, alive_, read_, [this](Result<Config> reloaded) { on_read(std::move(reloaded)); });
 }
 
+void LiveConfig::tick() {
+  if (refusal_.empty() || reading_) return;
+  reading_ = true;
+  run_on_pool(loop_, alive_, read_, [this](const Result<Config>& checked) { on_checked(checked); });
+}
+
+void LiveConfig::on_checked(const Result<Config>& checked) {
+  reading_ = false;
+  refusal_ = checked ? std::string() : place_of_mistake(checked.error());
+  if (reload_pending_) return reload();
+  if (checked) log_.info("Config", "the configuration has been corrected; send SIGHUP to apply it");
+}
+
 void LiveConfig::on_read(Result<Config> reloaded) {
   reading_ = false;
+  refusal_ = reloaded ? std::string() : place_of_mistake(reloaded.error());
   if (reloaded) {
     for (const std::string& note : reloaded->warnings) log_.warn("Config", "{}", note);
     const std::vector<ConfigChange> changes = apply_changes(config_, *std::move(reloaded));

@@ -1,6 +1,6 @@
 // LiveConfig: the configuration of a running node. SIGHUP reads it again: settings that can change at run
 // time take effect, the others are logged and wait for a restart. If the new configuration has an error,
-// nothing changes.
+// nothing changes, and `refusal` says so until it is corrected.
 //
 // Threads:  the loop; the files are read on the pool, because a disk may hang.
 // Lifetime: loop and log outlive it.
@@ -35,8 +35,14 @@ class LiveConfig {
 
   /// A call during a reload causes another reload after it.
   void reload();
+  /// Where the configuration that was refused is wrong: "/etc/p2p_admin/config.toml:3"; empty: none was, or it has been
+  /// corrected. It has no values, since every user may see it.
+  [[nodiscard]] const std::string& refusal() const noexcept { return refusal_; }
+  /// Call it once a second: after a refusal it checks whether the files have been corrected, and applies nothing.
+  void tick();
 
  private:
+  void on_checked(const Result<Config>& checked);
   void on_read(Result<Config> reloaded);
   void log_changes(const std::vector<ConfigChange>& changes) const;
 
@@ -45,6 +51,7 @@ class LiveConfig {
   Executor& loop_;
   Log& log_;
   Apply apply_;
+  std::string refusal_;
   bool reading_ = false, reload_pending_ = false;
   std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

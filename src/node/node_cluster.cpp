@@ -117,7 +117,7 @@ Result<std::unique_ptr<NodeCluster>> NodeCluster::make(const Config& config, con
                          {"proto_level", std::to_string(protocol_level)},
                          {"scheme", cluster->hooks_.address_of ? "https" : "http"},
                          {"inst", cluster->instance_}};
-  cluster->own_tags_ = {config.tags.begin(), config.tags.end()};
+  cluster->use_operator_tags(config.tags);
   cluster->announced_tags_ = cluster->base_tags_;
   cluster->announced_tags_.insert(cluster->own_tags_.begin(), cluster->own_tags_.end());
   cluster->self_id_ = facts.node_id;
@@ -188,8 +188,15 @@ void NodeCluster::announce_services(std::vector<std::string> services, const Cat
   if (complete && !services_.empty()) start_gossip();
 }
 
-void NodeCluster::set_tags(const std::map<std::string, std::string>& tags) {
+void NodeCluster::use_operator_tags(const std::map<std::string, std::string>& tags) {
   own_tags_ = {tags.begin(), tags.end()};
+  if (own_tags_.erase("proto_level") > 0)
+    parts_.log.warn("Config",
+                    "node.tags: 'proto_level' is reserved for the node and is not announced; rename it");
+}
+
+void NodeCluster::set_tags(const std::map<std::string, std::string>& tags) {
+  use_operator_tags(tags);
   announce_tags();
 }
 
@@ -297,7 +304,7 @@ void NodeCluster::report_moved(const ClusterView& view, const std::vector<gossip
 
 void NodeCluster::on_cluster_changed(const ClusterViewPtr& view,
                                      const std::vector<gossip::MemberEvent>& events) {
-  peer_client_.cluster_changed(view);
+  peer_client_.cluster_changed(hooks_.fleet ? hooks_.fleet() : view);
   fetcher_.cluster_changed(view);
   report_moved(*view, events);
   last_view_ = view;

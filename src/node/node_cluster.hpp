@@ -50,6 +50,8 @@ class NodeCluster final : private GossipListener {
     std::function<void(const std::string& node)> moved = {};
     /// Changes of other nodes, in their order; the view is the one after them.
     std::function<void(const ClusterViewPtr&, const std::vector<gossip::MemberEvent>&)> changed = {};
+    /// The view with the machines of the inventory, so that a request to one that is off is not "no such node".
+    std::function<ClusterViewPtr()> fleet = {};
   };
 
   /// invalid_params when the tags are too large.
@@ -130,6 +132,7 @@ class NodeCluster final : private GossipListener {
   void on_id_conflict(const Endpoint& at) override { hooks_.id_in_use(at); }
   void on_left() override;
   void start_gossip();
+  void use_operator_tags(const std::map<std::string, std::string>& tags);
   void announce_tags();
   void fetch_catalogues(const CatalogueTracker::FetchRequest& request, CatalogueFetcher::FetchCallback done);
   void follow_address();

@@ -13,6 +13,7 @@ struct NodeFacts {
   Endpoint listen;
   WallTime started_wall{};
   Instant started{};
+  std::string hostname{};
 };
 
 }  // namespace p2p

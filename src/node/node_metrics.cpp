@@ -1,4 +1,6 @@
 // GET /metrics: the values are collected for each request.
+#include <algorithm>
+#include <cmath>
 #include <map>
 #include <string>
 #include <utility>
@@ -143,6 +145,16 @@ void add_nodes(MetricsText& text, const ClusterView& view, const std::string& ow
     text.gauge("p2p_nodes", "Nodes of the cluster", count, {{"role", key.first}, {"status", key.second}});
 }
 
+void add_missing_nodes(MetricsText& text, const ClusterView& view, const Clock& clock) {
+  text.gauge("p2p_nodes_missing", "Machines of the inventory that are dead or have left",
+             static_cast<double>(std::ranges::count_if(view.members(), &ClusterMember::is_missing)));
+  for (const ClusterMember& member : view.members())
+    if (member.is_missing())
+      text.gauge("p2p_node_last_seen_timestamp_seconds", "When a missing machine was last seen",
+                 std::round(seconds(clock.wall().time_since_epoch() - (clock.now() - member.last_seen))),
+                 {{"node_id", member.id}});
+}
+
 void add_gossip(MetricsText& text, const GossipCounters& counters) {
   for (std::size_t i = 0; i < gossip::message_names.size(); ++i) {
     const char* help = "Gossip messages; a datagram may hold several";
@@ -283,7 +295,8 @@ std::string NodeState::metrics(MetricsFormat format) const {
   text.gauge("p2p_build_info", "Version of this node", 1,
              {{"version", facts_.version}, {"commit", std::string(product_commit)}});
   text.gauge("p2p_uptime_seconds", "Seconds since the start", uptime());
-  add_nodes(text, *cluster(), facts_.role);
+  add_nodes(text, *fleet(), facts_.role);
+  add_missing_nodes(text, *fleet(), clock_);
   if (cluster_ != nullptr) add_gossip(text, cluster_->counters());
   for (const auto status : {ServiceStatus::starting, ServiceStatus::running, ServiceStatus::stopping,
                             ServiceStatus::stopped, ServiceStatus::error, ServiceStatus::failed})

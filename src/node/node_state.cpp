@@ -85,6 +85,10 @@ ClusterViewPtr NodeState::cluster() const {
   return cluster_ == nullptr ? std::make_shared<const ClusterView>() : cluster_->view();
 }
 
+ClusterViewPtr NodeState::fleet() const {
+  return cluster_ == nullptr || inventory_ == nullptr ? cluster() : inventory_->view();
+}
+
 CatalogueViewPtr NodeState::catalogue() const {
   return cluster_ == nullptr ? std::make_shared<const CatalogueView>() : cluster_->catalogue();
 }
@@ -180,7 +184,7 @@ Value NodeState::cluster_status() const {
       {"success_rate", ended == 0 ? 1.0 : rounded(static_cast<double>(calls_.succeeded()) / ended, 1e4)},
       {"average_duration_ms", rounded(calls_.mean_ns() / 1e6, 1e4)},
       {"active_request_counts", std::move(active)}};
-  const ClusterViewPtr view = cluster();
+  const ClusterViewPtr view = fleet();
   const std::size_t total =
       std::max<std::size_t>(1, view->members().size() - view->count(MemberStatus::left));
   const std::size_t live = std::max<std::size_t>(1, view->count(MemberStatus::alive));
@@ -193,6 +197,7 @@ Value NodeState::cluster_status() const {
                {"live_nodes", live},
                {"suspected_nodes", view->count(MemberStatus::suspected)},
                {"dead_nodes", view->count(MemberStatus::dead)},
+               {"missing_nodes", std::ranges::count_if(view->members(), &ClusterMember::is_missing)},
                {"coordinators", roles.coordinators},
                {"workers", roles.workers},
                {"self_role", facts_.role},
@@ -239,6 +244,7 @@ Value NodeState::self() const {
   if (const ClusterViewPtr view = cluster(); const ClusterMember* member = view->find(facts_.node_id)) {
     row.set("incarnation", member->incarnation);
   }
+  add_inventory_facts(row, nullptr);
   if (own_catalogue_ != nullptr && !own_catalogue_->hash().empty()) {
     row.set("catalog", own_catalogue_->hash());
     row.set("catalog_known", true);

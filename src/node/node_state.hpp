@@ -15,6 +15,7 @@
 #include "framework/service_registry.hpp"
 #include "net/http_server.hpp"
 #include "node/config.hpp"
+#include "node/inventory_sync.hpp"
 #include "node/loop_pulse.hpp"
 #include "node/node_audit.hpp"
 #include "node/node_cluster.hpp"
@@ -108,7 +109,8 @@ class NodeState final : public NodeView {
     PeerUsage& peer_usage;
     TraceCollector::SendRequest send_request;
   };
-  void set_network(NodeTls& tls, EnrolmentView* enrolment) {
+  void set_network(NodeTls& tls, EnrolmentView* enrolment, const InventorySync& inventory) {
+    inventory_ = &inventory;
     tls_ = &tls;
     enrolment_ = enrolment;
   }
@@ -131,7 +133,8 @@ class NodeState final : public NodeView {
   [[nodiscard]] Value own_load() const;
   /// Without those with which nodes watch each other.
   [[nodiscard]] std::uint64_t running_calls() const { return activity_.read(clock_.now()).running; }
-  [[nodiscard]] Value own_problems() const;
+  /// `refused_config`: LiveConfig::refusal.
+  [[nodiscard]] Value own_problems(const std::string& refused_config) const;
 
   [[nodiscard]] NodePhase phase() const;
   /// Whether each service in the folder has started, or failed.
@@ -236,6 +239,9 @@ class NodeState final : public NodeView {
   /// forbidden unless the caller is another living member.
   [[nodiscard]] Result<void> check_member(const Caller& peer) const;
   [[nodiscard]] ClusterViewPtr cluster() const;
+  /// The members, and the machines of the inventory that gossip does not know. Only on the main loop.
+  [[nodiscard]] ClusterViewPtr fleet() const;
+  void add_inventory_facts(Value& row, const ClusterMember* member) const;
   /// As announced to the other nodes.
   [[nodiscard]] DegradedReasons degraded_reasons() const {
     return watchdog_ == nullptr ? DegradedReasons() : watchdog_->degraded_reasons();
@@ -275,9 +281,10 @@ class NodeState final : public NodeView {
   const OwnCatalogue* own_catalogue_ = nullptr;
   const TwoLevelCache* cache_ = nullptr;
   const TraceExporter* trace_exporter_ = nullptr;
-  const NodeCluster* cluster_ = nullptr;  // null until it is created
-  const Watchdog* watchdog_ = nullptr;    // likewise
-  const NodeTls* tls_ = nullptr;          // null in local mode
+  const NodeCluster* cluster_ = nullptr;      // null until it is created
+  const Watchdog* watchdog_ = nullptr;        // likewise
+  const NodeTls* tls_ = nullptr;              // null in local mode
+  const InventorySync* inventory_ = nullptr;  // likewise
   EnrolmentView* enrolment_ = nullptr;
   AccessView* access_ = nullptr;
   DeploymentView* deployments_ = nullptr;

@@ -66,7 +66,20 @@ std::string NodeState::degraded_text(const ClusterMember& member) const {
   return reasons;
 }
 
-/// The row of another node, from gossip. Its load and the details of its services are known only to the node
+/// `member`: null for this node.
+void NodeState::add_inventory_facts(Value& row, const ClusterMember* member) const {
+  const ClusterViewPtr view = fleet();
+  const ClusterMember* known = view->find(member == nullptr ? facts_.node_id : member->id);
+  if (known == nullptr) known = member;
+  // In local mode all nodes are on this machine.
+  const bool is_here = member == nullptr || (tls_ == nullptr && member->is_node());
+  const std::string& hostname = is_here ? facts_.hostname : known->hostname;
+  row.set("hostname", hostname.empty() ? Value() : Value(hostname));
+  row.set("in_inventory", known == nullptr || known->in_inventory());
+  row.set("ephemeral", known != nullptr && known->is_ephemeral);
+}
+
+/// The row of another node, from gossip or the inventory. Its load and the details of its services are known only to the node
 /// itself.
 Value NodeState::remote_row(const ClusterMember& member) const {
   Value services = Value::array();
@@ -116,6 +129,7 @@ Value NodeState::remote_row(const ClusterMember& member) const {
             {"facts_age_ms", nullptr}};
   if (!member.tag("cat").empty()) row.set("catalog", member.tag("cat"));
   row.set("catalog_known", known != nullptr);
+  add_inventory_facts(row, &member);
   if (!degraded.empty()) row.set("degraded", degraded);
   return row;
 }
@@ -147,11 +161,12 @@ Value NodeState::own_load() const {
   return std::move(load.set("running", calls.running));
 }
 
-Value NodeState::own_problems() const {
+Value NodeState::own_problems(const std::string& refused_config) const {
   Value services = services_.describe();
   add_catalogue_problems(services, own_catalogue_);
   return OwnProblems{services, services_.folder_problems(),
-                     audit_.writable() ? std::string() : audit_.problem()}
+                     audit_.writable() ? std::string() : audit_.problem(), refused_config,
+                     inventory_ == nullptr ? std::string() : inventory_->problem()}
       .document();
 }
 
@@ -174,7 +189,7 @@ std::vector<NodeLoad> NodeState::node_loads() {
 
 /// Sorted: this node first, then by role and id.
 Value NodeState::rows(bool with_figures) const {
-  const ClusterViewPtr view = cluster();
+  const ClusterViewPtr view = fleet();
   Value rows = Value::array({self()});
   for (const std::string_view role : {"coordinator", "worker", ""})
     for (const ClusterMember& member : view->members()) {
@@ -189,7 +204,7 @@ Value NodeState::rows(bool with_figures) const {
 
 Value NodeState::node_detail(std::string_view node_id) const {
   if (node_id != facts_.node_id) {
-    const ClusterViewPtr view = cluster();
+    const ClusterViewPtr view = fleet();
     const ClusterMember* member = view->find(node_id);
     if (member == nullptr) return Value();
     Value node = remote_row(*member);

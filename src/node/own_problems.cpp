@@ -21,6 +21,11 @@ Value problem_of(const std::string& name, const Value& service) {
 Value OwnProblems::document() const {
   Value problems = Value::array(), programs = Value::object();
   if (!audit.empty()) problems.push_back(Value{{"kind", "audit"}, {"reason", audit}});
+  if (!config.empty())
+    problems.push_back(Value{
+        {"kind", "config"},
+        {"reason", "the configuration was refused (" + config + "), so the node would not start again"}});
+  if (!inventory.empty()) problems.push_back(Value{{"kind", "inventory"}, {"reason", inventory}});
   for (const std::string& problem : of_folder)
     problems.push_back(Value{{"kind", "folder"}, {"reason", problem}});
   for (const auto& [name, service] : services.as_object()) {

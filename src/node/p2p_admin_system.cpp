@@ -138,6 +138,7 @@ int P2PAdminSystem::run() {
   p.loop.run();
   p.watchdog->main_loop_ended();
   if (p.access_sync) p.access_sync->stop();
+  if (p.inventory) p.inventory->save();
   p.cluster->stop();
   p.audit_log->stop();
   p.log.info("Main", "stopped");

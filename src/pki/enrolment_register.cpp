@@ -26,6 +26,8 @@ Value row_of(const EnrolmentEntry& token) {
             {"secret_sha256", token.secret_hash}};
   if (!token.user.empty()) row.set("user", token.user);
   if (!token.last_use.empty()) row.set("last_use", token.last_use);
+  if (token.terms.is_ephemeral) row.set("ephemeral", true);
+  if (!token.terms.replaces.empty()) row.set("replace", token.terms.replaces);
   return row;
 }
 
@@ -50,16 +52,18 @@ std::optional<EnrolmentEntry> token_of(const Value& row) {
       !is_integer(row["uses_left"], EnrolmentRegister::max_uses) || !is_integer(row["expires"], max_expiry)) {
     return std::nullopt;
   }
-  const Value &user = row["user"], &last_use = row["last_use"];
-  if ((!user.is_null() && !user.is_string()) || (!last_use.is_null() && !last_use.is_string()))
-    return std::nullopt;
+  const Value &user = row["user"], &last_use = row["last_use"], &replaces = row["replace"];
+  for (const Value* text : {&user, &last_use, &replaces})
+    if (!text->is_null() && !text->is_string()) return std::nullopt;
   return EnrolmentEntry{.id = row["id"].as_string(),
                         .purpose = *purpose,
                         .uses_left = static_cast<int>(row["uses_left"].as_int()),
                         .expires = WallTime(std::chrono::seconds(row["expires"].as_int())),
                         .secret_hash = row["secret_sha256"].as_string(),
                         .user = user.is_string() ? user.as_string() : std::string(),
-                        .last_use = last_use.is_string() ? last_use.as_string() : std::string()};
+                        .last_use = last_use.is_string() ? last_use.as_string() : std::string(),
+                        .terms = {row["ephemeral"] == Value(true),
+                                  replaces.is_string() ? replaces.as_string() : std::string()}};
 }
 
 std::unexpected<Error> damaged_register(std::string_view reason) {
@@ -114,7 +118,7 @@ std::string EnrolmentRegister::serialise() const {
 
 Result<EnrolmentToken> EnrolmentRegister::issue(Purpose purpose, int uses, std::chrono::seconds lifetime,
                                                 std::string ca_key_hash, Random& random, WallTime now,
-                                                std::string user) {
+                                                std::string user, JoinTerms terms) {
   const std::string_view name = purpose_name(purpose);
   if (uses < 1 || uses > max_uses)
     return fail(Errc::invalid_params, fmt::format("{} token: {} uses; give 1 to {}", name, uses, max_uses));
@@ -133,7 +137,8 @@ Result<EnrolmentToken> EnrolmentRegister::issue(Purpose purpose, int uses, std::
                      .uses_left = uses,
                      .expires = std::chrono::floor<std::chrono::seconds>(now) + lifetime,
                      .secret_hash = hash_of(token.secret),
-                     .user = std::move(user)});
+                     .user = std::move(user),
+                     .terms = std::move(terms)});
   return token;
 }
 
@@ -157,6 +162,11 @@ void EnrolmentRegister::remove_claims_of(std::string_view user) {
   std::erase_if(tokens_, [user](const EnrolmentEntry& token) {
     return token.purpose == Purpose::claim && !user.empty() && token.user == user;
   });
+}
+
+const EnrolmentEntry* EnrolmentRegister::find(std::string_view id) const {
+  const auto token = std::ranges::find(tokens_, id, &EnrolmentEntry::id);
+  return token == tokens_.end() ? nullptr : &*token;
 }
 
 bool EnrolmentRegister::remove(std::string_view id) {

@@ -28,6 +28,12 @@
 
 namespace p2p {
 
+/// What a join token permits besides joining.
+struct JoinTerms {
+  bool is_ephemeral = false;  ///< its machines leave the inventory by themselves
+  std::string replaces{};  ///< it is only for this name, which another machine may have; empty: any free name
+};
+
 struct EnrolmentEntry {
   std::string id;
   EnrolmentToken::Purpose purpose = EnrolmentToken::Purpose::join;
@@ -36,6 +42,7 @@ struct EnrolmentEntry {
   std::string secret_hash;  ///< hexadecimal; nothing to show
   std::string user{};       ///< who logs in with a claim token; empty: the first administrator
   std::string last_use{};   ///< what `use` was given
+  JoinTerms terms{};
 };
 
 class EnrolmentRegister {
@@ -52,7 +59,7 @@ class EnrolmentRegister {
   /// invalid_params when `uses` or `lifetime` is out of range, conflict when there are too many valid tokens.
   [[nodiscard]] Result<EnrolmentToken> issue(Purpose purpose, int uses, std::chrono::seconds lifetime,
                                              std::string ca_key_hash, Random& random, WallTime now,
-                                             std::string user = {});
+                                             std::string user = {}, JoinTerms terms = {});
 
   /// Counts one use and returns the token's `user`, or says why not: unauthenticated. A wrong secret looks like an
   /// unknown id, also in the time it takes. `for_what` identifies the use: the same again is not counted, since the
@@ -60,6 +67,8 @@ class EnrolmentRegister {
   [[nodiscard]] Result<std::string> use(Purpose purpose, std::string_view id, const Secret& secret,
                                         WallTime now, std::string_view for_what = {});
 
+  /// Null when there is no such token.
+  [[nodiscard]] const EnrolmentEntry* find(std::string_view id) const;
   /// False when there is no such token.
   bool remove(std::string_view id);
   void remove_claims_of(std::string_view user);

@@ -2,6 +2,7 @@
 // pass on the access table. Only in network mode. The response is sent when the audit record is on disk.
 #include "service_layer/access_view.hpp"
 #include "service_layer/api_context.hpp"
+#include "service_layer/change_outcome.hpp"
 #include "service_layer/login_guard.hpp"
 
 namespace p2p {
@@ -45,7 +46,7 @@ void run_recorded(ApiContext& api, const Request& request, HttpExchange& exchang
                   event = make_audit_event(request, action, std::move(object))](Result<Value> done) mutable {
     count_login(api, **request_copy, done ? nullptr : &done.error());
     if (done && event.object.empty()) event.object = revoked_id(*done);
-    respond_when_recorded(api, request_copy, exchange, event, std::move(done));
+    respond_when_recorded(api, request_copy, exchange, event, with_change_outcome(std::move(done)));
   });
 }
 

@@ -3,6 +3,7 @@
 // Threads: the main loop.
 #pragma once
 
+#include <functional>
 #include <string_view>
 
 #include <p2p/value.hpp>
@@ -15,14 +16,19 @@ namespace p2p {
 
 class EnrolmentView {
  public:
-  /// Creates a join token. `parameters`: "uses", "ttl_seconds".
+  using Done = std::move_only_function<void(Result<Value>)>;
+
+  /// Creates a join token. `parameters`: "uses", "ttl_seconds", "ephemeral", "replace".
   [[nodiscard]] virtual Result<Value> issue_join_token(const Value& parameters) = 0;
   /// The join tokens, without their secrets.
   [[nodiscard]] virtual Value tokens() const = 0;
   /// not_found when there is no such token.
   [[nodiscard]] virtual Result<void> revoke_token(std::string_view id) = 0;
   /// Exchanges a join token for a certificate and the keys of the cluster. `from`: the machine's address.
-  [[nodiscard]] virtual Result<Value> join(const Value& request, const Endpoint& from) = 0;
+  /// May call `done` inside.
+  virtual void join(const Value& request, const Endpoint& from, Done done) = 0;
+  /// The changes of the inventory that a worker asks for.
+  [[nodiscard]] virtual Result<Value> exchange_inventory(const Caller& node, const Value& request) = 0;
   /// The next certificate of a node that has sent its current one.
   [[nodiscard]] virtual Result<Value> renew(const Caller& node, const Value& request,
                                             const Endpoint& from) = 0;

@@ -12,9 +12,10 @@ constexpr std::string_view probe_query[] = {"verbose", "exclude"};
 constexpr std::string_view node_query[] = {"limit", "cursor", "sort", "fields",  "q",
                                            "node",  "role",   "tag",  "service", "status"};
 constexpr std::string_view node_columns[] = {
-    "node_id",     "address",        "port",         "role",    "capabilities", "last_seen", "metadata",
-    "status",      "state",          "self",         "tags",    "services",     "rtt_ms",    "incarnation",
-    "cpu_percent", "memory_percent", "facts_age_ms", "catalog", "catalog_known"};
+    "node_id",       "address",     "port",         "role",           "capabilities", "last_seen",
+    "metadata",      "status",      "state",        "self",           "tags",         "services",
+    "rtt_ms",        "incarnation", "cpu_percent",  "memory_percent", "facts_age_ms", "catalog",
+    "catalog_known", "hostname",    "in_inventory", "ephemeral"};
 constexpr std::string_view node_texts[] = {"node_id", "address", "services"};
 constexpr std::string_view node_fleeting[] = {"last_seen", "rtt_ms", "facts_age_ms", "cpu_percent",
                                               "memory_percent"};

@@ -74,6 +74,7 @@ ROUTES = [
     ("GET", "/config", "admin"),
     ("GET", "/peer/catalog/{catalog}", "node"),
     ("POST", "/peer/catalog", "node"),
+    ("POST", "/peer/inventory", "node"),
     ("POST", "/admin/nodes/{self}/drain", "operator"),
     ("POST", "/admin/nodes/{self}/resume", "operator"),
     ("DELETE", "/admin/nodes/nobody", "admin"),

@@ -29,6 +29,16 @@ tests:
       - expr: ALERTS{alertname="P2pNodesDead", alertstate="firing"}
         eval_time: 10m
         exp_samples: [{labels: 'ALERTS{alertname="P2pNodesDead", alertstate="firing", job="p2p", severity="warning"}', value: 1}]
+  - name: a missing machine is named once, and not while it reboots
+    interval: 1m
+    input_series:
+      - {series: 'p2p_node_last_seen_timestamp_seconds{job="p2p", instance="a:8001", node_id="db-1"}', values: '60x30'}
+      - {series: 'p2p_node_last_seen_timestamp_seconds{job="p2p", instance="b:8001", node_id="db-1"}', values: '60x30'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="P2pNodeMissing"}', eval_time: 10m, exp_samples: []}
+      - expr: ALERTS{alertname="P2pNodeMissing", alertstate="firing"}
+        eval_time: 25m
+        exp_samples: [{labels: 'ALERTS{alertname="P2pNodeMissing", alertstate="firing", job="p2p", node_id="db-1", severity="warning"}', value: 1}]
   - name: only failures that are not the caller's fault count
     interval: 1m
     input_series:

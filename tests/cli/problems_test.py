@@ -1,6 +1,8 @@
 """What is wrong on one node is told by every node: GET /cluster/problems, and `status`, `services` and `doctor`."""
 
+import os
 import resource
+import signal
 
 from session import main, run  # first: it finds the modules of tests/api
 from cluster_kit import QUICK, ClusterCase
@@ -91,6 +93,30 @@ class Problems(ClusterCase):
             self.assertIn("audit", [row["kind"] for row in response.json["problems"]], response.json)
         finally:
             resource.prlimit(self.second.pid, resource.RLIMIT_FSIZE, (soft, hard))
+
+    def test_a_refused_configuration_is_a_problem_until_the_file_is_corrected(self):
+        file = self.folders.path / "third.toml"
+        file.write_text("")
+        file.chmod(0o644)
+        third = self.worker(self.first, args=["--config", file])
+        self.wait_all_see([self.first, self.second, third])
+        # The second one is valid TOML with valid values, which only the start of a node used to refuse.
+        for text in ("[node\n", '[gossip]\nfailure_timeout = "1s"\nprobe_timeout = "10s"\n'):
+            file.write_text(text)
+            os.kill(third.pid, signal.SIGHUP)
+            self.assertEqual(self.until_problem(lambda row: row["kind"] == "config")["nodes"], [third.id])
+            for node, command in ((self.first, "status"), (self.first, "doctor"), (third, "doctor")):
+                self.assertIn(f"on {third.id}: the configuration was refused", self.cli(node, command).out)
+            file.write_text("")
+            until(lambda: self.problems(self.first) == [], third.log)
+
+    def test_a_node_that_has_left_is_a_problem_until_it_is_forgotten(self):
+        self.second.stop()
+        until(lambda: f"node {self.second.id} has left, last seen" in self.cli(self.first, "status").out, self.first.log)
+        row = self.rows(self.first)[self.second.id]
+        self.assertEqual((row["in_inventory"], row["hostname"]), (True, os.uname().nodename))
+        self.cli(self.first, "forget", self.second.id)
+        until(lambda: "problem" not in self.cli(self.first, "status").out, self.first.log)
 
     def test_a_drained_node_still_tells_its_problems_and_its_log(self):
         self.assertEqual(self.first.post(f"/admin/nodes/{self.second.id}/drain", role="operator").status, 200)

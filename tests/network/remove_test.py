@@ -32,8 +32,9 @@ class Removing(NetworkCase):
         with cluster("web1", "web2", "web3") as net:
             first, second, third = (net[name] for name in ("web1", "web2", "web3"))
             third.stop()
-            first.json("forget", "web2", "--remove")
-            first.run("keys", "rotate", "jwt")
+            for words in (("forget", "web2", "--remove"), ("keys", "rotate", "jwt")):
+                ran = first.ran(*words)
+                self.assertEqual((ran.returncode, "out of reach: web3 " in ran.stdout), (7, True), ran)
             second.stop()
             third.start("worker")
             for machine in (first, third):

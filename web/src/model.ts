@@ -11,6 +11,9 @@ export interface Node {
   degraded?: string;
   self: boolean;
   last_seen: string;
+  hostname?: string | null;
+  in_inventory?: boolean;
+  ephemeral?: boolean;
   metadata: { started_at?: string; version?: string };
   tags: Record<string, string>;
   services: string[];

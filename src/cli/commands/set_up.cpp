@@ -98,9 +98,15 @@ constexpr std::string_view show_examples[] = {"p2p_admin token show ~/.prod-toke
                                               "p2p_admin token issue -q | p2p_admin token show -"};
 constexpr Option join_token_options[] = {
     {.names = "--uses", .value = "N", .purpose = "how many machines may join with it", .default_value = "1"},
-    {.names = "--ttl", .value = "DUR", .purpose = "how long it is valid", .default_value = "1h"}};
-constexpr std::string_view join_token_examples[] = {"p2p_admin token join",
-                                                    "p2p_admin token join --uses 40 --ttl 24h"};
+    {.names = "--ttl", .value = "DUR", .purpose = "how long it is valid", .default_value = "1h"},
+    {.names = "--ephemeral", .purpose = "for autoscaled machines: they leave the inventory by themselves"},
+    {.names = "--replace",
+     .value = "NODE",
+     .purpose = "the machine takes this name and revokes its old certificate",
+     .value_kind = ValueKind::node}};
+constexpr std::string_view join_token_examples[] = {
+    "p2p_admin token join", "p2p_admin token join --uses 40 --ttl 24h",
+    "p2p_admin token join --ephemeral --uses 500 --ttl 720h", "p2p_admin token join --replace web-1"};
 constexpr Argument revoked_token[] = {
     {.name = "ID",
      .purpose = "id of a join token, access token or API key, or all of its text; -: stdin",
@@ -227,7 +233,8 @@ constexpr Command user_verbs[] = {
      .arguments = known_user,
      .option_sets = changing_access,
      .examples = user_rm_examples,
-     .description = "Exit 7 when a node was out of reach; it will know when it returns.\n"},
+     .description =
+         "Exits with status 7 if a machine is off or unreachable. It gets the change when it returns.\n"},
 };
 
 constexpr std::string_view ca_examples[] = {"p2p_admin ca > ca.pem", "p2p_admin ca --context prod"};

@@ -21,29 +21,34 @@ struct Finding {
   std::string condition;  ///< "dead"; empty: another version
   std::string details;
   std::vector<std::string> nodes;
+  std::vector<std::string> last_seen{};  ///< of each node: ", last seen 3h ago", or empty
 };
 
 void add_finding(std::vector<Finding>& findings, const std::string& node, const std::string& condition,
-                 const std::string& details) {
+                 const std::string& details, std::string last_seen = {}) {
   const auto same = std::ranges::find_if(findings, [&](const Finding& finding) {
     return finding.condition == condition && finding.details == details;
   });
-  (same == findings.end() ? findings.emplace_back(Finding{condition, details, {}}) : *same)
-      .nodes.push_back(node);
+  Finding& finding = same == findings.end() ? findings.emplace_back(Finding{condition, details, {}}) : *same;
+  finding.nodes.push_back(node);
+  finding.last_seen.push_back(std::move(last_seen));
 }
 
 void report_finding(const Finding& finding, std::size_t max_names, DoctorReport& report) {
-  const auto& [condition, details, nodes] = finding;
+  const auto& [condition, details, nodes, last_seen] = finding;
   if (nodes.size() > names_on_screen)
     return report.warn(
         "cluster",
-        fmt::format("{} nodes {}{}: {}", nodes.size(), condition.empty() ? "run " : "are " + condition,
-                    details, names_text(nodes, max_names)),
+        fmt::format("{} nodes {}{}: {}", nodes.size(),
+                    condition.empty() ? "run " : condition_phrase(condition, true), details,
+                    names_text(nodes, max_names)),
         condition.empty() ? "p2p_admin nodes -o wide" : "p2p_admin nodes --status " + condition);
-  for (const std::string& node : nodes)
-    report.warn("cluster", node + (condition.empty() ? " runs " : " is " + condition) + details,
-                condition == "dead" ? "start it again, or remove it: p2p_admin forget " + node
-                                    : "p2p_admin nodes " + node);
+  const bool is_off = condition == "dead" || condition == "left";
+  for (std::size_t i = 0; i < nodes.size(); ++i)
+    report.warn("cluster",
+                nodes[i] + ' ' + (condition.empty() ? "runs " : condition_phrase(condition, false)) +
+                    details + last_seen[i],
+                (is_off ? "start it again, or remove it: p2p_admin forget " : "p2p_admin nodes ") + nodes[i]);
 }
 
 /// What the other nodes report about themselves. The connected one has been checked more closely.
@@ -75,14 +80,17 @@ void report_members(const Value& nodes, const Value& status, DoctorReport& repor
                 "check the network between this machine and the others; gossip needs UDP and TCP on each "
                 "node's port");
   }
+  const WallTime now = parse_wall_time(text_of(status, "timestamp")).value_or(WallTime());  // of the node
   std::vector<Finding> findings;
   for (const Value& node : nodes["nodes"].as_array()) {
     const std::string id = text_of(node, "node_id"), state = text_of(node, "status");
-    if (state == "left") continue;
+    if (is_off_as_expected(node)) continue;
     const std::string version = text_of(node["metadata"], "version");
     if (state == "alive") ++living;
     if (state != "alive")
-      add_finding(findings, id, state, {});
+      add_finding(
+          findings, id, state, {},
+          node["last_seen"].is_string() ? ", last seen " + cell_text(Cell::ago, node["last_seen"], now) : "");
     else if (text_of(node, "state") == "degraded")
       add_finding(findings, id, "degraded", ": " + text_of(node, "degraded"));
     else if (!version.empty() && version != own_version)

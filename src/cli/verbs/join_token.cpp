@@ -48,6 +48,17 @@ Result<Value> revocation(const Invocation& args) {
   return id ? Result<Value>(Value{{"id", *id}}) : fail(id.error());
 }
 
+/// A coordinator of an earlier release ignores these options and issues an ordinary token.
+Result<void> check_terms(P2PClient& client, const Value& request, const Value& issued) {
+  for (const char* option : {"ephemeral", "replace"}) {
+    if (request[option] == issued[option]) continue;
+    (void)client.remove("/admin/join-tokens/" + cell_text(issued["id"]));  // nobody has seen its secret
+    return fail(Errc::unavailable,
+                fmt::format("--{}: the coordinator does not support it; upgrade it first", option));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
@@ -58,18 +69,21 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
-  const Result<Value> issued =
-      client.post("/admin/join-tokens",
-                  Value{{"uses", *uses}, {"ttl_seconds", std::max<std::int64_t>(1, ttl->count() / 1000)}});
+  Value request{{"uses", *uses}, {"ttl_seconds", std::max<std::int64_t>(1, ttl->count() / 1000)}};
+  if (args.has("ephemeral")) request.set("ephemeral", true);
+  if (args.has("replace")) request.set("replace", args.text("replace"));
+  const Result<Value> issued = client.post("/admin/join-tokens", request);
   if (!issued) return fail(issued.error());
+  if (auto understood = check_terms(client, request, *issued); !understood) return fail(understood.error());
   if (is_machine_readable(cli.output)) {
     print_document(cli.terminal, cli.output, *issued);
     return 0;
   }
   cli.terminal.out((*issued)["token"].as_string() + '\n');
   cli.terminal.note(
-      fmt::format("for {} machine{}, within {}:  p2p_admin worker --coord {} --join-token TOKEN\n", *uses,
-                  *uses == 1 ? "" : "s", rounded_text(*ttl), coordinator_address(client)));
+      fmt::format("for {} machine{}, within {}:  p2p_admin worker --coord {} --join-token TOKEN{}\n", *uses,
+                  *uses == 1 ? "" : "s", rounded_text(*ttl), coordinator_address(client),
+                  args.has("replace") ? " --node-id " + args.text("replace") : ""));
   return 0;
 }
 

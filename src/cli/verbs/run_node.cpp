@@ -70,13 +70,17 @@ Result<int> run_node(const Invocation& args, CliContext& cli) {
   if (!config && config.error().detail()["usage"] == Value(true)) return fail(config.error());
   if (!config) return print_refusal(cli, config.error());
   if (auto joined = join_if_ordered(*std::move(join_token), *config, cli); !joined)
-    return fail(joined.error());
+    return joined.error().detail()["refused"] == Value(true) ? Result<int>(print_refusal(cli, joined.error()))
+                                                             : fail(joined.error());
   std::ranges::move(warnings, std::back_inserter(config->warnings));
   const std::string state_dir = config->state_dir;
   const auto reload_sources = std::make_shared<const ConfigSources>(*std::move(sources));
-  const auto read_again = [reload_sources, network = NetworkSettings(*config)] {
+  const auto read_again = [reload_sources, network = NetworkSettings(*config)]() -> Result<Config> {
     Result<Config> changed = reload_sources->read();
-    if (changed) network.complete(*changed);
+    if (!changed) return changed;
+    if (auto checked = P2PAdminSystem::check(*changed); !checked)  // as the next start would
+      return fail(std::move(checked.error()));
+    network.complete(*changed);
     return changed;
   };
   P2PAdminSystem system(*std::move(config), read_again);

@@ -56,6 +56,8 @@ Result<int> add_user(const Invocation& args, CliContext& cli) {
   }
   const std::string who =
       fmt::format("{}, role {}", cell_text((*issued)["name"]), cell_text((*issued)["role"]));
+  if ((*issued)["unreachable"].size() > 0)
+    cli.terminal.err(cell_text((*issued)["name"]) + " was added" + confirmation_text(*issued) + '\n');
   if (args.has("api-key")) {
     cli.terminal.out(cell_text((*issued)["api_key"]) + '\n');
     cli.terminal.note(fmt::format("API key of {}; {}; it is not shown again\n", who, validity_text(*issued)));

@@ -65,12 +65,6 @@ gossip::SerfConfig make_serf_config(const GossipSettings& settings) {
 
 }  // namespace
 
-gossip::Tags with_node_tags(gossip::Tags tags, std::string_view degraded_reasons, bool draining) {
-  if (!degraded_reasons.empty()) tags["deg"] = degraded_reasons;
-  if (draining) tags["drain"] = "1";
-  return tags;
-}
-
 GossipLoop::GossipLoop(GossipDependencies dependencies, Loop& loop, GossipSettings settings,
                        gossip::Keyring keys, std::unique_ptr<UdpSocket> udp)
     : dependencies_(dependencies),

@@ -38,10 +38,6 @@ struct GossipDependencies {
 /// The tag `inst` in encoded tags: which start of a node it is; empty when there is none.
 [[nodiscard]] std::string instance_of(std::string_view meta);
 
-/// `tags` with those that the driver itself sets. `degraded_reasons`: empty when healthy.
-[[nodiscard]] gossip::Tags with_node_tags(gossip::Tags tags, std::string_view degraded_reasons,
-                                          bool draining);
-
 class GossipLoop final : private StreamListener {
  public:
   GossipLoop(GossipDependencies dependencies, Loop& loop, GossipSettings settings, gossip::Keyring keys,

@@ -1,7 +1,5 @@
 #include "node/impl/parts.hpp"
 
-#include <array>
-
 #include <signal.h>
 #include <system/cgroup_limits.hpp>
 #include <unistd.h>
@@ -14,6 +12,7 @@
 #include "node/system_settings.hpp"
 #include "node/token_keys.hpp"
 #include "node/version.hpp"
+#include "state/machine_traits.hpp"
 #include "state/node_id.hpp"
 
 extern const p2p::PluginEntry p2p_builtin_system;
@@ -28,11 +27,6 @@ constexpr std::string_view gossip_first_bytes{"\x00\x06\x08\x09\x0a\xf4", 6};
 constexpr std::chrono::seconds reload_margin{60};
 // added to the drain timeout: what the watchdog needs at most to leave the cluster and to write the audit log
 constexpr std::chrono::seconds stop_margin{10};
-
-std::string host_name() {
-  std::array<char, 256> name{};  // the last byte stays 0
-  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
-}
 
 ServiceAction action_of(ServiceCommand command) {
   switch (command) {
@@ -116,7 +110,7 @@ void P2PAdminSystem::Parts::make_call_path(const Config& config, const std::stri
   rpc.emplace(*runner, &*audit, RPCMethods::Limits{});
   rpc->set_traces(&traces.front());
   records.emplace(OwnRecords::Sources{log.ring(), *audit, traces, [this] { return node->own_load(); }, clock,
-                                      [this] { return node->own_problems(); }},
+                                      [this] { return node->own_problems(live.refusal()); }},
                   node_id);
 }
 
@@ -237,8 +231,8 @@ void P2PAdminSystem::Parts::offer_builtin() {
 
 void P2PAdminSystem::Parts::make_api(const Config& config, const std::string& node_id,
                                      const std::string& cluster_id) {
-  NodeFacts facts{node_id, config.role,  cluster_id, std::string(product_version),
-                  listen,  clock.wall(), clock.now()};
+  NodeFacts facts{node_id, config.role,  cluster_id,  std::string(product_version),
+                  listen,  clock.wall(), clock.now(), host_name()};
   node.emplace(std::move(facts), loop, *services, methods, calls, cells, *audit, log, counters,
                live.current());
   node->set_cache(*results);
@@ -262,7 +256,7 @@ void P2PAdminSystem::Parts::make_api(const Config& config, const std::string& no
       });
   make_node_commands();
   make_reachability();
-  if (tls) node->set_network(*tls, enrolment ? &*enrolment : nullptr);
+  if (tls) node->set_network(*tls, enrolment ? &*enrolment : nullptr, *inventory);
   layer.emplace(api_settings(config), *rpc, *runner, *authenticator, *node, log, clock, random);
   node->add_loop(server, *layer, pulse, traces.front());
   handler.set(*layer);
@@ -275,9 +269,9 @@ void P2PAdminSystem::Parts::make_node_commands() {
   functions.row_of = [this](const ClusterMember& member) { return node->row_of(member); };
   functions.running = [this] { return node->running_calls(); };
   functions.set_drained = [this](bool drained) { drain(drained); };
-  functions.view = [this] { return cluster->view(); };
+  functions.view = [this] { return fleet(); };
   functions.forget = [this](std::string id, NodeCommands::Forgotten done) {
-    cluster->forget(std::move(id), std::move(done));
+    forget_machine(std::move(id), std::move(done));
   };
   functions.send_request = [this](PeerHttpRequest request, PeerHttpClient::Done done) {
     cluster->peer_client().send(std::move(request), std::move(done));
@@ -318,6 +312,7 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, ClusterKe
                                         peer_audience(request.node, request.instance), clock.wall());
   };
   hooks.changed = [this](const ClusterViewPtr& view, const std::vector<gossip::MemberEvent>& events) {
+    update_inventory(events);
     node_events->cluster_changed(view, events);
     if (view->joined) check_own_address();
     report_other_secrets(*view);
@@ -335,6 +330,7 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, ClusterKe
     links->update_health(
         [this, &view](std::string_view id, std::string_view inst) { return peer_health(*view, id, inst); });
   };
+  if (inventory) hooks.fleet = [this] { return fleet(); };
   hooks.moved = [this](const std::string& id) { links->address_changed(id); };
   hooks.verify = [this](const std::string& expected_id, std::string_view proof, std::string_view token) {
     return check_proof(expected_id, proof, token);

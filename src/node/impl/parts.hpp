@@ -5,6 +5,7 @@
 //   parts_network.cpp  the mode in which other machines reach the node
 //   parts_certificates.cpp, parts_reachability.cpp  its certificates, and whether it is reached
 //   parts_access.cpp   who has access to it then
+//   parts_inventory.cpp  which machines belong to its cluster then
 //   parts_deployments.cpp  which services it is to run, and what the others run
 //   parts_deploy.cpp   services that are deployed to it
 //   parts_live.cpp   what happens while the node runs: changed settings, phases, drain
@@ -42,6 +43,7 @@
 #include "node/deployments.hpp"
 #include "node/enrolment.hpp"
 #include "node/invalidation_sender.hpp"
+#include "node/inventory_sync.hpp"
 #include "node/live_config.hpp"
 #include "node/loop_pulse.hpp"
 #include "node/node_audit.hpp"
@@ -128,6 +130,7 @@ struct P2PAdminSystem::Parts {
   bool is_networked = false, is_first_network_start = false;  // network mode
   std::optional<NodeTls> tls;                                 // only in network mode
   std::optional<CertificateFiles> certificate_files;          // likewise
+  std::optional<InventorySync> inventory;                     // likewise
   std::optional<Enrolment> enrolment;                         // only on its coordinator
   std::unique_ptr<AccessStore> access_store;                  // the next three as `tls`
   std::optional<AccessSync> access_sync;
@@ -221,6 +224,10 @@ struct P2PAdminSystem::Parts {
   [[nodiscard]] Result<void> begin_network_mode();
   [[nodiscard]] Result<void> choose_mode(const Config& config);
   [[nodiscard]] Result<void> make_network(const Config& config, const ClusterKeys& cluster_keys);
+  [[nodiscard]] Result<void> open_inventory(const Config& config, const std::string& cluster_id);
+  [[nodiscard]] ClusterViewPtr fleet() const;
+  void update_inventory(const std::vector<gossip::MemberEvent>& events);
+  void forget_machine(std::string id, NodeCommands::Forgotten done);
   [[nodiscard]] Result<void> open_access_table();
   void make_access(const Config& config);
   void start_access();

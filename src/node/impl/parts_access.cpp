@@ -48,7 +48,7 @@ void P2PAdminSystem::Parts::make_access(const Config& config) {
   hooks.accept = [this](std::string_view document, bool also_equal) {
     return accept_access_table(document, also_equal);
   };
-  hooks.view = [this] { return cluster->view(); };
+  hooks.view = [this] { return fleet(); };
   hooks.send = [this](PeerHttpRequest request, PeerHttpClient::Done done) {
     cluster->peer_client().send(std::move(request), std::move(done));
   };
@@ -70,7 +70,9 @@ void P2PAdminSystem::Parts::make_access(const Config& config) {
       .accept = [this](std::string_view document) { return accept_access_table(document, false); },
       .signing_key = [this] { return authenticator->keys().public_key(); },
       .use_signing_key = [this](Secret seed) { return use_signing_key(std::move(seed)); },
-      .forget_node = [this](const std::string& id) { cluster->forget(id, [](const Result<void>&) {}); }});
+      .forget_node = [this](const std::string& id) { cluster->forget(id, [](const Result<void>&) {}); },
+      .drop_machine =
+          [this](const std::string& id) { return inventory->drop(id, Machine::State::removed); }});
   node->set_access(*access_control, [this](std::string_view id, WallTime issued) {
     return access_store->table()->is_removed(id, issued);
   });

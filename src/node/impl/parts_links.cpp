@@ -59,7 +59,7 @@ void P2PAdminSystem::Parts::make_links(const Config& config) {
   hooks.suspect_node = [this](const std::string& id) { cluster->probe_soon(id); };
   const std::string& self = node->facts().node_id;
   links.emplace(loop, PeerLink::Identity{self, std::string(product_version)}, *rpc, log, std::move(hooks));
-  LoadBalancer::Sources sources{[this] { return cluster->view(); }, [this] { return cluster->catalogue(); },
+  LoadBalancer::Sources sources{[this] { return fleet(); }, [this] { return cluster->catalogue(); },
                                 LocalNode{self, config.role, &tags}};
   load_balancer.emplace(std::move(sources), clock, random.next());
   router.emplace(CallRouter::Parts{loop,

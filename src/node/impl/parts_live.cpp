@@ -201,6 +201,8 @@ void P2PAdminSystem::Parts::tell_systemd_when_ready() {
 void P2PAdminSystem::Parts::tick() {
   log.tick();
   node->tick();
+  live.tick();
+  if (inventory) inventory->tick();
   if (deployments && !stopping) deployments->tick();
   notify_systemd(live.current().notify_socket, "WATCHDOG=1");
   tell_systemd_when_ready();

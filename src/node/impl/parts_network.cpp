@@ -1,14 +1,13 @@
 // Network mode: other machines reach this node, over TLS. It holds for the whole state directory, from the first
 // start of a coordinator that listens on another address than loopback, or from joining on.
 #include <algorithm>
-#include <array>
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include "net/host_port.hpp"
 #include "node/impl/parts.hpp"
 #include "node/listening.hpp"
+#include "state/machine_traits.hpp"
 #include "state/network_files.hpp"
 #include "state/saved_start.hpp"
 
@@ -55,11 +54,8 @@ std::vector<std::string> own_host_names(const Config& config, const Endpoint& li
   std::vector<std::string> hosts{"localhost", "127.0.0.1", "::1"};
   if (const Result<Endpoint> advertised = advertised_address(config, listen))
     hosts.push_back(advertised->address_text());
-  std::array<char, 256> machine{};
-  const bool has_name = ::gethostname(machine.data(), machine.size() - 1) == 0;
   const Result<HostPort> advertised = split_host_port(config.advertise, listen.port);
-  for (const std::string& name :
-       {advertised ? advertised->host : "", std::string(has_name ? machine.data() : "")})
+  for (const std::string& name : {advertised ? advertised->host : "", host_name()})
     if (!name.empty() && is_dns_name(name) && std::ranges::find(hosts, name) == hosts.end())
       hosts.push_back(name);
   return hosts;
@@ -106,20 +102,29 @@ Result<void> P2PAdminSystem::Parts::make_network(const Config& config, const Clu
   if (!made) return fail(std::move(made.error()));
   tls.emplace(*std::move(made));
   server.require_tls(tls->server());
+  if (auto opened = open_inventory(config, cluster_keys.cluster_id); !opened) return opened;
   if (config.role == "coordinator") {
     Result<CaFiles> files = read_ca(*state);
     if (!files) return fail(std::move(files.error()));
     Result<ClusterCa> ca = ClusterCa::load(std::move(files->certificate), *std::move(files->private_key));
     if (!ca) return fail(std::move(ca.error()));
-    Result<Enrolment> opened =
-        Enrolment::open(*std::move(ca), {*state, clock, random, cluster_keys.cluster_id,
-                                         [this] { return access_store->document(); },
-                                         [this](const std::string& id) {
-                                           const ClusterViewPtr view = cluster->view();
-                                           const ClusterMember* member = view->find(id);
-                                           return member != nullptr && member->status != MemberStatus::dead &&
-                                                  member->status != MemberStatus::left;
-                                         }});
+    Result<Enrolment> opened = Enrolment::open(
+        *std::move(ca),
+        {.state = *state,
+         .clock = clock,
+         .random = random,
+         .cluster_id = cluster_keys.cluster_id,
+         .access_document = [this] { return access_store->document(); },
+         .is_member =
+             [this](const std::string& id) {
+               const ClusterViewPtr view = cluster->view();
+               const ClusterMember* member = view->find(id);
+               return member != nullptr && member->is_living();
+             },
+         .inventory = &*inventory,
+         .access_table = [this] { return access_store->table(); },
+         .revoke = [this](const std::string& id,
+                          AccessView::Done done) { access_control->revoke_node(id, std::move(done)); }});
     if (!opened) return fail(std::move(opened.error()));
     enrolment.emplace(*std::move(opened));
   }

@@ -20,13 +20,13 @@ import { stateOf } from './nodes.tsx';
 const t = texts({
   en: {
     all: 'All nodes', drain: 'Drain', resume: 'Resume', forget: 'Forget', drainEffect: 'The node finishes running calls and takes no new ones until it is resumed.',
-    resumeEffect: 'The node takes calls again.', forgetEffect: 'The record of the dead node is deleted. If the node comes back, it appears again.',
+    resumeEffect: 'The node takes calls again.', forgetEffect: 'The machine is removed from the inventory and its name is free again. If it comes back, it appears again.',
     usage: 'CPU and memory', cpu: 'CPU', memory: 'memory', traffic: 'Calls and their duration', calls: 'calls', errors: 'errors', slow: '95th percentile', services: 'Services',
     address: 'Address', role: 'Role', version: 'Version', started: 'Started', seen: 'Last seen', tags: 'Tags', problem: 'Problem', logs: 'Its log', reach: 'Can the nodes reach each other?', about: 'About this node',
   },
   ru: {
     all: 'Все узлы', drain: 'Вывести', resume: 'Вернуть', forget: 'Забыть', drainEffect: 'Узел закончит текущие вызовы и не примет новых, пока его не вернут.',
-    resumeEffect: 'Узел снова принимает вызовы.', forgetEffect: 'Запись о мёртвом узле удаляется. Если он вернётся, то появится снова.',
+    resumeEffect: 'Узел снова принимает вызовы.', forgetEffect: 'Узел удаляется из списка машин, его имя освобождается. Если он вернётся, то появится снова.',
     usage: 'ЦП и память', cpu: 'ЦП', memory: 'память', traffic: 'Вызовы и их длительность', calls: 'вызовы', errors: 'ошибки', slow: '95-й процентиль', services: 'Сервисы',
     address: 'Адрес', role: 'Роль', version: 'Версия', started: 'Запущен', seen: 'Последний ответ', tags: 'Теги', problem: 'Проблема', logs: 'Его лог', reach: 'Видят ли узлы друг друга?', about: 'Об этом узле',
   },

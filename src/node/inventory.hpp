@@ -1,0 +1,110 @@
+// Inventory: the machines that belong to a cluster in network mode, whether they run or not. A machine enters when it
+// first comes online and stays until it is forgotten.
+//
+// The coordinator changes it (`observe`, `enrol`, `drop`, ...), and each change gives the entry the next revision. Workers
+// hold a copy and `merge` the entries after the last revision they have seen. A forgotten machine keeps an entry, so that
+// workers learn of it. InventorySync stores and exchanges it; docs/adr/0028-an-inventory-of-machines.md has the reasons.
+//
+// Threads: one at a time. No I/O.
+// Limits:  `max_*` below.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <p2p/value.hpp>
+
+#include "base/clock.hpp"
+#include "base/result.hpp"
+#include "cluster/cluster_view.hpp"
+
+namespace p2p {
+
+struct Machine {
+  /// `joining`: it has a certificate and has not been online with it yet. `removed`: its certificate is revoked.
+  enum class State : std::uint8_t { joining, online, dead, left, forgotten, removed };
+
+  std::string name;
+  std::string hostname{};  ///< empty: unknown
+  Endpoint endpoint{};
+  gossip::Tags tags{};  ///< the operator's, and those that describe the node: role, version, services
+  State state = State::joining;
+  bool is_ephemeral = false;
+  WallTime last_seen{};  ///< zero: never
+  std::uint64_t revision = 0;
+
+  [[nodiscard]] bool is_dropped() const noexcept {
+    return state == State::forgotten || state == State::removed;
+  }
+  /// Whether it is missing when it does not run.
+  [[nodiscard]] bool is_expected() const noexcept {
+    return !is_dropped() && !is_ephemeral && last_seen != WallTime();
+  }
+
+  [[nodiscard]] Value document() const;
+  /// invalid_params when it is damaged or over a limit.
+  [[nodiscard]] static Result<Machine> read(const Value& document);
+};
+
+class Inventory {
+ public:
+  static constexpr std::size_t max_machines =
+      20'000;  ///< entries; about 300 bytes each, written at every change
+  static constexpr std::size_t max_dropped = 2'000;  ///< a worker that has missed more gets all entries again
+  static constexpr std::size_t max_text = 4096;      ///< bytes of a tag; the list of services is the longest
+  /// How long an ephemeral machine keeps its entry after it has left, died, or joined without coming online.
+  static constexpr std::chrono::seconds grace_left{2}, grace_dead{60}, grace_joining{600};
+
+  /// The names of all services of a member, separated by commas; nothing when they are not known at the moment.
+  using ServicesOf = std::function<std::optional<std::string>(const ClusterMember&)>;
+
+  [[nodiscard]] const Machine* find(std::string_view name) const;
+  [[nodiscard]] std::uint64_t revision() const noexcept { return revision_; }
+  [[nodiscard]] bool is_full() const noexcept { return machines_.size() >= max_machines; }
+  /// The members of `view` with what the inventory knows of them, and the expected machines that gossip does not know.
+  [[nodiscard]] ClusterView complete(const ClusterView& view, Instant now, WallTime wall) const;
+  /// Notes that the live members were seen. This is not a change that workers need.
+  void touch(const ClusterView& view, WallTime wall);
+
+  // On the coordinator.
+
+  /// Enters new members and updates the others. True when a machine has become expected.
+  bool observe(const ClusterView& view, const ServicesOf& services_of, WallTime wall);
+  /// Reserves the name for a machine that gets a certificate. A machine that it replaces stays expected.
+  [[nodiscard]] Result<void> enrol(Machine joining);
+  /// `state`: forgotten or removed.
+  void drop(const std::string& name, Machine::State state);
+  /// Forgets the ephemeral machines that have been away for long enough, and returns their names.
+  [[nodiscard]] std::vector<std::string> expire_ephemeral(Instant now);
+  void set_hostname(std::string_view name, const std::string& hostname);
+  /// Takes back an entry that this coordinator has lost by a restore, unless it has one of this name.
+  void recover(Machine machine);
+  /// The entries after revision `since`; all of them if that is 0 or too old. For `merge`.
+  [[nodiscard]] Value changes(std::uint64_t since) const;
+
+  // On a worker, and for the file.
+
+  /// Takes over the result of `changes`. Returns the names of machines that the coordinator has lost; they are kept. An
+  /// invalid document changes nothing.
+  [[nodiscard]] Result<std::vector<std::string>> merge(const Value& changes);
+
+ private:
+  void store(Machine machine);
+  void drop_oldest();
+
+  std::map<std::string, Machine, std::less<>> machines_;
+  std::uint64_t revision_ = 0;
+  std::uint64_t horizon_ = 0;                  // entries of dropped machines up to this revision are deleted
+  std::map<std::string, Instant> away_since_;  // of ephemeral machines
+};
+
+/// 1 to 253 printable ASCII characters.
+[[nodiscard]] bool is_host_name(std::string_view text) noexcept;
+
+}  // namespace p2p

@@ -1,0 +1,27 @@
+// Errors of changes to the cluster that say what was and was not done.
+//
+// Threads: any.
+#pragma once
+
+#include <string>
+
+#include "base/result.hpp"
+#include "base/transient_error.hpp"
+
+namespace p2p {
+
+/// The error of a later step of a change. `outcome`: what is done, what is not, and what to do.
+[[nodiscard]] inline Error partly_done(const Error& error, const std::string& outcome) {
+  return Error(error.code(), error.message() + "; " + outcome, error.detail()).with("partly_done", true);
+}
+
+/// Adds to the error about a full disk that nothing was changed, unless it is `partly_done`.
+[[nodiscard]] inline Result<Value> with_change_outcome(Result<Value> result) {
+  if (result || !names_full_disk(result.error().message()) ||
+      result.error().detail()["partly_done"] == Value(true))
+    return result;
+  return fail(result.error().code(), result.error().message() + "; nothing was changed",
+              result.error().detail());
+}
+
+}  // namespace p2p

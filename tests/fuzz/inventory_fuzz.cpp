@@ -1,0 +1,17 @@
+// An inventory from a file or another node: whatever is accepted can be written and is then read as the same.
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+#include <string_view>
+
+#include "base/json.hpp"
+#include "node/inventory.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const auto document = p2p::json::parse(std::string_view(reinterpret_cast<const char*>(data), size));
+  p2p::Inventory first, second;
+  if (!document || !first.merge(*document)) return 0;
+  (void)first.complete({}, {}, {});
+  if (!second.merge(first.changes(0)) || second.changes(0) != first.changes(0)) std::abort();
+  return 0;
+}

@@ -1,0 +1,72 @@
+"""Joins and changes of access on a full disk: they say so, say what was done, and leave no partial files."""
+
+import contextlib
+import errno
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+from machines import Machines, NetworkCase, done
+from wire import until
+
+DISK_FULL = "disk full (No space left on device)"
+
+
+@contextlib.contextmanager
+def filled(machine):
+    """The disk of its state directory has no room within the block."""
+    ballast = machine.state.parent / "ballast"
+    try:
+        ballast.write_bytes(bytes(16 << 20))
+    except OSError as error:
+        assert error.errno == errno.ENOSPC, error
+    try:
+        yield
+    finally:
+        ballast.unlink()
+
+
+class FullDisk(NetworkCase):
+    def setUp(self):
+        net = self.enterContext(Machines("hub", "web"))
+        self.hub, self.web = net["hub"], net["web"]
+        for machine in (self.hub, self.web):
+            disk = machine.state.parent
+            disk.mkdir(parents=True)
+            done("mount", "-t", "tmpfs", "-o", f"size=8m,mode=700,uid={machine.user}", "tmpfs", disk)
+            self.addCleanup(done, "umount", "--lazy", disk)
+        self.hub.start("coordinator", "--listen", "0.0.0.0", "--node-id", "hub")
+        self.join = "worker", "--coord", self.hub.at, "--join-token", self.hub.run("token", "join", "-q").strip()
+
+    def refused(self, machine, words, outcome):
+        ran = machine.ran(*words)
+        self.assertNotEqual(ran.returncode, 0, ran)
+        self.assertIn(DISK_FULL, ran.stderr, words)
+        self.assertIn(outcome, ran.stderr, words)
+        for one in (self.hub, self.web):
+            self.assertEqual([*one.state.rglob("*.new"), *one.state.rglob("unfinished.json")], [])
+
+    def test_the_coordinator_changes_nothing(self):
+        self.hub.run("user", "add", "eve")
+        with filled(self.hub):
+            for words in (("user", "add", "zoe"), ("user", "rm", "eve"), ("token", "join"), ("keys", "rotate", "gossip")):
+                self.refused(self.hub, words, "nothing was changed")
+            self.refused(self.web, self.join, "nothing was changed")
+        self.hub.stop()
+        self.hub.start("coordinator")
+        self.assertEqual(self.hub.run("user", "ls", "-o", "name"), "eve\n")
+        self.web.start(*self.join)
+        self.hub.wait_nodes("hub", "web")
+
+    def test_a_joining_machine_keeps_its_token(self):
+        with filled(self.web):
+            self.refused(self.web, self.join, "the join token is still valid")
+        self.web.start(*self.join)
+        self.hub.wait_nodes("hub", "web")
+        with filled(self.web):
+            self.assertIn("out of reach: web", self.hub.ran("keys", "rotate", "jwt").stdout)
+        until(lambda: "problem" not in self.hub.run("status"), self.web.text, 30)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
