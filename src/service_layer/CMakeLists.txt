@@ -1,5 +1,5 @@
 p2p_folder(service_layer
-  HEADERS access_view.hpp login_guard.hpp broadcasts.hpp catalogue_query.hpp cross_origin.hpp response_format.hpp api_context.hpp enrolment_view.hpp
+  HEADERS access_view.hpp change_outcome.hpp login_guard.hpp broadcasts.hpp catalogue_query.hpp cross_origin.hpp response_format.hpp api_context.hpp enrolment_view.hpp
     envelope.hpp event_follow.hpp event_query.hpp followed_stream.hpp gzip.hpp idempotency.hpp list_query.hpp live_events.hpp log_follow.hpp log_query.hpp
     node_filter.hpp node_view.hpp page_files.hpp offered_rows.hpp p2p_service_layer.hpp forwarded_command.hpp problem.hpp query.hpp request.hpp
     request_rate.hpp route.hpp rpc_exchange.hpp side_loop_handler.hpp trace_rows.hpp load_samples.hpp local_rows.hpp openapi_document.hpp

@@ -148,7 +148,7 @@ std::string_view kind_of(const Request& request, const Error& error) {
 
 Error cannot_record(const ApiContext& api, std::string_view consequence) {
   return Error(Errc::audit_unavailable,
-               fmt::format("audit log: it cannot be written ({}), so {}; see GET /readyz",
+               fmt::format("audit log: it cannot be written: {}, so {}; see GET /readyz",
                            api.node.recording_problem(), consequence));
 }
 
@@ -168,7 +168,7 @@ void respond_when_recorded(ApiContext& api, const std::shared_ptr<RequestCopy>& 
   // Of strangers only refusals are recorded, and equal ones once a second: they must not fill the disk.
   if (!result && event.caller == nullptr) return respond_error(api, **request, exchange, result.error());
   api.node.record(event, [&api, &exchange, request, result = std::move(result)](bool written) {
-    if (!written)
+    if (!written && result)  // the error of a request that failed says what was done
       return respond_error(api, **request, exchange, not_recorded(api, "the request was handled"));
     result ? respond_json(api, **request, exchange, *result)
            : respond_error(api, **request, exchange, result.error());
