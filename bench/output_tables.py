@@ -31,7 +31,7 @@ class Cluster:
         self.env = {k: v for k, v in os.environ.items() if not k.startswith(("P2P_", "XDG_"))} | {"REDIS_URL": ""}
         at = self.start(stack, "coordinator")
         self.start(stack, "worker", "--coord", at, "--node-id", "web-1")
-        claim = self.on_node(at, "user", "add", "bench", "--role", "admin", "-q").stdout.strip()
+        claim = self.on_node(at, "user", "add", "bench", "--role", "admin", "-q").stdout.split()[-1]
         self.user = self.env | {"HOME": str(place)}
         subprocess.run([BUILD / "p2p_admin", "login", at, "--claim", claim], env=self.user, check=True, capture_output=True)
         wait_until("the worker", lambda: self.on_node(at, "run", "--node", "web-1", "--", "true").returncode == 0, 60, 0.2)
