@@ -24,7 +24,6 @@ constexpr Column node_columns[] = {
     {.title = "UPTIME", .member = "metadata.started_at", .cell = Cell::age, .wide = true},
     {.title = "VERSION", .member = "metadata.version", .wide = true},
     {.title = "TAGS", .member = "tags", .wide = true},
-    {.title = "HOST", .member = "hostname", .wide = true},
 };
 
 constexpr Column service_columns[] = {

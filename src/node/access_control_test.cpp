@@ -241,11 +241,21 @@ TEST_F(AccessControlTest, a_restored_coordinator_learns_what_has_happened_since_
   ASSERT_TRUE(node("web1").state.write(access_file, backup));
   node("web1").store = std::move(
       *AccessStore::open(node("web1").state, ca.certificate(), &node("web1").enrolment->ca(), clock));
-  nodes["web1"]->control.emplace(AccessControl::Parts{
-      *node("web1").store, *node("web1").sync, &*node("web1").enrolment, clock, random,
-      CertificateIdentity{cluster_id, "coordinator", "web1"}, 1h, [this] { return view_of("web1"); }, [] {},
-      [this](std::string_view document) { return node("web1").store->accept(document); },
-      [] { return std::string(); }, [](const Secret&) { return Result<void>(); }, [](const std::string&) {}});
+  nodes["web1"]->control.emplace(
+      AccessControl::Parts{*node("web1").store,
+                           *node("web1").sync,
+                           &*node("web1").enrolment,
+                           clock,
+                           random,
+                           CertificateIdentity{cluster_id, "coordinator", "web1"},
+                           1h,
+                           [this] { return view_of("web1"); },
+                           [] {},
+                           [this](std::string_view document) { return node("web1").store->accept(document); },
+                           [] { return std::string(); },
+                           [](const Secret&) { return Result<void>(); },
+                           [](const std::string&) {},
+                           {}});
   const auto added = add_user({{"name", "new"}});
   ASSERT_TRUE(added) << added.error().message();
   for (const char* name : {"web1", "web2", "web3"})

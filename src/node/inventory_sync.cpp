@@ -196,7 +196,7 @@ void InventorySync::request_when_due() {
   if (is_synced && lost_.empty() && now < poll_at_) return;
   Value lost = Value::array();
   for (; is_synced && !lost_.empty() && lost.size() < max_returned; lost_.pop_back())
-    if (const Machine* machine = inventory_.find(lost_.back())) lost.push_back(machine->document());
+    lost.push_back(lost_.back().document());
   const bool returns_entries = lost.size() > 0;
   const Value request{{"since", static_cast<std::int64_t>(is_synced ? inventory_.revision() : 0)},
                       {"hostname", parts_.hostname},
@@ -222,12 +222,26 @@ void InventorySync::request_when_due() {
               });
 }
 
+/// Besides entries of the copy, members that went off before the coordinator was upgraded: it has never recorded them.
+void InventorySync::find_lost(const std::vector<std::string>& of_copy) {
+  lost_.clear();
+  for (const std::string& name : of_copy) lost_.push_back(*inventory_.find(name));
+  const ClusterViewPtr members = parts_.gossip_view();
+  Inventory of_gossip;
+  of_gossip.observe(*members, parts_.services_of, parts_.clock.wall());
+  for (const ClusterMember& member : members->members()) {
+    const Machine* const machine = of_gossip.find(member.id);
+    if (machine == nullptr || member.is_living() || inventory_.find(member.id) != nullptr) continue;
+    lost_.emplace_back(*machine).last_seen -= parts_.clock.now() - member.last_seen;
+  }
+}
+
 Result<void> InventorySync::take_response(const Result<std::string>& response) {
   const Result<Value> changes = response ? json::parse(*response, inventory_limits) : fail(response.error());
   if (!changes) return fail(changes.error());
   Result<std::vector<std::string>> lost = inventory_.merge(*changes);
   if (!lost) return fail(std::move(lost.error()));
-  if ((*changes)["complete"] == Value(true)) lost_ = *std::move(lost);
+  if ((*changes)["complete"] == Value(true)) find_lost(*lost);
   if ((*changes)["machines"].size() > 0) changed();
   return {};
 }

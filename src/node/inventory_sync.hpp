@@ -79,6 +79,7 @@ class InventorySync {
   void announce_when_due();
   void request_when_due();
   [[nodiscard]] Result<void> take_response(const Result<std::string>& response);
+  void find_lost(const std::vector<std::string>& of_copy);
   [[nodiscard]] std::chrono::seconds spacing() const;
 
   Parts parts_;
@@ -93,7 +94,7 @@ class InventorySync {
   Instant announced_at_{};
 
   std::string synced_instance_;  // on a worker: the start of the coordinator that the revision belongs to
-  std::vector<std::string> lost_;
+  std::vector<Machine> lost_;    // what the coordinator lacks
   bool is_requesting_ = false;
   Instant poll_at_{}, not_before_{};
 };

@@ -41,7 +41,7 @@ struct InventoryTest : testing::Test {
     ClusterMember& member = gossip[name];
     member.id = name;
     member.endpoint = Endpoint::parse("10.0.0.6", 8001).value();
-    if (status == MemberStatus::alive)
+    if (status == MemberStatus::alive || member.tags.empty())
       member.tags = {{"role", name == "hub" ? "coordinator" : "worker"},
                      {"inst", std::to_string(++starts)},
                      {"proto_level", "2"},
@@ -172,6 +172,21 @@ TEST_F(InventoryTest, a_restored_coordinator_gets_later_machines_back_from_a_wor
   EXPECT_EQ(missing(*hub), NameSet());
   pass(5s);
   EXPECT_EQ(missing(*hub), later);
+}
+
+TEST_F(InventoryTest, an_upgraded_coordinator_learns_of_machines_that_only_a_worker_knows_to_be_off) {
+  hub.reset();
+  set("db", MemberStatus::alive);
+  set("db", MemberStatus::dead);
+  ClusterMember db = gossip["db"];
+  db.last_seen = clock.now() - 1h;
+  start_hub();
+  gossip["db"] = db;
+  worker->tick();
+  gossip.erase("db");
+  pass(2s);
+  ASSERT_EQ(missing(*hub), NameSet{"db"});
+  EXPECT_NEAR(seconds(clock.now() - hub->view()->find("db")->last_seen), 3600, 5);
 }
 
 TEST_F(InventoryTest, a_file_that_cannot_be_written_is_a_problem_until_it_can) {
