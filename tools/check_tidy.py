@@ -35,7 +35,8 @@ Flags = tuple[str, ...]
 
 def git(*words: str) -> str:
     """Empty when the command fails."""
-    done = subprocess.run(["git", "-c", "core.quotePath=false", *words], capture_output=True, text=True, errors="replace", check=False)
+    command = ["git", "-c", "core.quotePath=false", *words]
+    done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
     return done.stdout.strip() if done.returncode == 0 else ""
 
 

@@ -27,7 +27,8 @@ class CheckTidy(unittest.TestCase):
         self.commit({".ci/tidy_base": self.git("rev-parse", "HEAD")})
 
     def git(self, *words):
-        return subprocess.check_output(["git", "-c", "user.name=t", "-c", "user.email=t@example.com", *words], cwd=self.root, text=True)
+        author = ["-c", "user.name=t", "-c", "user.email=t@example.com"]
+        return subprocess.check_output(["git", *author, *words], cwd=self.root, text=True)
 
     def commit(self, additions):
         for name, text in additions.items():
