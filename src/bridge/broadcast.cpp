@@ -198,10 +198,6 @@ void Broadcast::on_result(std::size_t at, Result<Value> result, std::chrono::nan
     if (calls_[at]->reported_failure) row.outcome = failed_outcome;
     row.result = *std::move(result);
   } else {
-    // Gossip does not know a machine that only the inventory remembers.
-    if (const auto off = std::ranges::find(off_, at, &BroadcastRow::index);
-        off != off_.end() && result.error().code() == Errc::node_not_found)
-      result = fail(off->error.value_or(result.error()));
     row.outcome = outcome_of(result.error());
     row.error = std::move(result.error());
     if (row.outcome == "cancelled" && !stopped_by_.empty())

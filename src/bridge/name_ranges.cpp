@@ -40,7 +40,7 @@ bool is_number_range(std::string_view text) {
   if (std::ranges::count(text, '-') != 1 || text.starts_with('-') || text.ends_with('-')) return false;
   const std::size_t dash = text.find('-');
   const bool first_is_longer = dash > text.size() - dash - 1;  // [13-5] is 1, 3, 4 and 5
-  return !((text.size() == 3 || first_is_longer) && is_ordered_class(text));
+  return !is_ordered_class(text) || (text.size() > 3 && !first_is_longer);
 }
 
 std::optional<std::size_t> range_number(std::string_view text) {
@@ -86,7 +86,7 @@ Result<Names> alternatives_of(std::string_view text, std::size_t most) {
     return Names{fmt::format("[{}-{}]", text[0], text[2])};
   const bool is_negated = text.starts_with('!') || text.starts_with('^');
   const std::string_view items = text.substr(is_negated ? 1 : 0);
-  const Names unchanged{fmt::format("[{}]", text)};
+  Names unchanged{fmt::format("[{}]", text)};
   if (!is_number_range(items)) return unchanged;
   const bool has_only_dash = items.find_first_of(",:. ") == items.npos;
   if (has_only_dash && is_ordered_class(items)) {
@@ -119,7 +119,7 @@ Result<std::vector<std::string>> expand_ranges(std::string_view pattern, std::si
   for (std::size_t close = pattern.find(']'); close != pattern.npos; close = pattern.find(']')) {
     const std::size_t open = pattern.rfind('[', close);
     const bool has_pair = open != pattern.npos;
-    const Result<Names> parts =
+    Result<Names> parts =
         has_pair ? alternatives_of(pattern.substr(open + 1, close - open - 1), most) : Names{"]"};
     if (!parts) return parts;
     if (parts->size() > 1 && names.size() * parts->size() > most) return too_many_names();

@@ -69,7 +69,7 @@ Result<std::chrono::milliseconds> Invocation::duration(std::string_view key,
   if (!span)
     return fail(Errc::invalid_params,
                 fmt::format("{}: '{}' is not a duration", display_name(command, key), text),
-                Value{{"hint", "write 500ms, 30s, 5m or 1h30m; a bare number is seconds"}});
+                Value{{"hint", "write 500ms, 30s, 5m or 1h; a bare number is seconds"}});
   if (*span < std::chrono::milliseconds(1) && is_limit_or_interval(key))
     return fail(Errc::invalid_params, fmt::format("{}: '{}' is too short; expected at least 1ms",
                                                   display_name(command, key), text));

@@ -32,7 +32,7 @@ Result<NodeSelector> names_and_tags(const Invocation& args) {
 
 /// The rows of /cluster/nodes; null when the token may not read them.
 Result<Value> fetch_node_rows(P2PClient& client) {
-  const Result<Value> document = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
+  Result<Value> document = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
   if (document) return (*document)["nodes"];
   if (document.error().code() == Errc::forbidden) return Value();
   return document;

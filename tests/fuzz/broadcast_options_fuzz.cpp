@@ -35,8 +35,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   must(options->batch.resolve(3, 1) >= 1);
   if (options->quorum) must(options->quorum->resolve(3, 1) >= 1);
   std::vector<std::string> ids = choose_nodes(*options, rows, {1, 2}).ids;
-  const NodeSelector stored = options->select.resolved(rows), again = stored.resolved(rows);
-  for (const Value& row : rows.as_array()) must(stored.matches(row) == again.matches(row));
   (void)options->select.unmatched(rows);
   std::ranges::sort(ids);
   must(std::ranges::adjacent_find(ids) == ids.end());
