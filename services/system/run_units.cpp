@@ -159,7 +159,7 @@ Task<bool> Run::was_skipped(std::string unit, UnitState state, std::string since
   co_return skipped.value_or(false);
 }
 
-/// ": db.service, data.mount": the units that this one needs and that are not active; empty when none is known.
+/// ": db.service (failed)": the units that this one needs and that are not active; empty when none is known.
 Task<std::string> Run::failed_dependencies(UnitState state) {
   std::vector<std::string> arguments = {"list-units", "--all", "--full", "--plain", "--no-legend", "--"};
   const std::size_t without_names = arguments.size();
@@ -172,7 +172,7 @@ Task<std::string> Run::failed_dependencies(UnitState state) {
   const CommandOutcome listed = co_await run_systemctl(std::move(arguments), settings_.output_max);
   for (const UnitRow& row : parse_units(listed.out))
     if (row.active != "active" && !row.name.ends_with(".slice"))
-      names += (names.empty() ? ": " : ", ") + row.name + " is " + row.active;
+      names += (names.empty() ? ": " : ", ") + row.name + " (" + row.active + ')';
   co_return names;
 }
 

@@ -92,7 +92,7 @@ class OneNode(NodeCase):
             self.assertIn("there are nodes, services", answer.json["detail"])
         self.assertEqual(self.node.get("/events?topics=node").json["hint"], "did you mean nodes?")
         self.assertError(self.node.get("/events?topic=nodes"), 400, "invalid_request")
-        self.assertError(self.node.get("/events?since=yesterday"), 400, "invalid_request")
+        self.assertError(self.node.get("/events?since=lately"), 400, "invalid_request")
         self.assertError(self.node.get("/events?role=king"), 400, "invalid_request")
         self.assertError(self.node.get("/events?log_level=loud"), 400, "invalid_request")
 

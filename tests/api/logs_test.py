@@ -175,7 +175,7 @@ class Logs(NodeCase):
             "limit=0": "limit",
             "limit=1001": "limit",
             "level=loud": "level",
-            "since=yesterday": "since",
+            "since=lately": "since",
             "sort=level": "sort",
             "fields=mesage": "mesage",
             "cursor=abc": "cursor",

@@ -104,6 +104,17 @@ test('a unit is restarted in batches, and says why it does not run', async () =>
   await close(page);
 });
 
+test('ranges select nodes, and an exclusion that matches nothing is named', async () => {
+  const page = await open('units/nginx.service');
+  await page.getByLabel('Nodes').first().fill('WEB-[1,2] !wbe-2');
+  await page.getByText('2 nodes: web-1, web-2').waitFor();
+  await page.getByText('No node matches: !wbe-2').waitFor();
+  await page.getByLabel('Nodes').first().fill('!web-[1-25]');
+  await page.getByText('Invalid or ambiguous range').waitFor();
+  assert.equal(await button(page, 'Reload').isDisabled(), true);
+  await close(page);
+});
+
 /** The command line uploads the folder; the page shows the rest. */
 async function deploy(word, ...options) {
   const service = join(folder, 'clock');

@@ -48,7 +48,8 @@ class Logs(CliCase):
     def test_days_and_times_are_those_of_the_users_zone(self):
         self.say("in my zone")
         hour_ago = time.strftime("%Y-%m-%d %H:%M", time.gmtime(time.time() - 3600))
-        for since, zone, lines in (hour_ago, "UTC0", 1), (hour_ago, "WEST+5", 0), ("yesterday", "EAST-9", 1), ("1h30m", "UTC0", 1):
+        cases = (hour_ago, "UTC0", 1), (hour_ago, "WEST+5", 0), ("yesterday", "EAST-9", 1), ("1h30m", "UTC0", 1)
+        for since, zone, lines in cases:
             done = self.works("logs", "--since", since, "--level", "warning", "--grep", "in my zone", env={"TZ": zone})
             self.assertEqual(len(done.lines), lines, (since, zone))
         self.assertEqual(len(self.node.get("/cluster/logs?since=yesterday&level=warning&grep=in+my+zone").json["logs"]), 1)

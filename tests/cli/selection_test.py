@@ -24,7 +24,8 @@ class Machines(unittest.TestCase):
         cls.addClassCleanup(cls.folders.close)
         cls.actions = cls.folders.path / "actions"
         cls.ctl = cls.add("coordinator", "ctl")
-        cls.workers = {name: cls.add("worker", name, "--coord", f"{LOOP}:{cls.ctl.port}", "--tag", "zone=a") for name in cls.names}
+        options = "--coord", f"{LOOP}:{cls.ctl.port}", "--tag", "zone=a"
+        cls.workers = {name: cls.add("worker", name, *options) for name in cls.names}
         until(lambda: len(cls.ctl.get("/methods/system/ping").json["nodes"]) == len(cls.names) + 1, "all can be called", 60)
 
     @classmethod
@@ -71,7 +72,8 @@ class Selectors(Machines):
                 self.assertEqual((self.stop("--node", selector).code, self.stopped()), (0, meant))
                 self.assertEqual(sorted(self.cli("broadcast", "system.ping", "--node", selector, "-o", "name").lines), meant)
                 self.assertEqual(sorted(self.cli("nodes", "--node", selector, "-o", "name").lines), meant)
-                self.assertEqual(sorted(row["node_id"] for row in self.cli("logs", "--node", selector, "-o", "json").json["nodes"]), meant)
+                rows = self.cli("logs", "--node", selector, "-o", "json").json["nodes"]
+                self.assertEqual(sorted(row["node_id"] for row in rows), meant)
                 rows = self.ctl.get("/cluster/nodes?node=" + urllib.parse.quote(selector)).json["nodes"]
                 self.assertEqual(sorted(row["node_id"] for row in rows), meant)
 
@@ -87,7 +89,7 @@ class Selectors(Machines):
         self.assertEqual(done.err.splitlines(), [
             "warning: --node 'web-[1:3]': no node matches web-3",
             "warning: --node 'db-*' matches no node",
-            "warning: --node '!wbe-2' matches no node, so it excludes nothing; did you mean web-2, web-1?",
+            "warning: --node '!wbe-2' matches no node, so it excludes nothing; did you mean web-2 or web-1?",
             "warning: --tag '!zone=b' matches no node, so it excludes nothing"])
 
     def test_a_mistyped_exclusion_is_a_question_on_a_terminal(self):
@@ -102,13 +104,14 @@ class Selectors(Machines):
     def test_a_dry_run_prints_the_batches_and_changes_nothing(self):
         done = self.stop("--dry-run", "--batch", "75%")
         self.assertEqual((done.code, done.lines[:2]), (0, ["batch 1  ctl, web-1, web-10", "batch 2  web-2"]), done)
-        self.assertEqual(self.stop("--dry-run", "--role", "worker", "--batch", "2", "-o", "json").json["batches"], [["web-1", "web-10"], ["web-2"]])
         self.assertEqual(self.stopped(), [])
+        done = self.stop("--dry-run", "--role", "worker", "--batch", "2", "-o", "json")
+        self.assertEqual((done.json["batches"], self.stopped()), ([["web-1", "web-10"], ["web-2"]], []))
 
     def test_an_older_node_is_not_sent_a_selector_that_it_would_misread(self):
         rows = [{"node_id": name, "self": name == "ctl", "status": "alive", "metadata": {}} for name in ("ctl", *self.names)]
         with StubNode(lambda *_: (200, {"nodes": rows})) as older:
-            for words in ("unit", "stop", "nginx"), ("nodes",), ("service", "stop", "shop"):
+            for words in ("unit", "stop", "nginx"), ("nodes",), ("service", "reload", "shop"):
                 done = self.cli(*words, "--node", "!web-[1-10]", "--coord", older.at)
                 self.assertEqual(done.code, 2, done)
                 self.assertIn("write --node ctl", done.err)
@@ -142,7 +145,8 @@ class MachinesThatAreOff(Machines):
         self.assertEqual((self.stop("--status", "alive").code, self.stopped()), (0, ["ctl", "web-1"]))
 
     def test_a_dry_run_lists_them_apart(self):
-        self.assertEqual(self.stop("--dry-run", "--batch", "50%").lines[:3], ["batch 1  ctl", "batch 2  web-1", "off      a-dead, b-left"])
+        done = self.stop("--dry-run", "--batch", "50%")
+        self.assertEqual(done.lines[:3], ["batch 1  ctl", "batch 2  web-1", "off      a-dead, b-left"])
 
     def test_broadcast_names_a_node_that_left_and_keeps_its_exit_status(self):
         done = self.cli("broadcast", "system.ping", "-q", "--node", "!a-dead")

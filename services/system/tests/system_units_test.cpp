@@ -245,7 +245,7 @@ TEST(System, a_failed_dependency_is_named) {
   const Value result = outcome_of("start", "ActiveState=inactive Requires=db.service",
                                   "echo 'A dependency job for web.service failed.' >&2; exit 1");
   EXPECT_EQ(result["reason"].as_string(),
-            "web.service was not started because a dependency failed: db.service is failed");
+            "web.service was not started because a dependency failed: db.service (failed)");
 }
 
 TEST(System, a_refused_action_is_not_explained_by_an_earlier_failure) {
