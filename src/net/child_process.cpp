@@ -6,6 +6,7 @@
 #include <optional>
 
 #include <fcntl.h>
+#include <poll.h>
 
 #include "base/pool_job.hpp"
 #include "base/process_limits.hpp"
@@ -78,6 +79,8 @@ struct ChildProcess::Impl {
   void take_output() { (void)read_output(); }
 
   void on_exit() {
+    // Asio reuses the state of a closed descriptor, so a new watch can get an event that was meant for an old one.
+    if (pollfd ended{child.pidfd(), POLLIN, 0}; ::poll(&ended, 1, 0) != 1) return;
     const auto info = child.kill_and_reap();  // also processes it left running
     (info.si_code == CLD_EXITED ? result.exit_code : result.signal) = info.si_status;
     // Read at most what a pipe holds (64 KiB): a process that left the group may keep writing.

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "net/blocking_pool.hpp"
+#include "net/fd_watch.hpp"
 
 namespace p2p {
 namespace {
@@ -75,6 +76,31 @@ class ChildProcessTest : public testing::TestWithParam<bool> {
 INSTANTIATE_TEST_SUITE_P(Started, ChildProcessTest, testing::Bool(), [](const auto& with_pool) {
   return with_pool.param ? "by_the_pool" : "by_the_loop";
 });
+
+TEST_P(ChildProcessTest, an_event_for_a_descriptor_that_is_no_longer_watched_does_not_end_a_new_process) {
+  int ends[2];
+  ASSERT_EQ(::pipe2(ends, O_CLOEXEC), 0);
+  const UniqueFd first(ends[0]), second(::dup(ends[0])), writer(ends[1]);
+  ChildSpec spec = shell("sleep 0.1");
+  spec.output_file = directory_ / "output";
+  std::optional<FdWatch> watches[2];
+  std::unique_ptr<ChildProcess> child;
+  int signal = -1;
+  // Both become readable in one turn of the loop, so the event of the other one is already queued.
+  const auto start_instead = [&](int own) {
+    watches[own].reset();
+    watches[1 - own].reset();
+    child = *ChildProcess::start(loop_, spec, [&](const ChildResult& result) {
+      signal = result.signal;
+      loop_.stop();
+    });
+  };
+  watches[0].emplace(loop_, first.get(), [&] { start_instead(0); });
+  watches[1].emplace(loop_, second.get(), [&] { start_instead(1); });
+  ASSERT_EQ(::write(writer.get(), "x", 1), 1);
+  loop_.run();
+  EXPECT_EQ(signal, 0);
+}
 
 TEST_P(ChildProcessTest, returns_its_exit_code_and_output) {
   const auto result = run(shell("echo out; echo err >&2; exit 3"));
