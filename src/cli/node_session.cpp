@@ -9,6 +9,7 @@
 #include "base/read_text.hpp"
 #include "base/units.hpp"
 #include "cli/commands.hpp"
+#include "cli/node_selection.hpp"
 #include "cli/secret_file.hpp"
 #include "cli/transport.hpp"
 #include "net/host_port.hpp"
@@ -205,8 +206,13 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open(const Invocation& args, C
                                                        bool limited) {
   Result<NodeTarget> target = resolve_node(args, cli.environment);
   if (!target) return fail(target.error());
-  if (args.command->any_node && !target->others.empty()) return open_any(args, cli, *target, limited);
-  return open_at(args, cli, *std::move(target), limited);
+  auto session = args.command->any_node && !target->others.empty()
+                     ? open_any(args, cli, *target, limited)
+                     : open_at(args, cli, *std::move(target), limited);
+  if (!session || (args.command->option_sets & selector_options) == 0) return session;
+  if (auto supported = check_selector_support(args, (*session)->client()); !supported)
+    return fail(supported.error());
+  return session;
 }
 
 Result<std::unique_ptr<NodeSession>> NodeSession::open_any(const Invocation& args, CliContext& cli,

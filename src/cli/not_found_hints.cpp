@@ -38,17 +38,6 @@ std::vector<std::string> named_nodes(const Invocation& args) {
   return names;
 }
 
-Result<void> check_named_nodes(const Invocation& args, P2PClient& client) {
-  const std::vector<std::string> names = named_nodes(args);
-  if (names.empty() || args.has("allow-empty")) return {};
-  const Result<Value> known = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
-  if (!known) return fail(known.error());
-  const auto unknown = NodeSelector{.nodes = names}.unmatched((*known)["nodes"]);
-  if (unknown.empty()) return {};
-  const std::string& name = unknown.front().term;
-  return fail(with_node_hint(client, name, Error(Errc::node_not_found, "no node " + name)));
-}
-
 Error with_service_hint(P2PClient& client, const std::string& name, Error error) {
   if (error.code() != Errc::service_not_found) return error;
   const Value rows = rows_of(client, service_list, "/services");

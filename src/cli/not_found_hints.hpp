@@ -15,9 +15,6 @@ namespace p2p {
 /// The nodes that --node names, without globs.
 [[nodiscard]] std::vector<std::string> named_nodes(const Invocation& args);
 
-/// node_not_found, with similar names, when --node names one that does not exist.
-[[nodiscard]] Result<void> check_named_nodes(const Invocation& args, P2PClient& client);
-
 /// Adds similar names as a hint when the error says that the service is unknown. When other nodes have it, the hint names them.
 [[nodiscard]] Error with_service_hint(P2PClient& client, const std::string& name, Error error);
 

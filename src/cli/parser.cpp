@@ -131,7 +131,7 @@ Result<void> check_choice(std::string_view name, std::string_view choices, const
   while (!choices.empty()) {
     known.emplace_back(choices.substr(0, choices.find('|')));
     choices.remove_prefix(std::min(choices.size(), known.back().size() + 1));
-    if (known.back() == value) return {};
+    if (known.back() == value || (known.back() == "warn" && value == "warning")) return {};
     listed += (listed.empty() ? "" : ", ") + known.back();
   }
   return fail(Errc::invalid_params, fmt::format("{}: '{}' is not one of {}", name, value, listed),
@@ -143,7 +143,9 @@ Result<void> check_choice(std::string_view name, std::string_view choices, const
 void add_names(std::vector<std::string>& names, const std::string& list) {
   const std::size_t before = names.size();
   for (std::size_t begin = 0; begin < list.size();) {
-    const std::size_t end = std::min(list.find(',', begin), list.size());
+    std::size_t end = begin;
+    for (bool in_range = false; end < list.size() && (in_range || list[end] != ','); ++end)
+      if (list[end] == '[' || list[end] == ']') in_range = list[end] == '[';  // web-[1,3] is one pattern
     if (end > begin) names.push_back(list.substr(begin, end - begin));
     begin = end + 1;
   }

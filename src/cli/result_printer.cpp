@@ -18,7 +18,7 @@ void ResultPrinter::print(const Value& result) {
   } else if (output_ == OutputFormat::name) {
     const Value list = result.is_array() ? result : Value::array({result});
     for (const Value& item : list.as_array())
-      terminal_.out((item.is_string() ? item.as_string() : json::dump(item)) + '\n');
+      terminal_.out((item.is_string() ? item.as_string() : escape_json_controls(json::dump(item))) + '\n');
   } else {
     print_document(terminal_, output_, result);
   }
@@ -28,8 +28,9 @@ void ResultPrinter::add_item(const Value& item) {
   any_ = true;
   if (!is_array()) return print(Value::array({item}));
   // The item as part of an array, without the brackets.
-  std::string text =
-      terminal_.info().out_is_terminal ? pretty_json(Value::array({item})) : json::dump(Value::array({item}));
+  std::string text = terminal_.info().out_is_terminal
+                         ? pretty_json(Value::array({item}))
+                         : escape_json_controls(json::dump(Value::array({item})));
   text.pop_back();
   if (text.ends_with('\n')) text.pop_back();
   if (open_++ > 0) text.front() = ',';

@@ -140,7 +140,10 @@ Value JobRecord::to_saved() const {
 }
 
 Result<JobRecord> JobRecord::from_saved(const Value& saved) {
-  Result<JobRequest> request = JobRequest::read(saved["request"]);
+  // The nodes are saved, and an earlier release may have accepted a selector that is refused today.
+  Value body = saved["request"];
+  if (body.is_object()) body.set("select", nullptr);
+  Result<JobRequest> request = JobRequest::read(std::move(body));
   if (!request) return fail(request.error());
   JobRecord job;
   job.id = text_in(saved["job_id"]);
@@ -153,6 +156,7 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   job.started_seconds = number_of(saved["started_seconds"]);
   job.status = static_cast<JobStatus>(index_of(job_statuses, saved["status"]));
   job.request = *std::move(request);
+  job.request.body = saved["request"];
   const Value& caller = saved["caller"];
   job.by.subject = text_in(caller["subject"]);
   job.by.role = role_of(text_in(caller["role"]));

@@ -46,10 +46,9 @@ Result<CatalogueQuery> read_catalogue_query(ApiContext& api, const Query& query,
           "status: unknown value; use a state of services (running, failed, ...) or of nodes (alive, ...)");
     (of_service ? result.status : of_nodes).push_back(std::move(word));
   }
-  const Result<NodeFilter> nodes =
-      NodeFilter::read(query, of_nodes, NodeFilter::ServiceParameter::filters_rows);
+  Result<NodeFilter> nodes = NodeFilter::read(query, of_nodes, NodeFilter::ServiceParameter::filters_rows);
   if (!nodes) return fail(nodes.error());
-  result.includes_self = nodes->matches(api.node.self());
+  result.includes_self = nodes->resolve(api.node).matches(api.node.self());
   const bool all = of_nodes.empty() && !query.has("node") && !query.has("role") && !query.has("tag");
   if (all) return result;
   result.nodes.emplace();

@@ -105,10 +105,10 @@ void run_command(ApiContext& api, const Request& request, HttpExchange& exchange
   if (!query) return;
   if (auto empty = check_no_body(request, api.settings.json); !empty)
     return respond_error(api, request, exchange, empty.error());
-  const Result<NodeFilter> filter = NodeFilter::read(*query, query->all("status"));
+  Result<NodeFilter> filter = NodeFilter::read(*query, query->all("status"));
   if (!filter) return respond_error(api, request, exchange, filter.error());
   if (!request.http.query.empty())
-    return run_on_nodes(api, request, exchange, command, chosen_nodes(api, *filter));
+    return run_on_nodes(api, request, exchange, command, chosen_nodes(api, filter->resolve(api.node)));
   run_and_record(
       api, request.path_params[0], command,
       make_audit_event(request, audit_action_of(command), std::string(request.path_params[0].substr(0, 128))),

@@ -65,8 +65,9 @@ void cluster_nodes(ApiContext& api, const Request& request, HttpExchange& exchan
   if (!query) return;
   const Result<ListQuery> list = ListQuery::read(*query, nodes_shape);
   if (!list) return respond_error(api, request, exchange, list.error());
-  const Result<NodeFilter> filter = NodeFilter::read(*query, query->all("status"));
+  Result<NodeFilter> filter = NodeFilter::read(*query, query->all("status"));
   if (!filter) return respond_error(api, request, exchange, filter.error());
+  filter->resolve(api.node);
   const Value all = api.node.cluster_nodes();
   Value chosen = Value::array();
   for (const Value& node : all["nodes"].as_array())

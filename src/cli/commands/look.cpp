@@ -75,7 +75,7 @@ constexpr Option logs_options[] = {
      .choices = "trace|debug|info|warn|error"},
     {.names = "--since",
      .value = "DUR|TIME",
-     .purpose = "start 30s, 5m or 1h ago, or at 2026-11-22T05:52:35Z"},
+     .purpose = "start 5m or 1h30m ago, today, or at '2026-11-22 14:30'"},
     {.names = "--tail", .value = "N", .purpose = "the last N lines", .default_value = "100; with -f 10"},
     {.names = "--grep", .value = "TEXT", .purpose = "only lines whose message contains the text"},
     {.names = "--logger",
@@ -96,7 +96,7 @@ constexpr Option events_options[] = {
      .list = true},
     {.names = "--since",
      .value = "DUR|TIME",
-     .purpose = "start with past events: 30s, 5m, 1h, or 2026-11-22T05:52:35Z"}};
+     .purpose = "start with past events: 5m, today, '2026-11-22 14:30'"}};
 constexpr std::string_view events_examples[] = {"p2p_admin events --since 10m",
                                                 "p2p_admin events --topic services --node web-1",
                                                 "p2p_admin events --topic nodes -o ndjson | jq -r .change"};
@@ -105,7 +105,7 @@ constexpr Option audit_options[] = {
     {.names = "-f,--follow", .purpose = "keep printing new records until Ctrl-C"},
     {.names = "--since",
      .value = "DUR|TIME",
-     .purpose = "start 30m, 2h or 48h ago, or at 2026-11-22T05:52:35Z"},
+     .purpose = "start 30m or 2d ago, today, or at '2026-11-22 14:30'"},
     {.names = "--user",
      .value = "NAME",
      .purpose = "only what this user did; 'al*'",

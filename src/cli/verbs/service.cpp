@@ -5,7 +5,7 @@
 #include "cli/confirmation.hpp"
 #include "cli/error_output.hpp"
 #include "cli/node_rows.hpp"
-#include "cli/node_session.hpp"
+#include "cli/node_selection.hpp"
 #include "cli/not_found_hints.hpp"
 #include "cli/verbs/verbs.hpp"
 
@@ -29,6 +29,8 @@ Result<int> run_service_operation(const Invocation& args, CliContext& cli) {
   const std::string name = args.text("NAME");
   QueryBuilder query(fmt::format("/admin/services/{}/{}", percent_encoded(name), args.command->name));
   add_selectors(args, query);
+  if (auto checked = check_selection(args, cli, **session, UnknownNodes::allow); !checked)
+    return fail(checked.error());
   const std::string action = fmt::format("service {} {}", args.command->name, name);
   if (auto agreed = confirm(args, cli, **session, action); !agreed) return fail(agreed.error());
   // The node ends a compilation after services.compile_timeout, and pip after a limit of its own.
