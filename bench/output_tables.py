@@ -45,7 +45,7 @@ class Cluster:
         return f"127.0.0.1:{port}"
 
     def on_node(self, at, *words):
-        return subprocess.run([BUILD / "p2p_admin", *words, "--coord", at], capture_output=True, text=True, check=False,
+        return subprocess.run([BUILD / "p2p_admin", "--coord", at, *words], capture_output=True, text=True, check=False,
                               env=self.env | {"P2P_STATE_DIR": str(self.place / "state")}, stdin=subprocess.DEVNULL)
 
     def cat(self, path, *options):

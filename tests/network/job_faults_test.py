@@ -99,6 +99,7 @@ class JobFaults(NetworkCase):
         self.hub.start("coordinator", "--listen", "0.0.0.0", "--node-id", "hub")
         for name in NAMES[1:]:
             self.net[name].joins(self.hub)
+        self.hub.wait_nodes(*NAMES)
         self.counts = collections.Counter()
 
     def wait_healthy(self):
