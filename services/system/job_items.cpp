@@ -1,8 +1,8 @@
 #include "job_items.hpp"
 
 #include <algorithm>
-#include <ranges>
 
+#include <p2p/detail/attachment.hpp>
 #include <p2p/detail/base64.hpp>
 
 #include "captured_output.hpp"
@@ -14,11 +14,13 @@ using p2p::Value;
 
 /// Nodes of protocol level 1 cannot read back a row over 256 KiB, and JSON may take six bytes for one.
 constexpr std::size_t max_row_bytes = std::size_t{32} << 10;
-constexpr std::size_t max_last_line_bytes = 1024;
+constexpr std::size_t max_last_line_bytes = 1024, max_line_search = 4096;
 
 const char* stream_of(const OutputChunk& chunk) { return chunk.is_stderr ? "stderr" : "stdout"; }
 
+/// Of a line over `max_line_search`, which is as far as it looks, the part that it has found.
 std::string_view last_line_of(std::string_view bytes) {
+  bytes.remove_prefix(bytes.size() - std::min(bytes.size(), max_line_search));
   const std::size_t last = bytes.find_last_not_of(" \t\r\n");
   if (last == std::string_view::npos) return {};
   bytes = bytes.substr(0, bytes.find_first_of("\r\n", last));
@@ -50,21 +52,25 @@ std::string error_of(const CommandOutcome& outcome, bool is_cancelled) {
 
 }  // namespace
 
-Value chunk_item(const OutputBuffer::Part& part) {
+Value chunk_item(OutputBuffer::Part part, Value ended, bool attaches) {
   Value chunks = Value::array();
+  std::string_view rest = part.bytes, last_line;
   for (const OutputChunk& chunk : part.chunks) {
-    Value row{{"offset", chunk.offset}, {"stream", stream_of(chunk)}};
+    Value row{{"offset", chunk.offset}, {"stream", stream_of(chunk)}, {"size", chunk.size}};
     if (chunk.continues) row.set("continues", true);
-    chunks.push_back(std::move(row.set("data", p2p::detail::to_base64(chunk.bytes))));
+    chunks.push_back(std::move(row));
+    if (const std::string_view line = last_line_of(rest.substr(0, chunk.size)); !line.empty())
+      last_line = line;
+    rest.remove_prefix(chunk.size);
   }
   Value item{{"next", part.next}};
   item.set("chunks", std::move(chunks));
-  for (const OutputChunk& chunk : std::views::reverse(part.chunks)) {
-    const std::string_view line = last_line_of(chunk.bytes);
-    if (line.empty()) continue;
-    item.set("last_line", as_utf8(line.substr(0, max_last_line_bytes)));
-    break;
-  }
+  if (!last_line.empty()) item.set("last_line", as_utf8(last_line.substr(0, max_last_line_bytes)));
+  if (!ended.is_null()) item.set("ended", std::move(ended));
+  if (attaches)
+    p2p::detail::attach(item, std::move(part.bytes));
+  else
+    item.set("data", p2p::detail::to_base64(part.bytes));
   return item;
 }
 
@@ -72,7 +78,9 @@ Value line_item(const OutputBuffer::Part& part, std::uint64_t lines_before) {
   Value rows = Value::array();
   std::uint64_t last = lines_before;
   for (const OutputChunk& chunk : part.chunks)
-    for (std::string_view bytes = chunk.bytes; !bytes.empty(); ++last) {
+    for (auto bytes =
+             std::string_view(part.bytes).substr(chunk.offset - part.chunks.front().offset, chunk.size);
+         !bytes.empty(); ++last) {
       const std::string_view line = bytes.substr(0, bytes.find('\n'));
       add_line_rows(chunk, line, rows);
       bytes.remove_prefix(std::min(bytes.size(), line.size() + 1));

@@ -9,8 +9,9 @@
 
 namespace system_service {
 
-/// For read_command: `chunks` with their bytes in base64, `next`, and the `last_line` that is not blank.
-[[nodiscard]] p2p::Value chunk_item(const OutputBuffer::Part& part);
+/// For read_command: `chunks`, `next`, the `last_line` that is not blank, `ended` unless that is null, and the bytes of all
+/// chunks, as an attachment or in base64 as `data`.
+[[nodiscard]] p2p::Value chunk_item(OutputBuffer::Part part, p2p::Value ended, bool attaches);
 
 /// For follow_command: `lines`, and in `last` the number of the last one. `lines_before` came before the part.
 [[nodiscard]] p2p::Value line_item(const OutputBuffer::Part& part, std::uint64_t lines_before);

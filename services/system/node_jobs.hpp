@@ -33,11 +33,17 @@ class JobRows {
   virtual void notify(std::function<void()> callback) = 0;
 };
 
+enum class JobFormat {
+  lines,   ///< a row for each line
+  chunks,  ///< a row for each chunk, with its bytes in base64
+  bytes    ///< the same with the bytes as an attachment
+};
+
 struct JobQuery {
   std::int64_t after = 0;  ///< a position
   std::string node;        ///< only rows of this node; empty: all
   bool follow = false;     ///< also the rows that tell of nodes and of the end
-  bool chunks = false;     ///< the output as chunks of bytes instead of a row for each line
+  JobFormat format = JobFormat::lines;
 };
 
 class NodeJobs {

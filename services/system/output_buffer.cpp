@@ -27,7 +27,7 @@ std::string_view first_lines(std::string_view bytes, std::size_t max) {
   return end == std::string_view::npos ? bytes : bytes.substr(0, end + 1);
 }
 
-std::uint64_t end_of(const OutputChunk& chunk) { return chunk.offset + chunk.bytes.size(); }
+std::uint64_t end_of(const OutputChunk& chunk) { return chunk.offset + chunk.size; }
 
 }  // namespace
 
@@ -40,11 +40,13 @@ OutputBuffer::Part OutputBuffer::read(std::uint64_t after, std::size_t max) {
       std::ranges::partition_point(chunks_, [&](const Stored& each) { return end_of(each.chunk) <= after; });
   Part part;
   part.next = stored == chunks_.end() ? end_ : std::max(after, stored->chunk.offset);
+  part.bytes.reserve(std::min<std::uint64_t>(max, end_ - part.next));
   for (std::size_t cost = 0; stored != chunks_.end() && cost < max;) {
     const OutputChunk& chunk = stored->chunk;
     const std::string_view bytes =
-        first_lines(std::string_view(chunk.bytes).substr(part.next - chunk.offset), max - cost);
-    part.chunks.push_back({part.next, chunk.is_stderr, chunk.continues, std::string(bytes)});
+        first_lines(std::string_view(stored->bytes).substr(part.next - chunk.offset), max - cost);
+    part.chunks.push_back({part.next, chunk.is_stderr, chunk.continues, bytes.size()});
+    part.bytes += bytes;
     part.next += bytes.size();
     cost += bytes.size() + chunk_overhead;
     if (part.next < end_of(chunk)) break;
@@ -62,7 +64,7 @@ OutputBuffer::LinePosition OutputBuffer::after_lines(std::uint64_t lines) const 
   lines = std::max(lines, chunks_.front().lines_before);
   const Stored& stored = *(std::ranges::upper_bound(chunks_, lines, {}, &Stored::lines_before) - 1);
   std::size_t at = 0;
-  for (std::uint64_t i = stored.lines_before; i < lines; ++i) at = stored.chunk.bytes.find('\n', at) + 1;
+  for (std::uint64_t i = stored.lines_before; i < lines; ++i) at = stored.bytes.find('\n', at) + 1;
   return {stored.chunk.offset + at, lines};
 }
 
@@ -141,12 +143,13 @@ bool OutputBuffer::is_abandoned() const {
 void OutputBuffer::add(bool is_stderr, std::string bytes, bool continues) {
   const std::size_t size = bytes.size();
   const std::uint64_t lines = count_lines(bytes);
-  OutputChunk* const last = chunks_.empty() ? nullptr : &chunks_.back().chunk;
-  if (last != nullptr && last->is_stderr == is_stderr && last->bytes.ends_with('\n') &&
+  Stored* const last = chunks_.empty() ? nullptr : &chunks_.back();
+  if (last != nullptr && last->chunk.is_stderr == is_stderr && last->bytes.ends_with('\n') &&
       last->bytes.size() + size <= max_merged_bytes) {
     last->bytes += bytes;
+    last->chunk.size += size;
   } else {
-    chunks_.push_back({{end_, is_stderr, continues, std::move(bytes)}, lines_, cost_});
+    chunks_.push_back({{end_, is_stderr, continues, size}, std::move(bytes), lines_, cost_});
     cost_ += chunk_overhead;
   }
   end_ += size;

@@ -27,7 +27,7 @@ struct OutputChunk {
   std::uint64_t offset = 0;
   bool is_stderr = false;
   bool continues = false;  ///< it is part of a line longer than `max_line_bytes`, and the rest follows
-  std::string bytes;
+  std::size_t size = 0;
 };
 
 class OutputBuffer final : public CommandSink {
@@ -43,6 +43,7 @@ class OutputBuffer final : public CommandSink {
 
   struct Part {
     std::vector<OutputChunk> chunks;
+    std::string bytes;       ///< of all chunks
     std::uint64_t next = 0;  ///< the offset at which to continue
     bool is_end = false;     ///< the command has ended, and there is no further output
   };
@@ -77,6 +78,7 @@ class OutputBuffer final : public CommandSink {
  private:
   struct Stored {
     OutputChunk chunk;
+    std::string bytes;
     std::uint64_t lines_before = 0;
     std::uint64_t cost_before = 0;  // memory of all earlier chunks, dropped ones included
   };

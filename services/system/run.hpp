@@ -108,12 +108,12 @@ class Run : public p2p::BaseService {
                             std::vector<std::string> arguments, std::int64_t timeout_ms,
                             std::string working_dir, std::string script_base64);
 
-  SERVICE_METHOD(read_command, (job, after = 0, max_bytes = 65536),
+  SERVICE_METHOD(read_command, (job, after = 0, max_bytes = 65536, attach = false),
                  description =
                      "The output of a job's command on this node from byte offset `after`, and its end. "
                      "Waits up to 5 s for either",
                  public = true, role = "admin", idempotent = true, timeout = 60, broadcastable = false);
-  Task<Value> read_command(std::string job, std::int64_t after, std::int64_t max_bytes);
+  Task<Value> read_command(std::string job, std::int64_t after, std::int64_t max_bytes, bool attach);
 
   SERVICE_METHOD(follow_command, (job, after = 0),
                  description = "The output of a job's command on this node, behind line `after`, and its end",
@@ -135,13 +135,13 @@ class Run : public p2p::BaseService {
                  role = "admin", idempotent = true);
   Value get_job(std::string job, bool with_request);
 
-  SERVICE_METHOD(read_job, (job, after = 0, node = "", follow = false, chunks = false),
+  SERVICE_METHOD(read_job, (job, after = 0, node = "", follow = false, format = "lines"),
                  description =
                      "What a job has printed after the position `after`, as lines or chunks; with `follow` "
                      "until it ends",
                  public = true, role = "admin", idempotent = true, stream = true, timeout = 600);
   p2p::Stream<Value> read_job(std::string job, std::int64_t after, std::string node, bool follow,
-                              bool chunks);
+                              std::string format);
 
   SERVICE_METHOD(cancel_job, (job), description = "Ends a job on all of its nodes", public = true,
                  role = "admin", idempotent = true);

@@ -163,7 +163,7 @@ Task<> Run::wake_command_readers() {
   co_return;
 }
 
-Task<Value> Run::read_command(std::string job, std::int64_t after, std::int64_t max_bytes) {
+Task<Value> Run::read_command(std::string job, std::int64_t after, std::int64_t max_bytes, bool attach) {
   const std::shared_ptr<JobCommands::Running> running = command_of(job);
   const auto offset = static_cast<std::uint64_t>(std::max<std::int64_t>(0, after));
   const auto max = static_cast<std::size_t>(std::clamp<std::int64_t>(max_bytes, 0, max_read_bytes));
@@ -175,9 +175,8 @@ Task<Value> Run::read_command(std::string job, std::int64_t after, std::int64_t 
     if (!running->output->is_finished()) co_await sleep(pause_for_output);
     part = running->output->read(offset, max);
   }
-  Value item = chunk_item(part);
-  if (part.is_end) item.set("ended", end_item(*running));
-  co_return item;
+  Value ended = part.is_end ? end_item(*running) : Value();
+  co_return chunk_item(std::move(part), std::move(ended), attach);
 }
 
 Stream<Value> Run::follow_command(std::string job, std::int64_t after) {
@@ -215,8 +214,14 @@ Value Run::get_job(std::string job, bool with_request) {
   return document;
 }
 
-Stream<Value> Run::read_job(std::string job, std::int64_t after, std::string node, bool follow, bool chunks) {
-  const std::shared_ptr<JobRows> rows = jobs().read(job, {after, std::move(node), follow, chunks});
+Stream<Value> Run::read_job(std::string job, std::int64_t after, std::string node, bool follow,
+                            std::string format) {
+  JobQuery query{after, std::move(node), follow};
+  if (format == "chunks" || format == "bytes")
+    query.format = format == "bytes" ? JobFormat::bytes : JobFormat::chunks;
+  else if (format != "lines")
+    throw Error(Errc::invalid_params, "format: expected lines, chunks or bytes");
+  const std::shared_ptr<JobRows> rows = jobs().read(job, std::move(query));
   while (true) {
     std::vector<Value> read = co_await run_blocking([rows] { return rows->next(); });
     const bool is_empty = read.empty();

@@ -6,6 +6,7 @@
 #include "cli/error_output.hpp"
 #include "cli/job_summary.hpp"
 #include "client/response_error.hpp"
+#include "model/byte_rows.hpp"
 
 namespace p2p {
 namespace {
@@ -13,7 +14,6 @@ namespace {
 constexpr std::chrono::seconds pause_before_reconnect{1};
 constexpr std::chrono::minutes time_for_reconnect{5};  // a machine that reboots is back by then
 constexpr std::chrono::seconds max_silence{35};        // the node sends a keep-alive every 15 s
-constexpr std::string_view job_rows_type = "application/x-ndjson";
 
 Error left_by_user() { return Error(Errc::cancelled, "interrupted").with("interrupted", true); }
 
@@ -42,10 +42,10 @@ class JobReader {
   [[nodiscard]] JobOutput& output() { return output_; }
 
  private:
-  [[nodiscard]] QueryBuilder query(std::int64_t after) const;
+  [[nodiscard]] QueryBuilder query(std::int64_t after, std::string_view format) const;
   [[nodiscard]] bool fall_back_to_lines(const Error& error);
   Result<void> read_stream(P2PClient& client);
-  bool take_line(std::string_view line);
+  bool take_row(const ByteRow& stored);
 
   CliContext& cli_;
   const std::string id_;
@@ -57,10 +57,10 @@ class JobReader {
   std::optional<Instant> lost_since_;
 };
 
-QueryBuilder JobReader::query(std::int64_t after) const {
+QueryBuilder JobReader::query(std::int64_t after, std::string_view format) const {
   QueryBuilder query(job_path(id_) + "/output");
   query.add("after", std::to_string(after));
-  if (wants_chunks_) query.add("format", "chunks");
+  if (wants_chunks_) query.add("format", std::string(format));
   return query;
 }
 
@@ -72,8 +72,8 @@ bool JobReader::fall_back_to_lines(const Error& error) {
   return true;
 }
 
-bool JobReader::take_line(std::string_view line) {
-  const Result<Value> row = parse_response_body(line);
+bool JobReader::take_row(const ByteRow& stored) {
+  const Result<Value> row = parse_response_body(stored.line);
   if (!row || row->find("end") != nullptr)
     return true;  // of the stream: the node stops, the token has expired
   if (const Value& why = (*row)["error"]; why.is_string() && row->find("node_id") == nullptr) {
@@ -83,16 +83,19 @@ bool JobReader::take_line(std::string_view line) {
   }
   if (std::exchange(lost_since_, std::nullopt)) cli_.terminal.note("--- connected again ---\n");
   if (const Value& ended = (*row)["job"]; ended.is_object()) end_ = ended;
-  output_.show(*row);
+  output_.show(*row, stored.bytes);
   return !cli_.terminal.reader_has_gone();
 }
 
 Result<void> JobReader::read_stream(P2PClient& client) {
-  const ClientRequest request{.target = query(output_.resume_position()).add("follow", "1").text(),
-                              .headers = fmt::format("Accept: {}\r\n", job_rows_type),
-                              .max_silence = max_silence};
-  const Result<ClientResponse> response =
-      client.stream(request, job_rows_type, [this](std::string_view line) { return take_line(line); });
+  const std::string_view type = wants_chunks_ ? "application/octet-stream" : "application/x-ndjson";
+  const ClientRequest request{.target = query(output_.resume_position(), "bytes").add("follow", "1").text(),
+                              .headers = fmt::format("Accept: {}\r\n", type),
+                              .max_silence = max_silence,
+                              .has_byte_rows = true};
+  const Result<ClientResponse> response = client.stream(request, type, [this](std::string_view row) {
+    return take_row(first_byte_row(row).value_or(ByteRow{}));
+  });
   if (!response) return fail(response.error());
   if (response->status >= 400) return fail(parse_response(*response, client.address()).error());
   return {};
@@ -134,7 +137,7 @@ Result<void> JobReader::read_log(NodeSession& session) {
   P2PClient& client = session.client();
   for (std::int64_t after = 0; !cli_.terminal.reader_has_gone();) {
     client.set_timeout(session.timeout());  // for each page: a pager may take any time between them
-    const Result<Value> page = client.get(query(after).text());
+    const Result<Value> page = client.get(query(after, "chunks").text());
     if (!page && fall_back_to_lines(page.error())) continue;
     if (!page) return fail(page.error());
     for (const Value& row : (*page)["output"].as_array()) output_.show(row);

@@ -41,10 +41,13 @@ std::int64_t JobOutput::resume_position() const noexcept {
   return has_chunks_ ? position_ - std::min(position_, rewind_bytes) : position_;
 }
 
-void JobOutput::show(const Value& row) {
+void JobOutput::show(const Value& row, std::string_view bytes) {
   position_ = row["position"].get<std::int64_t>(position_);
-  if (row["data"].is_string())
-    show_chunk(row);
+  std::string decoded;  // if it is invalid, the next offset shows the gap
+  if (row["data"].is_string() && detail::append_from_base64(row["data"].as_string(), decoded))
+    bytes = decoded;
+  if (!bytes.empty())
+    show_chunk(row, bytes);
   else if (row["text"].is_string() && position_ > furthest_position_)
     show_text(row);
   else if (row["node"].is_object())
@@ -52,36 +55,32 @@ void JobOutput::show(const Value& row) {
   furthest_position_ = std::max(furthest_position_, position_);
 }
 
-void JobOutput::show_chunk(const Value& row) {
+void JobOutput::show_chunk(const Value& row, std::string_view bytes) {
   has_chunks_ = true;
   const OutputSource source = source_of(row);
   NodeOutput& output = outputs_[source.node];
   const auto offset = row["offset"].get<std::uint64_t>();
-  bytes_.clear();
-  if (!detail::append_from_base64(row["data"].as_string(), bytes_)) return;  // the next offset shows the gap
-  if (offset + bytes_.size() <= output.offset) return;
+  const std::uint64_t end = offset + bytes.size();
+  if (end <= output.offset) return;
   if (offset > output.offset) {
     output.missing += offset - output.offset;
     end_lines(source.node, output);
   }
-  const std::size_t skipped = output.offset - std::min(output.offset, offset);
-  const std::string_view bytes = std::string_view(bytes_).substr(skipped);
-  output.offset = offset + bytes_.size();
+  bytes.remove_prefix(output.offset - std::min(output.offset, offset));
+  output.offset = end;
   if (view_ == JobView::raw) return source.is_stderr ? cli_.terminal.err(bytes) : cli_.terminal.out(bytes);
   printer_.set_source(source);
-  show_lines(bytes, row, skipped, output.unfinished[source.is_stderr ? 1 : 0]);
+  show_lines(bytes, row["continues"] == Value(true), output.unfinished[source.is_stderr ? 1 : 0]);
   printer_.flush();
 }
 
-void JobOutput::show_lines(std::string_view bytes, const Value& row, std::size_t skipped,
-                           std::string& unfinished) {
-  const bool is_plain = is_plain_ascii(bytes), continues = row["continues"] == Value(true);
-  std::int64_t position = row["start"].get<std::int64_t>() + static_cast<std::int64_t>(skipped);
+void JobOutput::show_lines(std::string_view bytes, bool continues, std::string& unfinished) {
+  const bool is_plain = is_plain_ascii(bytes);
   while (!bytes.empty()) {
     const std::string_view line = bytes.substr(0, bytes.find('\n'));
     if (line.size() == bytes.size() && continues) break;
     bytes.remove_prefix(std::min(bytes.size(), line.size() + 1));
-    position = bytes.empty() ? position_ : position + static_cast<std::int64_t>(line.size() + 1);
+    const std::int64_t position = position_ - static_cast<std::int64_t>(bytes.size());
     if (unfinished.empty())
       printer_.add_line({without_return(line), position, is_plain});
     else

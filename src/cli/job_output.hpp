@@ -25,7 +25,8 @@ class JobOutput {
   /// `job`: its document.
   JobOutput(CliContext& cli, const Value& job, JobView view);
 
-  void show(const Value& row);
+  /// `bytes`: those that follow the row in a stream.
+  void show(const Value& row, std::string_view bytes = {});
   /// The rows will be lines although the job has chunks, so bytes cannot be counted. Gaps still have their rows.
   void expect_lines() noexcept { expects_lines_ = true; }
   /// After the last row; prints the summary. `job`: the document at its end, or as it is now. Returns whether all of the
@@ -44,8 +45,8 @@ class JobOutput {
     std::vector<Value> states;              // rows that were shown
   };
 
-  void show_chunk(const Value& row);
-  void show_lines(std::string_view bytes, const Value& row, std::size_t skipped, std::string& unfinished);
+  void show_chunk(const Value& row, std::string_view bytes);
+  void show_lines(std::string_view bytes, bool continues, std::string& unfinished);
   void show_text(const Value& row);
   void show_state(const Value& row);
   void end_lines(const std::string& node, NodeOutput& output);
@@ -56,7 +57,6 @@ class JobOutput {
   const Value job_;
   JobPrinter printer_;
   std::map<std::string, NodeOutput> outputs_;
-  std::string bytes_;  // of the present chunk
   std::int64_t position_ = 0, furthest_position_ = 0;
   bool has_chunks_ = false, has_gap_ = false, expects_lines_ = false;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/byte_block.hpp"
 #include "base/log_line.hpp"
 
 namespace p2p {
@@ -47,6 +48,11 @@ std::size_t sequence_length(std::string_view text) {
 }  // namespace
 
 bool is_plain_ascii(std::string_view bytes) noexcept {
+  for (; bytes.size() >= block_size; bytes.remove_prefix(block_size)) {
+    const ByteBlock block = load_block(bytes.data());
+    if (first_match(((block < ' ') & (block != '\n') & (block != '\t')) | (block > '~')) < block_size)
+      return false;
+  }
   return std::ranges::all_of(bytes, [](char c) { return (c >= ' ' && c <= '~') || c == '\n' || c == '\t'; });
 }
 

@@ -5,6 +5,7 @@
 #include "base/json.hpp"
 #include "client/connection_error.hpp"
 #include "client/response_error.hpp"
+#include "model/byte_rows.hpp"
 #include "net/host_port.hpp"
 #include "net/server_clock.hpp"
 
@@ -18,9 +19,11 @@ std::string_view field_of(std::string_view fields, std::string_view name) {
 /// Splits the body of a response into lines.
 class LineBuffer {
  public:
-  LineBuffer(LineHandler take, std::size_t limit) : take_(std::move(take)), limit_(limit) {}
+  LineBuffer(LineHandler take, std::size_t limit, bool has_byte_rows)
+      : take_(std::move(take)), limit_(limit), has_byte_rows_(has_byte_rows) {}
   enum class State { more, enough, too_long };
   State feed(std::string_view piece) {
+    if (has_byte_rows_) return feed_rows(piece);
     const std::size_t searched = rest_.size();
     rest_ += piece;
     std::size_t start = 0;
@@ -34,12 +37,21 @@ class LineBuffer {
   }
   /// Delivers a last line without a line end.
   void finish() {
-    if (!rest_.empty()) take_(rest_);
+    if (!rest_.empty() && !has_byte_rows_) take_(rest_);
   }
 
  private:
+  State feed_rows(std::string_view piece) {
+    std::string_view unread = rest_.append(piece);
+    for (; const auto row = first_byte_row(unread); unread.remove_prefix(row->size()))
+      if (!row->line.empty() && !take_(unread.substr(0, row->size()))) return State::enough;
+    rest_.erase(0, rest_.size() - unread.size());
+    return rest_.size() > limit_ ? State::too_long : State::more;
+  }
+
   LineHandler take_;
   std::size_t limit_;
+  bool has_byte_rows_;
   std::string rest_;
 };
 
@@ -232,7 +244,7 @@ struct P2PClient::Impl final : HttpResponseListener {
     const Result<ClientRequest> with_headers = add_headers(request);
     if (!with_headers) return fail(with_headers.error());
     if (!take) return exchange(*with_headers);
-    return exchange(*with_headers, media_type, LineBuffer(take, settings.line_limit));
+    return exchange(*with_headers, media_type, LineBuffer(take, settings.line_limit, request.has_byte_rows));
   }
 
   /// A client for the coordinator if the response says that only it can do this; else null.

@@ -52,6 +52,8 @@ struct ClientRequest {
   /// The request fails with node_unreachable when nothing arrives for so long; 0: no such limit. For streams on which the
   /// node sends keep-alives.
   std::chrono::milliseconds max_silence{0};
+  /// The stream consists of rows with bytes (model/byte_rows.hpp). Its handler gets a whole row instead of a line.
+  bool has_byte_rows = false;
 };
 
 /// Called for each line of a stream; return false to close it.

@@ -4,11 +4,11 @@
 #include <map>
 
 #include <fcntl.h>
-#include <p2p/detail/base64.hpp>
 #include <unistd.h>
 
 #include "base/json.hpp"
 #include "base/unique_fd.hpp"
+#include "model/byte_rows.hpp"
 
 namespace p2p {
 namespace {
@@ -23,9 +23,8 @@ void apply_logged_row(const Value& row, JobRecord& job, std::map<std::string, Lo
   if (const Value& node = row["node"]; !node.is_null()) job.apply_row(node);
   if (const Value& lines = row["read"]; !lines.is_null())
     outputs[text_in(row["node_id"])].lines = unsigned_in(lines);
-  if (const Value& data = row["data"]; data.is_string())
-    outputs[text_in(row["node_id"])].bytes =
-        unsigned_in(row["offset"]) + detail::size_from_base64(data.as_string());
+  if (const Value& size = row["size"]; !size.is_null())
+    outputs[text_in(row["node_id"])].bytes = unsigned_in(row["offset"]) + unsigned_in(size);
   if (row.find("dropped") == nullptr) return;
   const auto node = std::ranges::find(job.nodes, text_in(row["node_id"]), &JobNode::id);
   if (node != job.nodes.end()) node->has_dropped_output = true;
@@ -36,11 +35,12 @@ void apply_logged_row(const Value& row, JobRecord& job, std::map<std::string, Lo
 void apply_log(JobRecord& job, const JobLog& log) {
   std::map<std::string, LoggedOutput> outputs;
   for (std::uint64_t at = 0;;) {
-    const Result<JobLog::Part> part = log.read(at);
+    const Result<JobLog::Part> part = log.read(at, at);
     if (!part || part->rows.empty()) break;
     at = part->begin + part->rows.size();
-    for (std::string_view text = part->rows; !text.empty(); text.remove_prefix(text.find('\n') + 1))
-      if (const Result<Value> row = json::parse(text.substr(0, text.find('\n')), saved_limits))
+    for (std::string_view text = part->rows; const auto next = first_byte_row(text);
+         text.remove_prefix(next->size()))
+      if (const Result<Value> row = json::parse(next->line, saved_limits))
         apply_logged_row(*row, job, outputs);
   }
   for (JobNode& node : job.nodes) {
@@ -87,7 +87,7 @@ std::vector<JobFiles::Loaded> JobFiles::load(Log& log) const {
       continue;
     }
     std::ranges::sort(pieces[id]);
-    auto rows = std::make_shared<JobLog>(path_, id, std::move(pieces[id]));
+    auto rows = std::make_shared<JobLog>(path_, id, std::move(pieces[id]), job->log_end);
     if (job->ended_at.empty() || has_lost_node(*job)) apply_log(*job, *rows);
     all.push_back({*std::move(job), std::move(rows)});
   }

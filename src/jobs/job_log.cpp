@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/unique_fd.hpp"
+#include "model/byte_rows.hpp"
 #include "state/file_io.hpp"
 
 namespace p2p {
@@ -16,44 +17,50 @@ namespace {
 
 constexpr std::string_view ending = ".rows";
 
-/// Where the row begins that contains the byte at `offset`.
-Result<std::uint64_t> row_begin(int file, std::uint64_t offset, const std::string& path) {
-  for (const std::uint64_t distance : {std::uint64_t{1}, std::uint64_t{JobLog::max_row_bytes}}) {
-    const std::uint64_t from = offset - std::min(offset, distance);
-    const Result<std::string> before = read_at(file, from, offset - from, path);
-    if (!before) return fail(before.error());
-    const std::size_t end = before->rfind('\n');
-    if (end != std::string::npos || from == 0) return from + end + 1;  // npos + 1 is 0
+constexpr std::size_t read_bytes = std::size_t{512} << 10;
+
+/// The length of the whole rows at the start of `text` that end within `limit`.
+std::size_t whole_rows(std::string_view text, std::size_t limit = SIZE_MAX) {
+  std::size_t size = 0;
+  for (auto row = first_byte_row(text); row && size + row->size() <= limit;
+       row = first_byte_row(text.substr(size)))
+    size += row->size();
+  return size;
+}
+
+/// Whole rows of a file from `begin`; empty when there is not even one before `end`.
+Result<std::string> read_rows(int file, std::uint64_t begin, std::uint64_t end, const std::string& path) {
+  Result<std::string> rows;
+  for (const std::size_t limit : {read_bytes, JobLog::max_row_bytes}) {
+    rows = read_at(file, begin, std::min<std::uint64_t>(limit, end - begin), path);
+    if (rows) rows->resize(whole_rows(*rows));
+    if (!rows || !rows->empty()) break;
   }
-  return offset;  // the file is damaged; the reader reports that
+  return rows;
 }
 
 /// Of the whole rows in a file. A crash may have cut off the last one, which is written over.
-std::uint64_t size_of_rows(const std::string& path) {
+std::uint64_t size_of_rows(const std::string& path, std::uint64_t known_size) {
   const UniqueFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
-  const auto size =
+  const auto end =
       static_cast<std::uint64_t>(std::max<off_t>(0, file ? ::lseek(file.get(), 0, SEEK_END) : 0));
-  return row_begin(file.get(), size, path).value_or(size);
-}
-
-/// Whole rows of a file from `begin`, at least one. Bytes that a crash has lost or damaged become one invalid row.
-Result<std::string> read_rows(int file, std::uint64_t begin, std::uint64_t end, std::size_t max_bytes,
-                              const std::string& path) {
-  std::size_t size = 0;
-  for (const std::size_t limit : {max_bytes, JobLog::max_row_bytes}) {
-    size = std::min<std::uint64_t>(limit, end - begin);
-    Result<std::string> rows = read_at(file, begin, size, path);
-    if (rows) rows->resize(rows->rfind('\n') + 1);  // npos + 1 is 0
-    if (!rows || !rows->empty()) return rows;
+  std::uint64_t size = end == known_size ? end : 0;
+  while (size < end) {
+    const std::size_t more = read_rows(file.get(), size, end, path).value_or("").size();
+    if (more == 0) break;
+    size += more;
   }
-  return std::string(size - 1, '?') + '\n';
+  return size;
 }
 
 }  // namespace
 
-JobLog::JobLog(std::filesystem::path folder, std::string job, std::vector<std::uint64_t> pieces)
+JobLog::JobLog(std::filesystem::path folder, std::string job, std::vector<std::uint64_t> pieces,
+               std::uint64_t known_end)
     : folder_(std::move(folder)), job_(std::move(job)), pieces_(std::move(pieces)) {
-  if (!pieces_.empty()) written_end_ = pieces_.back() + size_of_rows(path_of(pieces_.back()).string());
+  if (pieces_.empty()) return;
+  const std::uint64_t last = pieces_.back();
+  written_end_ = last + size_of_rows(path_of(last).string(), known_end - std::min(known_end, last));
 }
 
 bool JobLog::parse_name(std::string_view file, std::string& job, std::uint64_t& begin) {
@@ -97,7 +104,10 @@ Result<void> JobLog::write(std::string_view rows) {
   const auto at = static_cast<off_t>(written_end_ - piece);
   const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
   if (!file) return system_failure(path, "open");
-  if (::lseek(file.get(), at, SEEK_SET) < 0) return system_failure(path, "lseek");
+  // What a crash has left after the last whole row could otherwise be taken for rows later.
+  if (::lseek(file.get(), 0, SEEK_END) != at &&
+      (::ftruncate(file.get(), at) != 0 || ::lseek(file.get(), at, SEEK_SET) < 0))
+    return system_failure(path, "ftruncate");
   if (auto written = write_all(file.get(), rows, path); !written) {
     [[maybe_unused]] const int undone = is_new ? ::unlink(path.c_str()) : ::ftruncate(file.get(), at);
     return written;
@@ -119,11 +129,11 @@ void JobLog::remove_old_pieces(std::uint64_t needed_from) {
   }
 }
 
-Result<JobLog::Part> JobLog::read(std::uint64_t after, std::size_t max_bytes) const {
+Result<JobLog::Part> JobLog::read(std::uint64_t after, std::uint64_t row_begin) const {
   std::uint64_t piece = 0, until = 0;
   {
     const std::lock_guard lock(mutex_);
-    if (pieces_.empty() || after >= written_end_) return read_unwritten(after, max_bytes);
+    if (pieces_.empty() || after >= written_end_) return read_unwritten(after);
     after = std::max(after, pieces_.front());
     const auto next = std::ranges::upper_bound(pieces_, after);
     piece = *(next - 1);
@@ -132,21 +142,22 @@ Result<JobLog::Part> JobLog::read(std::uint64_t after, std::size_t max_bytes) co
   if (after == until) return Part{after, {}};
   const std::string path = path_of(piece).string();
   const UniqueFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
-  if (!file && errno == ENOENT && begin() > piece) return read(after, max_bytes);  // it was removed meanwhile
+  if (!file && errno == ENOENT && begin() > piece) return read(after);  // it was removed meanwhile
   if (!file) return system_failure(path, "open");
-  const Result<std::uint64_t> first = row_begin(file.get(), after - piece, path);
-  Result<std::string> rows =
-      first ? read_rows(file.get(), *first, until - piece, max_bytes, path) : fail(first.error());
-  if (!rows) return fail(rows.error());
-  return Part{piece + *first, *std::move(rows)};
+  for (std::uint64_t at = std::max(piece, row_begin);;) {
+    Result<std::string> rows = read_rows(file.get(), at - piece, until - piece, path);
+    if (!rows) return fail(rows.error());
+    if (rows->empty()) return read(until);  // a crash has cut this file short; the reader sees the gap
+    const std::size_t before = whole_rows(*rows, after - at);
+    at += before;
+    if (before < rows->size()) return Part{at, std::move(rows->erase(0, before))};
+  }
 }
 
-JobLog::Part JobLog::read_unwritten(std::uint64_t after, std::size_t max_bytes) const {
-  const std::size_t offset = after - std::min(after, written_end_);
-  if (offset >= unwritten_.size()) return {written_end_ + unwritten_.size(), {}};
-  const std::size_t first = std::string_view(unwritten_).substr(0, offset).rfind('\n') + 1;  // npos + 1 is 0
-  const std::size_t end = std::min(unwritten_.find('\n', offset + max_bytes), unwritten_.size() - 1) + 1;
-  return {written_end_ + first, unwritten_.substr(first, end - first)};
+JobLog::Part JobLog::read_unwritten(std::uint64_t after) const {
+  const std::size_t first = whole_rows(unwritten_, after - std::min(after, written_end_));
+  const std::string_view rest = std::string_view(unwritten_).substr(first);
+  return {written_end_ + first, std::string(rest.substr(0, whole_rows(rest, max_row_bytes)))};
 }
 
 std::uint64_t JobLog::begin() const {

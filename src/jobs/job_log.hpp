@@ -1,4 +1,4 @@
-// JobLog: what a job has printed on all of its nodes, as lines of JSON in files. A position is a number of bytes since the
+// JobLog: what a job has printed on all of its nodes, as rows in files (model/byte_rows.hpp). A position is a number of bytes since the
 // beginning, so reading resumes at any position without an index. When there is too much, the oldest part is removed.
 //
 // Rows that the disk does not take stay in memory, where readers find them too, until a later `append` can write them.
@@ -20,23 +20,25 @@ namespace p2p {
 class JobLog {
  public:
   static constexpr std::uint64_t piece_bytes = std::uint64_t{4} << 20;
-  static constexpr std::uint64_t kept_bytes = std::uint64_t{44}
-                                              << 20;  ///< on disk: 32 MiB of output in base64
+  static constexpr std::uint64_t kept_bytes = std::uint64_t{33} << 20;  ///< 32 MiB of output and its rows
   static constexpr std::size_t max_row_bytes = std::size_t{2} << 20;
 
-  /// `pieces`: where the files begin that are there already, sorted.
-  JobLog(std::filesystem::path folder, std::string job, std::vector<std::uint64_t> pieces = {});
+  /// `pieces`: where the files begin that are there already, sorted. `known_end`: a position at which a row ends; if the
+  /// files end there too, they need not be read.
+  JobLog(std::filesystem::path folder, std::string job, std::vector<std::uint64_t> pieces = {},
+         std::uint64_t known_end = 0);
 
-  /// `rows`: whole lines with their line ends; may be empty. Nothing from the position `needed_from` on is removed. After
+  /// `rows`: whole ones; may be empty. Nothing from the position `needed_from` on is removed. After
   /// an error the rows are in memory.
   [[nodiscard]] Result<void> append(std::string_view rows, std::uint64_t needed_from = UINT64_MAX);
 
   struct Part {
     std::uint64_t begin = 0;  ///< later than what was asked for when that was removed
-    std::string rows;         ///< whole lines
+    std::string rows;         ///< whole ones
   };
-  /// About `max_bytes`, from the row that contains the position `after`; empty at the end.
-  [[nodiscard]] Result<Part> read(std::uint64_t after, std::size_t max_bytes = std::size_t{256} << 10) const;
+  /// At least one row, from the row that contains the position `after`; empty at the end. `row_begin`: of that row or an
+  /// earlier one; the nearer it is, the less has to be searched.
+  [[nodiscard]] Result<Part> read(std::uint64_t after, std::uint64_t row_begin = 0) const;
 
   /// Of the oldest row that is kept.
   [[nodiscard]] std::uint64_t begin() const;
@@ -52,7 +54,7 @@ class JobLog {
  private:
   [[nodiscard]] Result<void> write(std::string_view rows);
   void remove_old_pieces(std::uint64_t needed_from);
-  [[nodiscard]] Part read_unwritten(std::uint64_t after, std::size_t max_bytes) const;
+  [[nodiscard]] Part read_unwritten(std::uint64_t after) const;
   [[nodiscard]] std::filesystem::path path_of(std::uint64_t begin) const;
 
   const std::filesystem::path folder_;

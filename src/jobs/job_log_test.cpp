@@ -21,7 +21,7 @@ class JobLogTest : public testing::Test {
   static std::string all(const JobLog& log, std::uint64_t after = 0) {
     std::string text;
     while (true) {
-      const Result<JobLog::Part> part = log.read(after, 100'000);
+      const Result<JobLog::Part> part = log.read(after);
       if (!part || part->rows.empty()) return text;
       text += part->rows;
       after = part->begin + part->rows.size();
@@ -62,15 +62,24 @@ TEST_F(JobLogTest, a_row_that_a_crash_has_cut_off_is_written_over) {
   EXPECT_EQ(all(log), "one\n2\n");
 }
 
+TEST_F(JobLogTest, bytes_are_never_taken_for_rows_and_a_cut_chunk_is_written_over) {
+  const std::string chunk = "{\"a\":1,\"size\":6}\n{}\n{}\n";
+  ASSERT_TRUE(JobLog(folder, "job").append(chunk + chunk.substr(0, chunk.size() - 3)));
+  JobLog log(folder, "job", {0});
+  EXPECT_EQ(all(log, chunk.size() - 3), chunk);
+  ASSERT_TRUE(log.append("2\n"));
+  EXPECT_EQ(all(JobLog(folder, "job", {0})), chunk + "2\n");
+}
+
 TEST_F(JobLogTest, is_read_while_its_oldest_part_is_removed) {
   JobLog log(folder, "job");
-  const std::string rows = std::string(JobLog::piece_bytes - 1, 'x') + '\n';
+  const std::string rows = std::string(JobLog::max_row_bytes - 1, 'x') + '\n';
   std::atomic<bool> is_written = false;
   std::thread writer([&] {
     for (int i = 0; i < 40; ++i) EXPECT_TRUE(log.append(rows));
     is_written = true;
   });
-  while (!is_written) EXPECT_TRUE(log.read(0, 10));
+  while (!is_written) EXPECT_TRUE(log.read(0));
   writer.join();
 }
 
@@ -97,7 +106,7 @@ TEST_F(JobLogTest, keeps_the_last_part_when_there_is_too_much) {
   ASSERT_TRUE(log.append("last\n"));
   EXPECT_EQ(log.end(), 60'000'005U);
   EXPECT_LE(log.bytes(), JobLog::kept_bytes + 2 * JobLog::piece_bytes);
-  const Result<JobLog::Part> oldest = log.read(0, 2'000'000);
+  const Result<JobLog::Part> oldest = log.read(0);
   ASSERT_TRUE(oldest);
   EXPECT_GT(oldest->begin, 0U);
   EXPECT_TRUE(log.read(log.end() - 5)->rows == "last\n");

@@ -1,15 +1,17 @@
 #include "jobs/job_output_rows.hpp"
 
 #include <fmt/format.h>
-#include <p2p/detail/base64.hpp>
+#include <p2p/detail/attachment.hpp>
 
 #include "base/json.hpp"
 #include "jobs/job_log.hpp"
+#include "model/byte_rows.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::size_t max_last_line = 500;  // bytes
+constexpr std::size_t max_last_line = 500;                             // bytes
+constexpr std::size_t max_chunk_bytes = JobLog::max_row_bytes - 4096;  // the rest is for its line of JSON
 
 void write_row(const Value& row, std::string& rows) {
   json::write(row, rows);
@@ -31,30 +33,29 @@ void skip_to(std::uint64_t offset, JobNode& node, std::string& rows) {
       rows);
 }
 
-/// The row is written by hand, since a Value would copy the data once more.
-void add_chunk(const Value& chunk, std::string_view data, JobNode& node, bool has_room, std::string& rows) {
-  const std::size_t size = detail::size_from_base64(data), before = rows.size();
-  const std::uint64_t offset = std::exchange(node.output_bytes, node.output_bytes + size);
-  if (has_room) {
-    rows += R"({"node_id":)";
-    json::write_string(node.id, rows);
-    rows += fmt::format(R"(,"offset":{},"stream":"{}",{}"data":)", offset,
-                        chunk["stream"] == Value("stderr") ? "stderr" : "stdout",
-                        chunk["continues"] == Value(true) ? R"("continues":true,)" : "");
-    json::write_string(data, rows);
-    rows += "}\n";
-    if (rows.size() - before <= JobLog::max_row_bytes) return;
-    rows.resize(before);
+void add_chunk(const Value& chunk, std::string_view bytes, JobNode& node, bool has_room, std::string& rows) {
+  const std::uint64_t offset = std::exchange(node.output_bytes, node.output_bytes + bytes.size());
+  if (has_room && bytes.size() <= max_chunk_bytes) {
+    Value row{{"node_id", node.id},
+              {"offset", offset},
+              {"stream", chunk["stream"] == Value("stderr") ? "stderr" : "stdout"}};
+    if (chunk["continues"] == Value(true)) row.set("continues", true);
+    append_byte_row(std::move(row), bytes, rows);
+  } else if (!node.has_dropped_output) {  // once: these rows take room too
+    add_dropped_row(node, bytes.size(), "output is missing from here on: the job's node cannot store it",
+                    rows);
   }
-  if (!node.has_dropped_output)  // once: these rows take room too
-    add_dropped_row(node, size, "output is missing from here on: the job's node cannot store it", rows);
 }
 
 void add_chunks(const Value& item, JobNode& node, bool has_room, std::string& rows) {
+  const std::string* const attached = detail::attachment_of(item);
+  std::string_view rest = attached == nullptr ? std::string_view() : *attached;
+  rows.reserve(rows.size() + rest.size() + rest.size() / 16);
   for (const Value& chunk : item["chunks"].as_array()) {
-    if (!chunk["data"].is_string()) continue;  // the next offset shows the gap
+    const std::string_view bytes = rest.substr(0, unsigned_in(chunk["size"]));
+    rest.remove_prefix(bytes.size());
     skip_to(unsigned_in(chunk["offset"]), node, rows);
-    add_chunk(chunk, chunk["data"].as_string(), node, has_room, rows);
+    if (!bytes.empty()) add_chunk(chunk, bytes, node, has_room, rows);
   }
   skip_to(unsigned_in(item["next"]), node, rows);
   if (const Value& last = item["last_line"]; last.is_string())
@@ -75,7 +76,7 @@ void add_lines(const Value& item, JobNode& node, bool has_room, std::string& row
     if (text.find_first_not_of(" \t\r") != std::string::npos) node.last_line = shortened(text, max_last_line);
     bytes += text + '\n';
     if (i + 1 == lines.size() || lines[i + 1]["stream"] != lines[i]["stream"])
-      add_chunk(lines[i], detail::to_base64(std::exchange(bytes, {})), node, has_room, rows);
+      add_chunk(lines[i], std::exchange(bytes, {}), node, has_room, rows);
   }
   node.lines = unsigned_in(item["last"]);
   if (has_room) write_row(Value{{"read", node.lines}, {"node_id", node.id}}, rows);

@@ -1,6 +1,6 @@
 // Turns what a node sends of a command's output into rows of the job's log, and notes in its JobNode how far it was read.
 //
-//   {"node_id":"web-1","offset":0,"stream":"stdout","data":"aGkK"}       a chunk of whole lines, in base64
+//   {"node_id":"web-1","offset":0,"stream":"stdout","size":3}            a chunk of whole lines; its bytes follow (model/byte_rows.hpp)
 //   {"node_id":"web-1","stream":"stderr","text":"...","dropped":4096}    a notice; `dropped`: output is missing
 //   {"read":17,"node_id":"web-1"}                                        lines read from a node of protocol level 1
 //   {"node":{...}}                                                       the state of a node has changed

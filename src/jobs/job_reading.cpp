@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <p2p/detail/attachment.hpp>
 #include <p2p/detail/base64.hpp>
 
 #include "base/json.hpp"
@@ -10,10 +11,12 @@
 namespace p2p {
 namespace {
 
+using system_service::JobFormat;
+
 constexpr std::size_t max_rows_at_once = 4096;
-constexpr std::size_t chunks_at_once = std::size_t{1} << 20, lines_at_once = std::size_t{256} << 10;  // bytes
-/// Characters of base64 in one item. A stream buffers up to 64 items, so this bounds the memory for a slow reader.
+/// Bytes in one item. A stream buffers up to 64 items, so this bounds the memory for a slow reader.
 constexpr std::size_t max_slice = std::size_t{128} << 10;
+constexpr std::string_view damaged = "output is missing here: the job's log is damaged";
 constexpr json::Limits row_limits{.string = JobLog::max_row_bytes};
 
 Value with_position(std::uint64_t position, Value row) {
@@ -39,10 +42,13 @@ std::vector<Value> JobReading::next() {
   while (rows.empty()) {
     // Read before the log: then all rows are in it.
     Value end = query_.follow ? feed_->end_document() : Value();
-    Result<JobLog::Part> part = feed_->log->read(position_, query_.chunks ? chunks_at_once : lines_at_once);
+    Result<JobLog::Part> part = feed_->log->read(position_, row_begin_);
     if (!part) throw std::move(part.error());
     if (part->begin > position_) {
-      add_gap(part->begin, "earlier output is missing here: a job keeps only its last 32 MiB", rows);
+      const bool is_removed = position_ < feed_->log->begin();
+      add_gap(part->begin,
+              is_removed ? "earlier output is missing here: a job keeps only its last 32 MiB" : damaged,
+              rows);
       position_ = part->begin;
     }
     add_part(*part, rows);
@@ -56,72 +62,68 @@ std::vector<Value> JobReading::next() {
 }
 
 void JobReading::add_part(const JobLog::Part& part, std::vector<Value>& rows) {
-  Span span{part.begin, part.begin};
-  for (std::string_view text = part.rows; !text.empty() && rows.size() < max_rows_at_once;) {
-    const std::size_t size = text.find('\n') + 1;
-    span = {span.end, span.end + size};
-    add_row(text.substr(0, size - 1), span, rows);
-    text.remove_prefix(size);
+  std::uint64_t end = part.begin;
+  std::string_view text = part.rows;
+  for (auto row = first_byte_row(text); row && rows.size() < max_rows_at_once; row = first_byte_row(text)) {
+    end += row->size();
+    add_row(*row, end, rows);
+    if (position_ == end) row_begin_ = end;
+    text.remove_prefix(row->size());
   }
 }
 
 /// Of the rows in the log, {"node": ...} is for followers, and {"read": ...} for the node itself.
-void JobReading::add_row(std::string_view line, Span span, std::vector<Value>& rows) {
-  Result<Value> row = json::parse(line, row_limits);
+void JobReading::add_row(const ByteRow& stored, std::uint64_t end, std::vector<Value>& rows) {
+  Result<Value> row = json::parse(stored.line, row_limits);
   if (!row) {
-    add_gap(span.end, "output is missing here: the job's log is damaged", rows);
-    position_ = span.end;
+    add_gap(end, damaged, rows);
+    position_ = end;
     return;
   }
-  const bool is_state = row->find("node") != nullptr, is_chunk = (*row)["data"].is_string();
+  const bool is_state = row->find("node") != nullptr, is_chunk = !stored.bytes.empty();
   const Value& node = is_state ? (*row)["node"]["node_id"] : (*row)["node_id"];
   if (query_.node.empty() || text_in(node) == query_.node) {
-    if (is_chunk && !query_.chunks) return add_lines(*row, span, rows);
+    if (is_chunk && query_.format == JobFormat::lines) return add_lines(*row, stored.bytes, end, rows);
     if (is_chunk)
-      add_slices(*std::move(row), span, rows);
+      add_slices(*row, stored.bytes, end, rows);
     else if (is_state && query_.follow)
       rows.push_back(*std::move(row));
     else if (row->find("text") != nullptr)
-      rows.push_back(with_position(span.end, *std::move(row)));
+      rows.push_back(with_position(end, *std::move(row)));
   }
-  position_ = span.end;
+  position_ = end;
 }
 
-void JobReading::add_lines(const Value& chunk, Span span, std::vector<Value>& rows) {
-  std::string bytes;
-  if (!detail::append_from_base64(chunk["data"].as_string(), bytes))
-    add_gap(span.end, "output is missing here: the job's log is damaged", rows);
+void JobReading::add_lines(const Value& chunk, std::string_view bytes, std::uint64_t end,
+                           std::vector<Value>& rows) {
   const bool continues = chunk["continues"] == Value(true);
-  for (std::size_t begin = 0; begin < bytes.size();) {
-    std::string_view line = std::string_view(bytes).substr(begin, bytes.find('\n', begin) - begin);
-    begin += line.size() + 1;
-    const std::uint64_t position = begin >= bytes.size() ? span.end : span.begin + begin;
-    if (position <= position_) continue;
-    if (rows.size() >= max_rows_at_once) return;
+  while (!bytes.empty() && rows.size() < max_rows_at_once) {
+    std::string_view line = bytes.substr(0, bytes.find('\n'));
+    bytes.remove_prefix(std::min(bytes.size(), line.size() + 1));
+    if (end - bytes.size() <= position_) continue;
+    position_ = end - bytes.size();
     if (line.ends_with('\r') && !continues) line.remove_suffix(1);
     rows.push_back(Value{
-        {"position", position}, {"node_id", chunk["node_id"]}, {"stream", chunk["stream"]}, {"text", line}});
+        {"position", position_}, {"node_id", chunk["node_id"]}, {"stream", chunk["stream"]}, {"text", line}});
     if (continues) rows.back().set("continues", true);
-    position_ = position;
   }
-  position_ = span.end;
 }
 
-void JobReading::add_slices(Value chunk, Span span, std::vector<Value>& rows) const {
-  const std::string_view data = chunk["data"].as_string();
-  if (data.size() <= max_slice)
-    return rows.push_back(with_position(span.end, std::move(chunk.set("start", span.begin))));
-  for (std::size_t begin = 0; begin < data.size(); begin += max_slice) {
-    const bool is_last = begin + max_slice >= data.size();
-    const std::uint64_t position = is_last ? span.end : span.begin + (begin + max_slice) / 4 * 3;
-    if (position <= position_) continue;
-    Value slice{{"position", position},
-                {"node_id", chunk["node_id"]},
-                {"offset", unsigned_in(chunk["offset"]) + begin / 4 * 3},
-                {"stream", chunk["stream"]},
-                {"start", span.begin + begin / 4 * 3}};
-    if (!is_last || chunk["continues"] == Value(true)) slice.set("continues", true);
-    rows.push_back(std::move(slice.set("data", data.substr(begin, max_slice))));
+void JobReading::add_slices(const Value& chunk, std::string_view bytes, std::uint64_t end,
+                            std::vector<Value>& rows) const {
+  for (std::uint64_t offset = unsigned_in(chunk["offset"]); !bytes.empty(); offset += max_slice) {
+    const std::string_view slice = bytes.substr(0, max_slice);
+    bytes.remove_prefix(slice.size());
+    if (end - bytes.size() <= position_) continue;
+    Value& row = rows.emplace_back(Value{{"position", end - bytes.size()},
+                                         {"node_id", chunk["node_id"]},
+                                         {"offset", offset},
+                                         {"stream", chunk["stream"]}});
+    if (!bytes.empty() || chunk["continues"] == Value(true)) row.set("continues", true);
+    if (query_.format == JobFormat::bytes)
+      detail::attach(row, std::string(slice));
+    else
+      row.set("data", detail::to_base64(slice));
   }
 }
 

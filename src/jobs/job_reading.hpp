@@ -1,7 +1,6 @@
 // JobReading: one reader of a job's log. It turns the log's chunks of bytes into a row for each line, or passes them on.
 //
-// A line or a slice inside a chunk has the position of the chunk's row plus its own end within the chunk. The row is longer
-// than its bytes, so these positions are unique and ascending.
+// The position of a line, or of a slice of a large chunk, is where its bytes end in the log.
 //
 // Threads: as in system/node_jobs.hpp.
 #pragma once
@@ -13,6 +12,7 @@
 #include <system/node_jobs.hpp>
 
 #include "jobs/job_feed.hpp"
+#include "model/byte_rows.hpp"
 
 namespace p2p {
 
@@ -30,19 +30,18 @@ class JobReading final : public system_service::JobRows {
   void notify(std::function<void()> callback) override;
 
  private:
-  struct Span {  // of a row in the log
-    std::uint64_t begin = 0, end = 0;
-  };
-
   void add_part(const JobLog::Part& part, std::vector<Value>& rows);
-  void add_row(std::string_view line, Span span, std::vector<Value>& rows);
-  void add_lines(const Value& chunk, Span span, std::vector<Value>& rows);
-  void add_slices(Value chunk, Span span, std::vector<Value>& rows) const;
+  /// These three: `end` is the position after the row.
+  void add_row(const ByteRow& stored, std::uint64_t end, std::vector<Value>& rows);
+  void add_lines(const Value& chunk, std::string_view bytes, std::uint64_t end, std::vector<Value>& rows);
+  void add_slices(const Value& chunk, std::string_view bytes, std::uint64_t end,
+                  std::vector<Value>& rows) const;
   void add_gap(std::uint64_t until, std::string_view why, std::vector<Value>& rows) const;
 
   const std::shared_ptr<JobFeed> feed_;
   const system_service::JobQuery query_;
   std::uint64_t position_;
+  std::uint64_t row_begin_ = 0;  // of a row at or before `position_`
   bool has_ended_ = false;
 };
 

@@ -4,6 +4,7 @@
 #include <span>
 
 #include <gtest/gtest.h>
+#include <p2p/detail/attachment.hpp>
 #include <p2p/detail/base64.hpp>
 
 #include "jobs/job_output_rows.hpp"
@@ -17,10 +18,11 @@ using system_service::JobQuery;
 class JobReadingTest : public testing::Test {
  protected:
   void print(const std::string& bytes, std::uint64_t needed_from = UINT64_MAX) {
-    const Value chunk{
-        {"offset", node_.output_bytes}, {"stream", "stdout"}, {"data", detail::to_base64(bytes)}};
+    const Value chunk{{"offset", node_.output_bytes}, {"stream", "stdout"}, {"size", bytes.size()}};
+    Value item{{"chunks", Value::array({chunk})}};
+    detail::attach(item, bytes);
     std::string rows;
-    add_output_rows(Value{{"chunks", Value::array({chunk})}}, node_, true, rows);
+    add_output_rows(item, node_, true, rows);
     ASSERT_TRUE(log_->append(rows, needed_from));
   }
   [[nodiscard]] std::vector<Value> rows(const JobQuery& query) const {
@@ -59,15 +61,17 @@ TEST_F(JobReadingTest, a_large_chunk_is_passed_on_in_slices_with_their_offsets) 
   const std::string line = std::string(300'000, 'x') + '\n';
   print(line);
   std::string joined;
-  const std::vector<Value> slices = rows({.node = {}, .chunks = true});
+  const std::vector<Value> slices = rows({.node = {}, .format = system_service::JobFormat::chunks});
   for (const Value& slice : slices) {
     EXPECT_EQ(slice["offset"], Value(joined.size()));
     EXPECT_EQ(slice["continues"].is_null(), &slice == &slices.back());
     ASSERT_TRUE(detail::append_from_base64(slice["data"].as_string(), joined));
   }
   EXPECT_TRUE(joined == line);
-  EXPECT_EQ(rows({.after = slices[0]["position"].as_int(), .node = {}, .chunks = true}).size(),
-            slices.size() - 1);
+  EXPECT_EQ(
+      rows({.after = slices[0]["position"].as_int(), .node = {}, .format = system_service::JobFormat::chunks})
+          .size(),
+      slices.size() - 1);
 }
 
 TEST_F(JobReadingTest, a_reader_from_the_start_is_told_of_output_that_was_removed) {

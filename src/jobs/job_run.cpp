@@ -10,9 +10,11 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t mib = std::size_t{1} << 20;
-constexpr std::size_t max_pending = mib;        // then the commands wait for the disk
 constexpr std::size_t max_unwritten = 8 * mib;  // in memory while the disk is full; further output is dropped
-constexpr std::size_t min_read = mib / 16, max_read = mib, max_reads_of_all_nodes = 32 * mib;
+/// Of one read, and of rows that wait for the disk. Both together stay below the 1 MiB from which every buffer is mapped
+/// anew (base/returned_memory.hpp). A command's output travels at most this fast for each round trip.
+constexpr std::size_t max_read = std::size_t{448} << 10;
+constexpr std::size_t min_read = std::size_t{64} << 10, max_reads_of_all_nodes = 32 * mib;
 /// How far a follower may be behind until the commands wait for it.
 constexpr std::uint64_t max_lag = 64 * mib;
 /// What a follower has read from the log may still be in buffers, and is asked for again after a broken connection.
@@ -195,7 +197,7 @@ void JobRun::on_found(std::size_t index) {
 }
 
 std::size_t JobRun::room() {
-  if (pending_.size() >= max_pending) return 0;  // `on_written` proceeds
+  if (pending_.size() >= max_read) return 0;  // `on_written` proceeds
   const std::optional<std::uint64_t> slowest = feed_->slowest_position(now());
   if (!slowest || log_->end() < std::max(*slowest, log_->begin()) + max_lag)
     return std::clamp(max_reads_of_all_nodes / job_.nodes.size(), min_read, max_read);

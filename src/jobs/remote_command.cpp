@@ -146,6 +146,7 @@ void RemoteCommand::read() {
   wants_items = !reads_chunks_;
   Value params{{"job", where_.job}, {"after", read_until_}};
   if (!reads_chunks_) return call("follow_command", std::move(params), {});
+  params.set("attach", true);
   // After a failure it first asks for nothing, which the other node answers without waiting for output.
   const bool is_probe = is_lost_ || unreachable_since_.has_value();
   call("read_command", std::move(params.set("max_bytes", is_probe ? 0 : listener_.room() >> timeouts_)),

@@ -4,6 +4,9 @@
 #include <array>
 #include <limits>
 
+#include <p2p/detail/attachment.hpp>
+
+#include "base/memory_budget.hpp"
 #include "model/trace_context.hpp"
 
 namespace p2p {
@@ -156,6 +159,32 @@ void ResultFrame::write_head(std::string& out, std::int64_t age_ns, std::int64_t
 Result<ResultFrame> ResultFrame::read(std::string_view body) {
   if (body.size() < head_size) return malformed("result frame: too short");
   return ResultFrame{body[0] == 1, get<std::uint32_t>(body, 1), body.substr(head_size)};
+}
+
+void write_document(const Value& document, std::string& out) {
+  const std::string* const bytes =
+      json::kept_text(document).empty() ? detail::attachment_of(document) : nullptr;
+  if (bytes == nullptr) return json::write(document, out);
+  const std::string members = json::dump(detail::without_attachment(document));
+  put_u8(out, 0);
+  put_u32(out, static_cast<std::uint32_t>(members.size()));
+  out.append(members).append(*bytes);
+}
+
+Result<Value> read_document(std::string_view body, const json::Limits& limits) {
+  if (!body.starts_with('\0')) return json::parse(body, limits, json::no_levels);
+  constexpr std::size_t head = 5;
+  const std::optional<std::uint32_t> size = read_u32(body.substr(1));
+  if (!size || *size > body.size() - head) return fail(Errc::parse_error, "an attachment is cut off");
+  Result<Value> document = json::parse(body.substr(head, *size), limits);
+  if (!document) return document;
+  if (!document->is_object()) return fail(Errc::parse_error, "only an object can have an attachment");
+  try {
+    detail::attach(*document, std::string(body.substr(head + *size)));
+  } catch (const std::bad_alloc&) {
+    return fail(out_of_memory());
+  }
+  return document;
 }
 
 }  // namespace p2p

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/json.hpp"
 #include "base/result.hpp"
 #include "model/call.hpp"
 
@@ -107,6 +108,12 @@ struct ResultFrame {
   static constexpr std::size_t head_size = 5;
   [[nodiscard]] static Result<ResultFrame> read(std::string_view body);
 };
+
+/// A result or an item: its JSON, or with an attachment (p2p/detail/attachment.hpp)
+///
+///   0 u8 | length of the JSON u32 | the other members as JSON | the rest: the attachment
+void write_document(const Value& document, std::string& out);
+[[nodiscard]] Result<Value> read_document(std::string_view body, const json::Limits& limits);
 
 /// The number at the beginning of a body; nullopt when it is too short.
 [[nodiscard]] std::optional<std::uint32_t> read_u32(std::string_view body);

@@ -1,6 +1,7 @@
 #include "peer/frame.hpp"
 
 #include <gtest/gtest.h>
+#include <p2p/detail/attachment.hpp>
 
 namespace p2p {
 namespace {
@@ -145,6 +146,16 @@ TEST(ResultFrame, has_the_age_of_a_cached_result_and_the_duration_of_the_call) {
   EXPECT_EQ(ResultFrame::read(fresh)->age_ns(), -1);
   EXPECT_EQ(ResultFrame::read(fresh)->age_or_duration, 12'345U) << "microseconds that it took";
   EXPECT_FALSE(read_u32("123"));
+}
+
+TEST(Frame, an_attachment_arrives_byte_for_byte_and_a_cut_one_is_refused) {
+  Value document{{"next", 3}};
+  detail::attach(document, std::string("\xFF\0\n", 3));
+  std::string body;
+  write_document(document, body);
+  EXPECT_EQ(read_document(body, {}), document);
+  for (std::size_t size = 1; size < body.size() - 3; ++size)
+    EXPECT_FALSE(read_document(body.substr(0, size), {}));
 }
 
 }  // namespace

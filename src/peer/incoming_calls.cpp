@@ -231,7 +231,7 @@ void IncomingCalls::resume_streams() {
 Result<std::size_t> IncomingCalls::send_item(std::uint32_t id, const Value& item) {
   FrameWriter frame(output_.output(), FrameType::item, id);
   try {
-    json::write(item, output_.output());
+    write_document(item, output_.output());
   } catch (const std::bad_alloc&) {
     frame.discard();
     return fail(out_of_memory().with("sent", true));
@@ -264,7 +264,7 @@ std::optional<Error> IncomingCalls::write_result(std::uint32_t id, const Result<
   try {
     if (result) {
       ResultFrame::write_head(out, age_ns, took_ns);
-      json::write(*result, out);
+      write_document(*result, out);
     } else {
       json::write(error_document(result.error()), out);
     }

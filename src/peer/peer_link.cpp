@@ -27,7 +27,7 @@ Result<Value> read_result(std::string_view body, std::int64_t& age_ns) {
   const Result<ResultFrame> frame = ResultFrame::read(body);
   if (!frame) return fail(Errc::internal, frame.error().message());
   age_ns = frame->age_ns();
-  Result<Value> value = json::parse(frame->json, result_limits, json::no_levels);
+  Result<Value> value = read_document(frame->json, result_limits);
   if (!value && value.error().code() == Errc::overloaded) return fail(result_without_memory(value.error()));
   if (!value) return fail(Errc::internal, "invalid result from the other node: " + value.error().message());
   return value;
@@ -151,7 +151,7 @@ Result<void> PeerLink::handle_response(const Frame& frame) {
   } else if (frame.type == FrameType::error) {
     listener_.on_result(*this, frame.id, fail(read_error(frame.body)), -1);
   } else if (frame.type == FrameType::item) {
-    Result<Value> item = json::parse(frame.body, result_limits, json::no_levels);
+    Result<Value> item = read_document(frame.body, result_limits);
     if (!item && item.error().code() == Errc::overloaded) {
       listener_.on_item_lost(*this, frame.id, item.error());
       return {};

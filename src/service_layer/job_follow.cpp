@@ -2,6 +2,10 @@
 
 #include <algorithm>
 
+#include <p2p/detail/attachment.hpp>
+
+#include "model/byte_rows.hpp"
+
 namespace p2p {
 namespace {
 
@@ -47,6 +51,10 @@ class JobFollowers::Follower final : public FollowedStream, private RpcCall {
     if (!is_running_ || !all_.api_.rpc.take_item(*this, row)) return Next::nothing;
     retries_ = 0;
     if (const Value& position = row["position"]; !position.is_null()) query_.params.set("after", position);
+    if (const std::string* bytes = detail::attachment_of(row)) {
+      append_byte_row(detail::without_attachment(row), *bytes, text);
+      return Next::piece;
+    }
     has_ended_ = row.find("job") != nullptr;
     const char* const event = has_ended_ ? "job" : row.find("node") != nullptr ? "node" : "output";
     add_object(event, json::dump(row), {}, text);

@@ -197,7 +197,10 @@ void follow_output(ApiContext& api, const Request& request, HttpExchange& exchan
                                std::to_string(JobFollowers::max_streams) +
                                    " jobs are already followed at this node; try again later",
                                Value{{"retry_after", 10}}));
-  begin_stream(api, request, exchange, events ? "text/event-stream" : "application/x-ndjson");
+  const bool has_bytes = params["format"] == Value("bytes");
+  events = events && !has_bytes;
+  const char* const text_type = events ? "text/event-stream" : "application/x-ndjson";
+  begin_stream(api, request, exchange, has_bytes ? "application/octet-stream" : text_type);
   if (request.http.method == "HEAD") return exchange.end();
   params.set("job", job).set("follow", true);
   api.job_followers->follow(exchange,
@@ -251,12 +254,13 @@ void job_output(ApiContext& api, const Request& request, HttpExchange& exchange)
   }
   if (query->has("node")) params.set("node", query->get("node"));
   const std::string_view format = query->get("format");
-  if (!format.empty() && format != "lines" && format != "chunks")
-    return respond_error(api, request, exchange,
-                         Error(Errc::invalid_request, "format: expected lines or chunks"));
-  if (format == "chunks") params.set("chunks", true);
-  if (!is_on(query->get("follow")))
-    return call_keeper(api, request, exchange, "read_job", std::move(params), &output_document);
+  const bool follows = is_on(query->get("follow"));
+  if (!format.empty() && format != "lines" && format != "chunks" && (format != "bytes" || !follows))
+    return respond_error(
+        api, request, exchange,
+        Error(Errc::invalid_request, "format: expected lines or chunks, or with follow=1 also bytes"));
+  if (!format.empty() && format != "lines") params.set("format", format);
+  if (!follows) return call_keeper(api, request, exchange, "read_job", std::move(params), &output_document);
   if (auto known = check_keeper(api, request); !known)
     return respond_error(api, request, exchange, known.error());
   auto check = std::make_unique<FollowCheck>(api, request, exchange, std::move(params));

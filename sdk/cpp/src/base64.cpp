@@ -1,4 +1,4 @@
-// All output of jobs passes through here, so both directions use tables that handle several digits in one step.
+// Whole logs of jobs pass through here, so both directions use tables that handle several digits in one step.
 #include <array>
 #include <cstdint>
 #include <cstring>

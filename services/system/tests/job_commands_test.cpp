@@ -35,9 +35,7 @@ struct Commands {
     const auto running = commands.find(job);
     const std::int64_t give_up = steady_ns() + 20 * std::int64_t{1'000'000'000};
     while (!running->output->is_finished() && steady_ns() < give_up) std::this_thread::yield();
-    std::string text;
-    for (const OutputChunk& chunk : running->output->read(0, 1000).chunks) text += chunk.bytes;
-    return text;
+    return running->output->read(0, 1000).bytes;
   }
 };
 

@@ -11,9 +11,14 @@ namespace {
 
 constexpr std::size_t a_megabyte = std::size_t{1} << 20;
 
+std::string bytes_of(const OutputBuffer::Part& part, const OutputChunk& chunk) {
+  return part.bytes.substr(chunk.offset - part.chunks.front().offset, chunk.size);
+}
+
 std::string text_of(const OutputBuffer::Part& part) {
   std::string text;
-  for (const OutputChunk& chunk : part.chunks) text += (chunk.is_stderr ? "!" : "") + chunk.bytes + '|';
+  for (const OutputChunk& chunk : part.chunks)
+    text += (chunk.is_stderr ? "!" : "") + bytes_of(part, chunk) + '|';
   return text;
 }
 
@@ -49,7 +54,7 @@ TEST(OutputBuffer, a_very_long_line_is_cut_between_characters_and_marked) {
   const OutputBuffer::Part part = buffer.read(0, 2 * a_megabyte);
   ASSERT_EQ(part.chunks.size(), 2U);
   EXPECT_TRUE(part.chunks[0].continues);
-  EXPECT_EQ(part.chunks[1].bytes, "\xE2\x82\xAC\n");
+  EXPECT_EQ(bytes_of(part, part.chunks[1]), "\xE2\x82\xAC\n");
   EXPECT_FALSE(part.chunks[1].continues);
 }
 
@@ -73,8 +78,8 @@ TEST(OutputBuffer, a_reader_gets_every_byte_of_random_writes_even_when_it_asks_a
     (void)buffer.read(next, random() % a_megabyte);  // its response is lost
     const OutputBuffer::Part part = buffer.read(next, random() % (a_megabyte / 8));
     for (const OutputChunk& chunk : part.chunks) {
-      EXPECT_EQ(chunk.offset, std::exchange(next, chunk.offset + chunk.bytes.size()));
-      read[chunk.is_stderr ? 1 : 0] += chunk.bytes;
+      EXPECT_EQ(chunk.offset, std::exchange(next, chunk.offset + chunk.size));
+      read[chunk.is_stderr ? 1 : 0] += bytes_of(part, chunk);
     }
     return part.is_end;
   };
