@@ -111,10 +111,12 @@ void Command::wait_for_end() {
   }
 }
 
-/// As ssh does, waits until process substitutions have passed on the last output. The time limit and `stop` still apply.
+/// As ssh does, waits until process substitutions have passed on the last output. A background job that merely got its
+/// input from a pipe looks the same, so silence ends the wait. The time limit and `stop` still apply.
 void Command::wait_for_filters(std::int64_t deadline_ns) {
   constexpr int idle_checks_until_kill = 10;  // a filter may be working on what it has just read
   phase_ends_ns_ = deadline_ns;
+  last_output_ns_ = steady_ns();
   for (int idle_checks = 0; idle_checks < idle_checks_until_kill;) {
     const std::int64_t next_check = steady_ns() + recheck_ms * ns_per_ms;
     while (steady_ns() < std::min(next_check, deadline_ns) && phase_ == Phase::running) {
@@ -123,12 +125,19 @@ void Command::wait_for_filters(std::int64_t deadline_ns) {
     }
     const FilterState state = filter_state(pid_);
     if (state == FilterState::none) break;
-    if (phase_ == Phase::running && steady_ns() >= deadline_ns) {
+    const bool is_open = out_pipe_ || err_pipe_, is_late = steady_ns() >= deadline_ns;
+    if (phase_ == Phase::running && is_late && is_open) {
       outcome_.end = CommandOutcome::End::timed_out;
       enter_phase(Phase::terminating);
     }
     if (phase_ != Phase::running) return wait_for_end();
     const bool is_held_back = request_.sink != nullptr && !request_.sink->has_room();
+    if (is_held_back) last_output_ns_ = steady_ns();
+    const std::int64_t silence_ms = is_open ? limits_.filter_silence_ms : limits_.closed_filter_ms;
+    if (is_late || steady_ns() - last_output_ns_ >= silence_ms * ns_per_ms) {
+      outcome_.is_filter_cut = is_open;
+      break;
+    }
     idle_checks = state == FilterState::idle && !is_held_back ? idle_checks + 1 : 0;
   }
   (void)end_jobs(Filters::kill);
@@ -154,6 +163,7 @@ void Command::poll_once(int longest_ms) {
 bool Command::read_from(Descriptor& pipe, CapturedOutput& into) {
   char piece[65536];
   const ssize_t got = ::read(pipe.get(), piece, sizeof piece);
+  if (got > 0) last_output_ns_ = steady_ns();
   if (got > 0 && request_.sink != nullptr)
     request_.sink->write(&into == &err_, {piece, static_cast<std::size_t>(got)});
   else if (got > 0)

@@ -56,6 +56,8 @@ struct CommandLimits {
   std::int64_t drain_ms = 100;    ///< after the program's end, for output of other processes in its group
   std::int64_t grace_ms = 2000;   ///< between SIGTERM and SIGKILL
   std::int64_t settle_ms = 5000;  ///< for background jobs that still start when the program ends
+  /// How long filters may stay silent after the program's end: while its output is open, and once that is closed.
+  std::int64_t filter_silence_ms = 30'000, closed_filter_ms = 5000;
   std::int64_t final_read_ms =
       1000;  ///< after SIGKILL, for a pipe that a process outside the group holds open
 };
@@ -69,6 +71,7 @@ struct CommandOutcome {
   std::string out_bytes_if_not_utf8, err_bytes_if_not_utf8;
   std::int64_t out_bytes = 0, err_bytes = 0;
   bool out_truncated = false, err_truncated = false;
+  bool is_filter_cut = false;  ///< a filter that still had input, and the output open, was killed
   std::int64_t duration_ms = 0;
   std::vector<EndedJob> ended_jobs;  ///< background jobs that were killed after the program's end
   std::string failure;               ///< why it could not be started
@@ -121,7 +124,7 @@ class Command {
   Descriptor process_, out_pipe_, err_pipe_;
   CapturedOutput out_, err_;
   Phase phase_ = Phase::running;
-  std::int64_t phase_ends_ns_ = 0;
+  std::int64_t phase_ends_ns_ = 0, last_output_ns_ = 0;
   bool exited_ = false;
   CommandOutcome outcome_;
 };

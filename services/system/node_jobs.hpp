@@ -44,6 +44,8 @@ struct JobQuery {
   std::string node;        ///< only rows of this node; empty: all
   bool follow = false;     ///< also the rows that tell of nodes and of the end
   JobFormat format = JobFormat::lines;
+  /// Names a follower that will return after a broken connection. Without `follow`, it says that it has left for good.
+  std::string reader{};
 };
 
 class NodeJobs {

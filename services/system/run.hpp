@@ -135,13 +135,13 @@ class Run : public p2p::BaseService {
                  role = "admin", idempotent = true);
   Value get_job(std::string job, bool with_request);
 
-  SERVICE_METHOD(read_job, (job, after = 0, node = "", follow = false, format = "lines"),
+  SERVICE_METHOD(read_job, (job, after = 0, node = "", follow = false, format = "lines", reader = ""),
                  description =
                      "What a job has printed after the position `after`, as lines or chunks; with `follow` "
                      "until it ends",
                  public = true, role = "admin", idempotent = true, stream = true, timeout = 600);
   p2p::Stream<Value> read_job(std::string job, std::int64_t after, std::string node, bool follow,
-                              std::string format);
+                              std::string format, std::string reader);
 
   SERVICE_METHOD(cancel_job, (job), description = "Ends a job on all of its nodes", public = true,
                  role = "admin", idempotent = true);

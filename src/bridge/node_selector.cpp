@@ -197,7 +197,8 @@ NodeSelector NodeSelector::resolved(const Value& rows) const {
     const std::string mark = term.starts_with('!') ? "!" : "";
     for (const std::string& member : members_of(term)) {
       std::vector<std::string> names = known.find(member);
-      if (names.empty()) names = {is_pattern(term) ? as_optional_name(lower_case(member)) : member};
+      if (names.empty())
+        names = {is_pattern(term) ? as_optional_name(lower_case(member)) : lower_case(member)};
       for (const std::string& name : names) plain.nodes.push_back(mark + name);
     }
   }

@@ -9,7 +9,7 @@ p2p_folder(cli
     doctor/cluster.hpp doctor/machine.hpp doctor/node.hpp doctor/programs.hpp doctor/report.hpp self_test/checks.hpp self_test/cluster.hpp
     self_test/environment.hpp self_test/node.hpp self_test/report.hpp verbs/verbs.hpp doctor/network.hpp unnamed_parameters.hpp loading_service.hpp
     result_printer.hpp unquoted_command.hpp deployment_lines.hpp deployment_marks.hpp package_upload.hpp audit_lines.hpp verbs/show_broadcast.hpp job_following.hpp job_output.hpp quit_key.hpp
-    node_selection.hpp job_body.hpp job_groups.hpp job_lookup.hpp job_printer.hpp job_summary.hpp job_text.hpp
+    node_selection.hpp job_body.hpp job_groups.hpp job_lookup.hpp job_printer.hpp job_summary.hpp job_text.hpp rollout_view.hpp
   SOURCES changes.cpp claim_access.cpp confirmation.cpp coordinator_address.cpp credential.cpp saved_tokens.cpp user_login.cpp broadcast_results.cpp
     broadcast_body.cpp call_parameters.cpp call_target.cpp cells.cpp cheat_sheet.cpp client_environment.cpp commands.cpp commands/act.cpp
     commands/jobs.cpp commands/deploy.cpp commands/unit.cpp commands/develop.cpp commands/look.cpp commands/run.cpp commands/set_up.cpp error_output.cpp completion.cpp config_reader.cpp
@@ -26,7 +26,7 @@ p2p_folder(cli
     unnamed_parameters.cpp loading_service.cpp result_printer.cpp unquoted_command.cpp deployment_lines.cpp deployment_marks.cpp package_upload.cpp
     verbs/deploy.cpp audit_lines.cpp verbs/audit.cpp verbs/unit.cpp job_following.cpp job_output.cpp
     verbs/jobs.cpp verbs/run_job.cpp quit_key.cpp
-    node_selection.cpp job_body.cpp job_groups.cpp job_lookup.cpp job_printer.cpp job_summary.cpp job_text.cpp
+    node_selection.cpp job_body.cpp job_groups.cpp job_lookup.cpp job_printer.cpp job_summary.cpp job_text.cpp rollout_view.cpp
   TESTS problem_texts_test.cpp changes_test.cpp credential_test.cpp transport_test.cpp saved_tokens_test.cpp user_login_test.cpp broadcast_results_test.cpp
     broadcast_body_test.cpp cells_test.cpp error_output_test.cpp completion_test.cpp config_reader_test.cpp console_test.cpp contexts_test.cpp
     doctor/cluster_test.cpp doctor/machine_test.cpp event_lines_test.cpp help_test.cpp output_test.cpp pages_test.cpp parameters_test.cpp parser_test.cpp

@@ -4,9 +4,12 @@
 
 #include <fmt/format.h>
 #include <p2p/detail/base64.hpp>
+#include <poll.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/json.hpp"
 #include "base/log_line.hpp"
 #include "base/text_encoding.hpp"
 #include "base/utf8.hpp"
@@ -18,11 +21,7 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t max_script_bytes = std::size_t{768} << 10;  // a request has at most 1 MiB
-
-bool is_shell_operator(std::string_view word) {
-  return word.find_first_of("|&;<>") != std::string_view::npos &&
-         word.find_first_not_of("|&;<>0123456789") == std::string_view::npos;
-}
+constexpr std::size_t max_script_text = 1'040'000;  // as JSON; with more escapes, base64 is shorter
 
 /// The words as one line for the shell: joined as ssh does it, or with --exec quoted so that they stay as they are.
 std::string command_line(const std::vector<std::string>& words, bool is_exact) {
@@ -69,6 +68,23 @@ Result<void> check_line_endings(const LineEndings& counts) {
   return {};
 }
 
+bool has_misplaced_interpreter(std::string_view script) {
+  script = without_byte_order_mark(script);
+  const std::size_t first = script.find_first_not_of(" \t\r\n");
+  return first != 0 && first != std::string_view::npos && script.substr(first).starts_with("#!");
+}
+
+bool has_waiting_input() {
+  int waiting = 0;
+  return ::ioctl(STDIN_FILENO, FIONREAD, &waiting) == 0 && waiting > 0;
+}
+
+bool is_input_an_open_pipe() {
+  struct stat facts{};
+  pollfd input{STDIN_FILENO, POLLIN, 0};
+  return ::fstat(STDIN_FILENO, &facts) == 0 && S_ISFIFO(facts.st_mode) && ::poll(&input, 1, 0) == 0;
+}
+
 Result<Value> what_runs(const Invocation& args, CliContext& cli) {
   const std::vector<std::string>& words = args.all("COMMAND");
   if (!std::ranges::all_of(words, is_utf8) || !is_utf8(args.text("dir")))
@@ -77,6 +93,8 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
                 Value{{"hint", "put the command into a file and use --script"}});
   if (args.has("script")) {
     Result<std::string> script = read_file_or_stdin(args.text("script"), max_script_bytes);
+    if (script && has_misplaced_interpreter(*script))
+      cli.terminal.err("warning: the script's #! is not at its very start, so /bin/sh runs it instead\n");
     Result<Value> members =
         script ? script_members(*std::move(script), args.text("line-endings", "auto")) : fail(script.error());
     if (members) members->set("arguments", Value(Array(words.begin(), words.end())));
@@ -98,14 +116,18 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
 const std::string* word_that_loses_quotes(const std::vector<std::string>& words) {
   if (words.size() < 2) return nullptr;
   const auto found = std::ranges::find_if(words, [](const std::string& word) {
-    if (word.empty() || word.starts_with('#')) return true;
-    return word.find_first_of(" \t\n'\"\\$`*?|&;<>()") != std::string::npos && !is_shell_operator(word);
+    if (word.empty() || word.starts_with('#') || word.starts_with('~')) return true;
+    return word.find_first_of(" \t\n'\"\\$`*?|&;<>()[") != std::string::npos;
   });
   return found == words.end() ? nullptr : &*found;
 }
 
 Result<Value> script_members(std::string script, std::string_view line_endings) {
   if (is_utf16(script)) return fail(Errc::invalid_params, "--script: the file " + encoding_error(script));
+  if (script.find('\0') < script.find('\n'))
+    return fail(
+        Errc::invalid_params,
+        "--script: its first line has zero bytes, as in UTF-16 or a compiled program; save it as UTF-8");
   // What follows the text of a self-extracting script is an archive, in which nothing may change.
   const bool is_exact = line_endings == "keep" || (line_endings == "auto" && script.contains('\0'));
   if (!is_exact) {
@@ -117,17 +139,16 @@ Result<Value> script_members(std::string script, std::string_view line_endings) 
   }
   // Nodes convert `script` from CRLF and drop its byte order mark; earlier releases know no other member.
   const bool stays_as_text = is_utf8(script) && !script.contains('\0') && !script.contains("\r\n") &&
-                             without_byte_order_mark(script).size() == script.size();
+                             without_byte_order_mark(script).size() == script.size() &&
+                             json::dump(script).size() < max_script_text;
   if (stays_as_text) return Value{{"script", std::move(script)}};
   return Value{{"script_base64", detail::to_base64(script)}};
 }
 
-bool warn_of_ignored_input(const Invocation& args, CliContext& cli) {
+bool warn_of_ignored_input(const Invocation& args, CliContext& cli, bool counts_open_pipe) {
   const std::string script = args.text("script");
-  int waiting = 0;
-  if (cli.terminal.info().in_is_terminal || script == "-" || script == "/dev/stdin" ||
-      ::ioctl(STDIN_FILENO, FIONREAD, &waiting) != 0 || waiting == 0)
-    return false;
+  if (cli.terminal.info().in_is_terminal || script == "-" || script == "/dev/stdin") return false;
+  if (!has_waiting_input() && !(counts_open_pipe && is_input_an_open_pipe())) return false;
   cli.terminal.err("warning: standard input is ignored: the command reads an empty input on every node\n");
   return true;
 }
@@ -137,6 +158,10 @@ Result<Value> job_body(const Invocation& args, CliContext& cli) {
   if (!body) return body;
   if (Value select = selectors_of(args); select.size() > 0) body->set("select", std::move(select));
   if (args.has("batch")) body->set("batch", parse_amount(args.text("batch")));
+  for (const char* key : {"max-failures", "batch-wait"})
+    if (args.has(key) && !args.has("batch"))
+      cli.terminal.err(
+          fmt::format("warning: --{} has no effect without --batch: all nodes begin at once\n", key));
   // --batch implies --max-failures 0.
   if (args.has("max-failures") || args.has("batch"))
     body->set("max_failures", parse_amount(args.text("max-failures", "0")));

@@ -13,14 +13,13 @@ namespace p2p {
 [[nodiscard]] Result<Value> job_body(const Invocation& args, CliContext& cli);
 
 /// The first of several words that the shell will split or interpret once they are joined; null when there is none.
-/// Operators such as `|` or `2>&1` are meant for the shell.
 [[nodiscard]] const std::string* word_that_loses_quotes(const std::vector<std::string>& words);
 
 /// The members `script` or `script_base64` for these bytes. `line_endings`: "auto", "lf" or "keep". invalid_params names
 /// the cause.
 [[nodiscard]] Result<Value> script_members(std::string script, std::string_view line_endings);
 
-/// Warns if stdin has data, which no command will get. Returns whether it did.
-bool warn_of_ignored_input(const Invocation& args, CliContext& cli);
+/// Warns if stdin has data, which no command will get, or with `counts_open_pipe` may still get some. Returns whether it did.
+bool warn_of_ignored_input(const Invocation& args, CliContext& cli, bool counts_open_pipe);
 
 }  // namespace p2p

@@ -45,13 +45,14 @@ TEST(RunScript, is_refused_with_the_cause_when_its_lines_are_ambiguous) {
   EXPECT_TRUE(sent_script("cd /srv\r\nrm -r x\n").contains("mixed line endings"));
   EXPECT_TRUE(sent_script("#!/bin/sh\rexit 1\r").contains("line endings are CR"));
   EXPECT_TRUE(sent_script("\xFF\xFEl\0s\0\n\0"s).contains("UTF-16"));
+  EXPECT_TRUE(sent_script("l\0s\0\n\0"s).contains("UTF-16"));
 }
 
 TEST(RunCommand, a_word_that_the_shell_would_split_or_expand_is_found) {
-  for (const char* word : {"shop old", "", "a;b", "$HOME", "*.log", "it's", "#1"})
+  for (const char* word : {"shop old", "", "a;b", "$HOME", "*.log", "it's", "#1", ">", "~", "/et[c]"})
     EXPECT_EQ(word_losing_quotes({"rm", word}), word);
   EXPECT_EQ(word_losing_quotes({"rm -r 'shop old'"}), "none");
-  EXPECT_EQ(word_losing_quotes({"ls", "-l", "a=b", "2>&1", "|", "wc", "&&", "true"}), "none");
+  EXPECT_EQ(word_losing_quotes({"ls", "-l", "a=b", "+%F"}), "none");
 }
 
 TEST(RunCommand, our_options_between_its_words_are_refused) {
@@ -59,6 +60,7 @@ TEST(RunCommand, our_options_between_its_words_are_refused) {
   for (const Words& words :
        {Words{"run", "apt-get", "-y", "upgrade"}, Words{"run", "--node", "run", "grep", "-qv", "x", "F"},
         Words{"-y", "run", "curl", "--timeout", "5", "url"}, Words{"run", "rm", "-v", "--", "x"},
+        Words{"run", "git", "checkout", "--", "file"},
         Words{"run", "--script", "F", "a", "--dry-run", "b"}}) {
     const ParsedCommandLine line = parse_command_line(words);
     ASSERT_TRUE(line.error) << testing::PrintToString(words);
@@ -71,8 +73,6 @@ TEST(RunCommand, our_options_after_its_words_still_apply_and_cause_a_warning) {
   EXPECT_FALSE(line.error);
   EXPECT_TRUE(line.invocation.has("yes"));
   EXPECT_TRUE(line.warning.starts_with("warning: -y was taken by run")) << line.warning;
-  EXPECT_TRUE(
-      parse_command_line({"run", "git", "checkout", "--", "file"}).warning.starts_with("warning: -- was"));
   EXPECT_EQ(parse_command_line({"-o", "json", "run", "-y", "--batch", "1", "uptime"}).warning, "");
   EXPECT_EQ(parse_command_line({"run", "-y", "--", "grep", "-v", "x", "-y"}).warning, "");
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/random.hpp"
 #include "cli/cells.hpp"
 #include "cli/error_output.hpp"
 #include "cli/job_summary.hpp"
@@ -39,6 +40,8 @@ class JobReader {
   /// The job's document at its end; null when the reader of stdout has gone.
   Result<Value> follow(NodeSession& session);
   Result<void> read_log(NodeSession& session);
+  /// Tells the job that it need not wait for this reader. A failure only delays a job with much output.
+  void leave(P2PClient& client) const;
   [[nodiscard]] JobOutput& output() { return output_; }
 
  private:
@@ -49,6 +52,7 @@ class JobReader {
 
   CliContext& cli_;
   const std::string id_;
+  const std::string name_ = std::to_string(SystemRandom().next());
   JobOutput output_;
   bool wants_chunks_;
   const bool needs_chunks_;
@@ -60,8 +64,13 @@ class JobReader {
 QueryBuilder JobReader::query(std::int64_t after, std::string_view format) const {
   QueryBuilder query(job_path(id_) + "/output");
   query.add("after", std::to_string(after));
-  if (wants_chunks_) query.add("format", std::string(format));
+  if (wants_chunks_) query.add("format", std::string(format)).add("reader", name_);
   return query;
+}
+
+void JobReader::leave(P2PClient& client) const {
+  constexpr std::int64_t beyond_the_end = 999'999'999'999'999'999;
+  if (wants_chunks_) (void)client.get(query(beyond_the_end, "chunks").text());
 }
 
 /// The connected node may be of an earlier release than the one that keeps the job.
@@ -155,21 +164,31 @@ int cancel_and_finish(const Invocation& args, CliContext& cli, const std::string
       session ? (*session)->client().remove(job_path(job)) : fail(session.error());
   const Result<Value> end = cancelled ? reader.follow(**session) : cancelled;
   if (!end) (void)reader.output().abort(end.error());
-  if (!cancelled) cli.terminal.err("the job may still be running: p2p_admin jobs cancel " + job + '\n');
+  if (!end) cli.terminal.err("the job may still be running: p2p_admin jobs cancel " + job + '\n');
   if (end && !end->is_null()) reader.output().finish(*end);
   return exit_interrupted;
 }
 
-/// `| head`: the job continues without its reader. A short one can still give its exit status.
-int leave_without_reader(const Invocation& args, CliContext& cli, const std::string& id) {
-  constexpr std::chrono::seconds time_for_end{1};
+/// The job continues without its reader, whose connection was interrupted. Returns the job after at most `wait`; null when
+/// its node does not respond.
+Value leave_job(const Invocation& args, CliContext& cli, const std::string& id, const JobReader& reader,
+                std::chrono::milliseconds wait) {
+  constexpr std::chrono::seconds time_for_node{2};
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
-  const Value job = session ? await_job((*session)->client(), id, time_for_end).value_or(Value()) : Value();
+  if (!session) return {};
+  (*session)->client().set_timeout(time_for_node + wait);
+  reader.leave((*session)->client());
+  return await_job((*session)->client(), id, wait).value_or(Value());
+}
+
+/// `| head`: a short job can still give its exit status. That of a long one is not known, which is no success.
+int finish_without_reader(CliContext& cli, const std::string& id, const Value& job) {
+  if (job["status"] == Value("done")) return 0;
   if (job.is_null() || job["status"] == Value("running"))
     cli.terminal.err(fmt::format(
         "the output was closed before the job ended; its result: p2p_admin jobs attach {}\n", id));
-  if (job_failure_lines(job).empty()) return 0;
-  cli.terminal.err(job_summary_text(job));
+  else
+    cli.terminal.err(job_summary_text(job));
   return exit_partial;
 }
 
@@ -207,10 +226,12 @@ Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& ses
   const std::string id = cell_text(job["job_id"]);
   JobReader reader(args, cli, job);
   const Result<Value> end = reader.follow(session);
-  if (cli.terminal.reader_has_gone()) return leave_without_reader(args, cli, id);
+  if (cli.terminal.reader_has_gone())
+    return finish_without_reader(cli, id, leave_job(args, cli, id, reader, std::chrono::seconds(1)));
   if (!end && session.client().cancelled()) {
     if (on_interrupt == OnInterrupt::cancel_job) return cancel_and_finish(args, cli, id, reader);
     cli.terminal.err(fmt::format("the job continues; to end it: p2p_admin jobs cancel {}\n", id));
+    (void)leave_job(args, cli, id, reader, {});
   }
   if (!end) return reader.output().abort(end.error());
   const bool is_complete = reader.output().finish(*end);

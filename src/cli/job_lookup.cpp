@@ -19,6 +19,9 @@ Result<std::vector<std::string>> attempts_of(P2PClient& client, const std::strin
                                              const std::string& id) {
   const Result<Value> list = all_jobs(client);
   if (!list) return fail(list.error());
+  if ((*list)["total"].get<std::size_t>() > (*list)["jobs"].size())
+    return fail(Errc::conflict,
+                "jobs retry: there are too many jobs to find earlier retries; use run --node instead");
   std::vector<std::string> ids;
   for (const Value& job : std::views::reverse((*list)["jobs"].as_array()))
     if (job["job_id"] == Value(first) || job["retry_of"] == Value(first))

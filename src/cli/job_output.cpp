@@ -16,6 +16,10 @@ namespace {
 /// A crash of the job's node can lose the end of its log, which it then writes again at other positions.
 constexpr std::int64_t rewind_bytes = std::int64_t{8} << 20;
 
+/// A node of protocol level 1 marks a gap only by this text, and not at all at the beginning, where it removes 4 MiB at once.
+constexpr std::string_view old_gap_text = "earlier output is missing here: a job keeps its last 32 MiB";
+constexpr std::int64_t old_piece_bytes = std::int64_t{4} << 20;
+
 OutputSource source_of(const Value& row) {
   return {row["node_id"].get<std::string>(), row["stream"] == Value("stderr")};
 }
@@ -106,8 +110,9 @@ void JobOutput::end_lines(const std::string& node, NodeOutput& output) {
 
 /// A notice, or a line from a node of an earlier release.
 void JobOutput::show_text(const Value& row) {
-  const bool is_gap = row.find("dropped") != nullptr;
-  has_gap_ = has_gap_ || is_gap;
+  const bool is_old = job_["protocol_level"].is_null();
+  const bool is_gap = row.find("dropped") != nullptr || (is_old && row["text"].as_string() == old_gap_text);
+  has_gap_ = has_gap_ || is_gap || (is_old && furthest_position_ == 0 && position_ > old_piece_bytes);
   if (is_gap || row.find("notice") != nullptr) return printer_.add_row(row);
   printer_.set_source(source_of(row));
   printer_.add_line(

@@ -39,6 +39,12 @@ std::string why_node_failed(const Value& node, const Value& job) {
   return node["outcome"] == Value("not_run") && !text.starts_with("not run") ? "not run: " + text : text;
 }
 
+std::string counted_as(const Value& node) {
+  if (node["outcome"] == Value("unknown")) return "unknown";
+  const bool was_refused = node["outcome"] == Value("not_run") && node["status"] == Value("failed");
+  return was_refused ? "refused" : cell_text(node["status"]);
+}
+
 }  // namespace
 
 std::string joined_nodes(const std::vector<std::string>& nodes, std::size_t most) {
@@ -67,11 +73,11 @@ std::string job_failure_lines(const Value& job) {
 std::string job_summary_text(const Value& job) {
   std::map<std::string, std::size_t> counts;
   const Value& nodes = job["nodes"];
-  for (std::size_t i = 0; i < nodes.size(); ++i)
-    ++counts[nodes[i]["outcome"] == Value("unknown") ? "unknown" : cell_text(nodes[i]["status"])];
+  for (std::size_t i = 0; i < nodes.size(); ++i) ++counts[counted_as(nodes[i])];
   std::string text = fmt::format("{} of {} ok", counts["done"], nodes.size());
   for (const auto& [status, word] : {std::pair{"failed", "failed"},
                                      {"unknown", "unknown"},
+                                     {"refused", "could not start"},
                                      {"unreachable", "unreachable"},
                                      {"cancelled", "cancelled"},
                                      {"skipped", "not begun"},

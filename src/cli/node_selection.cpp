@@ -110,7 +110,11 @@ Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSessio
       args.values_of("allow-empty").empty())
     return fail(with_node_hint(session.client(), first_unknown->term,
                                Error(Errc::node_not_found, "no node " + first_unknown->term)));
-  std::erase_if(unmatched, is_unknown_name);  // the command reports each of them itself
+  if (unknown == UnknownNodes::warn)
+    for (const NodeSelector::Unmatched& entry : unmatched)
+      if (is_unknown_name(entry))
+        cli.terminal.err("warning: there is no node " + escape_control(entry.term) + '\n');
+  std::erase_if(unmatched, is_unknown_name);
   if (matching_ids(select->resolved(*rows), *rows).empty()) return {};  // and that no node matches
   for (const NodeSelector::Unmatched& entry : unmatched)
     cli.terminal.err("warning: " + escape_control(unmatched_warning(entry, *rows)) + '\n');

@@ -9,7 +9,11 @@
 namespace p2p {
 
 /// What to do when --node names a node that does not exist.
-enum class UnknownNodes : bool { refuse, allow };
+enum class UnknownNodes {
+  refuse,
+  warn,
+  allow  ///< the command reports each of them itself
+};
 
 /// Checks the selectors against the nodes of the cluster.
 ///

@@ -96,7 +96,9 @@ int run_program(const std::vector<std::string>& words, CliContext& cli) {
   if (result.error) return print_error(cli.terminal, cli.output, *result.error);
   cli.terminal.err(result.warning);
   const Result<int> code = run_command(result.invocation, cli);
-  if (cli.terminal.reader_has_gone()) return code == exit_partial ? exit_partial : 0;
+  // `| head` interrupts a command without being an error, but hides no failure.
+  const bool is_interrupted = code ? *code == exit_interrupted : code.error().code() == Errc::cancelled;
+  if (cli.terminal.reader_has_gone() && is_interrupted) return 0;
   if (const int error_number = cli.terminal.out_error(); error_number != 0)
     return print_error(
         cli.terminal, OutputFormat::table,

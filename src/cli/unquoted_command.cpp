@@ -141,16 +141,16 @@ void find_options_in_command(const CommandWords& words, ParsedCommandLine& line)
   if (first == words.end() || (option == words.end() && !has_more)) return;
   CommandWords corrected = words;
   corrected.insert(corrected.begin() + (first - words.begin()), "--");
-  if (option != words.end() && (is_inside || has_more))
-    line.error = Error(
-        Errc::invalid_params,
-        *option +
-            " stands between the words of the command, but would be taken as an option of run; nothing was "
-            "run",
-        Value{{"hint", "write options of run first, and the command after --: " + quoted_line(corrected)}});
+  const std::string ours = option == words.end() ? "--" : *option;
+  if (is_inside || has_more)
+    line.error =
+        Error(Errc::invalid_params,
+              ours + " stands between the words of the command, which begins at " + *first +
+                  ", but would be taken by run; nothing was run",
+              Value{{"hint", "write options first, several nodes with commas, and the command after --: " +
+                                 quoted_line(corrected)}});
   else
-    line.warning = "warning: " + (option == words.end() ? "--" : *option) +
-                   " was taken by run and is not passed to " + *first +
+    line.warning = "warning: " + ours + " was taken by run and is not passed to " + *first +
                    "\nhint:  to pass it: " + quoted_line(corrected) + '\n';
 }
 

@@ -28,35 +28,45 @@ Value JobFeed::end_document() const {
 
 void JobFeed::expect_follower(Instant until) {
   const std::lock_guard lock(mutex_);
-  expected_.emplace(log->begin(), until);
+  followers_.push_back({.name = {}, .position = log->begin(), .expected_until = until});
+}
+
+void JobFeed::add_follower(const void* follower, const std::string& name, std::uint64_t position) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(followers_, [&](const Follower& each) {
+    return each.name.empty() ? each.connected == nullptr : each.name == name;
+  });
+  followers_.push_back({follower, name, position});
 }
 
 void JobFeed::set_position(const void* follower, std::uint64_t position) {
   const std::lock_guard lock(mutex_);
-  const bool is_new = positions_.insert_or_assign(follower, position).second;
-  if (is_new && !expected_.empty()) expected_.erase(expected_.begin());
+  const auto found = std::ranges::find(followers_, follower, &Follower::connected);
+  if (found != followers_.end()) found->position = position;
 }
 
-void JobFeed::remove_follower(const void* follower, bool may_return) {
+void JobFeed::remove_follower(const void* follower, bool has_read_all) {
+  constexpr std::size_t max_followers = 256;  // beyond it, none is expected back
   const std::lock_guard lock(mutex_);
-  const auto gone = positions_.extract(follower);
-  if (gone && may_return) expected_.emplace(gone.mapped(), std::nullopt);
+  const auto found = std::ranges::find(followers_, follower, &Follower::connected);
+  if (found == followers_.end()) return;
+  found->connected = nullptr;
+  if (has_read_all || found->name.empty() || followers_.size() > max_followers) followers_.erase(found);
+}
+
+void JobFeed::forget_follower(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(followers_, [&](const Follower& each) { return each.name == name; });
 }
 
 std::optional<std::uint64_t> JobFeed::slowest_position(Instant now) {
   const std::lock_guard lock(mutex_);
-  for (auto& [position, until] : expected_) until = until.value_or(now + time_to_return);
-  std::erase_if(expected_, [now](const auto& each) { return each.second <= now; });
-  std::optional<std::uint64_t> slowest;
-  if (!expected_.empty()) slowest = expected_.begin()->first;
-  for (const auto& [follower, position] : positions_)
-    slowest = std::min(slowest.value_or(position), position);
-  return slowest;
-}
-
-bool JobFeed::has_followers() const {
-  const std::lock_guard lock(mutex_);
-  return !positions_.empty();
+  for (Follower& each : followers_)
+    if (each.connected == nullptr && !each.expected_until) each.expected_until = now + time_to_return;
+  std::erase_if(followers_,
+                [now](const Follower& each) { return each.expected_until && each.expected_until <= now; });
+  if (followers_.empty()) return std::nullopt;
+  return std::ranges::min_element(followers_, {}, &Follower::position)->position;
 }
 
 }  // namespace p2p

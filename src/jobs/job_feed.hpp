@@ -12,6 +12,8 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "base/clock.hpp"
 #include "jobs/job_log.hpp"
@@ -20,8 +22,8 @@ namespace p2p {
 
 class JobFeed {
  public:
-  /// How long a follower that left before the end still counts. Its connection may have broken, or was closed because its
-  /// pager did not read. The command line tries to connect again for as long.
+  /// How long a follower with a name still counts after its connection has ended: it may have broken, or was closed because
+  /// a pager did not read. The command line tries to connect again for as long.
   static constexpr std::chrono::minutes time_to_return{5};
 
   explicit JobFeed(std::shared_ptr<const JobLog> rows) : log(std::move(rows)) {}
@@ -36,24 +38,32 @@ class JobFeed {
   [[nodiscard]] Value end_document() const;
   [[nodiscard]] bool is_stopping() const noexcept { return is_stopping_; }
 
-  /// Keeps the log from its present beginning for a follower that is expected before `until`.
+  /// Keeps the log from its present beginning until the next follower comes, or until `until`.
   void expect_follower(Instant until);
-  /// These two: any thread. A new follower takes the place of one that is expected.
+  /// It takes the place of an earlier follower with the same `name`, which may be empty.
+  void add_follower(const void* follower, const std::string& name, std::uint64_t position);
+  /// These two: any thread.
   void set_position(const void* follower, std::uint64_t position);
-  void remove_follower(const void* follower, bool may_return);
+  void remove_follower(const void* follower, bool has_read_all);
+  /// The follower with this name will not return.
+  void forget_follower(const std::string& name);
   /// The position of the follower that is furthest behind; none without followers.
   [[nodiscard]] std::optional<std::uint64_t> slowest_position(Instant now);
-  [[nodiscard]] bool has_followers() const;
 
   const std::shared_ptr<const JobLog> log;
   std::map<const void*, std::function<void()>> callbacks;  ///< of readers
 
  private:
-  mutable std::mutex mutex_;  // protects the next three
+  struct Follower {
+    const void* connected = nullptr;  // null: it is expected
+    std::string name;
+    std::uint64_t position = 0;
+    std::optional<Instant> expected_until{};  // set on the main loop
+  };
+
+  mutable std::mutex mutex_;  // protects the next two
   Value end_;
-  std::map<const void*, std::uint64_t> positions_;
-  std::multimap<std::uint64_t, std::optional<Instant>>
-      expected_;  // by position; the time is set on the main loop
+  std::vector<Follower> followers_;
   std::atomic<bool> is_stopping_ = false;
 };
 

@@ -60,6 +60,10 @@ void add_chunks(const Value& item, JobNode& node, bool has_room, std::string& ro
   skip_to(unsigned_in(item["next"]), node, rows);
   if (const Value& last = item["last_line"]; last.is_string())
     node.last_line = shortened(last.as_string(), max_last_line);
+  if (item["ended"]["output_dropped"] == Value(true))
+    add_dropped_row(
+        node, 0, "output may be missing here: a filter of the command stayed silent too long, and was ended",
+        rows);
 }
 
 /// Lines of one stream that follow each other become one chunk.

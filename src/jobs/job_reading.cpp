@@ -31,10 +31,13 @@ JobReading::JobReading(std::shared_ptr<JobFeed> feed, system_service::JobQuery q
     : feed_(std::move(feed)),
       query_(std::move(query)),
       position_(static_cast<std::uint64_t>(std::max<std::int64_t>(0, query_.after))) {
-  if (query_.follow) feed_->set_position(this, position_);
+  if (query_.follow)
+    feed_->add_follower(this, query_.reader, position_);
+  else if (!query_.reader.empty())
+    feed_->forget_follower(query_.reader);
 }
 
-JobReading::~JobReading() { feed_->remove_follower(this, !has_ended_); }
+JobReading::~JobReading() { feed_->remove_follower(this, has_ended_); }
 
 std::vector<Value> JobReading::next() {
   if (feed_->is_stopping() && query_.follow) throw Error(Errc::draining, "the node is stopping");

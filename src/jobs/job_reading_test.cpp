@@ -83,7 +83,7 @@ TEST_F(JobReadingTest, a_reader_from_the_start_is_told_of_output_that_was_remove
 
 TEST_F(JobReadingTest, a_follower_that_left_early_counts_until_it_returns_or_its_time_is_over) {
   const Instant now{};
-  const JobQuery follow{.after = 5, .node = {}, .follow = true};
+  const JobQuery follow{.after = 5, .node = {}, .follow = true, .reader = "ann"};
   print("some output\n");
   {
     const JobReading lost(feed_, follow);
@@ -96,6 +96,18 @@ TEST_F(JobReadingTest, a_follower_that_left_early_counts_until_it_returns_or_its
   }
   EXPECT_TRUE(feed_->slowest_position(now));
   EXPECT_FALSE(feed_->slowest_position(now + JobFeed::time_to_return));
+}
+
+TEST_F(JobReadingTest, a_follower_without_a_name_or_one_that_has_said_goodbye_holds_nothing_back) {
+  {
+    const JobReading dashboard(feed_, {.node = {}, .follow = true});
+  }
+  EXPECT_FALSE(feed_->slowest_position({}));
+  {
+    const JobReading still_open(feed_, {.node = {}, .follow = true, .reader = "ann"});
+    const JobReading goodbye(feed_, {.node = {}, .reader = "ann"});
+  }
+  EXPECT_FALSE(feed_->slowest_position({}));
 }
 
 }  // namespace

@@ -71,7 +71,8 @@ void Jobs::remove_old() {
     if (run.is_running()) return false;
     bytes += run.feed()->log->bytes();
     if (++count <= max_kept && (count == 1 || bytes <= max_kept_bytes)) return false;
-    if (run.feed()->has_followers() || (run.job().has_undelivered_cancel() && count <= 2 * max_kept))
+    if (run.feed()->slowest_position(parts_.loop.clock().now()) ||
+        (run.job().has_undelivered_cancel() && count <= 2 * max_kept))
       return false;
     run.remove_files();
     return true;
@@ -102,6 +103,11 @@ Result<void> Jobs::check_room() {
 Result<JobRecord> Jobs::plan(JobStart& start) {
   Result<JobRequest> request = JobRequest::read(std::move(start.body));
   if (!request) return fail(request.error());
+  // One node has all attempts, so that none is overlooked while another node is down.
+  const std::string first = text_in(request->body["retry_of"]), keeper = first.substr(first.find('-') + 1);
+  if (!first.empty() && keeper != node_id_)
+    return fail(Errc::conflict, "retry_of: a job can be retried only at the node that keeps it, " + keeper,
+                Value{{"keeper", keeper}});
   BroadcastOptions options = request->nodes;
   options.include_left = true;
   if (options.select.empty()) options.include_self = true;

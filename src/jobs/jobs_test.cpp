@@ -68,6 +68,7 @@ TEST_F(JobsTest, the_oldest_that_have_ended_are_removed_with_their_files) {
     respond(fail(Errc::overloaded, "no place"));
     (void)start();
   }
+  executor_.advance(11s);  // until then their first followers are expected
   respond(fail(Errc::overloaded, "no place"));
   EXPECT_EQ(jobs_->list().size(), Jobs::max_kept + 1) << "and the one that runs";
   EXPECT_EQ(status_of(running), "running");

@@ -36,6 +36,10 @@ bool is_unreachable(const Error& error) {
 }
 
 CommandEnd refused_start(const Error& error) {
+  if (error.code() == Errc::invalid_params &&
+      error.detail()["errors"][0]["pointer"] == Value("#/script_base64"))
+    return {.certainty = Certainty::not_run,
+            .error = "the node runs an earlier release, which takes only scripts in UTF-8; upgrade it"};
   return {.status = is_unreachable(error) ? JobNodeStatus::unreachable : JobNodeStatus::failed,
           .certainty = Certainty::not_run,
           .error = error.code() == Errc::method_not_found
@@ -186,6 +190,7 @@ void RemoteCommand::on_result(Result<Value> result) {
   is_calling_ = false;
   if (state_ == State::ended) return;
   if (state_ == State::starting) return on_start(result);
+  if (result && timeouts_ > 0 && now() - called_at_ < pause_between_tries) --timeouts_;
   if (result && reads_chunks_) on_item(*result);
   if (end_) return end(*end_);
   if (result) return read_when_there_is_room();
@@ -195,7 +200,8 @@ void RemoteCommand::on_result(Result<Value> result) {
 void RemoteCommand::on_start(const Result<Value>& result) {
   if (result) {
     may_start_again_ = false;
-  } else if (!has_surely_not_run(result.error())) {
+  } else if (!has_surely_not_run(result.error()) ||
+             (!start_error_.empty() && is_unreachable(result.error()))) {
     start_error_ = result.error().message();
     unreachable_since_ = called_at_;
   } else {
@@ -231,7 +237,6 @@ void RemoteCommand::on_not_found(const Error& error) {
   unreachable_since_.reset();
   if (!is_lost_ && !wants_stop_ && starts_ < max_starts)
     return schedule(State::starting, pause_between_tries, &RemoteCommand::send_start);
-  send_stop();  // a start that is still in the network is refused then
   if (wants_stop_) return end({.status = JobNodeStatus::cancelled, .certainty = Certainty::not_run});
   end({.status = is_lost_ ? JobNodeStatus::unreachable : JobNodeStatus::failed,
        .certainty = Certainty::not_run,
@@ -264,6 +269,8 @@ void RemoteCommand::retry() {
 }
 
 void RemoteCommand::end(CommandEnd end) {
+  // A start that is still in the network is refused then.
+  if (end.certainty == Certainty::not_run && !start_error_.empty()) send_stop();
   state_ = State::ended;
   params_ = Value();
   listener_.on_end(where_.index, std::move(end));

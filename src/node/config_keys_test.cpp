@@ -90,7 +90,7 @@ TEST(ConfigKeys, durations_are_texts_or_seconds_within_their_range) {
   EXPECT_EQ(refusal("services.scan_interval", "90s"), "");
   EXPECT_EQ(refusal("services.scan_interval", 90), "");
   EXPECT_EQ(refusal("services.scan_interval", "999ms"), "must be a duration from 1s to 1h");
-  for (const char* text : {"soon", "1m30s", "30sec"})
+  for (const char* text : {"soon", "30s1m", "30sec"})
     EXPECT_EQ(refusal("services.scan_interval", text),
               "must be a duration from 1s to 1h, written as 90s, 5m or 1h");
   EXPECT_EQ(refusal("services.scan_interval", true), "must be a duration from 1s to 1h");

@@ -40,6 +40,21 @@ class LineFilter {
   std::uint64_t before_number_ = 0;
 };
 
+/// Stands in for the lines that were asked for by their time but are no longer kept; null when there are none.
+LogRing::Line lost_lines_notice(const LogRing& ring, WallTime since) {
+  const std::vector<LogRing::Line> oldest = ring.read_after(0);
+  if (since == WallTime{} || oldest.empty() || oldest.front()->sequence == 1 || oldest.front()->time < since)
+    return nullptr;
+  return std::make_shared<const LogLine>(
+      LogLine{.sequence = oldest.front()->sequence - 1,
+              .time = oldest.front()->time,
+              .level = LogLevel::warn,
+              .trace = {},
+              .logger = "Log",
+              .message = "older lines of this node are no longer kept; the setting log.ring keeps more",
+              .fields = {}});
+}
+
 }  // namespace
 
 std::uint64_t LogOrigin::number_in(std::string_view position) const {
@@ -90,6 +105,9 @@ LogPage::LogPage(const LogRing& ring, LogOrigin origin, const system_service::Lo
     for (const auto& line : lines)
       if (behind_last_page.matches(*line) && query.matches(*line)) lines_.push_back(line);
   }
+  if (auto notice = lost_lines_notice(ring, query.since);
+      notice != nullptr && behind_last_page.matches(*notice))
+    lines_.push_back(std::move(notice));
   std::ranges::sort(lines_, std::greater(),
                     [](const auto& line) { return std::pair(shown_time(line->time), line->sequence); });
   if (const auto tail = static_cast<std::size_t>(filter.tail); lines_.size() > tail) lines_.resize(tail);

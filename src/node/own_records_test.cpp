@@ -79,6 +79,14 @@ TEST(OwnRecords, lines_are_sorted_by_time_when_the_clock_was_set_back) {
   EXPECT_THAT(messages(node.read({.before = end_at(newest.front(), "timestamp")})), ElementsAre("early"));
 }
 
+TEST(OwnRecords, a_reader_is_told_when_lines_since_its_time_are_no_longer_kept) {
+  Node node;
+  for (int i = 0; i < 10; ++i) node.log("kept");
+  EXPECT_EQ(messages(node.read({.since = "1h"})).front(), "kept");
+  node.log("one too many");
+  EXPECT_TRUE(messages(node.read({.since = "1h"})).front().starts_with("older lines"));
+}
+
 TEST(OwnRecords, a_position_of_an_earlier_start_is_not_one_of_this) {
   Node earlier, later(std::chrono::hours(2));
   earlier.log("a");
@@ -143,7 +151,7 @@ TEST(OwnRecords, readers_that_follow_end_when_the_node_takes_no_calls) {
 TEST(OwnRecords, a_filter_that_is_wrong_is_refused) {
   Node node;
   EXPECT_THROW((void)node.read({.level = "loud"}), Error);
-  EXPECT_THROW((void)node.read({.since = "yesterday"}), Error);
+  EXPECT_THROW((void)node.read({.since = "a while ago"}), Error);
   EXPECT_THROW((void)node.records->read_calls({.slow = "very"}), Error);
 }
 

@@ -12,7 +12,7 @@ namespace p2p {
 namespace {
 
 constexpr std::string_view list_query[] = {"limit"};
-constexpr std::string_view output_query[] = {"after", "node", "follow", "format"};
+constexpr std::string_view output_query[] = {"after", "node", "follow", "format", "reader"};
 constexpr std::string_view job_query[] = {"request"};
 
 std::string_view keeper_of(std::string_view job) {
@@ -252,7 +252,8 @@ void job_output(ApiContext& api, const Request& request, HttpExchange& exchange)
                            Error(Errc::invalid_request, "after: expected the position of a row, or `next`"));
     params.set("after", std::stoll(std::string(after)));
   }
-  if (query->has("node")) params.set("node", query->get("node"));
+  for (const char* name : {"node", "reader"})
+    if (query->has(name)) params.set(name, query->get(name));
   const std::string_view format = query->get("format");
   const bool follows = is_on(query->get("follow"));
   if (!format.empty() && format != "lines" && format != "chunks" && (format != "bytes" || !follows))

@@ -51,6 +51,7 @@ NodeFilter& NodeFilter::resolve(const NodeView& node) {
 std::vector<std::string> NodeFilter::choose(const Value& rows) const {
   BroadcastOptions options;
   options.select = selector_;
+  options.include_left = true;
   if (selector_.empty()) options.include_self = true;
   return choose_nodes(options, rows, {}).ids;
 }

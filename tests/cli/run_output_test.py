@@ -47,6 +47,13 @@ class WhatWasTyped(RunCase):
         self.assertIn("warning: standard input is ignored", self.on_one("--", "cat", stdin="new\n").err)
         self.assertNotIn("warning", self.on_one("--", "cat", stdin="").err)
 
+    def test_a_slow_pipe_and_a_misplaced_interpreter_line_cause_warnings(self):
+        words = ["run", "--node", self.ids[0], "--script", self.script(b"\n#!/bin/bash\ntrue\n")]
+        with start(self.folders, *words, env=self.environment(), stdin=subprocess.PIPE) as process:
+            said = process.stderr.read()
+        self.assertIn("standard input is ignored", said)
+        self.assertIn("/bin/sh runs it instead", said)
+
     def test_a_script_arrives_byte_for_byte_and_can_execute_itself(self):
         content = b'#!/bin/sh\n[ "$1" ] || exec "$0" again\nexec cat "$0" > "$PWD/copy"\n\xfc\0\r\n\xff'
         self.assertEqual(self.on_one("--dir", self.folders.path, "--script", self.script(content)).code, 0)
@@ -130,6 +137,14 @@ class Output(RunCase):
             process.stdout.close()
             self.assertEqual(process.wait(), 7)
 
+    def test_a_reader_that_quits_does_not_hold_the_job_back(self):
+        words = ["run", "--node", self.ids[0], "--raw", "--", "head -c 200000000 /dev/zero"]
+        with start(self.folders, *words, env=self.environment()) as process:
+            job = process.stderr.readline().split()[1]
+            process.stdout.read(1)
+            process.stdout.close()
+        self.wait_end(job)
+
     def test_a_running_job_is_listed_beyond_the_limit_and_the_cut_is_named(self):
         job = self.on_one("--detach", "--", "sleep 600").out.strip()
         self.addCleanup(self.works, "jobs", "cancel", job)
@@ -158,6 +173,8 @@ class MachinesThatAreOff(RunCase):
         off.start()
         self.wait_together()
         job = done.json["job"]["job_id"]
+        elsewhere = self.cli("jobs", "retry", job, "--coord", f"127.0.0.1:{off.port}")
+        self.assertIn(f"connect to it with --coord 127.0.0.1:{self.coordinator.port}", elsewhere.err)
         self.assertIn("1 of 1 ok", self.works("jobs", "retry", job).err)
         self.assertIn("nothing to retry", self.works("jobs", "retry", job).err)
         pids = ran.read_text().split()

@@ -225,6 +225,13 @@ TEST(Command, a_filter_that_never_ends_is_ended_at_the_time_limit) {
   EXPECT_EQ(run("exec bash -c 'exec > >(sleep 1000); echo a'", 1500).end, CommandOutcome::End::timed_out);
 }
 
+TEST(Command, a_background_job_that_got_its_input_from_a_pipe_is_no_reason_to_fail) {
+  const CommandOutcome outcome = run("echo x | sleep 1000 >/dev/null 2>&1 &", 1500);
+  EXPECT_EQ(outcome.return_code, 0);
+  EXPECT_EQ(outcome.end, CommandOutcome::End::ended);
+  EXPECT_FALSE(outcome.is_filter_cut);
+}
+
 TEST(Command, a_pipeline_in_the_background_does_not_delay_the_end) {
   const CommandOutcome outcome = run("sleep 1000 | cat &");
   EXPECT_EQ(outcome.end, CommandOutcome::End::ended);

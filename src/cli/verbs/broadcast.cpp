@@ -59,7 +59,8 @@ class BroadcastPrinter {
   BroadcastPrinter& operator=(const BroadcastPrinter&) = delete;
   ~BroadcastPrinter() { loop_.cancel(timer_); }
 
-  /// Handles a line of the API's stream. False when it is invalid or the reader of stdout has gone.
+  /// Handles a line of the API's stream. False when it is invalid. It continues when the reader of stdout has gone:
+  /// to disconnect would cancel the remaining calls.
   bool handle_line(std::string_view line) {
     if (cli_.output == OutputFormat::ndjson)
       cli_.terminal.out(escape_json_controls(std::string(line)) + '\n');
@@ -67,7 +68,7 @@ class BroadcastPrinter {
     if (!piece) return false;
     if (const auto row = results.apply(*std::move(piece))) show(*row);
     if (live_ && timer_ == 0) draw_soon();
-    return !cli_.terminal.reader_has_gone();
+    return true;
   }
   void handle_document(const Value& document) {
     results.apply_document(document);
@@ -208,7 +209,6 @@ Result<BroadcastResults> show_broadcast(const Invocation& args, CliContext& cli,
   BroadcastPrinter progress(cli, client.loop());
   progress.results.result_text = result_text;
   const Result<void> done = stream_rows(client, request, progress);
-  if (cli.terminal.reader_has_gone()) return std::move(progress.results);
   if (!done && progress.results.total() == 0) return fail(done.error());
   if (!done) progress.print_unfinished("cancelled", done.error());
   progress.finish();
@@ -242,7 +242,6 @@ Result<int> broadcast(const Invocation& args, CliContext& cli) {
 
   BroadcastPrinter progress(cli, client.loop());
   const Result<void> done = send_broadcast(args, client, *request, progress);
-  if (cli.terminal.reader_has_gone()) return 0;
   if (!done && progress.results.total() == 0) return fail(with_method_hint(client, method, done.error()));
   if (!done) progress.print_unfinished("cancelled", done.error());
   progress.finish();

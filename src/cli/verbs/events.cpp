@@ -108,7 +108,7 @@ Result<int> show_events(const Invocation& args, CliContext& cli) {
   Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   // Events may be awaited for a node that has not joined yet.
-  if (auto checked = check_selection(args, cli, **session, UnknownNodes::allow); !checked)
+  if (auto checked = check_selection(args, cli, **session, UnknownNodes::warn); !checked)
     return fail(checked.error());
   (*session)->cancel_without_reader(cli.terminal);
   return EventFollower(args, cli, **session).run();

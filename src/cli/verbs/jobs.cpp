@@ -22,7 +22,7 @@ constexpr Column job_columns[] = {
     {.title = "NODES", .member = "total_count", .cell = Cell::count},
     {.title = "OK", .member = "success_count", .cell = Cell::count},
     {.title = "FAILED", .member = "failed_count", .cell = Cell::count},
-    {.title = "UNKNOWN", .member = "unknown_count", .cell = Cell::count, .wide = true},
+    {.title = "UNKNOWN", .member = "unknown_count", .cell = Cell::count, .drop_order = 2},
     {.title = "BY", .member = "by", .drop_order = 1},
     {.title = "STARTED", .member = "started_at", .cell = Cell::ago},
     {.title = "ENDED", .member = "ended_at", .cell = Cell::ago, .wide = true},

@@ -12,6 +12,7 @@
 #include "cli/job_summary.hpp"
 #include "cli/lists.hpp"
 #include "cli/node_selection.hpp"
+#include "cli/not_found_hints.hpp"
 #include "cli/verbs/verbs.hpp"
 
 namespace p2p {
@@ -68,6 +69,8 @@ Error with_start_hint(Error error, const Value& body) {
 Result<Value> post_job(P2PClient& client, const Value& body) {
   client.set_timeout(time_for_request);
   Result<Value> job = client.post("/jobs", body);
+  if (const Value keeper = job ? Value() : job.error().detail()["keeper"]; keeper.is_string())
+    job.error().with("hint", "connect to it with" + coord_option_for(client, Value::array({keeper})));
   return job ? job : fail(with_start_hint(job.error(), body));
 }
 
@@ -134,14 +137,14 @@ Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSessio
 Result<int> run_job(const Invocation& args, CliContext& cli) {
   Result<Value> body = job_body(args, cli);
   if (!body) return fail(body.error());
-  const bool has_warned = warn_of_ignored_input(args, cli);
+  const bool has_warned = warn_of_ignored_input(args, cli, false);
   Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   (*session)->client().set_timeout(time_for_request);
   if (auto known = check_selection(args, cli, **session); !known) return fail(known.error());
   if (auto agreed = confirm_job(args, cli, **session, *body); !agreed) return fail(agreed.error());
   Result<int> status = start_and_follow(args, cli, **session, *body);
-  if (!has_warned) warn_of_ignored_input(args, cli);  // the program before the pipe may have been slower
+  if (!has_warned) warn_of_ignored_input(args, cli, true);  // the program before the pipe may be slow
   return status;
 }
 

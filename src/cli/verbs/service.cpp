@@ -29,8 +29,7 @@ Result<int> run_service_operation(const Invocation& args, CliContext& cli) {
   const std::string name = args.text("NAME");
   QueryBuilder query(fmt::format("/admin/services/{}/{}", percent_encoded(name), args.command->name));
   add_selectors(args, query);
-  if (auto checked = check_selection(args, cli, **session, UnknownNodes::allow); !checked)
-    return fail(checked.error());
+  if (auto checked = check_selection(args, cli, **session); !checked) return fail(checked.error());
   const std::string action = fmt::format("service {} {}", args.command->name, name);
   if (auto agreed = confirm(args, cli, **session, action); !agreed) return fail(agreed.error());
   // The node ends a compilation after services.compile_timeout, and pip after a limit of its own.

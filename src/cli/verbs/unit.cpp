@@ -66,7 +66,8 @@ Result<UnitPlan> plan_unit(P2PClient& client, Value body) {
   UnitPlan plan{*std::move(document), {}, {}, {}};
   for (const Value& row : plan.document["results"].as_array()) {
     plan.all.push_back(cell_text(row["node_id"]));
-    (row["outcome"] == Value("dead") ? plan.off : plan.live).push_back(plan.all.back());
+    const bool is_absent = row["outcome"] == Value("dead") || row["outcome"] == Value("unreachable");
+    (is_absent ? plan.off : plan.live).push_back(plan.all.back());
   }
   return plan;
 }
@@ -252,7 +253,6 @@ Result<int> act_on_unit(const Invocation& args, CliContext& cli) {
   if (auto agreed = confirm_unit(args, cli, **session, *body); !agreed) return fail(agreed.error());
   const Result<BroadcastResults> results = show_broadcast(args, cli, **session, *std::move(body), &unit_text);
   if (!results) return fail(results.error());
-  if (cli.terminal.reader_has_gone()) return 0;
   if (results->total() == 0 && left_out->empty()) return args.has("allow-empty") ? 0 : exit_nothing_matched;
   if (cli.output == OutputFormat::table || cli.output == OutputFormat::wide) print_logs(cli, *results);
   name_off_machines(cli, *results);

@@ -16,18 +16,18 @@ import { draft } from './run.tsx';
 
 const t = texts({
   en: {
-    all: 'All jobs', job: 'Job {id}', about: '{ok} of {total} ok, {failed} failed. Started by {by}, {at}.', cancel: 'Cancel', cancelEffect: 'The command ends on all nodes where it runs, and begins on no further one.',
+    all: 'All jobs', job: 'Job {id}', about: '{ok} of {total} ok, {failed} failed, {other} not run or unknown. Started by {by}, {at}.', cancel: 'Cancel', cancelEffect: 'The command ends on all nodes where it runs, and begins on no further one.',
     again: 'Run again', failed: 'Run again where it failed or did not run', node: 'Node', state: 'State', code: 'Exit code', time: 'Time', last: 'Last line', nodes: 'Nodes', output: 'Output', view: 'View of the output',
     coming: 'As it comes', together: 'Equal outputs together', of: 'Output of', every: 'all nodes', none: 'No output yet.', silent: 'It has printed nothing.', same: { one: '{n} node: {names}', other: '{n} nodes: {names}' },
-    cut: 'The beginning is left out here. All of it:', stopped: 'More nodes failed than allowed, so the others were left out.',
+    cut: 'The beginning is left out here. All that the job has kept:', stopped: 'More nodes failed than allowed, so the others were left out.',
     incomplete: 'The output is incomplete: part of it was dropped.', unsaved: 'The job could not be saved, so it began on no further nodes.', unknown: 'The outcome is unknown on {names}. The command may have run there.',
   },
   ru: {
-    all: 'Все задания', job: 'Задание {id}', about: 'Успешно {ok} из {total}, сбоев {failed}. Начато: {by}, {at}.', cancel: 'Отменить', cancelEffect: 'Команда завершится на всех узлах, где она выполняется, и не начнётся на других.',
+    all: 'Все задания', job: 'Задание {id}', about: 'Успешно {ok} из {total}, сбоев {failed}, не выполнено или неизвестно {other}. Начато: {by}, {at}.', cancel: 'Отменить', cancelEffect: 'Команда завершится на всех узлах, где она выполняется, и не начнётся на других.',
     again: 'Выполнить снова', failed: 'Повторить там, где не выполнено', node: 'Узел', state: 'Состояние', code: 'Код', time: 'Время', last: 'Последняя строка', nodes: 'Узлы', output: 'Вывод', view: 'Вид вывода',
     coming: 'По мере поступления', together: 'Одинаковый вывод вместе', of: 'Вывод узла', every: 'всех', none: 'Вывода пока нет.', silent: 'Ничего не выведено.',
     same: { one: '{n} узел: {names}', few: '{n} узла: {names}', many: '{n} узлов: {names}', other: '{n} узла: {names}' },
-    cut: 'Начало здесь опущено. Весь вывод:', stopped: 'Сбоев больше, чем разрешено, поэтому остальные узлы пропущены.',
+    cut: 'Начало здесь опущено. Всё, что сохранило задание:', stopped: 'Сбоев больше, чем разрешено, поэтому остальные узлы пропущены.',
     incomplete: 'Вывод неполный: часть его потеряна.', unsaved: 'Задание не удалось сохранить, поэтому на остальных узлах оно не начато.', unknown: 'Результат неизвестен на узлах: {names}. Команда могла там выполниться.',
   },
 });
@@ -67,6 +67,8 @@ function Overview({ job }: { job: Job }) {
   const nodes = (job.nodes ?? []).toSorted((a, b) => order.indexOf(a.status) - order.indexOf(b.status));
   const unknown = nodes.filter((node) => node.outcome === 'unknown');
   const failed = nodes.filter((node) => node.status !== 'done' && node.outcome !== 'unknown');
+  const ended = nodes.filter((node) => !['done', 'running', 'waiting'].includes(node.status));
+  const other = ended.filter((node) => node.outcome === 'unknown' || node.outcome === 'not_run').length;
   const columns: Column<JobNode>[] = [
     { id: 'node', title: t('node'), value: (node) => node.node_id, cell: (node) => <a href={link(['nodes', node.node_id])}>{node.node_id}</a> },
     { id: 'state', title: t('state'), value: (node) => node.status, cell: (node) => <Status of={node.outcome === 'unknown' ? 'unknown' : node.status} /> },
@@ -79,7 +81,7 @@ function Overview({ job }: { job: Job }) {
   return (
     <>
       <pre tabIndex={0} aria-label={t('job', { id: job.job_id })}>{job.command}</pre>
-      <p aria-live="polite">{t('about', { ok: job.success_count, total: job.total_count, failed: job.failed_count, by: job.by, at: dateAndTime(job.started_at) })}</p>
+      <p aria-live="polite">{t('about', { ok: job.success_count, total: job.total_count, failed: ended.length - other, other, by: job.by, at: dateAndTime(job.started_at) })}</p>
       {job.stopped_by === 'max_failures' && <p class="note warn">{t('stopped')}</p>}
       {job.stopped_by === 'write_failed' && <p class="note warn">{t('unsaved')}</p>}
       {job.write_error && <p class="note warn">{job.write_error}</p>}
