@@ -70,7 +70,8 @@ Result<std::chrono::milliseconds> Invocation::duration(std::string_view key,
     return fail(Errc::invalid_params,
                 fmt::format("{}: '{}' is not a duration", display_name(command, key), text),
                 Value{{"hint", "write 500ms, 30s, 5m or 1h; a bare number is seconds"}});
-  if (*span < std::chrono::milliseconds(1) && is_limit_or_interval(key))
+  const bool is_unlimited_job = span->count() == 0 && command->name == "run";
+  if (*span < std::chrono::milliseconds(1) && is_limit_or_interval(key) && !is_unlimited_job)
     return fail(Errc::invalid_params, fmt::format("{}: '{}' is too short; expected at least 1ms",
                                                   display_name(command, key), text));
   return std::chrono::duration_cast<std::chrono::milliseconds>(*span);

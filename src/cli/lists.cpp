@@ -114,7 +114,7 @@ std::string token_summary(const Value& document) {
 }
 
 std::string token_note(const Value& row) {
-  const std::string ephemeral = row["ephemeral"] == Value(true) ? "for ephemeral machines" : "";
+  std::string ephemeral = row["ephemeral"] == Value(true) ? "for ephemeral machines" : "";
   if (!row["replace"].is_string()) return ephemeral;
   return "replaces " + cell_text(row["replace"]) + (ephemeral.empty() ? "" : "; ") + ephemeral;
 }

@@ -40,7 +40,7 @@ class JobFiles {
   JobFiles(const StateDir& state, std::string folder, std::filesystem::path path)
       : state_(&state), folder_(std::move(folder)), path_(std::move(path)) {}
 
-  [[nodiscard]] Result<JobRecord> read_record(const std::string& job) const;
+  [[nodiscard]] Result<JobRecord> read_record(const std::string& id) const;
   [[nodiscard]] bool mark_stopped(const std::string& job) const;
   [[nodiscard]] std::string record_of(const std::string& job) const { return folder_ + '/' + job + ".json"; }
   [[nodiscard]] std::filesystem::path mark_of(const std::string& job) const {

@@ -81,6 +81,7 @@ void JobRun::cancel() {
   if (job_.ended_at.empty() && job_.stopped_by.empty()) job_.stopped_by = "cancel";
   for (const auto& command : commands_)
     if (command != nullptr) command->cancel();
+  proceed();
   if (!job_.ended_at.empty() && !job_.has_undelivered_cancel()) return;
   needs_save_ = true;
   step();
@@ -199,7 +200,8 @@ void JobRun::on_found(std::size_t index) {
 std::size_t JobRun::room() {
   if (pending_.size() >= max_read) return 0;  // `on_written` proceeds
   const std::optional<std::uint64_t> slowest = feed_->slowest_position(now());
-  if (!slowest || log_->end() < std::max(*slowest, log_->begin()) + max_lag)
+  // What a cancelled command still has to send is bounded, and its end must not wait for a reader.
+  if (!slowest || job_.is_cancelled || log_->end() < std::max(*slowest, log_->begin()) + max_lag)
     return std::clamp(max_reads_of_all_nodes / job_.nodes.size(), min_read, max_read);
   after(room_timer_, room_check_interval, [this] { proceed(); });
   return 0;

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/unique_fd.hpp"
 #include "net/blocking_pool.hpp"
 #include "net/fd_watch.hpp"
 

@@ -28,7 +28,7 @@ test('a command shows its output with the nodes, and who failed', async () => {
   await dialog(page).getByText('3 nodes: control, web-1, web-2').waitFor(); // nobody has named them
   await dialog(page).getByText(`p2p_admin run -- 'echo same;`).waitFor();
   await button(dialog(page), 'Run on 3 nodes').click();
-  await page.getByText('0 of 3 ok, 3 failed.').waitFor();
+  await page.getByText('0 of 3 ok, 3 failed, 0 not run or unknown.').waitFor();
   await page.locator('.line', { hasText: 'web-2 | same' }).waitFor();
   assert.match(await row(page, 'web-1').innerText(), /failed\s+3\s.*same/);
   await button(page, 'Equal outputs together').click();
@@ -79,7 +79,7 @@ test('a command needs no mouse', async () => {
   await dialog(page).waitFor();
   while (!(await page.evaluate(() => document.activeElement.matches('dialog .primary')))) await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
-  await page.getByText('3 of 3 ok, 0 failed.').waitFor();
+  await page.getByText('3 of 3 ok, 0 failed, 0 not run or unknown.').waitFor();
   await close(page);
 });
 

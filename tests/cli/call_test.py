@@ -296,6 +296,7 @@ class Services(CliCase):
         self.works("call", "hello.names")
 
     def test_with_selectors_it_prints_a_row_for_each_node(self):
+        self.assertEqual(self.cli("service", "reload", "hello", "--node", f"{self.node.id},nobody").code, 5)
         done = self.works("service", "reload", "hello", "--node", "*")
         self.assertRegex(done.out, rf"(?m)^{self.node.id} +ok +hello is running, generation \d+$")
         self.assertTrue(done.out.endswith("1 of 1 ok\n"))

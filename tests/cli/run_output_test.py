@@ -145,6 +145,13 @@ class Output(RunCase):
             process.stdout.close()
         self.wait_end(job)
 
+    def test_a_cancel_does_not_wait_for_a_reader(self):
+        with start(self.folders, "run", "--node", self.ids[0], "--timeout", "0s", "--", "yes", env=self.environment()) as process:
+            job = process.stderr.readline().split()[1]
+            until(lambda: self.coordinator.get(f"/jobs/{job}").json["nodes"][0]["output_bytes"] > 64 << 20, "it is behind", 60)
+            self.assertEqual(self.cli("jobs", "cancel", job).code, 0)
+            process.kill()
+
     def test_a_running_job_is_listed_beyond_the_limit_and_the_cut_is_named(self):
         job = self.on_one("--detach", "--", "sleep 600").out.strip()
         self.addCleanup(self.works, "jobs", "cancel", job)

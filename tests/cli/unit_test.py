@@ -4,7 +4,7 @@ import os
 import pathlib
 
 from fleet import Fleet
-from session import CliCase, Node, StubNode, main
+from session import CliCase, Node, StubNode, main, start
 
 PROGRAMS = pathlib.Path(__file__).parents[1] / "guide/programs"
 
@@ -82,6 +82,11 @@ class Batches(Fleet):
         self.assertRegex(done.lines[1], "^worker-b  cancelled")
         done = self.cli("unit", "restart", "nginx", "--role", "worker", "--batch", "1", "--max-failures", "1")
         self.assertRegex(done.lines[1], "^worker-b  ok .* active")
+
+    def test_a_closed_pipe_hides_no_failure(self):
+        with start(self.folders, "unit", "restart", "nginx", "-y", "--batch", "1", env=self.environment()) as process:
+            process.stdout.close()
+            self.assertEqual(process.wait(60), 7)
 
     def test_without_selectors_it_asks_before_it_acts_on_several_nodes(self):
         done = self.cli("unit", "restart", "nginx")
