@@ -172,8 +172,11 @@ std::string done_text(const Value& deployment) {
   std::string text = fmt::format("{} {} runs on {}", service, short_hash(rollout["package"]),
                                  quantity(running.size(), "node"));
   if (rollout["canary"] == Value(true))
-    text += " as a canary; deploy it without --canary to update the others, or: p2p_admin deploy rollback " +
-            service;
+    text += fmt::format(" as a canary; {}: p2p_admin deploy rollback {}",
+                        running.empty() || number_at(rollout, "failed_count") > 0
+                            ? "it has not passed on all of its nodes; to undo it"
+                            : "deploy it without --canary to update the others, or",
+                        service);
   if (const auto removed = removed_nodes(deployment); !removed.empty())
     text += ", and is being removed from " + counted_nodes(removed);
   return text + '\n';
@@ -261,9 +264,12 @@ std::string DeploymentLines::update(const Value& deployment) {
   if (is_stopped && !std::exchange(has_stopped_, true)) {
     const std::int64_t failed = number_at(rollout, "failed_count");
     if (failed > 0) text += step_text(deployment, step, true);
-    text += failed > 0 ? fmt::format("stopped: {} of {} failed (--max-failures {})\n", failed,
-                                     number_at(rollout, "total_count"), number_at(rollout, "max_failures"))
-                       : fmt::format("rolling back, {}\n", cell_text(rollout["error"]));
+    if (failed > number_at(rollout, "max_failures"))
+      text += fmt::format("stopped: {} of {} failed (--max-failures {})\n", failed,
+                          number_at(rollout, "total_count"), number_at(rollout, "max_failures"));
+    else
+      text += fmt::format("{} {}\n", rollout["status"] == Value("failed") ? "stopped:" : "rolling back,",
+                          cell_text(rollout["error"]));
   }
   if (has_ended && !std::exchange(has_ended_, true)) text += end_text(deployment);
   return text;

@@ -89,8 +89,7 @@ Result<void> check_canary(const Deployment& current, const Chosen& chosen) {
     return fail(
         Error(Errc::conflict, "canary: the last rollout of " + current.service + " stopped halfway")
             .with("hint", "deploy it without --canary, or: p2p_admin deploy rollback " + current.service));
-  const auto older =
-      ids_of(chosen, [](const FleetNode& node) { return !node.is_off && protocol_level_of(node.row) < 2; });
+  const auto older = ids_of(chosen, [](const FleetNode& node) { return protocol_level_of(node.row) < 2; });
   if (older.empty()) return {};
   return fail(Error(Errc::conflict,
                     fmt::format("canary: p2p_admin on {} is too old for canaries; nothing was changed",
@@ -130,6 +129,30 @@ std::vector<std::string> losing(const Deployment& current, Deployment next, cons
       ids.push_back(node.id);
   }
   return ids;
+}
+
+/// Without a live node to try the version on, a canary proves nothing, and removals would end the service.
+Result<void> check_can_be_tried(const Deployment& next, bool is_canary, const Chosen& chosen,
+                                const FleetNodes& fleet) {
+  const auto is_usable = [](const FleetNode* node) { return !node->is_off && !node->is_unsuitable; };
+  if (std::ranges::any_of(chosen, is_usable)) return {};
+  const std::string why =
+      chosen.empty() ? "none of the selected nodes exists any more"
+                     : fmt::format("every selected node is off{} ({})",
+                                   std::ranges::all_of(chosen, &FleetNode::is_off) ? "" : " or too old",
+                                   fmt::join(ids_of(chosen, [](const FleetNode&) { return true; }), ", "));
+  if (is_canary)
+    return fail(Error(Errc::conflict, "canary: " + why + ", so nothing would be tested; nothing was changed")
+                    .with("hint", "select a live node"));
+  std::vector<std::string> live = next.rollout.removes;
+  std::erase_if(live, [&](const std::string& id) { return find_node(fleet, id)->is_off; });
+  if (live.empty()) return {};
+  return fail(
+      Error(Errc::conflict, fmt::format("{}: {}, and {} would lose the service; nothing was changed",
+                                        next.service, why, fmt::join(live, ", ")))
+          .with("hint",
+                "start a selected node or deploy to a live one; to remove the service: p2p_admin deploy rm " +
+                    next.service));
 }
 
 /// Undoes the rollout that is running or has stopped.
@@ -227,6 +250,8 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
       .nodes = steps_for(*chosen, request.service, request.options.batch),
       .is_canary = is_canary};
   if (current != nullptr && !is_canary) next.rollout.removes = losing(*current, next, fleet);
+  if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
+    return fail(checked.error());
   return begin_rollout(current, std::move(next));
 }
 
@@ -258,6 +283,9 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
                   .may_roll_back = false,
                   .nodes = steps_for(chosen, current.service, {.number = 100, .percent = true}),
                   .removes = losing(current, next, fleet)};
+  // Undoing canaries leaves the deployment's own nodes as they are.
+  if (auto checked = has_canaries ? Result<void>() : check_can_be_tried(next, false, chosen, fleet); !checked)
+    return fail(checked.error());
   std::vector<Deployment::Release> older = next.history;
   next = begin_rollout(&current, std::move(next));
   next.history = std::move(older);  // a further rollback continues from there

@@ -136,6 +136,41 @@ TEST(DeploymentPlan, a_node_whose_retry_has_succeeded_is_not_shown_as_failed) {
   EXPECT_EQ(deployment_page(*cluster.current, cluster.fleet)["nodes"][0]["state"], Value("running"));
 }
 
+TEST(DeploymentPlan, a_live_node_does_not_lose_the_service_to_machines_that_are_all_off) {
+  PlannedCluster cluster("ab");
+  EXPECT_EQ(cluster.run(cluster.plan('1', "b")), "-1");
+  EXPECT_EQ(cluster.run(cluster.plan('1', "a")), "1-");
+  const Result<Deployment> planned_while_on = cluster.plan('2', "b");
+  PlannedCluster::set_off(cluster.fleet[1], true);
+  EXPECT_THAT(cluster.run(cluster.plan('2', "b")),
+              testing::HasSubstr("off (b), and a would lose the service"));
+  EXPECT_THAT(cluster.run(cluster.rollback()), testing::HasSubstr("a would lose the service"));
+  EXPECT_EQ(cluster.run(planned_while_on), "1-");
+  EXPECT_EQ(cluster.current->rollout.status, RolloutStatus::rolled_back);
+}
+
+TEST(DeploymentPlan, a_canary_needs_a_live_node_and_no_older_one_even_if_that_is_off) {
+  PlannedCluster cluster("ab");
+  EXPECT_EQ(cluster.run(cluster.plan('1', "")), "11");
+  PlannedCluster::set_off(cluster.fleet[1], true);
+  EXPECT_THAT(cluster.run(cluster.canary('2', "b")), testing::HasSubstr("nothing would be tested"));
+  EXPECT_EQ(cluster.run(cluster.canary('2', "ab")), "21");
+  cluster.fleet[1].row.set("metadata", Value{{"protocol_level", 1}});
+  EXPECT_THAT(cluster.run(cluster.canary('3', "ab")), testing::HasSubstr("on b is too old"));
+}
+
+TEST(DeploymentPlan, a_version_that_ran_nowhere_removes_nothing_and_is_not_one_to_return_to) {
+  for (const bool may_roll_back : {true, false}) {
+    PlannedCluster cluster("abc");
+    PlannedCluster::set_off(cluster.fleet[2], true);
+    EXPECT_EQ(cluster.run(cluster.plan('1', "a")), "1--");
+    EXPECT_EQ(cluster.run(cluster.plan('f', "bc", Value{{"max_failures", 1}, {"rollback", may_roll_back}})),
+              may_roll_back ? "1--" : "1f-");
+    EXPECT_EQ(cluster.run(cluster.plan('2', "ab")), "22-");
+    EXPECT_THAT(cluster.current->previous(), ElementsAre(std::string(64, '1')));
+  }
+}
+
 /// One random change. Checks that exactly the nodes that the plan names get the version or lose the service.
 void check_random_change(PlannedCluster& cluster, std::minstd_rand& random) {
   std::string names;

@@ -26,6 +26,19 @@ std::string failures_text(const Rollout& rollout) {
                      rollout.nodes.size(), rollout.max_failures, first->id, first->error);
 }
 
+/// Why a rollout that is past its last step has failed; empty when it has not. One whose nodes were all off may succeed,
+/// since they catch up, unless it is a canary or takes the service from a live node.
+std::string final_failure(const Rollout& rollout, const RolloutWatch::Look& look) {
+  if (rollout.nodes.empty() || rollout.count(Outcome::good) > 0) return {};
+  const auto failed = std::ranges::find(rollout.nodes, Outcome::failed, &RolloutNode::outcome);
+  if (failed != rollout.nodes.end())
+    return fmt::format("the version failed on every node that was tried; {}: {}", failed->id, failed->error);
+  const auto is_live = [&](const std::string& id) { return look(id).presence == Presence::alive; };
+  return rollout.is_canary || std::ranges::any_of(rollout.removes, is_live)
+             ? "the version could not be tried on any of the selected nodes"
+             : "";
+}
+
 void end_rollout(Deployment& deployment, RolloutStatus status) {
   deployment.rollout.status = status;
   deployment.rollout.is_rolling_back = false;
@@ -63,8 +76,12 @@ bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now
     is_changed = is_changed || node.outcome == Outcome::failed;  // good ones are found again after a restart
     is_open = is_open || node.outcome == Outcome::open;
   }
-  if (rollout.count(Outcome::failed) > rollout.max_failures) {
+  if (rollout.count(Outcome::failed) > rollout.max_failures)
     rollout.error = failures_text(rollout);
+  else if (!is_open && rollout.step >= rollout.steps)
+    rollout.error = final_failure(rollout, look);
+  if (!rollout.error.empty()) {
+    rollout.removes.clear();
     if (rollout.may_roll_back)
       roll_back(deployment, rollout.error);
     else

@@ -2,7 +2,8 @@
 //
 //   a step    its nodes get the version; each must run it and be healthy for `healthy_for`
 //   good      all nodes of the step are good or could not be reached: the next step begins
-//   failed    more than `max_failures` nodes failed: the nodes go back to what was wanted before (`may_roll_back`)
+//   failed    more than `max_failures` nodes failed, or all that were tried: the nodes go back to what was wanted before
+//             (`may_roll_back`), and no node loses the service
 //
 // All that must survive a restart is in the Deployment; another node, or the same one after a restart, goes on with it.
 //
