@@ -111,12 +111,14 @@ Value placement_value(const Deployment::Before& placement) {
                {"select", selector_value(placement.select)},
                {"previous", list_of(other_packages(placement.history, placement.package))},
                {"history", std::move(history)},
-               {"canaries", std::move(canaries)}};
+               {"canaries", std::move(canaries)},
+               {"replace", placement.replace}};
 }
 
 /// A table of protocol level 1 does not say where earlier versions ran, so they get today's selection.
 Deployment::Before placement_of(const Value& value) {
   Deployment::Before placement{value["package"].as_string(), selector_of(value["select"]), {}};
+  placement.replace = value["replace"].get<bool>();
   if (value["history"].is_null())
     for (std::string& package : words_of(value["previous"]))
       placement.history.push_back({std::move(package), placement.select});
@@ -130,9 +132,9 @@ Deployment::Before placement_of(const Value& value) {
 }
 
 Value deployment_value(const Deployment& deployment) {
-  Value value =
-      placement_value({deployment.package, deployment.select, deployment.history, deployment.canaries});
-  value.set("service", deployment.service).set("replace", deployment.replace);
+  Value value = placement_value(
+      {deployment.package, deployment.select, deployment.history, deployment.canaries, deployment.replace});
+  value.set("service", deployment.service).set("replace_on", list_of(deployment.replace_on));
   value.set("by", deployment.by).set("at", deployment.at).set("rollout", rollout_value(deployment.rollout));
   if (deployment.before) value.set("before", placement_value(*deployment.before));
   return value;
@@ -145,7 +147,8 @@ Deployment deployment_of(const Value& value) {
                         .select = std::move(placement.select),
                         .canaries = std::move(placement.canaries),
                         .history = std::move(placement.history),
-                        .replace = value["replace"].get<bool>(),
+                        .replace = placement.replace,
+                        .replace_on = words_of(value["replace_on"]),
                         .by = value["by"].get<std::string>(),
                         .at = value["at"].get<std::string>(),
                         .before = {},
@@ -172,6 +175,10 @@ bool Rollout::has_reached(std::string_view node) const noexcept {
 
 std::size_t Rollout::count(Outcome outcome) const noexcept {
   return static_cast<std::size_t>(std::ranges::count(nodes, outcome, &RolloutNode::outcome));
+}
+
+bool Deployment::may_replace(std::string_view node) const {
+  return canaries.contains(node) ? std::ranges::count(replace_on, node) > 0 : replace;
 }
 
 std::vector<std::string> Deployment::previous() const { return other_packages(history, package); }

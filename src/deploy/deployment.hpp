@@ -74,6 +74,7 @@ struct Deployment {
     NodeSelector select;
     std::vector<Release> history;
     Canaries canaries{};
+    bool replace = false;
   };
 
   std::string service;
@@ -82,11 +83,14 @@ struct Deployment {
   Canaries canaries{};             ///< these nodes run another package, whether they are selected or not
   std::vector<Release> history{};  ///< what a rollback returns to, the last one first
   bool replace = false;            ///< also where a folder was put there by hand
-  std::string by{}, at{};          ///< who deployed it, and when (RFC 3339)
+  std::vector<std::string> replace_on{};  ///< the same for single canaries, by node id
+  std::string by{}, at{};                 ///< who deployed it, and when (RFC 3339)
   std::optional<Before> before{};
   Rollout rollout{};
 
   [[nodiscard]] bool is_rolling() const noexcept { return rollout.status == RolloutStatus::running; }
+  /// Whether a folder that was put on this node by hand may be replaced.
+  [[nodiscard]] bool may_replace(std::string_view node) const;
   /// The other packages of `history`, the last one first.
   [[nodiscard]] std::vector<std::string> previous() const;
 };

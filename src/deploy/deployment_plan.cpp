@@ -233,9 +233,14 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
     if (auto checked = check_canary(*current, *chosen); !checked) return fail(checked.error());
     next.package = current->package;
     next.select = current->select;
-    next.replace = next.replace || current->replace;
+    next.replace = current->replace;
+    next.replace_on = current->replace_on;
     next.canaries = present_canaries(*current);
-    for (const FleetNode* node : *chosen) next.canaries[node->id] = request.package;
+    for (const FleetNode* node : *chosen) {
+      next.canaries[node->id] = request.package;
+      std::erase(next.replace_on, node->id);
+      if (request.replace) next.replace_on.push_back(node->id);
+    }
   } else {
     next.select = settled(request.options.select.resolved(fleet_rows(fleet)), *chosen, fleet);
   }
@@ -266,10 +271,13 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
                     .with("hint", "p2p_admin deploy rm " + current.service + " removes it from all nodes"));
   Deployment next = current;
   next.canaries.clear();
+  next.replace_on.clear();
   if (!has_canaries) {
     next.package = current.history.front().package;
     next.select = current.history.front().select;
     next.history.erase(next.history.begin());
+    // --replace was given for the nodes of the current selection.
+    next.replace = current.replace && selector_value(next.select) == selector_value(current.select);
   }
   next.by = author.by;
   next.at = author.at;

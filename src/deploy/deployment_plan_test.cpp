@@ -171,6 +171,19 @@ TEST(DeploymentPlan, a_version_that_ran_nowhere_removes_nothing_and_is_not_one_t
   }
 }
 
+TEST(DeploymentPlan, replace_applies_only_to_the_nodes_that_it_was_given_for) {
+  PlannedCluster cluster("ab");
+  (void)cluster.run(cluster.plan('1', ""));
+  (void)cluster.run(cluster.plan('2', "a", Value{{"canary", true}, {"replace", true}}));
+  EXPECT_TRUE(cluster.current->may_replace("a"));
+  EXPECT_FALSE(cluster.current->may_replace("b"));
+  EXPECT_EQ(cluster.run(cluster.plan('f', "a", Value{{"replace", true}})), "21");
+  EXPECT_FALSE(cluster.current->may_replace("b"));
+  EXPECT_EQ(cluster.run(cluster.plan('3', "a", Value{{"replace", true}})), "3-");
+  EXPECT_EQ(cluster.run(cluster.rollback()), "11");
+  EXPECT_FALSE(cluster.current->may_replace("b"));
+}
+
 /// One random change. Checks that exactly the nodes that the plan names get the version or lose the service.
 void check_random_change(PlannedCluster& cluster, std::minstd_rand& random) {
   std::string names;

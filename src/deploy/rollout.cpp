@@ -192,7 +192,7 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
   if (current != nullptr && is_partial(*current))
     next.before = current->before;
   else if (current != nullptr && !current->package.empty())
-    next.before = {current->package, current->select, current->history, current->canaries};
+    next.before = {current->package, current->select, current->history, current->canaries, current->replace};
   if (next.before) next.history = history_before(next, *next.before);
   Rollout& rollout = next.rollout;
   if (!rollout.is_canary) rollout.package = next.package;
@@ -208,6 +208,7 @@ void roll_back(Deployment& deployment, std::string why) {
   deployment.select = before.select;
   deployment.history = before.history;
   deployment.canaries = before.canaries;
+  deployment.replace = before.replace;
   deployment.rollout.removes.clear();
   deployment.rollout.status = RolloutStatus::running;
   deployment.rollout.is_rolling_back = true;

@@ -85,7 +85,7 @@ void Deployments::keep_services() {
   for (const Deployment& deployment : store_.table().deployments)
     orders.push_back({.service = deployment.service,
                       .wanted = wanted_on(deployment, row, neighbours),
-                      .may_replace = deployment.replace,
+                      .may_replace = deployment.may_replace(hooks_.node_id),
                       .is_watched = deployment.is_rolling(),
                       .is_deploying = deployment.is_rolling() && !deployment.rollout.is_rolling_back &&
                                       deployment.rollout.has_reached(hooks_.node_id),
