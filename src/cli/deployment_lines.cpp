@@ -222,11 +222,23 @@ std::string removal_line(const Value& deployment) {
 }
 
 std::string pending_line(const Value& deployment) {
-  const std::vector<std::string> names = pending_nodes(deployment);
-  if (names.empty()) return {};
-  return fmt::format(
-      "pending: {} ({})\n", listed_nodes(names),
-      names.size() == 1 ? "off; it catches up when it returns" : "off; they catch up when they return");
+  const auto line = [](const std::vector<std::string>& names, const char* one, const char* several) {
+    return names.empty() ? ""
+                         : fmt::format("pending: {} (off; {})\n", listed_nodes(names),
+                                       names.size() == 1 ? one : several);
+  };
+  const std::vector<std::string> losing = pending_removals(deployment);
+  std::vector<std::string> following = pending_nodes(deployment);
+  std::erase_if(following, [&](const std::string& name) { return std::ranges::count(losing, name) > 0; });
+  return line(following, "it catches up when it returns", "they catch up when they return") +
+         line(losing, "it loses the service when it returns", "they lose the service when they return");
+}
+
+std::vector<std::string> pending_removals(const Value& deployment) {
+  const std::vector<std::string> removed = removed_nodes(deployment);
+  return nodes_where(deployment, [&](const Value& node) {
+    return is_pending(node) && std::ranges::count(removed, cell_text(node["node_id"])) > 0;
+  });
 }
 
 bool is_incomplete(const Value& deployment) {

@@ -47,7 +47,9 @@ class DeploymentLines {
 [[nodiscard]] std::vector<std::string> removed_nodes(const Value& deployment);
 /// A line that names them; empty when there are none.
 [[nodiscard]] std::string removal_line(const Value& deployment);
-/// A line that names the nodes that are off and have yet to follow; empty when there are none.
+/// Those of them that are off.
+[[nodiscard]] std::vector<std::string> pending_removals(const Value& deployment);
+/// Lines that name the nodes that are off, and what happens when they return; empty when there are none.
 [[nodiscard]] std::string pending_line(const Value& deployment);
 /// "2 nodes: web-1, web-2"
 [[nodiscard]] std::string counted_nodes(const std::vector<std::string>& names);

@@ -149,6 +149,24 @@ class Deploy(ClusterCase):
         self.assertIn("pending: w2", self.program("deploy", "rm", "greeter", "--require-all", code=7))
         self.assertNotIn("pending", self.deploy("one", "--status", "alive", "--require-all"))
 
+    def test_a_machine_that_is_off_neither_takes_the_service_away_nor_loses_it_unannounced(self):
+        self.deploy("one")
+        self.nodes[2].stop()
+        self.wait_status(self.first, self.nodes[2], "left")
+        before = self.deployment()["at"]
+        self.deploy("two", "--node", "w2", code=1)
+        self.deploy("two", "--node", "w2", "--canary", code=1)
+        self.assertEqual(self.deployment()["at"], before)
+        process = self.start_program("deploy", self.folder(BROKEN), "--status", "alive", "--dry-run")
+        out, err = process.communicate(timeout=60)
+        self.assertIn("pending: w2 (off; it loses the service when it returns)", out)
+        self.assertNotIn("catches up", out)
+        self.assertIn("drop --status", err)
+        out = self.program("deploy", self.folder(BROKEN), "--node", "w*", "--max-failures", 1, code=7)
+        self.assertIn("failed on every node that was tried", out)
+        self.assertEqual(self.deployment()["rollout"]["status"], "rolled_back")
+        self.wait_versions("one", "one", "one")
+
     def test_edited_files_are_reported_until_the_next_deployment_restores_them(self):
         key = self.folder("") / "key"
         key.touch(mode=0o600)

@@ -189,7 +189,12 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
   const Result<Value> plan = fetch_plan(args, cli, client, body);
   if (!plan) return fail(plan.error());
   DeploymentLines lines = show_plan(args, cli, *plan);
-  if (!removed_nodes(*plan).empty())
+  if (const std::vector<std::string> off = pending_removals(*plan); !off.empty() && args.has("status"))
+    cli.terminal.err(fmt::format(
+        "warning: --status deselects machines that are off, which uninstalls the service from {}; "
+        "drop --status to update them when they return\n",
+        fmt::join(off, ", ")));
+  else if (!removed_nodes(*plan).empty())
     cli.terminal.note("to update only the selected nodes and leave the others alone, add --canary\n");
   const Result<std::string> risk = warn_of_lost_modes(cli, client, package, *plan);
   if (!risk) return fail(risk.error());
