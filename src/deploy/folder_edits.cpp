@@ -45,15 +45,14 @@ bool has_content(const fs::path& path, const struct stat& facts, const PackageEn
 
 }  // namespace
 
-std::vector<std::string> FolderEdits::find(const fs::path& folder) {
-  std::vector<std::string> all;
+std::vector<FolderEdit> FolderEdits::find(const fs::path& folder) {
+  std::vector<FolderEdit> all;
   for (std::size_t i = 0; i < entries_.size(); ++i) {
     const PackageEntry& entry = entries_[i];
     const fs::path path = folder / entry.path;
-    const std::string name = entry.path.empty() ? "." : entry.path;
     struct stat facts{};
     if (::lstat(path.c_str(), &facts) != 0) {
-      all.push_back(name + " (deleted)");
+      all.push_back({entry.path, FolderEdit::Kind::deleted});
       continue;
     }
     Seen& seen = seen_[i];
@@ -62,19 +61,19 @@ std::vector<std::string> FolderEdits::find(const fs::path& folder) {
     if (seen.stamp != stamp) {
       seen = {.stamp = stamp};
       if (!has_content(path, facts, entry))
-        seen.edits.push_back(name);
+        seen.edits.push_back({entry.path, FolderEdit::Kind::changed});
       else if (has_wrong_mode(package_mode(facts.st_mode), entry.mode))
-        seen.edits.push_back(name + " (mode)");
+        seen.edits.push_back({entry.path, FolderEdit::Kind::mode});
       if (entry.type == S_IFDIR) find_added(folder, entry.path, seen.edits);
     }
     all.insert(all.end(), seen.edits.begin(), seen.edits.end());
   }
-  std::ranges::sort(all);
+  std::ranges::sort(all, {}, &FolderEdit::path);
   return all;
 }
 
 void FolderEdits::find_added(const fs::path& folder, const std::string& inside,
-                             std::vector<std::string>& edits) const {
+                             std::vector<FolderEdit>& edits) const {
   std::vector<std::string> added;
   std::error_code error;
   for (fs::directory_iterator file(folder / inside, error), end;
@@ -86,16 +85,19 @@ void FolderEdits::find_added(const fs::path& folder, const std::string& inside,
   if (added.empty()) return;
   const IgnoreRules rules = IgnoreRules::of_folder(folder).value_or(IgnoreRules());
   for (const std::string& path : added)
-    if (!rules.ignores(path, false)) edits.push_back(path + " (added)");
+    if (!rules.ignores(path, false)) edits.push_back({path, FolderEdit::Kind::added});
 }
 
-std::string summarise_edits(const std::vector<std::string>& edits) {
+std::string summarise_edits(const std::vector<FolderEdit>& edits) {
   constexpr std::size_t most_named = 3, longest_name = 120;  // it is part of every report of the node
+  constexpr std::array<std::string_view, 4> remarks{"", " (deleted)", " (mode)", " (added)"};
   std::string text;
   for (std::size_t i = 0; i < std::min(edits.size(), most_named); ++i) {
-    const std::string_view start = std::string_view(edits[i]).substr(0, longest_name);
+    const std::string path = edits[i].path.empty() ? "." : edits[i].path;
+    const std::string_view start = std::string_view(path).substr(0, longest_name);
     const std::string_view name = start.substr(0, valid_utf8_bytes(start));
-    text += fmt::format("{}{}{}", i == 0 ? "" : ", ", name, name.size() < edits[i].size() ? "..." : "");
+    text += fmt::format("{}{}{}{}", i == 0 ? "" : ", ", name, name.size() < path.size() ? "..." : "",
+                        remarks.at(static_cast<std::size_t>(edits[i].kind)));
   }
   return edits.size() > most_named ? fmt::format("{} and {} more", text, edits.size() - most_named) : text;
 }

@@ -3,7 +3,7 @@
 // to one of the package's folders. Other new files are taken to be the service's own data.
 //
 //   FolderEdits edits(*list_package(archive));
-//   edits.find(folder);     // {"main.py", "util/new.py (added)"}; a later call reads only what has changed since
+//   edits.find(folder);     // a later call reads only what has changed since
 //
 // Threads: one at a time; reads the disk.
 #pragma once
@@ -18,27 +18,34 @@
 
 namespace p2p {
 
+struct FolderEdit {
+  enum class Kind : std::uint8_t { changed, deleted, mode, added };
+  std::string path;  ///< empty: the service's folder itself
+  Kind kind = Kind::changed;
+};
+
 class FolderEdits {
  public:
   /// `entries` are sorted by path.
   explicit FolderEdits(std::vector<PackageEntry> entries)
       : entries_(std::move(entries)), seen_(entries_.size()) {}
 
-  [[nodiscard]] std::vector<std::string> find(const std::filesystem::path& folder);
+  /// Sorted by path.
+  [[nodiscard]] std::vector<FolderEdit> find(const std::filesystem::path& folder);
 
  private:
   struct Seen {
     std::tuple<std::uint64_t, std::int64_t, std::int64_t, std::int64_t> stamp{};  // inode, size and ctime
-    std::vector<std::string> edits{};
+    std::vector<FolderEdit> edits{};
   };
   void find_added(const std::filesystem::path& folder, const std::string& inside,
-                  std::vector<std::string>& edits) const;
+                  std::vector<FolderEdit>& edits) const;
 
   std::vector<PackageEntry> entries_;
   std::vector<Seen> seen_;  // one for each entry
 };
 
 /// "main.py, util.py (deleted) and 3 more"; empty when there are none.
-[[nodiscard]] std::string summarise_edits(const std::vector<std::string>& edits);
+[[nodiscard]] std::string summarise_edits(const std::vector<FolderEdit>& edits);
 
 }  // namespace p2p

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <functional>
 #include <system_error>
 #include <utility>
@@ -102,6 +103,45 @@ std::string content_of(const fs::path& folder) {
   struct stat facts{};
   if (::lstat(folder.c_str(), &facts) != 0) return {};
   return hex(as_text(sha256("inode " + std::to_string(facts.st_ino))));
+}
+
+/// Moves `path` of `folder` into `backup`, which is created in `kept` at its first use.
+Result<void> back_up(const fs::path& folder, const std::string& path, const fs::path& kept,
+                     fs::path& backup) {
+  if (backup.empty()) {
+    if (auto made = make_private_folder(kept); !made) return made;
+    std::string name = kept / "edited-XXXXXX";
+    if (::mkdtemp(name.data()) == nullptr) return write_failure(name, "mkdir");
+    backup = name;
+  }
+  std::error_code error;
+  fs::create_directories((backup / path).parent_path(), error);
+  errno = error.value();
+  if (error) return write_failure(backup.native(), "mkdir");
+  return move(folder / path, backup / path);
+}
+
+/// Makes the edited paths of `folder` what they are in `fresh`. Returns where the replaced files are; empty: there are none.
+Result<fs::path> restore_paths(const std::vector<FolderEdit>& edits, const fs::path& fresh,
+                               const fs::path& folder, const fs::path& kept) {
+  fs::path backup;
+  std::vector<std::string> replaced;  // with all that is below them
+  for (const FolderEdit& edit : edits) {
+    if (std::ranges::any_of(replaced, [&](const std::string& above) { return edit.path.starts_with(above); }))
+      continue;
+    const fs::path original = fresh / edit.path, path = folder / edit.path;
+    if (edit.kind == FolderEdit::Kind::mode) {
+      struct stat facts{};
+      if (::lstat(original.c_str(), &facts) != 0 || ::chmod(path.c_str(), facts.st_mode & ALLPERMS) != 0)
+        return write_failure(path.native(), "chmod");
+      continue;
+    }
+    Result<void> done = is_there(path) ? back_up(folder, edit.path, kept, backup) : Result<void>();
+    if (done && edit.kind != FolderEdit::Kind::added) done = move(original, path);
+    if (!done) return fail(done.error());
+    replaced.push_back(edit.path + '/');
+  }
+  return backup;
 }
 
 }  // namespace
@@ -271,6 +311,8 @@ Result<ServiceFolders::Change> ServiceFolders::install(const std::string& servic
       if (auto written = write_mark(folder, next); !written) return fail(written.error());
       return Change{true, {}};
     }
+    std::error_code error;
+    if (mark && mark->package == package && !fs::is_symlink(folder, error)) return undo_edits(*mark, store);
     if (!mark && !replace)
       return fail(Errc::conflict,
                   folder.string() +
@@ -305,6 +347,25 @@ Result<void> ServiceFolders::prepare(Mark mark, const PackageStore& store) const
   std::error_code ignored;  // finish_interrupted tries again
   if (!done) fs::remove_all(fresh, ignored);
   return done;
+}
+
+/// File by file, since an exchange would take the service's own data away. After a crash the remaining edits are reported.
+Result<ServiceFolders::Change> ServiceFolders::undo_edits(const Mark& mark, const PackageStore& store) const {
+  const Result<std::string> archive = store.load(mark.package);
+  if (!archive) return fail(archive.error());
+  Result<std::vector<PackageEntry>> entries = list_package(*archive);
+  if (!entries) return fail(entries.error());
+  const fs::path folder = services_ / mark.service, fresh = place("new") / mark.service;
+  Result<void> ready = make_private_folder(fresh);
+  if (ready) ready = unpack_package(*archive, fresh);
+  if (ready) ready = sync_folder(fresh);
+  Result<fs::path> kept = ready ? restore_paths(FolderEdits(*std::move(entries)).find(folder), fresh, folder,
+                                                place("kept") / mark.service)
+                                : fail(ready.error());
+  std::error_code ignored;  // finish_interrupted tries again
+  fs::remove_all(fresh, ignored);
+  if (!kept) return fail(kept.error());
+  return Change{true, *std::move(kept)};
 }
 
 /// Exchanges services/NAME and swap/NAME; the first may be missing.

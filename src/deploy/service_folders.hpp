@@ -5,6 +5,7 @@
 //   services/.deploy/new/NAME      a version that is being unpacked, or removed: rubbish after a crash
 //   services/.deploy/swap/NAME     the new version before the exchange, and the old one after it
 //   services/.deploy/kept/NAME/ID  folders that people put there or changed, and that a deployment replaced
+//   services/.deploy/kept/NAME/edited-*  single files that a restore replaced; never deleted
 //   services/.deploy/adopted/NAME  stands for `.deployed` of a folder that people put there and deployed, which may not
 //                                  be writable; valid for that folder alone, by its inode
 //   services/.deploy/lock          several nodes may share the services folder
@@ -48,8 +49,8 @@ class ServiceFolders {
     bool was_changed = false;    ///< false: this version was there
     std::filesystem::path kept;  ///< where the replaced folder is, if people made or changed it
   };
-  /// As ServiceVersions::install, with a package of `store`; not_found when it is not there. `restore`: replace the
-  /// folder also when it has this version, if its files were edited.
+  /// As ServiceVersions::install, with a package of `store`; not_found when it is not there. `restore`: when the
+  /// folder has this version, undo its edits and leave its other files in place.
   [[nodiscard]] Result<Change> install(const std::string& service, const std::string& package, bool replace,
                                        const PackageStore& store, bool restore = false) const;
   [[nodiscard]] Result<Change> remove(const std::string& service) const;
@@ -73,6 +74,7 @@ class ServiceFolders {
   [[nodiscard]] Result<UniqueFd> lock() const;
   [[nodiscard]] Result<void> finish_interrupted() const;
   [[nodiscard]] Result<void> prepare(Mark mark, const PackageStore& store) const;
+  [[nodiscard]] Result<Change> undo_edits(const Mark& mark, const PackageStore& store) const;
   [[nodiscard]] Result<void> exchange(const std::string& service) const;
   [[nodiscard]] Result<std::filesystem::path> put_away(const std::string& service,
                                                        const std::string& name = {}) const;

@@ -97,6 +97,37 @@ TEST(ServiceFolders, edits_are_named_and_can_be_restored_but_data_of_the_service
   EXPECT_EQ(edits(), "");
 }
 
+TEST(ServiceFolders, restoring_leaves_the_data_in_place_and_keeps_every_edited_file) {
+  const Services at;
+  put(at.temp / "source/util/text.py", "shipped");
+  const std::string hash = at.package("1");
+  ASSERT_EQ(at.install(hash), "");
+  const fs::path web = at.temp / "services/web";
+  put(web / "util/orders.db", "orders");
+  std::vector<fs::path> backups;
+  for (int i = 0; i < 6; ++i) {
+    put(web / "util/text.py", std::to_string(i));
+    backups.push_back(at.folders.install("web", hash, false, at.store, true).value().kept);
+  }
+  EXPECT_EQ(content(web / "util/text.py"), "shipped");
+  EXPECT_EQ(content(web / "util/orders.db"), "orders");
+  EXPECT_EQ(content(backups.front() / "util/text.py"), "0");
+  EXPECT_EQ(at.leftovers(), "");
+}
+
+TEST(ServiceFolders, restoring_does_not_follow_a_link_that_has_replaced_a_folder) {
+  const Services at;
+  put(at.temp / "source/util/text.py", "shipped");
+  const std::string hash = at.package("1");
+  ASSERT_EQ(at.install(hash), "");
+  put(at.temp / "elsewhere/text.py", "other");
+  fs::remove_all(at.temp / "services/web/util");
+  fs::create_symlink(at.temp / "elsewhere", at.temp / "services/web/util");
+  ASSERT_EQ(message_of(at.folders.install("web", hash, false, at.store, true)), "");
+  EXPECT_EQ(content(at.temp / "services/web/util/text.py"), "shipped");
+  EXPECT_EQ(content(at.temp / "elsewhere/text.py"), "other");
+}
+
 TEST(ServiceFolders, a_folder_that_people_put_there_is_replaced_only_when_told_and_comes_back) {
   const Services at;
   put(at.temp / "services/web/main.py", "by hand");

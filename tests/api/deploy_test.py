@@ -173,11 +173,13 @@ class Deploy(ClusterCase):
         self.deploy("one")
         self.assertEqual((self.installed("w1") / "key").stat().st_mode & 0o777, 0o600)
         (self.installed("w1") / "main.py").write_text(SOURCE.format(word="edited"))
+        (self.installed("w1") / "orders.db").write_text("orders")
         note = "greeter on w1: files differ from the deployed version: main.py"
         until(lambda: note in self.program("deploy", "ls"), lambda: self.program("deploy", "ls"), 60)
         self.assertIn("files differ", self.program("status"))
         self.assertIn("replace edited files (a copy is kept) on 1 node: w1", self.deploy("one"))
         self.wait_version(self.nodes[1], "one")
+        self.assertEqual((self.installed("w1") / "orders.db").read_text(), "orders")
         self.assertNotIn("differ", self.program("deploy", "ls"))
 
     def test_a_node_whose_retry_succeeds_is_no_longer_listed_as_failed(self):
