@@ -41,22 +41,26 @@ Deployments::Deployments(Executor& loop, Log& log, DeploymentStore& store, Servi
       reports_(loop.clock(), hooks_.send) {}
 
 void Deployments::tick() {
-  const DeploymentTable before = store_.table();
   if (fetch_again_at_ != Instant{} && loop_.clock().now() >= fetch_again_at_) {
     fetch_again_at_ = {};
     cluster_changed(hooks_.view());  // gossip reports only changes, and there may be none
   }
+  if (refresh_table()) return;
+  keep_services();
+  run_rollouts();
+}
+
+bool Deployments::refresh_table() {
+  const DeploymentTable before = store_.table();
   const Result<bool> newer = store_.refresh();
   if (!newer && std::exchange(problem_, newer.error().message()) != newer.error().message())
     log_.error("Deploy", "{}; until it is corrected or removed, nothing is deployed from it", problem_);
   const bool is_sealed_now =
       store_.lacks_seal() && store_.may_change() && save([](DeploymentTable&) { return Result<void>(); });
-  if (is_sealed_now || (newer && *newer)) {
-    problem_.clear();
-    return table_changed(before);
-  }
-  keep_services();
-  run_rollouts();
+  if (!is_sealed_now && !newer.value_or(false)) return false;
+  problem_.clear();
+  table_changed(before);
+  return true;
 }
 
 std::vector<std::string> Deployments::packages() const {
@@ -298,6 +302,7 @@ Result<void> Deployments::check_may_change() const {
 
 /// How the services are on all other nodes that can be reached.
 void Deployments::ask_all(const std::string& also, Job done) {
+  refresh_table();
   std::vector<std::string> others;
   for (const ClusterMember& member : hooks_.view()->members())
     if (!member.is_self && member.is_living() && !member.tag("inst").empty()) others.push_back(member.id);

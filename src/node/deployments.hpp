@@ -79,6 +79,9 @@ class Deployments final : public DeploymentView {
                                      const Plan& plan);
   /// As DeploymentStore::change, for what this node does by itself. A failure is logged once and kept in `stalled_`.
   [[nodiscard]] bool save(const DeploymentStore::Edit& edit);
+  /// Reads the table's file if it has changed, and returns whether the table has. Requests begin with this: in local mode
+  /// another node may have written the file since the last `tick`.
+  bool refresh_table();
   void table_changed(const DeploymentTable& before);
   void keep_services();
   [[nodiscard]] bool is_leading() const;

@@ -78,6 +78,7 @@ std::vector<std::string> Deployments::problems() const {
 }
 
 void Deployments::read(const std::string& service, Done done) {
+  refresh_table();
   if (!service.empty() && store_.table().find(service) == nullptr) return done(fail(no_deployment(service)));
   const bool is_rolling = std::ranges::any_of(store_.table().deployments, [&](const Deployment& deployment) {
     return deployment.is_rolling() && (service.empty() || deployment.service == service);

@@ -191,6 +191,13 @@ class Deploy(ClusterCase):
         self.wait_version(self.nodes[1], "one")
         until(lambda: "failed" not in self.program("deploy", "ls"), lambda: self.program("deploy", "ls"), 60)
 
+    def test_every_node_knows_of_a_change_as_soon_as_it_was_made(self):
+        self.deploy("one")
+        body = {"service": "greeter", "package": self.deployment()["package"], "dry_run": True}
+        self.assertEqual(self.nodes[1].post("/deployments", body).status, 200)
+        self.program("deploy", "rm", "greeter")
+        self.assertIsNone(self.deployment(self.nodes[2])["package"])
+
     def test_a_morning_with_three_nodes(self):
         out = self.program("deploy", self.folder(SOURCE.format(word="one")), "--batch", 1, "--healthy-for", "1s")
         self.assertIn("3 nodes in 3 steps", out)
