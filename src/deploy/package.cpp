@@ -52,7 +52,8 @@ bool is_virtual_environment(const fs::path& folder) {
 /// Finds what belongs into the package.
 class Collector {
  public:
-  explicit Collector(const fs::path& folder) : folder_(folder) {}
+  Collector(const fs::path& folder, std::vector<std::string>& left_out)
+      : folder_(folder), left_out_(left_out) {}
 
   Result<std::vector<Item>> collect() {
     Result<IgnoreRules> rules = IgnoreRules::of_folder(folder_);
@@ -60,6 +61,7 @@ class Collector {
     rules_ = *std::move(rules);
     if (auto listed = list({}); !listed) return fail(listed.error());
     std::ranges::sort(items_, {}, &Item::path);
+    std::ranges::sort(left_out_);
     if (auto checked = check_links(); !checked) return fail(checked.error());
     return std::move(items_);
   }
@@ -82,10 +84,13 @@ class Collector {
     if (::lstat(file.c_str(), &facts) != 0)  // ENOENT: it has been deleted meanwhile
       return errno == ENOENT ? Result<void>() : refused(file, "cannot be read: " + reason(errno));
     const mode_t type = facts.st_mode & S_IFMT;
-    if (type == S_IFSOCK || rules_.ignores(path, type == S_IFDIR)) return {};
+    if (type == S_IFSOCK || rules_.ignores(path, type == S_IFDIR) ||
+        (type == S_IFDIR && is_virtual_environment(file))) {
+      left_out_.push_back(type == S_IFDIR ? path + '/' : path);
+      return {};
+    }
     if (type != S_IFREG && type != S_IFDIR && type != S_IFLNK)
       return refused(file, "is neither a file nor a folder; remove it, or name it in .deployignore");
-    if (type == S_IFDIR && is_virtual_environment(file)) return {};
     if (items_.size() >= max_package_files)
       return too_much(folder_, std::to_string(max_package_files) + " files");
     if (const std::string problem = path_problem(path); !problem.empty())
@@ -122,6 +127,7 @@ class Collector {
   }
 
   const fs::path& folder_;
+  std::vector<std::string>& left_out_;
   IgnoreRules rules_;
   std::vector<Item> items_;
 };
@@ -173,13 +179,13 @@ class ArchiveWriter {
 Result<Package> pack_folder(const fs::path& folder) {
   std::error_code error;
   if (!fs::is_directory(folder, error)) return refused(folder, "is no folder");
-  Result<std::vector<Item>> items = Collector(folder).collect();
+  Package package;
+  Result<std::vector<Item>> items = Collector(folder, package.left_out).collect();
   if (!items) return fail(items.error());
   if (items->empty()) return refused(folder, "is empty: there is nothing to deploy");
   // The folder itself is listed only if it is private, so that other folders keep the hash that they have always had.
   if (struct stat facts{}; ::stat(folder.c_str(), &facts) == 0 && (facts.st_mode & S_IROTH) == 0)
     items->insert(items->begin(), {".", S_IFDIR, package_mode(facts.st_mode)});
-  Package package;
   ArchiveWriter writer;
   const std::string most = std::to_string(max_package_bytes / 1024 / 1024) + " MiB";
   for (const Item& item : *items) {
@@ -197,6 +203,7 @@ Result<Package> pack_folder(const fs::path& folder) {
       content = *std::move(read);
     }
     if (!writer.add(item, content)) return refused(path, writer.problem());
+    if (item.type != S_IFDIR) ++package.file_count;
     if ((item.mode & S_IROTH) == 0) package.private_paths.push_back(item.path);
   }
   package.archive = writer.finish();

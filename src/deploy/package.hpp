@@ -29,6 +29,8 @@ struct Package {
   std::string hash;                          ///< 64 hexadecimal digits
   std::string archive;                       ///< tar, not compressed
   std::vector<std::string> private_paths{};  ///< files and folders that other users may not read
+  std::size_t file_count = 0;                ///< files and links
+  std::vector<std::string> left_out{};  ///< sorted; a folder ends with '/' and stands for all that is in it
 };
 
 /// A file, folder or symbolic link of a package.

@@ -128,6 +128,13 @@ class Deploy(ClusterCase):
         self.assertIn("from 3 nodes: c1, w1, w2", self.program("deploy", "rm", "greeter", "--dry-run"))
         self.assertEqual((self.folders.state / "deployments.json").read_text(), table)
 
+    def test_what_is_left_out_of_the_package_is_named(self):
+        for name in ("main.py~", "today.log"):
+            (self.folder("") / name).touch()
+        self.assertIn("package: 1 file; left out: main.py~, today.log\n", self.deploy("one", "--dry-run"))
+        plan = json.loads(self.deploy("one", "--dry-run", "-o", "json"))
+        self.assertEqual((plan["file_count"], plan["left_out"]), (1, ["main.py~", "today.log"]))
+
     def test_a_canary_leaves_the_other_nodes_alone(self):
         self.deploy("one")
         self.deploy("two", "--canary", code=2)

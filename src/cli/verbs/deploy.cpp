@@ -179,6 +179,28 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
   return Value{{"nodes", Value::array()}};
 }
 
+/// A dry run names all that is left out of the package, and adds it to the `plan` that programs get.
+void show_contents(const Invocation& args, CliContext& cli, const Package& package, Value& plan) {
+  constexpr std::size_t most_named = 5;
+  const bool is_dry_run = args.has("dry-run");
+  Value left_out = Value::array();
+  std::vector<std::string> names;
+  for (const std::string& path : package.left_out) {
+    left_out.push_back(path);
+    if (is_dry_run || names.size() < most_named) names.push_back(cell_text(Value(path)));
+  }
+  std::string line = "package: " + quantity(package.file_count, "file");
+  if (!names.empty()) line += fmt::format("; left out: {}", fmt::join(names, ", "));
+  if (names.size() < left_out.size())
+    line += fmt::format(" and {} more (--dry-run names all)", left_out.size() - names.size());
+  if (is_dry_run && is_machine_readable(cli.output))
+    plan.set("file_count", package.file_count).set("left_out", std::move(left_out));
+  else if (is_dry_run)
+    cli.terminal.out(line + '\n');
+  else if (!names.empty())
+    cli.terminal.note(line + '\n');
+}
+
 Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession& session,
                            const Package& package, Value body) {
   P2PClient& client = session.client();
@@ -186,8 +208,9 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
   if (auto checked = check_selection(args, cli, session);
       !checked && checked.error().code() != Errc::forbidden)
     return fail(checked.error());
-  const Result<Value> plan = fetch_plan(args, cli, client, body);
+  Result<Value> plan = fetch_plan(args, cli, client, body);
   if (!plan) return fail(plan.error());
+  show_contents(args, cli, package, *plan);
   DeploymentLines lines = show_plan(args, cli, *plan);
   if (const std::vector<std::string> off = pending_removals(*plan); !off.empty() && args.has("status"))
     cli.terminal.err(fmt::format(
