@@ -200,7 +200,8 @@ std::string end_text(const Value& deployment) {
 }  // namespace
 
 bool is_pending(const Value& node) {
-  return node["error"] == Value(not_reachable);  // nodes of protocol level 1 have no member `pending`
+  // Nodes of protocol level 1 have no member `pending`.
+  return node["pending"].is_null() ? node["error"] == Value(not_reachable) : node["pending"] == Value(true);
 }
 
 std::string counted_nodes(const std::vector<std::string>& names) {

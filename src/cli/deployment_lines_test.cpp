@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "cli/deployment_marks.hpp"
 #include "deploy/rollout.hpp"
 
 namespace p2p {
@@ -90,6 +91,21 @@ TEST(DeploymentLines, tell_why_a_node_was_left_out) {
                      "pending: b (off; it catches up when it returns)\n"
                      "left out: a: it runs an older p2p_admin, without deployments; upgrade it\n"))
       << text;
+}
+
+TEST(DeploymentLines, the_member_pending_counts_before_the_text_of_the_error) {
+  EXPECT_TRUE(is_pending(Value{{"pending", true}, {"error", "in other words"}}));
+  EXPECT_FALSE(is_pending(Value{{"pending", false}, {"error", not_reachable}}));
+}
+
+TEST(DeploymentLines, the_list_counts_only_nodes_on_which_the_service_runs) {
+  Value page = deployment("running", 1,
+                          Value::array({deployed_node("a", 1, "running", new_package),
+                                        deployed_node("b", 1, "starting", new_package),
+                                        deployed_node("c", 2, "waiting", "").set("running", nullptr)}));
+  EXPECT_EQ(deployment_list_row(page)["runs_on"], Value("1 of 3 nodes"));
+  page.set("package", nullptr);  // a first rollout that is being rolled back
+  EXPECT_EQ(deployment_list_row(page)["runs_on"], Value("0 of 3 nodes"));
 }
 
 }  // namespace

@@ -62,8 +62,10 @@ Value deployment_list_row(Value deployment) {
     if (node["wanted"].is_null() && page["rollout"]["status"] == Value("rolled_back")) continue;
     ++wanted;
     const Value& canary = page["canaries"][cell_text(node["node_id"])];
-    if (node["running"] == (canary.is_string() ? canary : page["package"]) && !has_failed &&
-        !is_pending(node) && node["edits"].is_null())
+    const bool is_up = node["running"].is_string() &&
+                       (node["state"] == Value("running") || node["state"] == Value("rolled_back"));
+    if (is_up && node["running"] == (canary.is_string() ? canary : page["package"]) &&
+        node["edits"].is_null())
       ++running;
   }
   deployment.set("state", rollout_word(page, has_failed_nodes, running == wanted));

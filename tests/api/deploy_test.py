@@ -111,7 +111,8 @@ class Deploy(ClusterCase):
         self.assertEqual(self.deployment()["at"], before)
         self.assertIn("remove greeter from 2 nodes: c1, w2", self.program(*narrower))
         self.wait_versions(None, "two", None)
-        self.program("deploy", "rollback", "greeter")
+        self.program("deploy", "watch", "work/greeter")
+        self.program("deploy", "rollback", "greeter/")
         self.wait_versions("one", "one", "one")
 
     def test_a_dry_run_prints_the_batches_and_changes_nothing(self):

@@ -149,6 +149,15 @@ Result<std::filesystem::path> folder_of(const std::string& text) {
   return folder;
 }
 
+/// The service that `text` names, also as a folder the way `deploy` takes it: "shop/", "services/shop".
+std::string service_named(std::string text) {
+  if (text.find('/') == std::string::npos) return text;
+  if (const auto folder = folder_of(text); folder && folder->has_filename())
+    return folder->filename().string();
+  while (text.size() > 1 && text.ends_with('/')) text.pop_back();
+  return text;
+}
+
 /// Asks when there is a folder that was put there by hand, and keeps the answer in `body`.
 Result<Value> post_deployment(const Invocation& args, CliContext& cli, P2PClient& client, Value& body,
                               bool is_dry_run) {
@@ -299,7 +308,7 @@ Result<int> watch_deployment(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
-  std::string service = args.text("NAME");
+  std::string service = service_named(args.text("NAME"));
   if (service.empty()) {
     const Result<Value> all = client.get("/deployments");
     if (!all) return fail(all.error());
@@ -319,7 +328,7 @@ Result<int> roll_back_deployment(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
-  const std::string service = args.text("NAME");
+  const std::string service = service_named(args.text("NAME"));
   const std::string target = deployment_path(service) + "/rollback";
   Result<Value> plan = client.post(target, Value{{"dry_run", true}});
   if (!plan && is_refused_as_unknown(client, plan.error())) {
@@ -342,7 +351,7 @@ Result<int> remove_deployment(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
-  const std::string service = args.text("NAME");
+  const std::string service = service_named(args.text("NAME"));
   const Result<Value> current = client.get(deployment_path(service));
   // A token that may remove a service need not be allowed to read where it runs.
   if (!current && (current.error().code() != Errc::forbidden || args.has("dry-run")))
