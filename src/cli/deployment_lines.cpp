@@ -172,8 +172,11 @@ std::string done_text(const Value& deployment) {
   std::string text = fmt::format("{} {} runs on {}", service, short_hash(rollout["package"]),
                                  quantity(running.size(), "node"));
   if (rollout["canary"] == Value(true))
-    text += " as a canary; deploy it without --canary to update the others, or: p2p_admin deploy rollback " +
-            service;
+    text += fmt::format(" as a canary; {}: p2p_admin deploy rollback {}",
+                        running.empty() || number_at(rollout, "failed_count") > 0
+                            ? "it has not passed on all of its nodes; to undo it"
+                            : "deploy it without --canary to update the others, or",
+                        service);
   if (const auto removed = removed_nodes(deployment); !removed.empty())
     text += ", and is being removed from " + counted_nodes(removed);
   return text + '\n';
@@ -197,7 +200,8 @@ std::string end_text(const Value& deployment) {
 }  // namespace
 
 bool is_pending(const Value& node) {
-  return node["error"] == Value(not_reachable);  // nodes of protocol level 1 have no member `pending`
+  // Nodes of protocol level 1 have no member `pending`.
+  return node["pending"].is_null() ? node["error"] == Value(not_reachable) : node["pending"] == Value(true);
 }
 
 std::string counted_nodes(const std::vector<std::string>& names) {
@@ -219,11 +223,23 @@ std::string removal_line(const Value& deployment) {
 }
 
 std::string pending_line(const Value& deployment) {
-  const std::vector<std::string> names = pending_nodes(deployment);
-  if (names.empty()) return {};
-  return fmt::format(
-      "pending: {} ({})\n", listed_nodes(names),
-      names.size() == 1 ? "off; it catches up when it returns" : "off; they catch up when they return");
+  const auto line = [](const std::vector<std::string>& names, const char* one, const char* several) {
+    return names.empty() ? ""
+                         : fmt::format("pending: {} (off; {})\n", listed_nodes(names),
+                                       names.size() == 1 ? one : several);
+  };
+  const std::vector<std::string> losing = pending_removals(deployment);
+  std::vector<std::string> following = pending_nodes(deployment);
+  std::erase_if(following, [&](const std::string& name) { return std::ranges::count(losing, name) > 0; });
+  return line(following, "it catches up when it returns", "they catch up when they return") +
+         line(losing, "it loses the service when it returns", "they lose the service when they return");
+}
+
+std::vector<std::string> pending_removals(const Value& deployment) {
+  const std::vector<std::string> removed = removed_nodes(deployment);
+  return nodes_where(deployment, [&](const Value& node) {
+    return is_pending(node) && std::ranges::count(removed, cell_text(node["node_id"])) > 0;
+  });
 }
 
 bool is_incomplete(const Value& deployment) {
@@ -261,9 +277,12 @@ std::string DeploymentLines::update(const Value& deployment) {
   if (is_stopped && !std::exchange(has_stopped_, true)) {
     const std::int64_t failed = number_at(rollout, "failed_count");
     if (failed > 0) text += step_text(deployment, step, true);
-    text += failed > 0 ? fmt::format("stopped: {} of {} failed (--max-failures {})\n", failed,
-                                     number_at(rollout, "total_count"), number_at(rollout, "max_failures"))
-                       : fmt::format("rolling back, {}\n", cell_text(rollout["error"]));
+    if (failed > number_at(rollout, "max_failures"))
+      text += fmt::format("stopped: {} of {} failed (--max-failures {})\n", failed,
+                          number_at(rollout, "total_count"), number_at(rollout, "max_failures"));
+    else
+      text += fmt::format("{} {}\n", rollout["status"] == Value("failed") ? "stopped:" : "rolling back,",
+                          cell_text(rollout["error"]));
   }
   if (has_ended && !std::exchange(has_ended_, true)) text += end_text(deployment);
   return text;

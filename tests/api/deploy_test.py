@@ -111,7 +111,8 @@ class Deploy(ClusterCase):
         self.assertEqual(self.deployment()["at"], before)
         self.assertIn("remove greeter from 2 nodes: c1, w2", self.program(*narrower))
         self.wait_versions(None, "two", None)
-        self.program("deploy", "rollback", "greeter")
+        self.program("deploy", "watch", "work/greeter")
+        self.program("deploy", "rollback", "greeter/")
         self.wait_versions("one", "one", "one")
 
     def test_a_dry_run_prints_the_batches_and_changes_nothing(self):
@@ -127,6 +128,13 @@ class Deploy(ClusterCase):
         self.assertIn("batch 1  c1, w1, w2\n", self.program("deploy", "rollback", "greeter", "--dry-run"))
         self.assertIn("from 3 nodes: c1, w1, w2", self.program("deploy", "rm", "greeter", "--dry-run"))
         self.assertEqual((self.folders.state / "deployments.json").read_text(), table)
+
+    def test_what_is_left_out_of_the_package_is_named(self):
+        for name in ("main.py~", "today.log"):
+            (self.folder("") / name).touch()
+        self.assertIn("package: 1 file; left out: main.py~, today.log\n", self.deploy("one", "--dry-run"))
+        plan = json.loads(self.deploy("one", "--dry-run", "-o", "json"))
+        self.assertEqual((plan["file_count"], plan["left_out"]), (1, ["main.py~", "today.log"]))
 
     def test_a_canary_leaves_the_other_nodes_alone(self):
         self.deploy("one")
@@ -149,17 +157,37 @@ class Deploy(ClusterCase):
         self.assertIn("pending: w2", self.program("deploy", "rm", "greeter", "--require-all", code=7))
         self.assertNotIn("pending", self.deploy("one", "--status", "alive", "--require-all"))
 
+    def test_a_machine_that_is_off_neither_takes_the_service_away_nor_loses_it_unannounced(self):
+        self.deploy("one")
+        self.nodes[2].stop()
+        self.wait_status(self.first, self.nodes[2], "left")
+        before = self.deployment()["at"]
+        self.deploy("two", "--node", "w2", code=1)
+        self.deploy("two", "--node", "w2", "--canary", code=1)
+        self.assertEqual(self.deployment()["at"], before)
+        process = self.start_program("deploy", self.folder(BROKEN), "--status", "alive", "--dry-run")
+        out, err = process.communicate(timeout=60)
+        self.assertIn("pending: w2 (off; it loses the service when it returns)", out)
+        self.assertNotIn("catches up", out)
+        self.assertIn("drop --status", err)
+        out = self.program("deploy", self.folder(BROKEN), "--node", "w*", "--max-failures", 1, code=7)
+        self.assertIn("failed on every node that was tried", out)
+        self.assertEqual(self.deployment()["rollout"]["status"], "rolled_back")
+        self.wait_versions("one", "one", "one")
+
     def test_edited_files_are_reported_until_the_next_deployment_restores_them(self):
         key = self.folder("") / "key"
         key.touch(mode=0o600)
         self.deploy("one")
         self.assertEqual((self.installed("w1") / "key").stat().st_mode & 0o777, 0o600)
         (self.installed("w1") / "main.py").write_text(SOURCE.format(word="edited"))
+        (self.installed("w1") / "orders.db").write_text("orders")
         note = "greeter on w1: files differ from the deployed version: main.py"
         until(lambda: note in self.program("deploy", "ls"), lambda: self.program("deploy", "ls"), 60)
         self.assertIn("files differ", self.program("status"))
         self.assertIn("replace edited files (a copy is kept) on 1 node: w1", self.deploy("one"))
         self.wait_version(self.nodes[1], "one")
+        self.assertEqual((self.installed("w1") / "orders.db").read_text(), "orders")
         self.assertNotIn("differ", self.program("deploy", "ls"))
 
     def test_a_node_whose_retry_succeeds_is_no_longer_listed_as_failed(self):
@@ -170,6 +198,13 @@ class Deploy(ClusterCase):
         obstacle.unlink()
         self.wait_version(self.nodes[1], "one")
         until(lambda: "failed" not in self.program("deploy", "ls"), lambda: self.program("deploy", "ls"), 60)
+
+    def test_every_node_knows_of_a_change_as_soon_as_it_was_made(self):
+        self.deploy("one")
+        body = {"service": "greeter", "package": self.deployment()["package"], "dry_run": True}
+        self.assertEqual(self.nodes[1].post("/deployments", body).status, 200)
+        self.program("deploy", "rm", "greeter")
+        self.assertIsNone(self.deployment(self.nodes[2])["package"])
 
     def test_a_morning_with_three_nodes(self):
         out = self.program("deploy", self.folder(SOURCE.format(word="one")), "--batch", 1, "--healthy-for", "1s")

@@ -149,6 +149,15 @@ Result<std::filesystem::path> folder_of(const std::string& text) {
   return folder;
 }
 
+/// The service that `text` names, also as a folder the way `deploy` takes it: "shop/", "services/shop".
+std::string service_named(std::string text) {
+  if (text.find('/') == std::string::npos) return text;
+  if (const auto folder = folder_of(text); folder && folder->has_filename())
+    return folder->filename().string();
+  while (text.size() > 1 && text.ends_with('/')) text.pop_back();
+  return text;
+}
+
 /// Asks when there is a folder that was put there by hand, and keeps the answer in `body`.
 Result<Value> post_deployment(const Invocation& args, CliContext& cli, P2PClient& client, Value& body,
                               bool is_dry_run) {
@@ -179,6 +188,28 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
   return Value{{"nodes", Value::array()}};
 }
 
+/// A dry run names all that is left out of the package, and adds it to the `plan` that programs get.
+void show_contents(const Invocation& args, CliContext& cli, const Package& package, Value& plan) {
+  constexpr std::size_t most_named = 5;
+  const bool is_dry_run = args.has("dry-run");
+  Value left_out = Value::array();
+  std::vector<std::string> names;
+  for (const std::string& path : package.left_out) {
+    left_out.push_back(path);
+    if (is_dry_run || names.size() < most_named) names.push_back(cell_text(Value(path)));
+  }
+  std::string line = "package: " + quantity(package.file_count, "file");
+  if (!names.empty()) line += fmt::format("; left out: {}", fmt::join(names, ", "));
+  if (names.size() < left_out.size())
+    line += fmt::format(" and {} more (--dry-run names all)", left_out.size() - names.size());
+  if (is_dry_run && is_machine_readable(cli.output))
+    plan.set("file_count", package.file_count).set("left_out", std::move(left_out));
+  else if (is_dry_run)
+    cli.terminal.out(line + '\n');
+  else if (!names.empty())
+    cli.terminal.note(line + '\n');
+}
+
 Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession& session,
                            const Package& package, Value body) {
   P2PClient& client = session.client();
@@ -186,10 +217,16 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
   if (auto checked = check_selection(args, cli, session);
       !checked && checked.error().code() != Errc::forbidden)
     return fail(checked.error());
-  const Result<Value> plan = fetch_plan(args, cli, client, body);
+  Result<Value> plan = fetch_plan(args, cli, client, body);
   if (!plan) return fail(plan.error());
+  show_contents(args, cli, package, *plan);
   DeploymentLines lines = show_plan(args, cli, *plan);
-  if (!removed_nodes(*plan).empty())
+  if (const std::vector<std::string> off = pending_removals(*plan); !off.empty() && args.has("status"))
+    cli.terminal.err(fmt::format(
+        "warning: --status deselects machines that are off, which uninstalls the service from {}; "
+        "drop --status to update them when they return\n",
+        fmt::join(off, ", ")));
+  else if (!removed_nodes(*plan).empty())
     cli.terminal.note("to update only the selected nodes and leave the others alone, add --canary\n");
   const Result<std::string> risk = warn_of_lost_modes(cli, client, package, *plan);
   if (!risk) return fail(risk.error());
@@ -271,7 +308,7 @@ Result<int> watch_deployment(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
-  std::string service = args.text("NAME");
+  std::string service = service_named(args.text("NAME"));
   if (service.empty()) {
     const Result<Value> all = client.get("/deployments");
     if (!all) return fail(all.error());
@@ -291,7 +328,7 @@ Result<int> roll_back_deployment(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
-  const std::string service = args.text("NAME");
+  const std::string service = service_named(args.text("NAME"));
   const std::string target = deployment_path(service) + "/rollback";
   Result<Value> plan = client.post(target, Value{{"dry_run", true}});
   if (!plan && is_refused_as_unknown(client, plan.error())) {
@@ -314,7 +351,7 @@ Result<int> remove_deployment(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
-  const std::string service = args.text("NAME");
+  const std::string service = service_named(args.text("NAME"));
   const Result<Value> current = client.get(deployment_path(service));
   // A token that may remove a service need not be allowed to read where it runs.
   if (!current && (current.error().code() != Errc::forbidden || args.has("dry-run")))
