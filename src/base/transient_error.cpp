@@ -19,9 +19,7 @@ bool names_transient_error(std::string_view message) {
   return std::ranges::any_of(causes, [&](std::string_view cause) { return message.contains(cause); });
 }
 
-bool names_full_disk(std::string_view message) {
-  return message.contains("No space left on device") || message.contains("Disk quota exceeded");
-}
+bool is_full_disk(const Error& error) { return error.detail()["reason"] == Value("disk_full"); }
 
 std::string disk_error(const std::string& folder, std::uint64_t needed) {
   struct statvfs disk{};

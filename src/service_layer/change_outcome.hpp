@@ -17,8 +17,7 @@ namespace p2p {
 
 /// Adds to the error about a full disk that nothing was changed, unless it is `partly_done`.
 [[nodiscard]] inline Result<Value> with_change_outcome(Result<Value> result) {
-  if (result || !names_full_disk(result.error().message()) ||
-      result.error().detail()["partly_done"] == Value(true))
+  if (result || !is_full_disk(result.error()) || result.error().detail()["partly_done"] == Value(true))
     return result;
   return fail(result.error().code(), result.error().message() + "; nothing was changed",
               result.error().detail());

@@ -205,7 +205,7 @@ bool AuditLog::record_removal(const AuditRemoval& old) {
 /// record only afterwards.
 bool AuditLog::remove_file(const AuditRemoval& old) {
   const bool is_recorded = old.file == last_recorded_removal_ || record_removal(old);
-  if (!is_recorded && !names_full_disk(problem())) return false;
+  if (!is_recorded && !was_disk_full_) return false;
   std::error_code error;
   std::filesystem::remove(old.file, error);
   if (error) {
@@ -271,6 +271,7 @@ AuditLog::Item AuditLog::make_moved_note() const {
 }
 
 void AuditLog::fail_items(std::vector<Item> items, const Error& error) {
+  was_disk_full_ = is_full_disk(error);
   {
     const std::unique_lock held(mutex_);
     const std::string& text = error.message();  // "FILE: write failed: REASON"

@@ -22,7 +22,8 @@ std::unexpected<Error> system_failure(std::string_view path, std::string_view wh
   std::string reason = system_error_text(number);
   if (number == ENOSPC) reason = disk_full_text;
   if (number == EDQUOT) reason = std::string(disk_full_text) + ", " + reason;
-  return fail(Errc::unavailable, std::string(path) + ": " + std::string(what) + " failed: " + reason);
+  return fail(Errc::unavailable, std::string(path) + ": " + std::string(what) + " failed: " + reason,
+              number == ENOSPC || number == EDQUOT ? Value{{"reason", "disk_full"}} : Value());
 }
 
 Result<void> write_all(int fd, std::string_view bytes, std::string_view path) {

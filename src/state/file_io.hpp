@@ -12,7 +12,7 @@
 namespace p2p {
 
 /// unavailable: "<path>: <what> failed: <reason>". Reads errno. For a full disk and an exhausted quota the reason begins
-/// with "disk full (No space left on device)".
+/// with "disk full (No space left on device)", and has the detail `reason: "disk_full"`.
 [[nodiscard]] std::unexpected<Error> system_failure(std::string_view path, std::string_view what);
 
 /// Writes all of `bytes`. After a failure part of them may have been written.

@@ -143,7 +143,7 @@ class FailingStore final : public AuditStore {
   [[nodiscard]] Result<void> append(std::string_view bytes) override {
     if (!disk_->full) return real_->append(bytes);
     if (auto part = real_->append(bytes.substr(0, bytes.size() / 2)); !part) return part;
-    return fail(Errc::unavailable, "No space left on device");
+    return fail(Errc::unavailable, "No space left on device", Value{{"reason", "disk_full"}});
   }
   [[nodiscard]] Result<void> sync() override {
     ++disk_->syncs;

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/transient_error.hpp"
 #include "state/file_io.hpp"
 #include "state/state_dir.hpp"
 #include "state/state_test_kit.hpp"
@@ -74,7 +75,11 @@ TEST(SystemFailure, a_full_disk_and_an_exhausted_quota_have_the_same_words) {
     errno = number;
     const std::string message = system_failure("file", "write").error().message();
     EXPECT_TRUE(message.starts_with("file: write failed: disk full (No space left on device)")) << message;
+    errno = number;
+    EXPECT_TRUE(is_full_disk(system_failure("file", "write").error()));
   }
+  errno = EACCES;
+  EXPECT_FALSE(is_full_disk(system_failure("No space left on device", "write").error()));
 }
 
 TEST_F(WriteTogether, changes_nothing_when_it_fails_before_the_first_change) {
