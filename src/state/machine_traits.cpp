@@ -31,12 +31,18 @@ std::vector<std::string> hardware_ids(const std::filesystem::path& root) {
   constexpr std::string_view follows_ip_address = "42:01:";  // Google Cloud derives the MAC address from it
   std::vector<std::string> ids{trait_in(root / "sys/class/dmi/id/product_uuid")};  // readable by root only
   std::error_code error, ignored;
+  // A container sees the hardware of its current host, and may be moved to another one with its volume.
+  for (const char* marker : {".dockerenv", "run/.containerenv", "var/run/secrets/kubernetes.io"})
+    if (std::filesystem::exists(root / marker, ignored)) return {};
+  bool has_card = false;
   for (std::filesystem::directory_iterator at(root / "sys/class/net", error), end; !error && at != end;
        at.increment(error)) {
     const bool is_card = std::filesystem::exists(at->path() / "device", ignored);
+    has_card = has_card || is_card;
     if (is_card && trait_in(at->path() / "addr_assign_type") == "0")
       ids.push_back(trait_in(at->path() / "address"));
   }
+  if (!has_card) return {};  // a container of another kind
   std::erase_if(ids, [&](const std::string& id) { return id.empty() || id.starts_with(follows_ip_address); });
   std::ranges::sort(ids);
   ids.resize(std::min(ids.size(), max_hardware));

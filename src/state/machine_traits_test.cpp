@@ -48,5 +48,24 @@ TEST(MachineTraits, only_permanent_addresses_of_real_cards_count_as_hardware) {
   EXPECT_EQ(read_machine_traits(state, "web1").value(), traits);
 }
 
+TEST(MachineTraits, a_container_may_move_to_another_host) {
+  const test_state::TempFolder folder;
+  const StateDir state = StateDir::open(folder / "state").value();
+  const auto on_host = [&](const char* uuid) {
+    std::filesystem::create_directories(folder / "sys/class/dmi/id");
+    test_state::put(folder / "sys/class/dmi/id/product_uuid", uuid);
+    return MachineTraits::detect(state, "10.0.0.6", folder.path());
+  };
+  const auto after_move = [&] {
+    const MachineTraits before = on_host("host-1");
+    return before.difference(on_host("host-2"));
+  };
+  EXPECT_EQ(after_move(), "");
+  std::filesystem::create_directories(folder / "sys/class/net/eth0/device");
+  EXPECT_EQ(after_move(), "other hardware") << "with a network card it is a machine";
+  test_state::put(folder / ".dockerenv", "");
+  EXPECT_EQ(after_move(), "") << "a container in the network of its host";
+}
+
 }  // namespace
 }  // namespace p2p
