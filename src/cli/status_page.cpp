@@ -125,8 +125,9 @@ std::vector<Problem> problems_of(const Value& status, WallTime now, std::size_t 
   if (status["cluster"]["network_health"]["coordinator_available"] == Value(false))
     problems.push_back({"no coordinator is reachable", coordinator_line(status)});
   if (status["cluster"]["network_health"]["detached"] == Value(true))
-    problems.push_back({"this node cannot reach most of the cluster: it is probably cut off from the network",
-                        "p2p_admin nodes"});
+    problems.push_back(
+        {"this node has lost contact with many nodes: they are off, or the network is partitioned",
+         "p2p_admin nodes"});
   return problems;
 }
 

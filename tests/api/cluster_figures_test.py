@@ -162,7 +162,7 @@ class Figures(ClusterCase):
         self.assertIn("[+]cluster ok: detached", checks.body.decode())
         worker.signal(signal.SIGCONT)
         until(lambda: not detached(), lambda: f"it is well again\n{first.log()[-3000:]}", 90)
-        self.assertEqual(first.log().count("this node cannot reach most of the cluster"), 1)
+        self.assertEqual(first.log().count("this node has lost contact with many nodes"), 1)
         self.assertEqual(first.log().count("this node can reach the cluster again"), 1)
 
 

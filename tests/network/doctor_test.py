@@ -120,6 +120,16 @@ class Doctor(unittest.TestCase):
         self.assertIn("web2 and web1 cannot call each other", self.checks(self.second, "network")["network"][0][1])
         self.assertIn("its clock is 2 days ahead", self.second.text())
 
+    def test_root_checks_the_state_directory_of_the_packaged_node(self):
+        full = ("mount -t tmpfs -o size=1m none /var/lib && mkdir -p -m 700 /var/lib/p2p_admin"
+                " && mkdir /var/lib/p2p_admin/nodes && chown -R 64000 /var/lib/p2p_admin")
+        ran = subprocess.run([IP, "netns", "exec", self.first.space, "unshare", "--mount", "sh", "-c",
+                              full + ' && exec "$0" doctor -o json', PROGRAM],
+                             env=self.first.env, capture_output=True, text=True, timeout=120, check=False)
+        [disk] = [check for check in json.loads(ran.stdout)["checks"] if check["check"] == "disk"]
+        self.assertEqual(disk["level"], "fail")
+        self.assertIn("/var/lib/p2p_admin", disk["text"])
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -74,10 +74,20 @@ void report_members(const Value& nodes, const Value& status, DoctorReport& repor
   std::size_t living = 0, problems = 0;
   const std::string own_version =
       nodes["nodes"].size() == 0 ? "" : text_of(nodes["nodes"][0]["metadata"], "version");
-  if (status["network_health"]["detached"] == Value(true)) {
+  const auto& rows = nodes["nodes"].as_array();
+  const auto self = std::ranges::find_if(rows, [](const Value& node) { return node["self"] == Value(true); });
+  const int own_level = self == rows.end() ? 1 : (*self)["metadata"]["protocol_level"].get<int>(1);
+  const auto count = [&](std::string_view state) {
+    return std::ranges::count_if(rows, [&](const Value& node) { return text_of(node, "status") == state; });
+  };
+  // A node that reaches the majority is not the one that is cut off; the others get their own lines below.
+  const bool reaches_most = count("alive") > std::max<std::ptrdiff_t>(1, count("dead") + count("suspected"));
+  if (status["network_health"]["detached"] == Value(true) && !reaches_most) {
     ++problems;
-    report.fail(name, "the node cannot reach most of the cluster: it is probably cut off from the network",
-                "check the network between this machine and the others; gossip needs UDP and TCP on each "
+    report.fail(name,
+                "the node has lost contact with many nodes: they are off, or the network is partitioned",
+                "if they are running, check the network between this machine and the others; gossip needs "
+                "UDP and TCP on each "
                 "node's port");
   }
   const WallTime now = parse_wall_time(text_of(status, "timestamp")).value_or(WallTime());  // of the node
@@ -86,6 +96,7 @@ void report_members(const Value& nodes, const Value& status, DoctorReport& repor
     const std::string id = text_of(node, "node_id"), state = text_of(node, "status");
     if (is_off_as_expected(node)) continue;
     const std::string version = text_of(node["metadata"], "version");
+    const int level = node["metadata"]["protocol_level"].get<int>(1);
     if (state == "alive") ++living;
     if (state != "alive")
       add_finding(
@@ -95,6 +106,10 @@ void report_members(const Value& nodes, const Value& status, DoctorReport& repor
       add_finding(findings, id, "degraded", ": " + text_of(node, "degraded"));
     else if (!version.empty() && version != own_version)
       add_finding(findings, id, {}, fmt::format("version {}, this node runs {}", version, own_version));
+    else if (!version.empty() && level != own_level)
+      add_finding(findings, id, {},
+                  fmt::format("{} release (protocol level {}, this node has {})",
+                              level < own_level ? "an older" : "a newer", level, own_level));
   }
   for (const Finding& finding : findings) report_finding(finding, max_names, report);
   problems += findings.size();

@@ -37,7 +37,24 @@ TEST_F(DoctorTest, each_unhealthy_member_has_a_line_with_a_remedy) {
 
 TEST_F(DoctorTest, a_partitioned_node_fails) {
   report_members(nodes({node("a", "alive")}), status(true), report);
-  EXPECT_TRUE(output().starts_with("FAIL cluster: the node cannot reach most of the cluster")) << output();
+  EXPECT_TRUE(output().starts_with("FAIL cluster: the node has lost contact with many nodes")) << output();
+}
+
+TEST_F(DoctorTest, a_node_that_reaches_the_majority_is_not_taken_for_partitioned) {
+  report_members(nodes({node("a", "alive"), node("b", "alive"), node("c", "alive"), node("d", "dead"),
+                        node("e", "dead")}),
+                 status(true), report);
+  EXPECT_EQ(report.count(DoctorLine::Level::fail), 0U) << output();
+  EXPECT_EQ(report.count(DoctorLine::Level::warn), 2U) << output();
+}
+
+TEST_F(DoctorTest, a_member_with_the_same_version_but_another_protocol_level_is_named) {
+  Value self = node("b", "alive");
+  self.set("self", true).set("metadata", Value{{"version", "1.0.0"}, {"protocol_level", 2}});
+  report_members(nodes({node("a", "alive"), self}), status(false), report);
+  EXPECT_EQ(
+      output(),
+      "warn cluster: a runs an older release (protocol level 1, this node has 2) -> p2p_admin nodes a\n");
 }
 
 }  // namespace

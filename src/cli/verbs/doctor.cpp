@@ -13,6 +13,7 @@
 #include "node/p2p_admin_system.hpp"
 #include "node/version.hpp"
 #include "node/written_path.hpp"
+#include "state/network_files.hpp"
 
 namespace p2p {
 namespace {
@@ -38,6 +39,16 @@ void report_config_errors(const Error& error, DoctorReport& report) {
     report.fail(name, mistake["pointer"].as_string() + ": " + mistake["detail"].as_string(), repair);
 }
 
+/// The state directory that a node uses on this machine: this user's or, as root can see, that of the packaged service.
+/// One in network mode is preferred, as it is when a command connects to a node.
+std::string state_dir_in_use(const std::string& own) {
+  std::error_code ignored;
+  for (const std::string_view sign : {std::string_view(ca_certificate_file), std::string_view("nodes")})
+    for (const std::string& folder : {own, std::string("/var/lib/p2p_admin")})
+      if (std::filesystem::exists(std::filesystem::path(folder) / sign, ignored)) return folder;
+  return own;
+}
+
 /// The settings that a node started here would use. When they have errors, the defaults are checked instead.
 struct Settings {
   Config config;
@@ -54,6 +65,8 @@ Settings settings(const Invocation& args, const std::string& home, DoctorReport&
     report_config_errors(found.error(), report);
     find_sdk(config);
   }
+  if (config.state_dir == default_state_dir(Environment::capture()))
+    config.state_dir = state_dir_in_use(config.state_dir);
   const std::string state_dir = args.text("state-dir", config.state_dir);
   config.state_dir = written_path(state_dir, home).value_or(state_dir);
   config.services_dir = args.text("services-dir", config.services_dir);

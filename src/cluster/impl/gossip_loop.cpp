@@ -333,7 +333,7 @@ void GossipLoop::update_detached() {
     case PartitionDetector::Change::began:
       dependencies_.log.warn(
           "Gossip",
-          "this node cannot reach most of the cluster (detached): {} of the last 10 probes failed, {} of "
+          "this node has lost contact with many nodes (detached): {} of the last 10 probes failed, {} of "
           "{} members died within a minute",
           failed, observation.recently_dead, observation.members);
       break;
