@@ -120,6 +120,23 @@ void remember_machine(const StateDir& state, Config& config) {
     config.warnings.push_back(written.error().message() + "; a clone of this machine may not be recognised");
 }
 
+/// For a copy whose join token was refused. A restart does not help, and would try the same token and name again.
+Error copy_not_joined(const std::string& notice, const std::string& original, const JoinOrder& order,
+                      const Error& refusal) {
+  // The coordinator takes a machine that was just switched off for a running one, which is not the cause.
+  const bool is_name_taken = refusal.code() == Errc::conflict && order.node_id == original;
+  return {
+      refusal.code(),
+      notice + (is_name_taken ? "; it cannot join under the same name"
+                              : "; it cannot join as " + order.node_id + ": " + refusal.message()),
+      Value{{"refused", true},
+            {"hint",
+             "to add this machine, give it a host name or --node-id of its own and a valid join token. To "
+             "take the place of the other one, wait until 'p2p_admin nodes' shows that as off, and use a "
+             "token from: p2p_admin token join --replace " +
+                 original}}};
+}
+
 /// For a start without a join token.
 Result<void> check_same_machine(Config& config) {
   if (config.role != "worker") return {};
@@ -215,14 +232,18 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
   if (!copy) return fail(Error(copy.error()).with("refused", true));
   order.is_copy = !copy->empty();
   if (order.is_copy) {
-    cli.terminal.err(*copy + "; it joins as a new machine\n");
+    cli.terminal.err(*copy + "; trying the join token\n");
     if (!is_configured(config, "node.id")) order.node_id = machine_name();
   }
   if (order.node_id.empty())
     return fail(Errc::invalid_params, "the name of this machine cannot be a node id",
                 Value{{"hint", "choose one: --node-id NAME, with a-z, 0-9, '.', '_' and '-'"}});
   const Result<std::optional<Endpoint>> joined = join_cluster(order, *state, cli);
-  if (!joined) return fail(joined.error());
+  if (!joined) {
+    const Error& error = joined.error();
+    const bool is_refused = error.code() == Errc::conflict || error.code() == Errc::unauthenticated;
+    return fail(order.is_copy && is_refused ? copy_not_joined(*copy, config.node_id, order, error) : error);
+  }
   if (!is_configured(config, "node.id")) config.node_id = order.node_id;
   if (*joined && !is_configured(config, "node.address"))  // the nodes of a cluster share one family
     config.address = (*joined)->v6 ? "::" : "0.0.0.0";
