@@ -34,17 +34,19 @@ Value with_terms(Value token, const JoinTerms& terms) {
 }
 
 std::unexpected<Error> name_is_taken(const Machine& owner) {
-  const std::string seen =
-      owner.last_seen == WallTime() ? "not online yet" : "last seen " + rfc3339(owner.last_seen);
+  const bool was_online = owner.last_seen != WallTime();
+  const std::string seen = was_online ? "last seen " + rfc3339(owner.last_seen) : "not online yet";
+  const std::string remedy =
+      was_online ? "To take that machine's place, for example after a reinstall, use a token from: "
+                   "p2p_admin token join --replace "
+                 : "That machine has joined but never came online, so 'p2p_admin nodes' does not list it. "
+                   "To free the name: p2p_admin forget ";
   return fail(
       Errc::conflict,
       fmt::format("the name {} belongs to another machine ({}{}, {})", owner.name,
                   owner.hostname.empty() ? "" : owner.hostname + " at ", owner.endpoint.address_text(), seen),
       Value{{"hint",
-             "choose another name with --node-id; the join token is still valid. To take that "
-             "machine's place, for example after a reinstall, use a token from: "
-             "p2p_admin token join --replace " +
-                 owner.name}});
+             "choose another name with --node-id; the join token is still valid. " + remedy + owner.name}});
 }
 
 /// Whether the certificate of `owner` has to be revoked before `joining` gets its name; conflict if it may not get it.

@@ -37,6 +37,9 @@ void NodeCommands::run(const std::string& id, const NodeCommandRequest& request,
   const bool is_self = id == node_.id;
   const ClusterViewPtr view = node_.view();
   const ClusterMember* member = view->find(id);
+  const bool may_be_unlisted = member == nullptr && request.command == NodeCommand::forget && node_.unlisted;
+  const std::optional<ClusterMember> unlisted = may_be_unlisted ? node_.unlisted(id) : std::nullopt;
+  if (unlisted) member = &*unlisted;
   if (!is_self && member == nullptr)
     return done(
         fail(Errc::node_not_found, "no node " + id.substr(0, 64), Value{{"hint", "p2p_admin nodes"}}));

@@ -19,6 +19,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -45,6 +46,8 @@ class NodeCommands {
     std::function<ClusterViewPtr()> view;                ///< the current cluster
     std::function<void(std::string, Forgotten)> forget;  ///< through gossip
     std::function<void(PeerHttpRequest, PeerHttpClient::Done)> send_request;
+    /// A machine that has this name without being listed, because it has not come online. May be empty.
+    std::function<std::optional<ClusterMember>(const std::string&)> unlisted = {};
   };
 
   NodeCommands(Executor& loop, Node node) : loop_(loop), node_(std::move(node)) {}

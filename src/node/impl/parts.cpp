@@ -274,6 +274,7 @@ void P2PAdminSystem::Parts::make_node_commands() {
   functions.send_request = [this](PeerHttpRequest request, PeerHttpClient::Done done) {
     cluster->peer_client().send(std::move(request), std::move(done));
   };
+  functions.unlisted = [this](const std::string& id) { return unlisted_machine(id); };
   node_commands.emplace(loop, std::move(functions));
   node->set_node_command_runner(
       [this](const std::string& id, const NodeCommandRequest& request, NodeCommands::Done done) {

@@ -227,6 +227,7 @@ struct P2PAdminSystem::Parts {
   [[nodiscard]] Result<void> open_inventory(const Config& config, const std::string& cluster_id);
   [[nodiscard]] ClusterViewPtr fleet() const;
   void update_inventory(const std::vector<gossip::MemberEvent>& events);
+  [[nodiscard]] std::optional<ClusterMember> unlisted_machine(const std::string& id) const;
   void forget_machine(std::string id, NodeCommands::Forgotten done);
   [[nodiscard]] Result<void> open_access_table();
   void make_access(const Config& config);

@@ -54,6 +54,17 @@ void P2PAdminSystem::Parts::update_inventory(const std::vector<gossip::MemberEve
   }));
 }
 
+std::optional<ClusterMember> P2PAdminSystem::Parts::unlisted_machine(const std::string& id) const {
+  const Machine* const machine = inventory ? inventory->inventory().find(id) : nullptr;
+  if (machine == nullptr || machine->is_dropped()) return std::nullopt;
+  ClusterMember member;
+  member.id = id;
+  member.endpoint = machine->endpoint;
+  member.status = MemberStatus::dead;
+  member.status_since = member.last_seen = clock.now();
+  return member;
+}
+
 /// Gossip refuses to forget a live member.
 void P2PAdminSystem::Parts::forget_machine(std::string id, NodeCommands::Forgotten done) {
   const ClusterViewPtr view = cluster->view();
