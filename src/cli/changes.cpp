@@ -25,6 +25,8 @@ int report_change(CliContext& cli, const Value& response, const std::string& wha
     print_document(cli.terminal, cli.output, response);
   else
     cli.terminal.out(what + confirmation_text(response) + '\n');
+  if (const Value& off = response["off_since_upgrade"]; off.is_array() && !is_machine_readable(cli.output))
+    cli.terminal.out("off since before the upgrade, and updated on return: " + cell_text(off) + '\n');
   return response["unreachable"].size() == 0 ? 0 : exit_partial;
 }
 

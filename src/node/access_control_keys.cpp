@@ -9,6 +9,22 @@
 #include "state/node_id.hpp"
 
 namespace p2p {
+namespace {
+
+/// Releases without an inventory did not count machines that had been off for long. These are named apart, so that an
+/// upgrade alone does not turn a scheduled rotation into a partial failure.
+Value rotation_result(const char* key, AccessSync::Confirmations confirmations) {
+  Value unseen = Value::array();
+  for (const std::string& node : confirmations.unseen) {
+    std::erase(confirmations.unreachable, node);
+    unseen.push_back(node);
+  }
+  Value result = with_confirmations({{"key", key}}, confirmations);
+  if (unseen.size() > 0) result.set("off_since_upgrade", std::move(unseen));
+  return result;
+}
+
+}  // namespace
 
 /// All nodes first learn the new key, then use it, then drop the old one. Who is out of reach meanwhile gets it from the
 /// coordinator when it returns.
@@ -114,7 +130,7 @@ void AccessControl::rotate_key(const Value& request, Done done) {
                     [done = std::make_shared<Done>(std::move(done))](
                         const Result<AccessSync::Confirmations>& confirmations) {
                       if (!confirmations) return (*done)(fail(confirmations.error()));
-                      (*done)(with_confirmations({{"key", "gossip"}}, *confirmations));
+                      (*done)(rotation_result("gossip", *confirmations));
                     });
 }
 
@@ -146,7 +162,7 @@ void AccessControl::rotate_token_key(Done done) {
         if (auto used = parts_.use_signing_key(std::move(*seed)); !used)
           return (*done)(fail(
               partly_done(used.error(), "tokens are still signed with the old key; repeat the command")));
-        (*done)(with_confirmations({{"key", "jwt"}}, *confirmations));
+        (*done)(rotation_result("jwt", *confirmations));
       });
 }
 

@@ -9,6 +9,7 @@
 #include "auth/access_table.hpp"
 #include "base/json.hpp"
 #include "base/transient_error.hpp"
+#include "node/inventory.hpp"
 
 namespace p2p {
 namespace {
@@ -62,6 +63,8 @@ void AccessSync::push(std::move_only_function<void(Confirmations)> done) {
       push->waiting.push_back(member.id);
     else if (member.in_inventory())
       push->result.unreachable.push_back(member.id);
+    if (member.is_missing() && member.tag("inst") == Machine::unknown_instance)
+      push->result.unseen.push_back(member.id);
   }
   ++push->running;  // until all have been started
   push_next(push);

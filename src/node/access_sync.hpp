@@ -50,6 +50,8 @@ class AccessSync {
     std::size_t confirmed = 0;
     std::vector<std::string> unreachable{};
     bool is_outdated = false;  ///< a node has a newer table, which this one has now taken over
+    std::vector<std::string>
+        unseen{};  ///< those of `unreachable` that have been off since before the inventory
   };
 
   AccessSync(Executor& loop, Log& log, Hooks hooks);

@@ -111,6 +111,8 @@ bool Inventory::observe(const ClusterView& view, const ServicesOf& services_of, 
                                 std::tie(known->state, known->endpoint, known->tags))
       continue;
     seen.last_seen = wall;
+    if ((known == nullptr || known->is_dropped()) && member.role() == "worker")
+      presumed_permanent_.insert(member.id);
     has_entered =
         has_entered || known == nullptr || known->state == MachineState::joining || known->is_dropped();
     store(std::move(seen));
@@ -132,6 +134,7 @@ Result<void> Inventory::enrol(Machine joining) {
     return fail(Errc::conflict, fmt::format("the inventory is full with {} machines", max_machines),
                 Value{{"hint", "remove machines that no longer exist: p2p_admin forget NODE"}});
   joining.state = MachineState::joining;
+  presumed_permanent_.erase(joining.name);
   if (known != nullptr && known->is_expected()) {
     joining.tags = known->tags;
     joining.last_seen = known->last_seen;
@@ -148,20 +151,23 @@ void Inventory::drop(const std::string& name, MachineState state) {
   if (const auto instance = known->tags.find("inst");
       state == MachineState::removed && instance != known->tags.end())
     dropped.tags.insert(*instance);
+  const bool is_ephemeral = dropped.is_ephemeral;
+  presumed_permanent_.erase(name);
   store(std::move(dropped));
-  drop_oldest();
+  drop_oldest(is_ephemeral);
 }
 
-void Inventory::drop_oldest() {
+/// The two kinds are counted apart: the entry of a forgotten permanent machine makes a later join revoke its certificate.
+void Inventory::drop_oldest(bool is_ephemeral) {
   const Machine* oldest = nullptr;
   std::size_t dropped = 0;
   for (const auto& [name, machine] : machines_) {
-    if (!machine.is_dropped()) continue;
+    if (!machine.is_dropped() || machine.is_ephemeral != is_ephemeral) continue;
     ++dropped;
     if (oldest == nullptr || machine.revision < oldest->revision) oldest = &machine;
   }
   if (dropped <= max_dropped) return;
-  horizon_ = oldest->revision;
+  horizon_ = std::max(horizon_, oldest->revision);
   machines_.erase(machines_.find(oldest->name));
 }
 
@@ -187,8 +193,18 @@ void Inventory::set_hostname(std::string_view name, const std::string& hostname)
   store(std::move(renamed));
 }
 
+void Inventory::seed(Machine machine) {
+  if (find(machine.name) == nullptr && !is_full()) store(std::move(machine));
+}
+
 void Inventory::recover(Machine machine) {
-  if (find(machine.name) == nullptr && !machine.is_dropped() && !is_full()) store(std::move(machine));
+  if (machine.is_dropped()) return;
+  const Machine* const known = find(machine.name);
+  if (known == nullptr) return seed(std::move(machine));
+  if (!machine.is_ephemeral || presumed_permanent_.erase(machine.name) == 0) return;
+  Machine corrected = *known;
+  corrected.is_ephemeral = true;
+  store(std::move(corrected));
 }
 
 }  // namespace p2p

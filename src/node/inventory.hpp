@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +30,8 @@ namespace p2p {
 struct Machine {
   /// `joining`: it has a certificate and has not been online with it yet. `removed`: its certificate is revoked.
   enum class State : std::uint8_t { joining, online, dead, left, forgotten, removed };
+  /// The tag `inst`, which marks a node, of a machine that is known only from the audit log of an earlier release.
+  static constexpr std::string_view unknown_instance = "-";
 
   std::string name;
   std::string hostname{};  ///< empty: unknown
@@ -56,8 +59,9 @@ class Inventory {
  public:
   static constexpr std::size_t max_machines =
       20'000;  ///< entries; about 300 bytes each, written at every change
-  static constexpr std::size_t max_dropped = 2'000;  ///< a worker that has missed more gets all entries again
-  static constexpr std::size_t max_text = 4096;      ///< bytes of a tag; the list of services is the longest
+  /// Of permanent and of ephemeral machines each. A worker that has missed more gets all entries again.
+  static constexpr std::size_t max_dropped = 2'000;
+  static constexpr std::size_t max_text = 4096;  ///< bytes of a tag; the list of services is the longest
   /// How long an ephemeral machine keeps its entry after it has left, died, or joined without coming online.
   static constexpr std::chrono::seconds grace_left{2}, grace_dead{60}, grace_joining{600};
 
@@ -83,7 +87,10 @@ class Inventory {
   /// Forgets the ephemeral machines that have been away for long enough, and returns their names.
   [[nodiscard]] std::vector<std::string> expire_ephemeral(Instant now);
   void set_hostname(std::string_view name, const std::string& hostname);
-  /// Takes back an entry that this coordinator has lost by a restore, unless it has one of this name.
+  /// Enters a machine from the time before the inventory, unless there is an entry of this name.
+  void seed(Machine machine);
+  /// Takes back an entry that this coordinator has lost by a restore. If gossip has shown the machine first, only the
+  /// fact that it is ephemeral is taken.
   void recover(Machine machine);
   /// The entries after revision `since`; all of them if that is 0 or too old. For `merge`.
   [[nodiscard]] Value changes(std::uint64_t since) const;
@@ -96,12 +103,13 @@ class Inventory {
 
  private:
   void store(Machine machine);
-  void drop_oldest();
+  void drop_oldest(bool is_ephemeral);
 
   std::map<std::string, Machine, std::less<>> machines_;
   std::uint64_t revision_ = 0;
-  std::uint64_t horizon_ = 0;                  // entries of dropped machines up to this revision are deleted
+  std::uint64_t horizon_ = 0;  // entries of dropped machines up to this revision may be deleted
   std::map<std::string, Instant> away_since_;  // of ephemeral machines
+  std::set<std::string> presumed_permanent_;   // entered from gossip during this start, without a join
 };
 
 /// 1 to 253 printable ASCII characters.

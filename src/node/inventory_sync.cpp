@@ -1,17 +1,24 @@
 #include "node/inventory_sync.hpp"
 
 #include <algorithm>
+#include <ctime>
+#include <span>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/json.hpp"
+#include "net/host_port.hpp"
+#include "state/audit_reader.hpp"
+#include "state/node_id.hpp"
 
 namespace p2p {
 namespace {
 
 constexpr std::int64_t inventory_format = 1;
 constexpr json::Limits inventory_limits{.depth = 8, .values = 2'000'000, .string = Inventory::max_text};
+constexpr std::uint16_t usual_port = 8001;  // an audit record has only the port of the connection
+constexpr std::size_t max_seed_records = 100'000, max_seed_bytes = std::size_t{1} << 30;
 
 /// Null when none is alive, or it is of a release without an inventory.
 const ClusterMember* coordinator_with_inventory(const ClusterView& view) {
@@ -31,6 +38,38 @@ Result<Inventory> parse_inventory_file(std::string_view text, const std::string&
     return inventory;  // the machine has joined another cluster
   if (auto merged = inventory.merge(*document); !merged) return fail(std::move(merged.error()));
   return inventory;
+}
+
+/// What an audit record says about the machine that is its object; nothing if it is not about enrolment.
+std::optional<Machine::State> state_after_record(std::string_view line) {
+  constexpr std::string_view key = R"("action":")";
+  const std::size_t at = line.find(key);
+  if (at == std::string_view::npos) return std::nullopt;
+  line.remove_prefix(at + key.size());
+  const std::string_view action = line.substr(0, line.find('"'));
+  if (action == "node.join" || action == "certificate.renew") return Machine::State::dead;
+  if (action == "node.forget") return Machine::State::forgotten;
+  if (action == "node.remove") return Machine::State::removed;
+  return std::nullopt;
+}
+
+/// The machine of a successful enrolment record, with the little that the record knows about it.
+std::optional<Machine> machine_of_record(const std::string& line) {
+  const std::optional<Machine::State> state = state_after_record(line);
+  const Value record = json::parse(line).value_or(Value::object());
+  Machine machine{.name = record["object"].get<std::string>("")};
+  if (!state || record["outcome"] != Value("ok") || !is_node_id(machine.name)) return std::nullopt;
+  machine.state = *state;
+  if (machine.is_dropped()) return machine;
+  const Result<HostPort> peer = split_host_port(record["peer"].get<std::string>(""), usual_port);
+  const Result<Endpoint> endpoint = peer ? Endpoint::parse(peer->host, usual_port) : fail(peer.error());
+  if (endpoint) machine.endpoint = endpoint->unmapped();
+  std::tm time{};
+  if (::strptime(record["ts"].get<std::string>("").c_str(), "%Y-%m-%dT%H:%M:%S", &time) == nullptr)
+    return std::nullopt;
+  machine.last_seen = WallTime(std::chrono::seconds(::timegm(&time)));
+  machine.tags = {{"role", "worker"}, {"inst", std::string(Machine::unknown_instance)}, {"svc", "system"}};
+  return machine;
 }
 
 }  // namespace
@@ -53,6 +92,28 @@ Result<void> InventorySync::load() {
     return fail(Errc::unavailable, what + "; delete it, and the workers send their copy of the inventory");
   parts_.log.warn("Inventory", "{}; the coordinator's copy replaces it", what);
   return {};
+}
+
+void InventorySync::seed(const std::filesystem::path& audit_file) {
+  // A file of its own, because it has to outlast a deleted inventory: the log does not say which machines are ephemeral.
+  constexpr std::string_view marker = "inventory.seeded";
+  if (parts_.state.read(marker)) return;
+  const AuditPageQuery query{.limit = max_seed_records, .filter = [](std::string_view line) {
+                               return state_after_record(line).has_value();
+                             }};
+  const Result<AuditPage> page = read_audit_page(audit_file, query, max_seed_bytes);
+  if (!page || page->next != 0)
+    parts_.log.warn("Inventory", "{}; machines that are off may not be listed until they return",
+                    page ? "only the newest part of the audit log was searched for machines that have joined"
+                         : page.error().message());
+  if (!page) return;
+  for (const std::string& line : page->lines)  // the newest record of a name comes first, and decides
+    if (std::optional<Machine> machine = machine_of_record(line)) inventory_.seed(*std::move(machine));
+  changed();
+  save();
+  if (is_unsaved_) return;
+  if (auto written = parts_.state.write(marker, "1\n"); !written)
+    parts_.log.warn("Inventory", "{}; the next start reads the audit log again", written.error().message());
 }
 
 Result<void> InventorySync::write(const Inventory& inventory) {
@@ -195,9 +256,8 @@ void InventorySync::request_when_due() {
   const bool is_synced = instance == synced_instance_;
   if (is_synced && lost_.empty() && now < poll_at_) return;
   Value lost = Value::array();
-  for (; is_synced && !lost_.empty() && lost.size() < max_returned; lost_.pop_back())
-    lost.push_back(lost_.back().document());
-  const bool returns_entries = lost.size() > 0;
+  const std::size_t returned = is_synced ? std::min(lost_.size(), max_returned) : 0;
+  for (const Machine& machine : std::span(lost_).last(returned)) lost.push_back(machine.document());
   const Value request{{"since", static_cast<std::int64_t>(is_synced ? inventory_.revision() : 0)},
                       {"hostname", parts_.hostname},
                       {"lost", std::move(lost)}};
@@ -208,15 +268,16 @@ void InventorySync::request_when_due() {
                .target = "/peer/inventory",
                .json = json::dump(request),
                .body_limit = StateDir::max_file_bytes},
-              [this, instance = std::move(instance), returns_entries](const Result<std::string>& response) {
+              [this, instance = std::move(instance), returned](const Result<std::string>& response) {
                 is_requesting_ = false;
+                if (response) lost_.resize(lost_.size() - returned);
                 const Result<void> taken = take_response(response);
                 if (taken) {
                   synced_instance_ = instance;
                   return;
                 }
                 parts_.log.debug("Inventory", "not received: {}", taken.error().message());
-                if (returns_entries) synced_instance_.clear();  // the next full copy shows again what is lost
+                if (returned > 0) synced_instance_.clear();  // the next full copy shows again what is lost
                 poll_at_ = {};
                 not_before_ = parts_.clock.now() + retry_pause + spacing();
               });
@@ -224,7 +285,11 @@ void InventorySync::request_when_due() {
 
 /// Besides entries of the copy, members that went off before the coordinator was upgraded: it has never recorded them.
 void InventorySync::find_lost(const std::vector<std::string>& of_copy) {
-  lost_.clear();
+  // The copy no longer shows that these are ephemeral, so they are kept until they are sent.
+  std::erase_if(lost_, [&](const Machine& machine) {
+    const Machine* const now = inventory_.find(machine.name);
+    return !machine.is_ephemeral || now == nullptr || now->is_ephemeral;
+  });
   for (const std::string& name : of_copy) lost_.push_back(*inventory_.find(name));
   const ClusterViewPtr members = parts_.gossip_view();
   Inventory of_gossip;
@@ -239,9 +304,16 @@ void InventorySync::find_lost(const std::vector<std::string>& of_copy) {
 Result<void> InventorySync::take_response(const Result<std::string>& response) {
   const Result<Value> changes = response ? json::parse(*response, inventory_limits) : fail(response.error());
   if (!changes) return fail(changes.error());
+  const bool is_complete = (*changes)["complete"] == Value(true);
+  // A restored coordinator enters a live machine from gossip, which does not say that it is ephemeral.
+  if (const Value& rows = (*changes)["machines"]; is_complete && rows.is_array())
+    for (const Value& row : rows.as_array())
+      if (const Machine* const own = inventory_.find(row["name"].get<std::string>(""));
+          own != nullptr && own->is_ephemeral && !own->is_dropped() && row["ephemeral"] != Value(true))
+        lost_.push_back(*own);
   Result<std::vector<std::string>> lost = inventory_.merge(*changes);
   if (!lost) return fail(std::move(lost.error()));
-  if ((*changes)["complete"] == Value(true)) find_lost(*lost);
+  if (is_complete) find_lost(*lost);
   if ((*changes)["machines"].size() > 0) changed();
   return {};
 }

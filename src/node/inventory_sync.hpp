@@ -9,6 +9,7 @@
 #pragma once
 
 #include <chrono>
+#include <filesystem>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -51,6 +52,9 @@ class InventorySync {
 
   /// Reads the file. A damaged one is an error only on the coordinator: a worker gets the content again.
   [[nodiscard]] Result<void> load();
+  /// On the coordinator, after `load`: enters the machines that joined under a release without an inventory, from the
+  /// audit log. It does so once for a state directory. Blocks while it reads the log.
+  void seed(const std::filesystem::path& audit_file);
   /// Call it when gossip reports changes. `was_announced`: `changed_event` is among them.
   void cluster_changed(bool was_announced);
   /// Call it once a second.

@@ -10,6 +10,7 @@
 
 #include "base/json.hpp"
 #include "node/inventory_sync.hpp"
+#include "state/audit_record.hpp"
 #include "state/state_test_kit.hpp"
 #include "testing/capture_log.hpp"
 #include "testing/manual_clock.hpp"
@@ -187,6 +188,68 @@ TEST_F(InventoryTest, an_upgraded_coordinator_learns_of_machines_that_only_a_wor
   pass(2s);
   ASSERT_EQ(missing(*hub), NameSet{"db"});
   EXPECT_NEAR(seconds(clock.now() - hub->view()->find("db")->last_seen), 3600, 5);
+}
+
+TEST_F(InventoryTest, the_first_start_takes_the_machines_that_have_joined_from_the_audit_log) {
+  std::string lines;
+  AuditLink link;
+  const auto add = [&](const char* action, const char* name, const char* outcome = "ok") {
+    AuditRecord record;
+    record.peer = "10.0.0.9:40000";
+    record.action = action;
+    record.object = name;
+    record.outcome = outcome;
+    lines += seal_audit(audit_body(record, "hub", clock.wall() - 1h), link);
+  };
+  for (const char* name : {"off", "w", "forgotten", "removed", "back"}) add("node.join", name);
+  add("node.join", "refused", "unauthenticated");
+  add("certificate.renew", "old");
+  add("node.forget", "off", "conflict");
+  add("node.forget", "forgotten");
+  add("node.remove", "removed");
+  add("node.remove", "back");
+  add("node.join", "back");
+  test_state::put(folder / "audit.jsonl", lines);
+  hub->seed(folder / "audit.jsonl");
+  start_hub();
+  ASSERT_EQ(missing(*hub), (NameSet{"back", "off", "old"}));
+  EXPECT_EQ(hub->view()->find("off")->endpoint.text(), "10.0.0.9:8001");
+  EXPECT_NEAR(seconds(clock.now() - hub->view()->find("off")->last_seen), 3600, 5);
+  EXPECT_EQ(hub->inventory().find("forgotten")->state, Machine::State::forgotten);
+  std::filesystem::remove(folder / "state/hub.json");
+  start_hub();
+  hub->seed(folder / "audit.jsonl");
+  EXPECT_EQ(missing(*hub), NameSet()) << "later joins may be those of ephemeral machines";
+}
+
+TEST_F(InventoryTest, an_ephemeral_machine_stays_ephemeral_when_the_coordinator_loses_its_inventory) {
+  for (const char* name : {"auto-1", "kept"}) {
+    ASSERT_TRUE(hub->enrol({.name = name, .is_ephemeral = true}));
+    set(name, MemberStatus::alive);
+  }
+  pass(3s);
+  std::filesystem::remove(folder / "state/hub.json");
+  start_hub();
+  ASSERT_TRUE(hub->enrol({.name = "kept"}));  // joins again, now with an ordinary token
+  set("kept", MemberStatus::alive);
+  worker->tick();
+  is_cut = true;
+  pass(1s);
+  is_cut = false;
+  pass(10s);
+  for (const char* name : {"auto-1", "kept"}) set(name, MemberStatus::dead);
+  EXPECT_EQ(missing(*hub), NameSet{"kept"});
+  EXPECT_EQ(missing(*worker), NameSet{"kept"});
+}
+
+TEST(Inventory, ephemeral_machines_do_not_displace_the_entry_of_a_forgotten_permanent_one) {
+  Inventory inventory;
+  for (std::size_t i = 0; i <= Inventory::max_dropped + 1; ++i) {
+    ASSERT_TRUE(inventory.enrol({.name = "n" + std::to_string(i), .is_ephemeral = i > 0}));
+    inventory.drop("n" + std::to_string(i), Machine::State::forgotten);
+  }
+  EXPECT_NE(inventory.find("n0"), nullptr);
+  EXPECT_EQ(inventory.find("n1"), nullptr);
 }
 
 TEST_F(InventoryTest, a_file_that_cannot_be_written_is_a_problem_until_it_can) {

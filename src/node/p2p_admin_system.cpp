@@ -97,6 +97,7 @@ Result<void> P2PAdminSystem::start() {
   p.audit->open(*p.audit_log, audit_file, p.loop);
 
   if (auto secured = p.make_network(config, *cluster); !secured) return secured;
+  if (p.enrolment) p.inventory->seed(audit_file);
   p.make_trace_exporter(config, node_id);
   p.make_call_path(config, node_id);
   p.make_jobs(node_id);

@@ -110,12 +110,42 @@ class Names(NetworkCase):
         until(lambda: "was removed from the cluster" in self.db.text(), self.db.text, 30)
         self.assertEqual((self.hub.nodes(), rows(self.hub)["db"]["address"]), (["hub"], self.other.address))
 
+    def test_a_machine_that_is_off_at_the_first_start_with_an_inventory_keeps_its_name(self):
+        self.hub.stop()
+        for file in ("inventory.json", "inventory.seeded"):
+            (self.hub.state / file).unlink()
+        self.hub.start("coordinator")
+        self.assertEqual((self.hub.nodes("dead"), rows(self.hub)["db"]["address"]), (["db"], self.db.address))
+        self.assertEqual(self.hub.ran("run", "-y", "--", "true").returncode, PARTIAL)
+        self.assertIn("out of reach: db ", self.hub.ran("user", "add", "zoe").stderr)
+        self.assertEqual(self.hub.ran("user", "rm", "zoe").returncode, PARTIAL)
+        for key in ("jwt", "gossip"):
+            self.assertIn("updated on return: db\n", self.hub.run("keys", "rotate", key))
+        self.other.name = "db"
+        self.assertIn("belongs to another machine", self.other.run(*join_words(self.hub), code=CONFLICT))
+        self.db.start("worker")
+        ping(self.hub, "db")
+
+    def test_forget_frees_the_name_of_a_machine_that_never_came_online(self):
+        self.other.name = "new"
+        self.assertNotEqual(self.other.ran(*join_words(self.hub), "--listen", "192.0.2.1").returncode, 0)
+        self.db.forget_state()
+        self.db.name = "new"
+        self.assertIn("p2p_admin forget new", self.db.run(*join_words(self.hub), code=CONFLICT))
+        self.hub.run("forget", "new")
+        self.db.start(*join_words(self.hub))
+        ping(self.hub, "new")
+
     def test_a_clone_does_not_start_under_the_name_but_may_join_under_its_own(self):
         shutil.copytree(self.db.state, self.other.state, ignore=shutil.ignore_patterns("run"))
         done("chown", "-R", f"{self.other.user}:{self.other.user}", self.other.home)
         self.other.name = "db"
         self.assertIn("token join --replace db", self.other.run("worker", code=REFUSED))
-        self.assertIn("belongs to another machine", self.other.run(*join_words(self.hub), code=CONFLICT))
+        self.assertIn("cannot join under the same name", self.other.run(*join_words(self.hub), code=REFUSED))
+        self.db.start("worker")
+        self.hub.wait_nodes("hub", "db")
+        self.assertNotIn("a running node", self.other.run(*join_words(self.hub), code=REFUSED))
+        self.db.stop()
         self.other.name = "db2"
         self.other.start(*join_words(self.hub))
         self.other.stop()
