@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "auth/key_ring.hpp"
 #include "node/access_control.hpp"
 #include "service_layer/change_outcome.hpp"
 #include "state/cluster_keys.hpp"
