@@ -81,7 +81,7 @@ class Missing(NetworkCase):
             self.assertFalse(rows(hub)["auto1"]["in_inventory"])
             first.stop(signal.SIGKILL)
             until(lambda: hub.nodes("dead") == ["auto1"], hub.text, 60)
-            self.assertNotIn("problem", hub.run("status"))
+            self.assertNotIn("auto1", hub.run("status"))
             hub.run("keys", "rotate", "jwt")
             second.start(*words, "--node-id", "auto1")
             ping(hub, "auto1")
