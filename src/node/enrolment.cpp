@@ -86,7 +86,7 @@ Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t us
   const Value &ephemeral = parameters["ephemeral"], &replace = parameters["replace"];
   if (!ephemeral.is_null() && ephemeral.kind() != Value::Kind::boolean)
     return fail(Errc::invalid_params, "ephemeral: expected true or false");
-  const JoinTerms terms{ephemeral == Value(true), text_value(replace)};
+  JoinTerms terms{ephemeral == Value(true), text_value(replace)};
   if (replace.is_null()) return terms;
   if (!is_node_id(terms.replaces)) return fail(Errc::invalid_params, "replace: expected the name of a node");
   if (uses != 1)

@@ -1,5 +1,6 @@
 #include "state/joined_cluster.hpp"
 
+#include <algorithm>
 #include <array>
 #include <string>
 
