@@ -29,6 +29,30 @@ User* find(std::vector<User>& users, std::string_view name) {
   return found == users.end() ? nullptr : &*found;
 }
 
+template <class Item, class Matches>
+const Item* find_item(const std::vector<Item>& items, Matches matches) {
+  const auto found = std::ranges::find_if(items, matches);
+  return found == items.end() ? nullptr : &*found;
+}
+
+template <class Item>
+void keep_newest(std::vector<Item>& items, std::size_t most) {
+  if (items.size() > most) items.erase(items.begin(), items.end() - static_cast<std::ptrdiff_t>(most));
+}
+
+template <class Item>
+void drop_oldest_expired(std::vector<Item>& items, WallTime now) {
+  if (items.size() <= AccessTable::min_kept) return;
+  const auto kept = items.end() - static_cast<std::ptrdiff_t>(AccessTable::min_kept);
+  items.erase(std::remove_if(items.begin(), kept, [now](const Item& item) { return item.until <= now; }),
+              kept);
+}
+
+/// Tells the changes of all coordinators apart.
+std::string change_name(const AccessTable& table) {
+  return fmt::format("{} {}", table.last_writer(), table.version);
+}
+
 }  // namespace
 
 bool is_user_name(std::string_view name) noexcept {
@@ -60,18 +84,77 @@ const User* AccessTable::find_user_of_api_key(std::string_view id, const Secret&
   return nullptr;
 }
 
-bool AccessTable::is_revoked(std::string_view jti, std::string_view subject, WallTime issued) const noexcept {
-  return std::ranges::any_of(revoked_tokens,
-                             [&](const RevokedToken& token) { return jti.starts_with(token.id); }) ||
-         std::ranges::any_of(revoked_subjects, [&](const RevokedSubject& revoked) {
-           return revoked.subject == subject &&
-                  (issued <= revoked.issued_until || (revoked.was_removed && find_user(subject) == nullptr));
-         });
+bool AccessTable::has_removed(const User& user) const noexcept {
+  return std::ranges::any_of(removed_users, [&user](const RemovedUser& removed) {
+    return removed.name == user.name && removed.created == user.created;
+  });
 }
 
-bool AccessTable::is_removed(std::string_view node_id, WallTime issued) const noexcept {
-  return std::ranges::any_of(
-      removed_nodes, [&](const RemovedNode& node) { return node.node_id == node_id && issued <= node.at; });
+const AccessTable::RevokedSubject* AccessTable::find_revoked_subject(
+    std::string_view subject) const noexcept {
+  return find_item(revoked_subjects, [subject](const RevokedSubject& one) { return one.subject == subject; });
+}
+
+const AccessTable::RemovedNode* AccessTable::find_removed_node(std::string_view node_id) const noexcept {
+  return find_item(removed_nodes, [node_id](const RemovedNode& one) { return one.node_id == node_id; });
+}
+
+std::uint64_t AccessTable::subject_epoch(std::string_view subject) const noexcept {
+  const RevokedSubject* const revoked = find_revoked_subject(subject);
+  return revoked == nullptr ? 0 : revoked->epoch.current;
+}
+
+std::uint64_t AccessTable::node_epoch(std::string_view node_id) const noexcept {
+  const RemovedNode* const removed = find_removed_node(node_id);
+  return removed == nullptr ? 0 : removed->epoch.current;
+}
+
+bool AccessTable::is_revoked(const TokenOrigin& token) const noexcept {
+  const auto is_listed = [this](std::string_view id) {
+    return std::ranges::any_of(revoked_tokens,
+                               [id](const RevokedToken& one) { return id.starts_with(one.id); });
+  };
+  if (is_listed(token.id) || std::ranges::any_of(token.ancestors, is_listed)) return true;
+  const RevokedSubject* const revoked = find_revoked_subject(token.subject);
+  if (revoked == nullptr || token.epoch == revoked->epoch.current) return false;
+  if (token.epoch && !revoked->epoch.is_from_time()) return true;
+  return token.issued <= revoked->issued_until ||
+         (revoked->was_removed && find_user(token.subject) == nullptr);
+}
+
+bool AccessTable::is_removed(std::string_view node_id, WallTime issued,
+                             std::optional<std::uint64_t> epoch) const noexcept {
+  const RemovedNode* const removed = find_removed_node(node_id);
+  if (removed == nullptr || epoch == removed->epoch.current) return false;
+  return !removed->epoch.is_from_time() || issued <= removed->at;
+}
+
+/// Coordinators that did not know of each other have counted down from the same number, so the uses are counted too.
+std::optional<int> AccessTable::uses_left(std::string_view token_id) const noexcept {
+  int uses = 0, least = 0, most = 0;
+  for (const SpentToken& spent : spent_tokens) {
+    if (spent.id != token_id) continue;
+    least = uses++ == 0 ? spent.uses_left : std::min(least, spent.uses_left);
+    most = std::max(most, spent.uses_left);
+  }
+  return uses == 0 ? std::nullopt : std::optional(std::clamp(most + 1 - uses, 0, least));
+}
+
+std::uint64_t AccessTable::version_of(std::string_view writer) const noexcept {
+  if (history.empty()) return writer == earlier_release ? version : 0;
+  const Writer* const found = find_item(history, [writer](const Writer& one) { return one.id == writer; });
+  return found == nullptr ? 0 : found->version;
+}
+
+std::string_view AccessTable::last_writer() const noexcept {
+  return history.empty() ? earlier_release : history.back().id;
+}
+
+void AccessTable::begin_version(const std::string& writer) {
+  if (history.empty()) history.push_back({std::string(earlier_release), version});
+  std::erase_if(history, [&writer](const Writer& one) { return one.id == writer; });
+  history.push_back({writer, ++version});
+  while (history.size() > max_writers) history.erase(history.begin() + 1);  // the first is `earlier_release`
 }
 
 Result<void> AccessTable::add_user(User user) {
@@ -85,6 +168,9 @@ Result<void> AccessTable::add_user(User user) {
   if (find_user(user.name) != nullptr)
     return fail(Errc::conflict, "the user " + user.name + " exists already");
   if (users.size() >= max_users) return full("users", max_users);
+  user.created = std::chrono::floor<std::chrono::seconds>(user.created);
+  while (has_removed(user)) user.created += std::chrono::seconds(1);
+  user.added = version;
   users.push_back(std::move(user));
   return {};
 }
@@ -110,23 +196,34 @@ Result<void> AccessTable::add_api_key(std::string_view user, ApiKey key) {
   if (found == nullptr) return no_user(user);
   if (found->api_keys.size() >= max_keys)
     return fail(Errc::conflict, fmt::format("{} has {} API keys, and more are not possible", user, max_keys));
+  key.added = version;
   found->api_keys.push_back(std::move(key));
   return {};
 }
 
 Result<void> AccessTable::remove_api_key(std::string_view id, WallTime now) {
-  for (User& user : users)
-    if (std::erase_if(user.api_keys, [id](const ApiKey& key) { return key.id == id; }) > 0)
-      return revoke_subject(user.name, now);
+  for (User& user : users) {
+    if (std::erase_if(user.api_keys, [id](const ApiKey& key) { return key.id == id; }) == 0) continue;
+    removed_api_keys.emplace_back(id);
+    return revoke_subject(user.name, now);
+  }
   return fail(Errc::not_found, "no API key " + std::string(id.substr(0, 64)));
 }
 
 Result<void> AccessTable::remove_user(std::string_view name, WallTime now) {
-  const std::string subject(name);
-  if (std::erase_if(users, [&](const User& user) { return user.name == subject; }) == 0) return no_user(name);
-  if (auto revoked = revoke_subject(subject, now); !revoked) return revoked;
-  revoked_subjects.back().was_removed = true;
+  if (find_user(name) == nullptr) return no_user(name);
+  if (find_revoked_subject(name) == nullptr && revoked_subjects.size() >= max_revoked)
+    return full("revoked users", max_revoked);
+  end_user(std::string(name), now);
   return {};
+}
+
+void AccessTable::end_user(const std::string& name, WallTime now) {
+  end_tokens_of(name, now);
+  revoked_subjects.back().was_removed = true;
+  if (const User* const user = find_user(name))
+    removed_users.push_back({name, user->created, subject_epoch(name)});
+  std::erase_if(users, [&name](const User& user) { return user.name == name; });
 }
 
 Result<void> AccessTable::revoke_token(std::string id, WallTime until) {
@@ -142,27 +239,65 @@ Result<void> AccessTable::revoke_token(std::string id, WallTime until) {
   return {};
 }
 
-Result<void> AccessTable::revoke_subject(std::string subject, WallTime now) {
+Result<void> AccessTable::revoke_subject(const std::string& subject, WallTime now) {
   if (!is_subject(subject)) return fail(Errc::invalid_params, "subject: expected the name in the tokens");
-  // Tokens name the second of their issue.
-  const WallTime issued_until = std::chrono::floor<std::chrono::seconds>(now);
-  std::erase_if(revoked_subjects, [&](const RevokedSubject& old) { return old.subject == subject; });
-  if (revoked_subjects.size() >= max_revoked) return full("revoked users", max_revoked);
-  revoked_subjects.push_back({std::move(subject), issued_until, issued_until + longest_token});
+  if (find_revoked_subject(subject) == nullptr && revoked_subjects.size() >= max_revoked)
+    return full("revoked users", max_revoked);
+  end_tokens_of(subject, now);
   return {};
 }
 
-Result<void> AccessTable::remove_node(std::string node_id, WallTime now) {
+void AccessTable::end_tokens_of(const std::string& subject, WallTime now) {
+  const RevokedSubject* const known = find_revoked_subject(subject);
+  RevokedSubject revoked = known == nullptr ? RevokedSubject{subject, {}, {}} : *known;
+  // Tokens name the second of their issue.
+  revoked.issued_until =
+      std::max<WallTime>(revoked.issued_until, std::chrono::floor<std::chrono::seconds>(now));
+  revoked.until = revoked.issued_until + longest_token;
+  revoked.epoch.advance(change_name(*this));
+  std::erase_if(revoked_subjects, [&](const RevokedSubject& old) { return old.subject == subject; });
+  revoked_subjects.push_back(std::move(revoked));
+}
+
+Result<void> AccessTable::remove_node(const std::string& node_id, WallTime now) {
+  if (find_removed_node(node_id) == nullptr && removed_nodes.size() >= max_removed)
+    return full("removed machines", max_removed);  // if one were forgotten, it could return
+  end_certificates_of(node_id, now);
+  return {};
+}
+
+void AccessTable::end_certificates_of(const std::string& node_id, WallTime now) {
+  const RemovedNode* const known = find_removed_node(node_id);
+  RemovedNode removed = known == nullptr ? RemovedNode{node_id, {}} : *known;
+  removed.at = std::chrono::floor<std::chrono::seconds>(now);
+  removed.epoch.advance(change_name(*this));
   std::erase_if(removed_nodes, [&](const RemovedNode& old) { return old.node_id == node_id; });
-  if (removed_nodes.size() >= max_removed) return full("removed machines", max_removed);  // all could return
-  removed_nodes.push_back({std::move(node_id), std::chrono::floor<std::chrono::seconds>(now)});
+  removed_nodes.push_back(std::move(removed));
+}
+
+Result<void> AccessTable::spend_token(SpentToken spent) {
+  if (std::ranges::find(spent_tokens, spent) != spent_tokens.end()) return {};
+  // Revocations are limited by the number of tokens, and must remain possible.
+  if (!spent.is_revoked && spent_tokens.size() >= max_spent / 2)
+    return fail(Errc::conflict,
+                fmt::format("join and claim tokens that have not expired were used {} times, and "
+                            "more is not possible; try again when some have expired",
+                            max_spent / 2));
+  spent_tokens.push_back(std::move(spent));
   return {};
 }
 
 void AccessTable::drop_expired(WallTime now) {
-  std::erase_if(revoked_tokens, [now](const RevokedToken& token) { return token.until <= now; });
-  std::erase_if(revoked_subjects, [now](const RevokedSubject& revoked) { return revoked.until <= now; });
-  std::erase_if(token_keys, [now](const VerificationKey& key) { return key.until && *key.until <= now; });
+  drop_oldest_expired(revoked_tokens, now);
+  drop_oldest_expired(revoked_subjects, now);
+  drop_oldest_expired(spent_tokens, now);
+  for (RevokedSubject& revoked : revoked_subjects)  // the name is free for tokens without an epoch again
+    if (revoked.until <= now) revoked.was_removed = false;
+  keep_newest(removed_users, max_remembered);
+  keep_newest(removed_api_keys, max_remembered);
+  // The last one stays until the coordinator has replaced it: a table without a key is invalid.
+  const auto is_retired = [now](const VerificationKey& key) { return key.until && *key.until <= now; };
+  if (!std::ranges::all_of(token_keys, is_retired)) std::erase_if(token_keys, is_retired);
 }
 
 Secret ApiKeyText::text() const {

@@ -2,10 +2,13 @@
 // keys, what was revoked, which nodes were removed, and the keys that verify tokens and encrypt gossip.
 //
 // It is written by the coordinator alone, one version after another; the signature and the files are the
-// business of AccessControl (src/node). Here it is only a value:
+// business of AccessStore (src/node), and access_merge.hpp combines tables that have diverged. Here it is only a value:
 //
 //   AccessTable next = table;
+//   next.begin_version(writer);
 //   if (auto added = next.add_user({.name = "eve", .role = Role::viewer}); !added) ...
+//
+// Revocations are decided by epochs (epoch.hpp). Their times remain for nodes, tokens and certificates of earlier releases.
 //
 // Limits: `max_*` below; `max_bytes` holds for all together.
 #pragma once
@@ -18,6 +21,7 @@
 #include <string_view>
 #include <vector>
 
+#include "auth/epoch.hpp"
 #include "base/clock.hpp"
 #include "base/result.hpp"
 #include "base/secret.hpp"
@@ -30,35 +34,71 @@ struct ApiKey {
   std::string id;           ///< 12 hexadecimal digits; no secret
   std::string secret_hash;  ///< hexadecimal SHA-256
   std::optional<WallTime> expires;
+  std::uint64_t added = 0;  ///< the version of the table that added it; 0: an earlier release did
 };
 
 struct User {
   std::string name;
   Role role = Role::none;
-  WallTime created{};
+  WallTime created{};               ///< in whole seconds; tells users of the same name apart
   std::vector<std::string> keys{};  ///< Ed25519 public keys, 32 bytes each: one for each machine of the user
   std::vector<ApiKey> api_keys{};
+  std::uint64_t added = 0;  ///< as of an ApiKey
 };
 
 struct AccessTable {
   static constexpr std::size_t max_users = 2'000, max_keys = 16, max_revoked = 10'000, max_removed = 2'000;
   static constexpr std::size_t max_bytes = 4 * 1024 * 1024;
 
+  static constexpr std::size_t max_spent = 20'000;  ///< uses of join and claim tokens that have not expired
+  /// Removed users, and removed API keys. Only a merge with a table from before an older removal could undo it.
+  static constexpr std::size_t max_remembered = 5'000;
+  /// Of each kind of revocation. They are kept although they have expired, in case the clock is wrong.
+  static constexpr std::size_t min_kept = 1'000;
+  /// A node that has missed the changes of more starts of the coordinator counts as diverged, and is merged.
+  static constexpr std::size_t max_writers = 256;
+  /// The writer of all versions that have no history.
+  static constexpr std::string_view earlier_release = "-";
+
+  /// One start of the coordinator, and the last of its versions that this table includes.
+  struct Writer {
+    std::string id;
+    std::uint64_t version = 0;
+  };
   struct RevokedToken {
     std::string id;  ///< the claim `jti`, or its first 8 characters or more, as logs show them
     WallTime until;  ///< when the token expires anyway
   };
-  /// All tokens of a subject that were issued until `issued_until`. For a removed user all tokens, since the clock of
-  /// the node that issued one may be ahead.
+  /// Only tokens of the current epoch are valid. Tokens without an epoch are revoked if they were issued until
+  /// `issued_until`, and all of a removed user, since the clock of the node that issued one may be ahead.
   struct RevokedSubject {
     std::string subject;
     WallTime issued_until, until;
     bool was_removed = false;
+    Epoch epoch{};
   };
-  /// A certificate that was issued until `at` is not accepted any more. One from a later join is.
+  /// Only certificates of the current epoch are valid, which come from a later join.
   struct RemovedNode {
     std::string node_id;
     WallTime at;
+    Epoch epoch{};
+  };
+  struct RemovedUser {
+    std::string name;
+    WallTime created;
+    std::uint64_t epoch = 0;  ///< that the removal began; tells two removals of the same user apart
+    bool operator==(const RemovedUser&) const = default;
+  };
+  /// One use of a join or claim token, or its revocation.
+  struct SpentToken {
+    std::string id;
+    WallTime until;  ///< when the token expires anyway
+    int uses_left = 0;
+    bool is_revoked = false;
+    std::string node_id{};    ///< the machine that has joined, ...
+    std::uint64_t epoch = 0;  ///< ... and the epoch of its certificate
+    std::string key{};        ///< the public key that has logged in
+    bool operator==(const SpentToken&) const = default;
   };
   struct VerificationKey {
     std::string key;                ///< Ed25519 public key, 32 bytes
@@ -66,7 +106,11 @@ struct AccessTable {
   };
 
   std::uint64_t version = 0;
+  std::vector<Writer> history{};  ///< empty: an earlier release wrote all versions
   std::vector<User> users{};
+  std::vector<RemovedUser> removed_users{};
+  std::vector<std::string> removed_api_keys{};
+  std::vector<SpentToken> spent_tokens{};
   std::vector<RevokedToken> revoked_tokens{};
   std::vector<RevokedSubject> revoked_subjects{};
   std::vector<RemovedNode> removed_nodes{};
@@ -79,11 +123,27 @@ struct AccessTable {
   /// The key and its user, if the secret is right and it has not expired.
   [[nodiscard]] const User* find_user_of_api_key(std::string_view id, const Secret& secret,
                                                  WallTime now) const;
-  /// Whether a token with these claims was revoked.
-  [[nodiscard]] bool is_revoked(std::string_view jti, std::string_view subject,
-                                WallTime issued) const noexcept;
-  /// Whether a certificate of this node that was issued at `issued` is no longer accepted.
-  [[nodiscard]] bool is_removed(std::string_view node_id, WallTime issued) const noexcept;
+  /// Whether this user, and not just another one of the same name, is among the `removed_users`.
+  [[nodiscard]] bool has_removed(const User& user) const noexcept;
+  [[nodiscard]] const RevokedSubject* find_revoked_subject(std::string_view subject) const noexcept;
+  [[nodiscard]] const RemovedNode* find_removed_node(std::string_view node_id) const noexcept;
+  /// The epoch of tokens and certificates that are issued now.
+  [[nodiscard]] std::uint64_t subject_epoch(std::string_view subject) const noexcept;
+  [[nodiscard]] std::uint64_t node_epoch(std::string_view node_id) const noexcept;
+
+  /// Whether this token, or one with which it was obtained, was revoked.
+  [[nodiscard]] bool is_revoked(const TokenOrigin& token) const noexcept;
+  /// Whether a certificate of this node is no longer accepted. Those of earlier releases have no `epoch`.
+  [[nodiscard]] bool is_removed(std::string_view node_id, WallTime issued,
+                                std::optional<std::uint64_t> epoch) const noexcept;
+  /// How often a join or claim token may still be used; nothing when it has neither been used nor revoked.
+  [[nodiscard]] std::optional<int> uses_left(std::string_view token_id) const noexcept;
+
+  /// The last version of `writer` that this table includes; 0: none.
+  [[nodiscard]] std::uint64_t version_of(std::string_view writer) const noexcept;
+  [[nodiscard]] std::string_view last_writer() const noexcept;
+  /// Makes this the next version. `writer` is random, and new at each start of the coordinator.
+  void begin_version(const std::string& writer);
 
   /// conflict when the name is taken, invalid_params when it is not valid or the table is full.
   [[nodiscard]] Result<void> add_user(User user);
@@ -95,9 +155,14 @@ struct AccessTable {
   /// The user's tokens are revoked as well. not_found.
   [[nodiscard]] Result<void> remove_user(std::string_view name, WallTime now);
   [[nodiscard]] Result<void> revoke_token(std::string id, WallTime until);
-  [[nodiscard]] Result<void> revoke_subject(std::string subject, WallTime now);
-  [[nodiscard]] Result<void> remove_node(std::string node_id, WallTime now);
-  /// Drops what has no effect any more: revoked tokens that have expired.
+  [[nodiscard]] Result<void> revoke_subject(const std::string& subject, WallTime now);
+  [[nodiscard]] Result<void> remove_node(const std::string& node_id, WallTime now);
+  [[nodiscard]] Result<void> spend_token(SpentToken spent);
+  /// As `remove_user`, `revoke_subject` and `remove_node`, but without limits, since a merge cannot refuse.
+  void end_user(const std::string& name, WallTime now);
+  void end_tokens_of(const std::string& subject, WallTime now);
+  void end_certificates_of(const std::string& node_id, WallTime now);
+  /// Drops retired keys, and the oldest records that have no effect any more.
   void drop_expired(WallTime now);
 
   [[nodiscard]] Secret serialise() const;

@@ -1,4 +1,6 @@
-// AccessTable as JSON: times in seconds since 1970, keys in base64url.
+// AccessTable as JSON: times in seconds since 1970, keys in base64url. Members that later releases have added are optional,
+// and earlier releases ignore them.
+#include <algorithm>
 #include <concepts>
 #include <utility>
 
@@ -27,8 +29,27 @@ Value list_of(const std::vector<Item>& items, Row row) {
 
 Value encoded(const std::string& key) { return base64url(key); }
 
+Value count_value(std::uint64_t count) { return static_cast<std::int64_t>(count); }
+
+/// An epoch from a time is left out: it is derived again from that time.
+Value with_epoch(Value row, const Epoch& epoch) {
+  if (epoch.is_from_time()) return row;
+  row.set("epoch", count_value(epoch.current));
+  if (!epoch.earlier.empty()) row.set("earlier_epochs", list_of(epoch.earlier, count_value));
+  return row;
+}
+
+Value spent_row(const AccessTable::SpentToken& spent) {
+  Value row{{"id", spent.id}, {"until", time_value(spent.until)}, {"uses_left", spent.uses_left}};
+  if (spent.is_revoked) row.set("revoked", true);
+  if (!spent.node_id.empty()) row.set("node_id", spent.node_id);
+  if (spent.epoch != 0) row.set("epoch", count_value(spent.epoch));
+  if (!spent.key.empty()) row.set("key", encoded(spent.key));
+  return row;
+}
+
 Value row_of(const ApiKey& key) {
-  Value row{{"id", key.id}, {"secret_sha256", key.secret_hash}};
+  Value row{{"id", key.id}, {"secret_sha256", key.secret_hash}, {"added", count_value(key.added)}};
   if (key.expires) row.set("expires", time_value(*key.expires));
   return row;
 }
@@ -37,6 +58,7 @@ Value row_of(const User& user) {
   return {{"name", user.name},
           {"role", role_name(user.role)},
           {"created", time_value(user.created)},
+          {"added", count_value(user.added)},
           {"keys", list_of(user.keys, encoded)},
           {"api_keys", list_of(user.api_keys, [](const ApiKey& key) { return row_of(key); })}};
 }
@@ -58,6 +80,12 @@ class Reader {
     if (row[name].is_null()) return std::nullopt;
     return time(row, name);
   }
+  /// 0 when it is missing.
+  std::uint64_t count(const Value& value) {
+    if (value.is_null()) return 0;
+    ok_ = ok_ && value.kind() == Value::Kind::integer && value.as_int() >= 0;
+    return ok_ ? static_cast<std::uint64_t>(value.as_int()) : 0;
+  }
   /// A key of 32 bytes.
   std::string key(const Value& value) {
     auto bytes = value.is_string() ? from_base64url(value.as_string()) : std::nullopt;
@@ -73,6 +101,10 @@ class Reader {
       for (const Value& row : rows.as_array()) items.push_back(read(row));
     return items;
   }
+  template <class Item, std::invocable<const Value&> Read>
+  std::vector<Item> optional_list(const Value& document, const char* name, std::size_t most, Read read) {
+    return document[name].is_null() ? std::vector<Item>() : list<Item>(document, name, most, read);
+  }
   void expect(bool holds) { ok_ = ok_ && holds; }
   [[nodiscard]] bool ok() const noexcept { return ok_; }
 
@@ -81,7 +113,47 @@ class Reader {
 };
 
 ApiKey read_api_key(Reader& reader, const Value& row) {
-  return {reader.text(row, "id"), reader.text(row, "secret_sha256"), reader.optional_time(row, "expires")};
+  return {reader.text(row, "id"), reader.text(row, "secret_sha256"), reader.optional_time(row, "expires"),
+          reader.count(row["added"])};
+}
+
+Epoch read_epoch(Reader& reader, const Value& row, WallTime revoked) {
+  if (row["epoch"].is_null()) return Epoch::from_time(revoked);
+  return {reader.count(row["epoch"]),
+          reader.optional_list<std::uint64_t>(row, "earlier_epochs", Epoch::max_earlier,
+                                              [&](const Value& epoch) { return reader.count(epoch); })};
+}
+
+AccessTable::SpentToken read_spent(Reader& reader, const Value& row) {
+  constexpr std::uint64_t max_uses = 1'000'000;
+  return {.id = reader.text(row, "id"),
+          .until = reader.time(row, "until"),
+          .uses_left = static_cast<int>(std::min(reader.count(row["uses_left"]), max_uses)),
+          .is_revoked = row["revoked"] == Value(true),
+          .node_id = row["node_id"].is_null() ? std::string() : reader.text(row, "node_id"),
+          .epoch = reader.count(row["epoch"]),
+          .key = row["key"].is_null() ? std::string() : reader.key(row["key"])};
+}
+
+/// The members with which tables are merged.
+void read_history(Reader& reader, const Value& document, AccessTable& table) {
+  using Writer = AccessTable::Writer;
+  using RemovedUser = AccessTable::RemovedUser;
+  table.history = reader.optional_list<Writer>(
+      document, "history", AccessTable::max_writers,
+      [&](const Value& row) { return Writer{reader.text(row, "writer"), reader.count(row["version"])}; });
+  if (table.history.empty())
+    table.history.push_back({std::string(AccessTable::earlier_release), table.version});
+  table.removed_users = reader.optional_list<RemovedUser>(
+      document, "removed_users", AccessTable::max_remembered, [&](const Value& row) {
+        return RemovedUser{reader.text(row, "name"), reader.time(row, "created"), reader.count(row["epoch"])};
+      });
+  table.removed_api_keys =
+      reader.optional_list<std::string>(document, "removed_api_keys", AccessTable::max_remembered,
+                                        [&](const Value& row) { return reader.text(row, "id"); });
+  table.spent_tokens = reader.optional_list<AccessTable::SpentToken>(
+      document, "spent_tokens", AccessTable::max_spent,
+      [&](const Value& row) { return read_spent(reader, row); });
 }
 
 User read_user(Reader& reader, const Value& row) {
@@ -90,6 +162,7 @@ User read_user(Reader& reader, const Value& row) {
   user.role = role_of(reader.text(row, "role"));
   reader.expect(is_user_name(user.name) && user.role != Role::none);
   user.created = reader.time(row, "created");
+  user.added = reader.count(row["added"]);
   user.keys = reader.list<std::string>(row, "keys", AccessTable::max_keys,
                                        [&](const Value& key) { return reader.key(key); });
   user.api_keys = reader.list<ApiKey>(row, "api_keys", AccessTable::max_keys,
@@ -104,14 +177,24 @@ Secret AccessTable::serialise() const {
     return Value{{"id", revoked.id}, {"until", time_value(revoked.until)}};
   };
   const auto subject = [](const RevokedSubject& revoked) {
-    return Value{{"subject", revoked.subject},
-                 {"issued_until", time_value(revoked.issued_until)},
-                 {"until", time_value(revoked.until)},
-                 {"was_removed", revoked.was_removed}};
+    return with_epoch({{"subject", revoked.subject},
+                       {"issued_until", time_value(revoked.issued_until)},
+                       {"until", time_value(revoked.until)},
+                       {"was_removed", revoked.was_removed}},
+                      revoked.epoch);
   };
   const auto node = [](const RemovedNode& removed) {
-    return Value{{"node_id", removed.node_id}, {"at", time_value(removed.at)}};
+    return with_epoch({{"node_id", removed.node_id}, {"at", time_value(removed.at)}}, removed.epoch);
   };
+  const auto writer = [](const Writer& one) {
+    return Value{{"writer", one.id}, {"version", count_value(one.version)}};
+  };
+  const auto removed_user = [](const RemovedUser& removed) {
+    return Value{{"name", removed.name},
+                 {"created", time_value(removed.created)},
+                 {"epoch", count_value(removed.epoch)}};
+  };
+  const auto removed_key = [](const std::string& id) { return Value{{"id", id}}; };
   const auto key = [](const VerificationKey& verifying) {
     Value row{{"key", base64url(verifying.key)}};
     if (verifying.until) row.set("until", time_value(*verifying.until));
@@ -120,6 +203,10 @@ Secret AccessTable::serialise() const {
   return Secret(json::dump(Value{{"format", table_format},
                                  {"version", static_cast<std::int64_t>(version)},
                                  {"users", list_of(users, [](const User& user) { return row_of(user); })},
+                                 {"history", list_of(history, writer)},
+                                 {"removed_users", list_of(removed_users, removed_user)},
+                                 {"removed_api_keys", list_of(removed_api_keys, removed_key)},
+                                 {"spent_tokens", list_of(spent_tokens, spent_row)},
                                  {"revoked_tokens", list_of(revoked_tokens, token)},
                                  {"revoked_subjects", list_of(revoked_subjects, subject)},
                                  {"removed_nodes", list_of(removed_nodes, node)},
@@ -149,12 +236,16 @@ Result<AccessTable> AccessTable::parse(std::string_view json) {
       [&](const Value& row) { return RevokedToken{reader.text(row, "id"), reader.time(row, "until")}; });
   table.revoked_subjects =
       reader.list<RevokedSubject>(*document, "revoked_subjects", max_revoked, [&](const Value& row) {
-        return RevokedSubject{reader.text(row, "subject"), reader.time(row, "issued_until"),
-                              reader.time(row, "until"), row["was_removed"] == Value(true)};
+        const WallTime revoked = reader.time(row, "issued_until");
+        return RevokedSubject{reader.text(row, "subject"), revoked, reader.time(row, "until"),
+                              row["was_removed"] == Value(true), read_epoch(reader, row, revoked)};
       });
-  table.removed_nodes = reader.list<RemovedNode>(
-      *document, "removed_nodes", max_removed,
-      [&](const Value& row) { return RemovedNode{reader.text(row, "node_id"), reader.time(row, "at")}; });
+  table.removed_nodes =
+      reader.list<RemovedNode>(*document, "removed_nodes", max_removed, [&](const Value& row) {
+        const WallTime removed = reader.time(row, "at");
+        return RemovedNode{reader.text(row, "node_id"), removed, read_epoch(reader, row, removed)};
+      });
+  read_history(reader, *document, table);
   table.token_keys = reader.list<VerificationKey>(*document, "token_keys", 8, [&](const Value& row) {
     return VerificationKey{reader.key(row["key"]), reader.optional_time(row, "until")};
   });

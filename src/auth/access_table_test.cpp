@@ -42,11 +42,29 @@ TEST(AccessTable, a_revoked_token_is_found_by_its_id_or_the_beginning_that_logs_
   AccessTable table;
   ASSERT_TRUE(table.revoke_token("4fa1c07e", today + 1h));
   ASSERT_TRUE(table.revoke_token("4fa1c07e", today + 1h)) << "twice is no error";
-  EXPECT_TRUE(table.is_revoked("4fa1c07e99aa", "alice", today));
-  EXPECT_FALSE(table.is_revoked("4fa1c07f99aa", "alice", today));
+  EXPECT_TRUE(table.is_revoked({"alice", "4fa1c07e99aa", today}));
+  EXPECT_FALSE(table.is_revoked({"alice", "4fa1c07f99aa", today}));
   EXPECT_NE(table_problem(table.revoke_token("4fa1", today)), "none") << "too short: it would hit others";
-  table.drop_expired(today + 1h);
-  EXPECT_FALSE(table.is_revoked("4fa1c07e99aa", "alice", today));
+  EXPECT_TRUE(table.is_revoked({"alice", "copy", today, 0, {"4fa1c07e99aa"}}))
+      << "it was obtained with that one";
+}
+
+TEST(AccessTable, a_clock_that_jumps_ahead_drops_no_recent_revocation) {
+  AccessTable table;
+  for (std::size_t i = 0; i <= AccessTable::min_kept; ++i)
+    ASSERT_TRUE(table.revoke_token(std::to_string(10'000'000 + i), today + 1h));
+  table.drop_expired(today);
+  EXPECT_TRUE(table.is_revoked({"alice", "10000000", today}));
+  table.drop_expired(today + 8760h);
+  EXPECT_FALSE(table.is_revoked({"alice", "10000000", today}));
+  EXPECT_TRUE(table.is_revoked({"alice", "10000001", today}));
+}
+
+TEST(AccessTable, a_token_with_an_epoch_is_judged_without_its_time) {
+  AccessTable table;
+  ASSERT_TRUE(table.revoke_subject("alice", today));
+  EXPECT_TRUE(table.is_revoked({"alice", "1", today + 1h, 0}));
+  EXPECT_FALSE(table.is_revoked({"alice", "1", today - 1h, table.subject_epoch("alice")}));
 }
 
 TEST(AccessTable, removing_a_user_ends_its_tokens_and_not_later_ones) {
@@ -54,21 +72,33 @@ TEST(AccessTable, removing_a_user_ends_its_tokens_and_not_later_ones) {
   ASSERT_TRUE(table.remove_user("alice", today + 500ms));
   EXPECT_EQ(table.find_user("alice"), nullptr);
   EXPECT_EQ(table_problem(table.remove_user("alice", today)), "no user alice");
-  EXPECT_TRUE(table.is_revoked("1", "alice", today));
-  EXPECT_TRUE(table.is_revoked("1", "alice", today + 1h)) << "the clock of the node that issued it is ahead";
+  EXPECT_TRUE(table.is_revoked({"alice", "1", today}));
+  EXPECT_TRUE(table.is_revoked({"alice", "1", today + 1h}))
+      << "the clock of the node that issued it is ahead";
   ASSERT_TRUE(table.add_user({.name = "alice", .role = Role::admin}));
-  EXPECT_TRUE(table.is_revoked("1", "alice", today));
-  EXPECT_FALSE(table.is_revoked("1", "alice", today + 1s)) << "of the new user";
-  EXPECT_FALSE(table.is_revoked("1", "eve@example.com", today));
+  EXPECT_TRUE(table.is_revoked({"alice", "1", today}));
+  EXPECT_FALSE(table.is_revoked({"alice", "1", today + 1s})) << "of the new user";
+  EXPECT_FALSE(table.is_revoked({"eve@example.com", "1", today}));
 }
 
 TEST(AccessTable, a_removed_node_returns_with_a_later_certificate) {
   AccessTable table;
   ASSERT_TRUE(table.remove_node("web3", today));
-  EXPECT_TRUE(table.is_removed("web3", today - 24h));
-  EXPECT_TRUE(table.is_removed("web3", today));
-  EXPECT_FALSE(table.is_removed("web3", today + 1s));
-  EXPECT_FALSE(table.is_removed("web4", today - 24h));
+  const std::uint64_t rejoined = table.node_epoch("web3");
+  EXPECT_TRUE(table.is_removed("web3", today + 24h, 0)) << "whatever the clock said";
+  EXPECT_TRUE(table.is_removed("web3", today + 24h, std::nullopt));
+  EXPECT_FALSE(table.is_removed("web3", today - 24h, rejoined));
+  EXPECT_FALSE(table.is_removed("web4", today - 24h, 0));
+  ASSERT_TRUE(table.remove_node("web3", today - 1h));
+  EXPECT_TRUE(table.is_removed("web3", today, rejoined));
+}
+
+TEST(AccessTable, a_removal_by_an_earlier_release_is_judged_by_its_time) {
+  AccessTable table;
+  table.removed_nodes = {{"web3", today, Epoch::from_time(today)}};
+  EXPECT_TRUE(table.is_removed("web3", today, std::nullopt));
+  EXPECT_FALSE(table.is_removed("web3", today + 1s, std::nullopt));
+  EXPECT_FALSE(table.is_removed("web3", today - 24h, table.node_epoch("web3")));
 }
 
 TEST(AccessTable, users_have_a_valid_name_a_role_and_keys_of_their_own) {
@@ -100,7 +130,7 @@ TEST(AccessTable, an_api_key_is_accepted_until_it_expires) {
     EXPECT_FALSE(ApiKeyText::parse(text.substr(0, length)));
   EXPECT_TRUE(table.remove_api_key(key->id, today));
   EXPECT_EQ(table.find_user_of_api_key(key->id, key->secret, today), nullptr);
-  EXPECT_TRUE(table.is_revoked("some-token", "alice", today)) << "it may have been issued for the key";
+  EXPECT_TRUE(table.is_revoked({"alice", "some-token", today})) << "it may have been issued for the key";
   EXPECT_EQ(table.remove_api_key(key->id, today).error().code(), Errc::not_found);
 }
 

@@ -52,9 +52,11 @@ Result<CallerPtr> Authenticator::authenticate(std::string_view token, WallTime n
 Result<CallerPtr> Authenticator::verify(std::string_view token, WallTime now) {
   auto claims = verify_token(token, keys_, rules_, now);
   if (!claims) return fail(std::move(claims.error()));
-  if (table_ && table_->is_revoked(claims->jti, claims->subject, claims->issued))
-    return fail(Errc::unauthenticated, "revoked");
-  CallerPtr caller = std::make_shared<const Caller>(caller_of(std::move(*claims)));
+  TokenOrigin credential{claims->subject, claims->jti, claims->issued, claims->epoch,
+                         std::move(claims->ancestors)};
+  if (table_ && table_->is_revoked(credential)) return fail(Errc::unauthenticated, "revoked");
+  const auto caller = std::make_shared<Caller>(caller_of(std::move(*claims)));
+  caller->credential = std::move(credential);
   cache_.put(token, caller, now);
   return caller;
 }
@@ -86,6 +88,8 @@ Result<IssuedToken> Authenticator::issue(const TokenGrant& grant, WallTime now) 
   claims.amr = grant.amr;
   claims.role = grant.role;
   claims.scopes = grant.scopes;
+  claims.ancestors = grant.ancestors;
+  if (table_) claims.epoch = table_->subject_epoch(grant.subject);
   claims.issued = claims.not_before = std::chrono::floor<std::chrono::seconds>(now);
   claims.expires = claims.issued + grant.lifetime;
   auto text = sign_token(claims, keys_, rules_);

@@ -28,7 +28,8 @@ struct TokenGrant {
   std::vector<Scope> scopes{};  ///< empty: the whole role
   std::string amr{};            ///< "local", "token"
   std::chrono::seconds lifetime{24 * 3600};
-  std::string issued_by{};  ///< who requested it with a token or key of their own; not a claim
+  std::string issued_by{};               ///< who requested it with a token or key of their own; not a claim
+  std::vector<std::string> ancestors{};  ///< as in TokenOrigin
 };
 
 struct IssuedToken {

@@ -58,6 +58,8 @@ TokenClaims claims_of(RawClaims raw, Role role) {
   claims.not_before = wall_time(std::max(raw.nbf, 0.0));
   claims.expires = wall_time(raw.exp);
   claims.request = std::move(raw.req);
+  claims.epoch = raw.epoch;
+  claims.ancestors = std::move(raw.via);
   return claims;
 }
 
@@ -116,6 +118,8 @@ Result<std::string> sign_token(const TokenClaims& claims, const KeyRing& keys, c
              {"role", role_name(claims.role)}};
   if (!claims.scopes.empty()) body.set("scopes", scope_texts(claims.scopes));
   if (!claims.request.empty()) body.set("req", claims.request);
+  if (claims.epoch) body.set("epoch", static_cast<std::int64_t>(*claims.epoch));
+  if (!claims.ancestors.empty()) body.set("via", Array(claims.ancestors.begin(), claims.ancestors.end()));
   body.set("amr", split_at_commas(claims.amr));
   std::string token(keys.signing().header());
   token.append(".").append(base64url(json::dump(body)));

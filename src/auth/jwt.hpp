@@ -11,6 +11,8 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +37,8 @@ struct TokenClaims {
   WallTime expires{};
   /// hash of the one request that the token is valid for (auth/peer_request.hpp); empty: any
   std::string request{};
+  std::optional<std::uint64_t> epoch{};  ///< this and the next: see model/token_origin.hpp
+  std::vector<std::string> ancestors{};
 };
 
 inline constexpr std::chrono::seconds token_leeway{30};

@@ -7,6 +7,7 @@
 #include "auth/jwt.hpp"
 #include "base/digest.hpp"
 #include "base/json.hpp"
+#include "model/token_origin.hpp"
 
 namespace p2p {
 namespace {
@@ -112,6 +113,15 @@ class ClaimReader {
     return out;
   }
 
+  std::optional<std::uint64_t> optional_count(std::string_view key) {
+    const Value* value = members_.find(key);
+    if (value == nullptr) return std::nullopt;
+    if (value->kind() == Value::Kind::integer && value->as_int() >= 0)
+      return static_cast<std::uint64_t>(value->as_int());
+    reject(key);
+    return std::nullopt;
+  }
+
   void reject(std::string_view key) { set_problem("claim " + std::string(key) + " is invalid"); }
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
 
@@ -195,7 +205,9 @@ Result<RawClaims> read_token_claims(std::string_view encoded) {
                    .scopes = reader.texts("scopes", 64),
                    .iat = reader.time("iat"),
                    .nbf = reader.time("nbf"),
-                   .exp = reader.time("exp")};
+                   .exp = reader.time("exp"),
+                   .epoch = reader.optional_count("epoch"),
+                   .via = reader.texts("via", TokenOrigin::max_ancestors)};
   if (reader.problem().empty() && !no_control(claims.sub)) reader.reject("sub");
   if (reader.problem().empty() && !no_control(claims.jti)) reader.reject("jti");
   if (!reader.problem().empty()) return malformed(reader.problem());

@@ -5,6 +5,8 @@
 // could choose key or rules (jku, x5u, jwk, x5c, crit, zip, enc, ...).
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +31,8 @@ struct RawClaims {
   std::string req;  ///< may be missing
   std::vector<std::string> scopes;
   double iat = 0, nbf = 0, exp = 0;
+  std::optional<std::uint64_t> epoch{};  ///< this and the next may be missing
+  std::vector<std::string> via{};
 };
 
 [[nodiscard]] Result<TokenParts> split_token(std::string_view token);

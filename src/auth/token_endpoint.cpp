@@ -149,6 +149,13 @@ Result<TokenGrant> grant_for_caller(TokenGrant grant, const TokenRequest& reques
                                     const TokenPolicy& policy, WallTime now) {
   // On a network everyone stays who they are: a removed user must not go on under another name.
   if (is_login(caller) || policy.tokens_only_narrow) grant.subject = caller.subject;
+  if (policy.tokens_only_narrow && caller.credential) {  // revoking that token ends this one
+    grant.ancestors = caller.credential->ancestors;
+    grant.ancestors.push_back(caller.credential->id);
+    if (grant.ancestors.size() > TokenOrigin::max_ancestors)
+      return forbidden("this token ends a chain of " + std::to_string(grant.ancestors.size()) +
+                       " that were obtained from one another; use an earlier one, or log in again");
+  }
   grant.amr = "token";
   grant.issued_by = caller.subject;
   grant.role = request.role.value_or(caller.role);
@@ -207,11 +214,9 @@ Result<TokenGrant> decide_grant(const Value& body, const TokenCredentials& crede
 }
 
 Value token_response(const TokenGrant& grant, const IssuedToken& token) {
-  return {{"access_token", token.text},
-          {"token_type", "bearer"},
-          {"expires_in", grant.lifetime.count()},
-          {"role", role_name(grant.role)},
-          {"trust", grant.amr}};
+  return {{"access_token", token.text},           {"token_type", "bearer"},
+          {"expires_in", grant.lifetime.count()}, {"subject", grant.subject},
+          {"role", role_name(grant.role)},        {"trust", grant.amr}};
 }
 
 }  // namespace p2p

@@ -116,6 +116,7 @@ void Broadcast::start(std::vector<BroadcastRow> off) {
   off_ = std::move(off);
   self_ = shared_from_this();
   started_at_ = loop_.clock().now();
+  revocation_ = rpc_.revocations().watch(caller_.caller->credential, [this] { stop("revoked"); });
   loop_.post([self = shared_from_this()] {
     if (self->self_ == nullptr) return;  // it was stopped in between
     if (self->options_.skip_off) self->skip_off_nodes();

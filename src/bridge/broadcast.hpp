@@ -73,7 +73,7 @@ class Broadcast final : public std::enable_shared_from_this<Broadcast> {
 
   /// Never calls the listener inside. `off`: ChosenNodes::off.
   void start(std::vector<BroadcastRow> off = {});
-  /// Cancels running calls and starts no further ones. `why` is "client", "deleted" or "total_timeout"; only
+  /// Cancels running calls and starts no further ones. `why` is "client", "deleted", "revoked" or "total_timeout"; only
   /// the first reason is reported.
   void stop(std::string_view why);
   /// From now on no listener is notified.
@@ -121,6 +121,7 @@ class Broadcast final : public std::enable_shared_from_this<Broadcast> {
   Instant started_at_{}, ended_at_{};
   Executor::TimerId total_timer_ = 0, batch_timer_ = 0;
   bool starting_calls_ = false, paused_ = false;
+  Revocations::Watch revocation_;
   std::shared_ptr<Broadcast> self_;  // keeps this object alive from start() to the last row
 };
 

@@ -1,5 +1,7 @@
 #include "cli/changes.hpp"
 
+#include <set>
+
 #include <fmt/format.h>
 
 #include "cli/cells.hpp"
@@ -12,12 +14,20 @@ std::string confirmation_text(const Value& response) {
   std::string text, names;
   if (confirmed.kind() == Value::Kind::integer && confirmed.as_int() > 0)
     text = "; confirmed by " + quantity(static_cast<std::size_t>(confirmed.as_int()), "other node");
+  std::set<std::string> unsaved;
+  for (std::size_t i = 0; i < response["unsaved"].size(); ++i) {
+    const Value& node = response["unsaved"][i];
+    unsaved.insert(cell_text(node["node_id"]));
+    text += fmt::format("; {} enforces it but could not save it, so do not restart it yet ({})",
+                        cell_text(node["node_id"]), cell_text(node["reason"]));
+  }
+  std::size_t count = 0;
   for (std::size_t i = 0; i < unreachable.size(); ++i)
-    names += (i == 0 ? "" : ", ") + cell_text(unreachable[i]);
+    if (const std::string name = cell_text(unreachable[i]); !unsaved.contains(name))
+      names += (count++ == 0 ? "" : ", ") + name;
   if (names.empty()) return text;
   return text + fmt::format("; out of reach: {} ({})", names,
-                            unreachable.size() == 1 ? "it will know when it returns"
-                                                    : "they will know when they return");
+                            count == 1 ? "it will know when it returns" : "they will know when they return");
 }
 
 int report_change(CliContext& cli, const Value& response, const std::string& what) {
@@ -27,6 +37,8 @@ int report_change(CliContext& cli, const Value& response, const std::string& wha
     cli.terminal.out(what + confirmation_text(response) + '\n');
   if (const Value& off = response["off_since_upgrade"]; off.is_array() && !is_machine_readable(cli.output))
     cli.terminal.out("off since before the upgrade, and updated on return: " + cell_text(off) + '\n');
+  if (const Value& ended = response["ended_tokens"]; ended.is_array() && !is_machine_readable(cli.output))
+    cli.terminal.out("unused join and claim tokens that have ended with it: " + cell_text(ended) + '\n');
   return response["unreachable"].size() == 0 ? 0 : exit_partial;
 }
 

@@ -30,6 +30,13 @@ std::string condition_of(const Value& node) {
   return {};
 }
 
+/// The logger that says more about a kind of problem which only /cluster/problems reports; empty for other kinds.
+std::string_view logger_of(std::string_view kind) {
+  if (kind == "config") return "Config";
+  if (kind == "inventory") return "Inventory";
+  return kind == "access" ? "Access" : "";
+}
+
 /// Nodes that are in the same condition for the same reason.
 struct NodeGroup {
   std::string condition, reason;
@@ -155,9 +162,9 @@ Problem ProblemTexts::text_of(const Value& problem) const {
             "p2p_admin services " + name + coord};
   }
   const std::string reason = text_of_reason(problem["reason"]);
-  if (kind == "config" || kind == "inventory")
+  if (const std::string_view logger = logger_of(kind); !logger.empty())
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
-            std::string("p2p_admin logs --logger ") + (kind == "config" ? "Config" : "Inventory") +
+            "p2p_admin logs --logger " + std::string(logger) +
                 (on.empty() ? "" : " --node " + cell_text(ids[0]))};
   if (kind == "audit")
     return {"the audit log" + on + " cannot be written: " + reason,
@@ -171,8 +178,7 @@ std::vector<Problem> ProblemTexts::of_cluster(const Value& response) const {
     for (const Value& problem : response["problems"].as_array()) {
       if (problem["versions"].is_array())
         problems.push_back(text_of_versions(problem));
-      else if (!skips_own || !is_own(problem["nodes"]) || problem["kind"] == Value("config") ||
-               problem["kind"] == Value("inventory"))
+      else if (!skips_own || !is_own(problem["nodes"]) || !logger_of(cell_text(problem["kind"])).empty())
         problems.push_back(text_of(problem));
     }
   if (!response["nodes"].is_array()) return problems;

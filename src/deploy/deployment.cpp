@@ -136,6 +136,8 @@ Value deployment_value(const Deployment& deployment) {
       {deployment.package, deployment.select, deployment.history, deployment.canaries, deployment.replace});
   value.set("service", deployment.service).set("replace_on", list_of(deployment.replace_on));
   value.set("by", deployment.by).set("at", deployment.at).set("rollout", rollout_value(deployment.rollout));
+  if (deployment.credential && deployment.is_rolling())
+    value.set("credential", deployment.credential->to_value());
   if (deployment.before) value.set("before", placement_value(*deployment.before));
   return value;
 }
@@ -152,7 +154,8 @@ Deployment deployment_of(const Value& value) {
                         .by = value["by"].get<std::string>(),
                         .at = value["at"].get<std::string>(),
                         .before = {},
-                        .rollout = rollout_of(value["rollout"])};
+                        .rollout = rollout_of(value["rollout"]),
+                        .credential = TokenOrigin::read(value["credential"])};
   if (const Value& before = value["before"]; !before.is_null()) deployment.before = placement_of(before);
   return deployment;
 }

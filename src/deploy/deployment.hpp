@@ -17,6 +17,7 @@
 
 #include "base/result.hpp"
 #include "bridge/node_selector.hpp"
+#include "model/token_origin.hpp"
 
 namespace p2p {
 
@@ -87,6 +88,7 @@ struct Deployment {
   std::string by{}, at{};                 ///< who deployed it, and when (RFC 3339)
   std::optional<Before> before{};
   Rollout rollout{};
+  std::optional<TokenOrigin> credential{};  ///< of `by`; the rollout stops when it is revoked
 
   [[nodiscard]] bool is_rolling() const noexcept { return rollout.status == RolloutStatus::running; }
   /// Whether a folder that was put on this node by hand may be replaced.

@@ -81,11 +81,7 @@ bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now
   else if (!is_open && rollout.step >= rollout.steps)
     rollout.error = final_failure(rollout, look);
   if (!rollout.error.empty()) {
-    rollout.removes.clear();
-    if (rollout.may_roll_back)
-      roll_back(deployment, rollout.error);
-    else
-      end_rollout(deployment, RolloutStatus::failed);
+    stop_rollout(deployment, rollout.error);
     return true;
   }
   if (is_open) return is_changed;
@@ -200,6 +196,13 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
   rollout.step = 1;
   for (const RolloutNode& node : rollout.nodes) rollout.steps = std::max(rollout.steps, node.step);
   return next;
+}
+
+void stop_rollout(Deployment& deployment, std::string why) {
+  if (deployment.rollout.may_roll_back) return roll_back(deployment, std::move(why));
+  deployment.rollout.removes.clear();
+  deployment.rollout.error = std::move(why);
+  end_rollout(deployment, RolloutStatus::failed);
 }
 
 void roll_back(Deployment& deployment, std::string why) {

@@ -76,6 +76,8 @@ struct NodeToPlan {
 /// Begins a rollout of `next`, whose `nodes` are planned, in place of what `current` wants (null: nothing). `next` has the
 /// service, the package and how the rollout is to go; for a canary also the rollout's package.
 [[nodiscard]] Deployment begin_rollout(const Deployment* current, Deployment next);
+/// Ends a running rollout as failed, and rolls it back if it may.
+void stop_rollout(Deployment& deployment, std::string why);
 /// Lets all nodes return to what was wanted before the rollout.
 void roll_back(Deployment& deployment, std::string why);
 

@@ -136,6 +136,7 @@ Value JobRecord::to_saved() const {
                            {"role", role_name(by.role)},
                            {"jti", by.jti},
                            {"amr", by.amr},
+                           {"credential", by.credential ? by.credential->to_value() : Value()},
                            {"scopes", std::move(scopes)}});
 }
 
@@ -163,6 +164,9 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   job.by.jti = text_in(caller["jti"]);
   job.by.amr = text_in(caller["amr"]);
   job.by.expires = WallTime::max();
+  job.by.credential = TokenOrigin::read(caller["credential"]);
+  if (!job.by.credential)  // saved by an earlier release
+    job.by.credential = {job.by.subject, job.by.jti, WallTime(std::chrono::seconds(job.started_seconds))};
   if (const Value& scopes = caller["scopes"]; scopes.is_array())
     for (const Value& scope : scopes.as_array()) job.by.scopes.push_back({text_in(scope)});
   if (job.id.empty() || !saved["nodes"].is_array()) return fail(Errc::parse_error, "not a saved job");

@@ -35,6 +35,12 @@ Value start_params(const JobRecord& job, const JobNode& node) {
   return params;
 }
 
+/// The job watches the credential itself, and must be able to stop its commands once that is revoked.
+CallerPtr without_credential(Caller caller) {
+  caller.credential.reset();
+  return std::make_shared<const Caller>(std::move(caller));
+}
+
 }  // namespace
 
 JobRun::JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_ptr<JobLog> log, Hooks hooks)
@@ -44,7 +50,8 @@ JobRun::JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_p
       log_(std::move(log)),
       feed_(std::make_shared<JobFeed>(log_)),
       hooks_(std::move(hooks)),
-      by_(std::make_shared<Caller>(job_.by)),
+      by_(without_credential(job_.by)),
+      revocation_(calls.rpc.revocations().watch(job_.by.credential, [this] { on_revoked(); })),
       commands_(job_.nodes.size()),
       is_end_published_(!job_.ended_at.empty()) {
   if (is_end_published_) feed_->end(document(true));
@@ -85,6 +92,12 @@ void JobRun::cancel() {
   if (!job_.ended_at.empty() && !job_.has_undelivered_cancel()) return;
   needs_save_ = true;
   step();
+}
+
+void JobRun::on_revoked() {
+  if (job_.is_cancelled) return;
+  if (is_running() && hooks_.on_revoked) hooks_.on_revoked(job_);
+  cancel();
 }
 
 void JobRun::suspend() {

@@ -27,6 +27,7 @@ class JobRun final : private RemoteCommandListener {
   struct Hooks {
     std::function<void(const JobRecord&)> on_ended;  ///< again whenever a lost node has reported its outcome
     std::function<void(const Error&)> on_write_error;
+    std::function<void(const JobRecord&)> on_revoked{};  ///< before the running job is cancelled for that
   };
   JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_ptr<JobLog> log, Hooks hooks);
   JobRun(const JobRun&) = delete;
@@ -55,6 +56,7 @@ class JobRun final : private RemoteCommandListener {
     bool has_record = false;
   };
 
+  void on_revoked();
   void step();
   void mark_due();
   void send_starts(const std::vector<std::size_t>& nodes);
@@ -80,6 +82,7 @@ class JobRun final : private RemoteCommandListener {
   const std::shared_ptr<JobFeed> feed_;
   const Hooks hooks_;
   const CallerPtr by_;
+  const Revocations::Watch revocation_;
   std::function<void(Result<void>)> on_first_save_;
   std::vector<std::unique_ptr<RemoteCommand>> commands_;  // by node; null before its command starts
   std::vector<std::size_t> unsent_;                       // marked as running, but that is not saved yet

@@ -46,6 +46,10 @@ JobRun& Jobs::add(JobRecord job, std::shared_ptr<JobLog> log) {
   hooks.on_write_error = [this, id = job.id](const Error& error) {
     parts_.log.error("Jobs", "job {} cannot be saved: {}", id, error.message());
   };
+  hooks.on_revoked = [this](const JobRecord& revoked) {
+    parts_.log.warn("Jobs", "job {} is cancelled: the access of {} has ended", revoked.id,
+                    revoked.by.subject);
+  };
   return runs_.emplace_front(calls_, *files_, std::move(job), std::move(log), std::move(hooks));
 }
 
@@ -152,6 +156,8 @@ void Jobs::start(JobStart start) {
                  if (!recorded) return done(fail(recorded.error()));
                  if (alive.expired() || is_stopping_)
                    return done(fail(Errc::unavailable, "the node is stopping"));
+                 if (parts_.rpc.revocations().is_revoked(job.by))
+                   return done(fail(Errc::unauthenticated, "revoked"));
                  save_and_start(std::move(job), std::move(done));
                });
 }
@@ -169,17 +175,6 @@ void Jobs::save_and_start(JobRecord job, std::function<void(Result<Value>)> done
     later([this, &run] { std::erase_if(runs_, [&](const JobRun& each) { return &each == &run; }); });
     done(fail(not_started(saved.error())));
   });
-}
-
-void Jobs::cancel_revoked(const std::function<bool(const Caller& by, WallTime started)>& is_revoked) {
-  for (JobRun& run : runs_) {
-    const JobRecord& job = run.job();
-    if (job.is_cancelled || !is_revoked(job.by, WallTime(std::chrono::seconds(job.started_seconds))))
-      continue;
-    if (run.is_running())
-      parts_.log.warn("Jobs", "job {} is cancelled: the access of {} has ended", job.id, job.by.subject);
-    run.cancel();
-  }
 }
 
 void Jobs::stop() {

@@ -51,8 +51,6 @@ class Jobs final : public system_service::NodeJobs {
   /// Starts the job that is the body of POST /jobs. Errors: of the body; node_not_found when no node matches; overloaded;
   /// unavailable when it cannot be saved.
   void start(JobStart start);
-  /// Cancels the jobs of users whose access has ended.
-  void cancel_revoked(const std::function<bool(const Caller& by, WallTime started)>& is_revoked);
   /// The node begins to stop: ends all readers. The commands continue, and so do the jobs after the next start.
   void stop();
 

@@ -26,6 +26,7 @@ class JobsTest : public testing::Test {
     Caller ann;
     ann.subject = "ann";
     ann.role = Role::admin;
+    ann.credential = TokenOrigin{"ann", "token-of-ann"};
     response_ = Value();
     jobs_->start({std::move(body.set("command", "uptime")),
                   ann,
@@ -141,9 +142,9 @@ TEST_F(JobsTest, the_end_of_a_job_is_saved_once_the_disk_has_room) {
 TEST_F(JobsTest, those_of_a_user_whose_access_has_ended_are_cancelled) {
   const std::string job = start();
   respond(Value{{"started", true}});
-  jobs_->cancel_revoked([](const Caller& by, WallTime) { return by.subject == "eve"; });
+  cluster_.node.rpc.revocations().apply({1, [](const TokenOrigin& by) { return by.subject == "eve"; }});
   EXPECT_EQ(jobs_->find(job)["stopped_by"], Value());
-  jobs_->cancel_revoked([](const Caller& by, WallTime) { return by.subject == "ann"; });
+  cluster_.node.rpc.revocations().apply({2, [](const TokenOrigin& by) { return by.subject == "ann"; }});
   settle();
   EXPECT_EQ(jobs_->find(job)["stopped_by"], Value("cancel"));
   EXPECT_EQ(cluster_.remote.sent.back().path, "system/stop_command");

@@ -2,8 +2,11 @@
 // its own. It is passed on with every nested call, so a service never has more permissions than its user.
 #pragma once
 
+#include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +14,7 @@
 
 #include "base/clock.hpp"
 #include "model/method_path.hpp"
+#include "model/token_origin.hpp"
 
 namespace p2p {
 
@@ -18,6 +22,24 @@ namespace p2p {
 /// "admin:broadcast". Only the last part may be the glob `*`.
 struct Scope {
   std::string text;
+};
+
+/// The number of the last rule of Revocations that a caller has passed. Loops share it; a copy is checked again.
+class PassedRule {
+ public:
+  PassedRule() = default;
+  PassedRule(const PassedRule&) noexcept {}
+  PassedRule& operator=(const PassedRule& other) noexcept {
+    if (this != &other) set(0);
+    return *this;
+  }
+  ~PassedRule() = default;
+
+  [[nodiscard]] std::uint64_t get() const noexcept { return number_.load(std::memory_order_relaxed); }
+  void set(std::uint64_t number) const noexcept { number_.store(number, std::memory_order_relaxed); }
+
+ private:
+  mutable std::atomic<std::uint64_t> number_{0};
 };
 
 struct Caller {
@@ -29,6 +51,9 @@ struct Caller {
   WallTime expires{};
   std::string entry_node{};  ///< the node where the request entered the cluster; empty: this one
   std::string role_hint{};   ///< why `role` is lower than the user's, and what to do; empty: it is not
+  /// The caller's work ends when this is revoked. Services and nodes have none.
+  std::optional<TokenOrigin> credential{};
+  PassedRule passed_rule{};
 
   /// Whether the scopes permit calling `path` on `node`. Always true without scopes.
   [[nodiscard]] bool may_call(const MethodPath& path, std::string_view node) const;

@@ -30,6 +30,7 @@ struct TlsPeer {
   bool is_expired = false;  ///< by this machine's clock the certificate is not valid now, and it is otherwise
   bool is_early = false;    ///< also set when it will be valid later
   WallTime valid_until{};
+  std::string serial{};  ///< the bytes of the certificate's serial number
 };
 
 class StreamSocket {

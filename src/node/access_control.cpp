@@ -15,7 +15,6 @@
 namespace p2p {
 namespace {
 
-constexpr int max_attempts = 3;
 constexpr std::chrono::seconds assertion_lifetime{60}, default_claim_ttl{3600};
 constexpr std::int64_t max_ttl_seconds = 366LL * 24 * 3600;
 
@@ -44,6 +43,10 @@ Value with_confirmations(Value result, const AccessSync::Confirmations& confirma
   for (const std::string& node : confirmations.unreachable) unreachable.push_back(node);
   result.set("confirmed", confirmations.confirmed);
   result.set("unreachable", std::move(unreachable));
+  Value unsaved = Value::array();
+  for (const auto& [node, reason] : confirmations.unsaved)
+    unsaved.push_back(Value{{"node_id", node}, {"reason", reason}});
+  if (unsaved.size() > 0) result.set("unsaved", std::move(unsaved));
   return result;
 }
 
@@ -127,18 +130,28 @@ Error AccessControl::only_coordinator() const {
 
 /// The hash distinguishes tables of the same version.
 Value AccessControl::own_version() const {
-  return {{"version", static_cast<std::int64_t>(parts_.store.table()->version)},
-          {"hash", parts_.store.hash()}};
+  Value own{{"version", static_cast<std::int64_t>(parts_.store.table()->version)},
+            {"hash", parts_.store.hash()}};
+  if (!parts_.store.save_error().empty()) own.set("save_error", parts_.store.save_error());
+  return own;
 }
 
-void AccessControl::notice_version(const std::string& from, std::uint64_t version, Done done) {
-  parts_.sync.fetch(from, version, [this, done = std::move(done)](const Result<std::uint64_t>& now) mutable {
-    done(now ? Result<Value>(own_version()) : fail(now.error()));
-  });
+void AccessControl::notice_version(const std::string& from, std::uint64_t version, std::string_view hash,
+                                   Done done) {
+  // A coordinator of an earlier release does not read `save_error`, and would count this node as confirmed.
+  auto respond = [this, is_earlier = hash.empty(),
+                  done = std::move(done)](const Result<std::string>& fetched) mutable {
+    if (!fetched) return done(fail(fetched.error()));
+    const std::string& error = parts_.store.save_error();
+    done(is_earlier && !error.empty() ? fail(Errc::unavailable, error) : Result<Value>(own_version()));
+  };
+  const bool has_it = hash.empty() ? version <= parts_.store.table()->version : hash == parts_.store.hash();
+  if (has_it) return respond(std::string());
+  parts_.sync.fetch(from, std::move(respond));
 }
 
 Result<Value> AccessControl::accept_document(std::string_view document) {
-  const Result<bool> accepted = parts_.accept(document);
+  const Result<bool> accepted = parts_.sync.accept(document);
   if (!accepted) return fail(accepted.error());
   return own_version();
 }
@@ -157,18 +170,41 @@ Value AccessControl::users() const {
   return rows;
 }
 
-void AccessControl::change(AccessStore::Edit edit, Confirmed done, int attempt) {
+void AccessControl::change(const AccessStore::Edit& edit, Confirmed done) {
   if (auto changed = parts_.store.change(edit); !changed) return done(fail(std::move(changed.error())));
   parts_.apply();
-  parts_.sync.push([this, edit = std::move(edit), done = std::move(done),
-                    attempt](AccessSync::Confirmations confirmations) mutable {
-    // The table was restored from a backup, and this node has just learnt what happened since.
-    if (confirmations.is_outdated && attempt < max_attempts)
-      return change(std::move(edit), std::move(done), attempt + 1);
+  parts_.sync.push([this, done = std::move(done)](AccessSync::Confirmations confirmations) {
     std::erase_if(confirmations.unreachable,
                   [this](const std::string& node) { return removed_nodes_.contains(node); });
     done(std::move(confirmations));
   });
+}
+
+void AccessControl::revoke(const AccessStore::Edit& edit, Value result, Done done) {
+  const auto whole = std::make_shared<Value>(std::move(result));
+  change(
+      [&](AccessTable& table) -> Result<void> {
+        if (auto edited = edit(table); !edited) return edited;
+        const std::vector<std::string> ended = parts_.enrolment->revoke_dependent_tokens(table);
+        if (!ended.empty()) whole->set("ended_tokens", Array(ended.begin(), ended.end()));
+        return {};
+      },
+      [whole, done = std::make_shared<Done>(std::move(done))](
+          const Result<AccessSync::Confirmations>& confirmations) {
+        if (!confirmations) return (*done)(fail(confirmations.error()));
+        (*done)(with_confirmations(*whole, *confirmations));
+      });
+}
+
+Result<void> AccessControl::spend_token(const AccessTable::SpentToken& use) {
+  Result<void> changed = parts_.store.change([&use](AccessTable& table) { return table.spend_token(use); });
+  if (changed) parts_.apply();
+  return changed;
+}
+
+void AccessControl::revoke_enrolment_token(const AccessTable::SpentToken& revocation, Done done) {
+  revoke([&](AccessTable& table) { return table.spend_token(revocation); }, {{"revoked", revocation.id}},
+         std::move(done));
 }
 
 void AccessControl::claim(const Value& request, Done done) {
@@ -194,17 +230,14 @@ void AccessControl::claim(const Value& request, Done done) {
       return fail(Errc::unauthenticated, "the user " + name + " was removed");
     return edit(trial);
   };
-  if (auto used = parts_.enrolment->use_claim(text_of(request["token_id"]),
-                                              Secret(text_of(request["secret"])), is_possible);
-      !used)
-    return done(fail(std::move(used.error())));
-  const std::string public_key = *key;
+  Result<AccessTable::SpentToken> use = parts_.enrolment->use_claim(
+      text_of(request["token_id"]), Secret(text_of(request["secret"])), is_possible);
+  if (!use) return done(fail(std::move(use.error())));
+  use->key = key.value_or("");
   change(
-      [name, role, public_key, now = parts_.clock.wall()](AccessTable& table) -> Result<void> {
-        if (table.find_user(name) == nullptr)
-          if (auto added = table.add_user({.name = name, .role = role, .created = now}); !added) return added;
-        if (table.find_user_of_key(public_key) != nullptr) return {};
-        return table.add_key(name, public_key);
+      [&](AccessTable& table) {
+        const Result<void> edited = edit(table);
+        return edited ? table.spend_token(*use) : edited;
       },
       [this, name, role, done = std::make_shared<Done>(std::move(done))](
           const Result<AccessSync::Confirmations>& confirmations) {
@@ -220,7 +253,7 @@ void AccessControl::claim(const Value& request, Done done) {
       });
 }
 
-void AccessControl::add_user(const Value& request, Done done) {
+void AccessControl::add_user(const Value& request, const Caller& by, Done done) {
   if (parts_.enrolment == nullptr) return done(fail(only_coordinator()));
   const Value& ttl = request["ttl_seconds"];
   if (!ttl.is_null() &&
@@ -237,30 +270,33 @@ void AccessControl::add_user(const Value& request, Done done) {
     return done(
         fail(Errc::conflict, fmt::format("{} exists and is {}", name, role_name(known->role)),
              Value{{"hint", "to change the role, remove the user first: p2p_admin user rm " + name}}));
-  if (known != nullptr) return add_credential(name, role, request, std::move(done));
-  change([user = User{.name = name, .role = role, .created = parts_.clock.wall()}](
-             AccessTable& next) { return next.add_user(user); },
-         [this, name, role, request, done = std::make_shared<Done>(std::move(done))](
-             const Result<AccessSync::Confirmations>& confirmations) {
-           if (!confirmations) return (*done)(fail(confirmations.error()));
-           add_credential(name, role, request, [name, done, of_user = *confirmations](Result<Value> issued) {
-             if (!issued)
-               return (*done)(fail(partly_done(
-                   issued.error(),
-                   "the user " + name + " was added without a token or key; repeat the command")));
-             const bool is_accounted = issued->find("confirmed") != nullptr;
-             (*done)(is_accounted ? *std::move(issued) : with_confirmations(*std::move(issued), of_user));
-           });
-         });
+  if (known != nullptr) return add_credential(name, role, request, by, std::move(done));
+  change(
+      [user = User{.name = name, .role = role, .created = parts_.clock.wall()}](AccessTable& next) {
+        return next.add_user(user);
+      },
+      [this, name, role, request, by, done = std::make_shared<Done>(std::move(done))](
+          const Result<AccessSync::Confirmations>& confirmations) {
+        if (!confirmations) return (*done)(fail(confirmations.error()));
+        add_credential(name, role, request, by, [name, done, of_user = *confirmations](Result<Value> issued) {
+          if (!issued)
+            return (*done)(fail(
+                partly_done(issued.error(),
+                            "the user " + name + " was added without a token or key; repeat the command")));
+          const bool is_accounted = issued->find("confirmed") != nullptr;
+          (*done)(is_accounted ? *std::move(issued) : with_confirmations(*std::move(issued), of_user));
+        });
+      });
 }
 
 /// A claim token, with which the user logs in, or an API key.
-void AccessControl::add_credential(const std::string& name, Role role, const Value& request, Done done) {
+void AccessControl::add_credential(const std::string& name, Role role, const Value& request, const Caller& by,
+                                   Done done) {
   const Value& ttl = request["ttl_seconds"];
   const auto lifetime = ttl.is_null() ? default_claim_ttl : std::chrono::seconds(ttl.as_int());
   Value result{{"name", name}, {"role", role_name(role)}};
   if (request["api_key"] != Value(true)) {
-    const Result<Secret> claim = parts_.enrolment->issue_claim(name, lifetime);
+    const Result<Secret> claim = parts_.enrolment->issue_claim(name, lifetime, by);
     if (!claim) return done(fail(claim.error()));
     result.set("claim", std::string(claim->reveal()));
     result.set("expires_in", lifetime.count());
@@ -294,13 +330,8 @@ void AccessControl::remove_user(std::string_view name, bool also_last_admin, Don
     return done(
         fail(Errc::conflict, user + " is the last administrator",
              Value{{"hint", "add another one first, or remove it on the machine of the coordinator"}}));
-  parts_.enrolment->drop_claims(user);
-  change([user, now = parts_.clock.wall()](AccessTable& table) { return table.remove_user(user, now); },
-         [user, done = std::make_shared<Done>(std::move(done))](
-             const Result<AccessSync::Confirmations>& confirmations) {
-           if (!confirmations) return (*done)(fail(confirmations.error()));
-           (*done)(with_confirmations({{"name", user}}, *confirmations));
-         });
+  revoke([&](AccessTable& next) { return next.remove_user(user, parts_.clock.wall()); }, {{"name", user}},
+         std::move(done));
 }
 
 void AccessControl::revoke_tokens(const Value& request, Done done) {
@@ -316,20 +347,18 @@ void AccessControl::revoke_tokens(const Value& request, Done done) {
   if (subject.empty() == id.empty())
     return done(fail(Errc::invalid_params, "expected one of: token, id, subject"));
   const WallTime now = parts_.clock.wall();
-  change(
+  revoke(
       [subject, id, now](AccessTable& table) {
         if (!subject.empty()) return table.revoke_subject(subject, now);
-        if (table.remove_api_key(id, now)) return Result<void>();
+        if (auto removed = table.remove_api_key(id, now);
+            removed || removed.error().code() != Errc::not_found)
+          return removed;
         constexpr std::size_t api_key_id_length = 12;  // as of join tokens; access tokens have longer ids
         if (id.size() == api_key_id_length)
           return Result<void>(fail(Errc::not_found, "no token or API key " + id));
         return table.revoke_token(id, now + longest_token_life);
       },
-      [what = subject.empty() ? id : subject, done = std::make_shared<Done>(std::move(done))](
-          const Result<AccessSync::Confirmations>& confirmations) {
-        if (!confirmations) return (*done)(fail(confirmations.error()));
-        (*done)(with_confirmations({{"revoked", what}}, *confirmations));
-      });
+      {{"revoked", subject.empty() ? id : subject}}, std::move(done));
 }
 
 }  // namespace p2p

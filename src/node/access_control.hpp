@@ -36,7 +36,6 @@ class AccessControl final : public AccessView {
     std::function<ClusterViewPtr()> view;
     /// The table has changed here: all parts of the node use it from now on.
     std::function<void()> apply;
-    std::function<Result<bool>(std::string_view document)> accept;  ///< as AccessStore::accept, and `apply`
     std::function<std::string()> signing_key;  ///< the public key that verifies this node's tokens
     /// From now on signs tokens with this seed.
     std::function<Result<void>(Secret seed)> use_signing_key;
@@ -51,23 +50,31 @@ class AccessControl final : public AccessView {
   [[nodiscard]] Result<CallerPtr> authenticate(std::string_view credential) override;
   [[nodiscard]] Value users() const override;
   void claim(const Value& request, Done done) override;
-  void add_user(const Value& request, Done done) override;
+  void add_user(const Value& request, const Caller& by, Done done) override;
   void remove_user(std::string_view name, bool also_last_admin, Done done) override;
   void revoke_tokens(const Value& request, Done done) override;
   void remove_node(const std::string& node_id, Done done) override;
   void rotate_key(const Value& request, Done done) override;
   [[nodiscard]] std::string_view document() const override { return parts_.store.document(); }
-  void notice_version(const std::string& from, std::uint64_t version, Done done) override;
+  void notice_version(const std::string& from, std::uint64_t version, std::string_view hash,
+                      Done done) override;
   [[nodiscard]] Result<Value> accept_document(std::string_view document) override;
+  [[nodiscard]] std::vector<std::string> problems() const override { return parts_.sync.problems(); }
   [[nodiscard]] Error only_coordinator() const override;
 
   /// As `remove_node`, but the machine stays in the inventory: another one takes its place.
   void revoke_node(const std::string& node_id, Done done);
+  /// Enters the use of a join token. The other nodes are not told one by one, since many machines join at once; they
+  /// notice the new version by gossip.
+  [[nodiscard]] Result<void> spend_token(const AccessTable::SpentToken& use);
+  void revoke_enrolment_token(const AccessTable::SpentToken& revocation, Done done);
   /// Removed nodes disappear from the list of nodes once gossip has found them dead.
   void cluster_changed(const ClusterViewPtr& view);
-  /// Finishes the replacement of keys that a crash has interrupted, and announces the signing key of a coordinator that
-  /// was restored from a backup. Called some time after the start, and when the table came from another node.
+  /// Replaces keys after a crash has interrupted that, after a merge, and when a restore has brought back a signing key
+  /// that was retired. Called after the start, and when the table came from another node.
   void resume();
+  /// The part of `resume` that must not wait: no token may be signed with a retired key. Called before the start.
+  void replace_retired_signing_key();
   /// Drops keys that were replaced a day ago. Called once an hour.
   void drop_expired();
 
@@ -78,16 +85,19 @@ class AccessControl final : public AccessView {
   [[nodiscard]] Result<CallerPtr> authenticate_api_key(std::string_view text, WallTime now) const;
   [[nodiscard]] Result<CallerPtr> authenticate_assertion(std::string_view assertion, WallTime now);
   [[nodiscard]] CallerPtr caller_of(const User& user, std::string amr, WallTime now) const;
-  /// `attempt`: how often another node had a newer table.
-  void change(AccessStore::Edit edit, Confirmed done, int attempt = 0);
+  void change(const AccessStore::Edit& edit, Confirmed done);
+  /// A change that ends credentials, and with them the join and claim tokens that depend on them. `done` gets `result`
+  /// with the confirmations and `ended_tokens`.
+  void revoke(const AccessStore::Edit& edit, Value result, Done done);
   [[nodiscard]] Value own_version() const;
   void rotate_token_key(Done done);
   static void make_signing_key(AccessTable& table, const std::string& key, WallTime now);
   void rotate_gossip_key(AccessStore::Edit first, Confirmed done);
-  void add_credential(const std::string& name, Role role, const Value& request, Done done);
+  void add_credential(const std::string& name, Role role, const Value& request, const Caller& by, Done done);
 
   Parts parts_;
   UsedTokens used_assertions_{std::chrono::minutes(3)};
+  int token_key_changes_ = 0;                                        // that are running
   std::set<std::string> removed_nodes_;                              // not yet forgotten by gossip
   std::deque<std::shared_ptr<GossipKeyChange>> gossip_key_changes_;  // the first one is running
 };
@@ -95,7 +105,7 @@ class AccessControl final : public AccessView {
 /// How long a replaced key is needed: the longest life of a token, with the tolerance for clocks.
 inline constexpr std::chrono::hours longest_token_life{25};
 
-/// `result` with the members `confirmed` and `unreachable`.
+/// `result` with the members `confirmed`, `unreachable` and, if there are such nodes, `unsaved`.
 [[nodiscard]] Value with_confirmations(Value result, const AccessSync::Confirmations& confirmations);
 
 }  // namespace p2p

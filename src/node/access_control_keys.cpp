@@ -39,6 +39,7 @@ struct AccessControl::GossipKeyChange {
                    AccessSync::Confirmations last) {
     state->unreachable.insert(last.unreachable.begin(), last.unreachable.end());
     if (step == state->steps.size()) {
+      last.confirmed -= std::min(last.confirmed, state->unreachable.size() - last.unreachable.size());
       last.unreachable.assign(state->unreachable.begin(), state->unreachable.end());
       return end(owner, state, std::move(last));
     }
@@ -108,6 +109,7 @@ void AccessControl::revoke_node(const std::string& node_id, Done done) {
           return (*done)(fail(confirmations.error()));
         }
         std::erase(confirmations->unreachable, node_id);
+        confirmations->unsaved.erase(node_id);
         cluster_changed(parts_.view());
         (*done)(with_confirmations({{"node_id", node_id}, {"removed", true}}, *confirmations));
       });
@@ -149,6 +151,7 @@ void AccessControl::rotate_token_key(Done done) {
   const auto seed = std::make_shared<Secret>(random_key(parts_.random));
   const Result<KeyRing> ring = KeyRing::from_seed(*seed);
   if (!ring) return done(fail(ring.error()));
+  ++token_key_changes_;
   change(
       [key = ring->public_key(), now = parts_.clock.wall()](AccessTable& table) -> Result<void> {
         if (table.token_keys.size() >= KeyRing::max_public_keys / 2)
@@ -159,6 +162,7 @@ void AccessControl::rotate_token_key(Done done) {
       },
       [this, seed, done = std::make_shared<Done>(std::move(done))](
           const Result<AccessSync::Confirmations>& confirmations) {
+        --token_key_changes_;
         if (!confirmations) return (*done)(fail(confirmations.error()));
         if (auto used = parts_.use_signing_key(std::move(*seed)); !used)
           return (*done)(fail(
@@ -167,25 +171,42 @@ void AccessControl::rotate_token_key(Done done) {
       });
 }
 
+/// A new key and not the same one again, which may have been retired because it was stolen. Other nodes refuse the tokens
+/// of a retired key anyway, so the new one signs at once. After a failure, `drop_expired` tries again.
+void AccessControl::replace_retired_signing_key() {
+  if (parts_.enrolment == nullptr || token_key_changes_ > 0) return;
+  const auto is_own = [own = parts_.signing_key()](const auto& key) { return key.key == own && !key.until; };
+  if (std::ranges::any_of(parts_.store.table()->token_keys, is_own)) return;
+  Secret seed = random_key(parts_.random);
+  const Result<KeyRing> ring = KeyRing::from_seed(seed);
+  if (!ring || !parts_.use_signing_key(std::move(seed))) return;
+  change(
+      [key = ring->public_key(), now = parts_.clock.wall()](AccessTable& table) {
+        if (table.token_keys.size() >= KeyRing::max_public_keys / 2)
+          table.token_keys.erase(table.token_keys.begin());
+        make_signing_key(table, key, now);
+        return Result<void>();
+      },
+      [](const Result<AccessSync::Confirmations>&) {});
+}
+
 void AccessControl::resume() {
   if (parts_.enrolment == nullptr) return;
   const auto ignore = [](const Result<AccessSync::Confirmations>&) {};
-  const AccessTablePtr table = parts_.store.table();
-  const std::string own = parts_.signing_key();
-  const bool is_known = std::ranges::any_of(table->token_keys,
-                                            [&own](const auto& key) { return key.key == own && !key.until; });
-  if (!own.empty() && !is_known)
+  replace_retired_signing_key();
+  if (const auto unrecorded = parts_.enrolment->unrecorded_tokens(); !unrecorded.empty())
     change(
-        [own, now = parts_.clock.wall()](AccessTable& next) {
-          make_signing_key(next, own, now);
+        [&unrecorded](AccessTable& next) {
+          next.spent_tokens.insert(next.spent_tokens.end(), unrecorded.begin(), unrecorded.end());
           return Result<void>();
         },
         ignore);
-  if (table->gossip_keys.size() > 1 && gossip_key_changes_.empty())
+  if (parts_.store.table()->gossip_keys.size() > 1 && gossip_key_changes_.empty())
     rotate_gossip_key([](AccessTable&) { return Result<void>(); }, ignore);
 }
 
 void AccessControl::drop_expired() {
+  replace_retired_signing_key();
   const WallTime now = parts_.clock.wall();
   const auto& keys = parts_.store.table()->token_keys;
   const bool has_expired =

@@ -1,153 +1,19 @@
 // AccessControl and AccessSync on a cluster of three nodes, without a network: requests are function calls.
 #include "node/access_control.hpp"
 
-#include <map>
-
-#include <gtest/gtest.h>
-
-#include "auth/jwt.hpp"
-#include "base/digest.hpp"
-#include "base/json.hpp"
-#include "state/cluster_keys.hpp"
-#include "state/network_files.hpp"
-#include "state/state_test_kit.hpp"
-#include "testing/capture_log.hpp"
-#include "testing/manual_clock.hpp"
-#include "testing/manual_executor.hpp"
+#include "node/access_test_kit.hpp"
 
 namespace p2p {
 namespace {
 
 using namespace std::chrono_literals;
-using test_state::TempFolder;
 
-const std::string cluster_id(32, 'a');
-
-struct AccessControlTest : testing::Test {
-  struct Node {
-    Node(AccessControlTest& test, std::string name, const ClusterCa& cluster_ca)
-        : id(std::move(name)), role(id == "web1" ? "coordinator" : "worker") {
-      AccessTable first;
-      first.version = 1;
-      first.token_keys = {{KeyRing::from_seed(Secret(std::string(32, 's')))->public_key(), {}}};
-      first.gossip_keys = {std::string(32, 'g')};
-      EXPECT_TRUE(state.write(access_file, AccessStore::sign(cluster_ca, first)->reveal()));
-      if (role == "coordinator") {
-        auto opened = Enrolment::open(
-            std::move(*ClusterCa::load(cluster_ca.certificate(), cluster_ca.private_key().clone())),
-            {state, test.clock, test.random, cluster_id, [this] { return store->document(); }, {}});
-        EXPECT_TRUE(opened);
-        enrolment.emplace(*std::move(opened));
-      }
-      store = std::move(*AccessStore::open(state, cluster_ca.certificate(),
-                                           enrolment ? &enrolment->ca() : nullptr, test.clock));
-      AccessSync::Hooks hooks;
-      hooks.node_id = id;
-      hooks.version = [this] { return store->table()->version; };
-      hooks.hash = [this] { return store->hash(); };
-      hooks.accept = [this](std::string_view document, bool also_equal) {
-        return store->accept(document, also_equal);
-      };
-      hooks.view = [&test, this] { return test.view_of(id); };
-      hooks.send = [&test, this](PeerHttpRequest request, PeerHttpClient::Done done) {
-        test.send(id, std::move(request), std::move(done));
-      };
-      sync.emplace(test.loop, test.log, std::move(hooks));
-      control.emplace(AccessControl::Parts{
-          *store, *sync, enrolment ? &*enrolment : nullptr, test.clock, test.random,
-          CertificateIdentity{cluster_id, role, id}, 1h, [&test, this] { return test.view_of(id); }, [] {},
-          [this](std::string_view document) { return store->accept(document); },
-          [this] { return KeyRing::from_seed(signing_seed)->public_key(); },
-          [this](Secret seed) {
-            signing_seed = std::move(seed);
-            return Result<void>();
-          },
-          [&test](const std::string& node) { test.forgotten.push_back(node); },
-          [](const std::string&) { return Result<void>(); }});
-    }
-    const std::string id, role;
-    TempFolder folder;
-    StateDir state = std::move(*StateDir::open(folder / "state"));
-    std::optional<Enrolment> enrolment;
-    std::unique_ptr<AccessStore> store;
-    std::optional<AccessSync> sync;
-    std::optional<AccessControl> control;
-    Secret signing_seed{std::string(32, 's')};
-    bool is_reachable = true;
-  };
-
-  ManualClock clock;
-  ManualExecutor loop{clock};
-  SystemRandom random;
-  CaptureLog log;
-  const ClusterCa ca = std::move(*ClusterCa::create(cluster_id, clock.wall()));
-  std::map<std::string, std::unique_ptr<Node>> nodes;
-  std::vector<std::string> forgotten;
-
-  void SetUp() override {
-    for (const char* name : {"web1", "web2", "web3"}) nodes[name] = std::make_unique<Node>(*this, name, ca);
+struct AccessControlTest : testing::Test, test_access::Cluster {
+  Value join_token(const Caller& by = {}) {
+    return node("web1").enrolment->issue_join_token(Value::object(), by).value()["token"];
   }
-  Node& node(const char* name) { return *nodes.at(name); }
-
-  ClusterViewPtr view_of(const std::string& self) {
-    std::vector<ClusterMember> members;
-    for (const auto& [name, one] : nodes) {
-      ClusterMember& member = members.emplace_back();
-      member.id = name;
-      member.is_self = name == self;
-      member.status = one->is_reachable ? MemberStatus::alive : MemberStatus::dead;
-      member.tags = {{"inst", "1"},
-                     {"role", one->role},
-                     {std::string(access_version_tag), std::to_string(one->store->table()->version)}};
-    }
-    return std::make_shared<const ClusterView>(std::move(members));
-  }
-  /// As the routes of /peer/access.
-  void send(const std::string& from, PeerHttpRequest request, PeerHttpClient::Done done) {
-    Node& to = *nodes.at(request.node);
-    loop.post([from, &to, request = std::move(request), done = std::move(done)]() mutable {
-      if (!to.is_reachable) return done(fail(Errc::node_unreachable, "gone"));
-      if (request.json.empty()) return done(std::string(to.control->document()));
-      const auto version = static_cast<std::uint64_t>((*json::parse(request.json))["version"].as_int());
-      to.control->notice_version(
-          from, version, [done = std::move(done)](const Result<Value>& result) mutable {
-            done(result ? Result<std::string>(json::dump(*result)) : fail(result.error()));
-          });
-    });
-  }
-
-  /// Runs a request of the coordinator to its end.
-  template <class Start>
-  Result<Value> run(Start start) {
-    std::optional<Result<Value>> result;
-    start(*node("web1").control, [&](Result<Value> done) { result = std::move(done); });
-    loop.run_ready();
-    return result ? *result : fail(Errc::timeout, "no result");
-  }
-  Result<Value> add_user(Value request) {
-    return run([&](AccessControl& control, auto done) { control.add_user(request, done); });
-  }
-  Result<Value> claim(const Value& claim_text, char key, const char* name = nullptr) {
-    const auto token = EnrolmentToken::parse(claim_text.as_string());
-    Value request{{"token_id", token->id},
-                  {"secret", std::string(token->secret.reveal())},
-                  {"public_key", base64url(user_keys(key).public_key())}};
-    if (name != nullptr) request.set("name", name);
-    return run([&](AccessControl& control, auto done) { control.claim(request, done); });
-  }
-  static KeyRing user_keys(char seed) {
-    return std::move(*KeyRing::from_seed(Secret(std::string(32, seed))));
-  }
-  std::string assertion(char seed, const char* user, const char* to, std::chrono::seconds clock_error = 0s) {
-    TokenClaims claims;
-    claims.subject = user;
-    claims.jti = std::to_string(random.next());
-    claims.role = Role::viewer;
-    claims.amr = "key";
-    claims.issued = claims.not_before = std::chrono::floor<std::chrono::seconds>(clock.wall() + clock_error);
-    claims.expires = claims.issued + 60s;
-    const CertificateIdentity server{cluster_id, node(to).role, to};
-    return *sign_token(claims, user_keys(seed), {.issuer = "p2p://" + cluster_id, .audience = server.uri()});
+  void cut_off_workers(bool is_cut = true) {
+    node("web2").is_reachable = node("web3").is_reachable = !is_cut;
   }
 };
 
@@ -182,7 +48,7 @@ TEST_F(AccessControlTest, a_wrong_clock_is_named) {
 }
 
 TEST_F(AccessControlTest, the_first_administrator_chooses_a_name) {
-  const auto token = node("web1").enrolment->issue_claim("", 1h);
+  const auto token = node("web1").enrolment->issue_claim("", 1h, {});
   ASSERT_TRUE(token);
   const Value text = std::string(token->reveal());
   EXPECT_EQ(claim(text, 'a', "No Name").error().code(), Errc::invalid_params);
@@ -200,7 +66,7 @@ TEST_F(AccessControlTest, a_removed_user_is_refused_by_all_who_can_be_reached) {
   ASSERT_TRUE(removed) << removed.error().message();
   EXPECT_EQ(json::dump(*removed), R"({"name":"eve","confirmed":1,"unreachable":["web3"]})");
   EXPECT_FALSE(node("web2").control->authenticate(assertion('e', "eve", "web2")));
-  EXPECT_TRUE(node("web2").store->table()->is_revoked("x", "eve", clock.wall()));
+  EXPECT_TRUE(node("web2").store->table()->is_revoked({"eve", "x", clock.wall(), 0}));
   node("web3").is_reachable = true;
   node("web3").sync->cluster_changed(view_of("web3"));
   loop.run_ready();
@@ -208,19 +74,25 @@ TEST_F(AccessControlTest, a_removed_user_is_refused_by_all_who_can_be_reached) {
       << "it has learnt it on its return";
 }
 
-TEST_F(AccessControlTest, a_node_whose_disk_was_full_learns_afterwards_who_was_removed) {
+TEST_F(AccessControlTest, a_node_whose_disk_is_full_enforces_a_removal_and_saves_it_later) {
   const auto added = add_user({{"name", "eve"}});
   ASSERT_TRUE(claim((*added)["claim"], 'e'));
+  node("web3").sync->start();
   {
     const test_state::Blocked full(node("web3").folder / "state" / "unfinished.json");
-    (void)run([](AccessControl& control, auto done) { control.remove_user("eve", false, done); });
-    node("web3").sync->cluster_changed(view_of("web3"));
-    loop.run_ready();
-    EXPECT_TRUE(node("web3").control->authenticate(assertion('e', "eve", "web3")));
+    const Value removed = remove_user("eve").value();
+    EXPECT_EQ(json::dump(removed["unreachable"]), R"(["web3"])");
+    EXPECT_EQ(removed["unsaved"][0]["node_id"], Value("web3"));
+    EXPECT_FALSE(logs_in('e', "eve", "web3"));
+    EXPECT_EQ(node("web3").sync->problems().size(), 1U);
+    node("web3").control->notice_version("web1", 1, {}, [](const Result<Value>& answer) {
+      EXPECT_FALSE(answer) << "a coordinator of an earlier release would take it for a confirmation";
+    });
   }
-  loop.advance(61s);  // gossip has nothing new to report
-  loop.run_ready();
-  EXPECT_FALSE(node("web3").control->authenticate(assertion('e', "eve", "web3")));
+  loop.advance(AccessSync::poll_interval);
+  EXPECT_TRUE(node("web3").sync->problems().empty());
+  node("web3").start();
+  EXPECT_FALSE(logs_in('e', "eve", "web3"));
 }
 
 TEST_F(AccessControlTest, an_api_key_is_accepted_by_the_coordinator_alone) {
@@ -236,28 +108,12 @@ TEST_F(AccessControlTest, an_api_key_is_accepted_by_the_coordinator_alone) {
 }
 
 TEST_F(AccessControlTest, a_restored_coordinator_learns_what_has_happened_since_the_backup) {
-  const std::string backup(node("web1").control->document());
+  const Backup backup = back_up();
   ASSERT_TRUE(add_user({{"name", "eve"}}) && add_user({{"name", "bob"}}));
-  ASSERT_TRUE(node("web1").state.write(access_file, backup));
-  node("web1").store = std::move(
-      *AccessStore::open(node("web1").state, ca.certificate(), &node("web1").enrolment->ca(), clock));
-  nodes["web1"]->control.emplace(
-      AccessControl::Parts{*node("web1").store,
-                           *node("web1").sync,
-                           &*node("web1").enrolment,
-                           clock,
-                           random,
-                           CertificateIdentity{cluster_id, "coordinator", "web1"},
-                           1h,
-                           [this] { return view_of("web1"); },
-                           [] {},
-                           [this](std::string_view document) { return node("web1").store->accept(document); },
-                           [] { return std::string(); },
-                           [](const Secret&) { return Result<void>(); },
-                           [](const std::string&) {},
-                           {}});
+  restore(backup);
   const auto added = add_user({{"name", "new"}});
   ASSERT_TRUE(added) << added.error().message();
+  EXPECT_EQ((*added)["confirmed"], Value(2));
   for (const char* name : {"web1", "web2", "web3"})
     for (const char* user : {"eve", "bob", "new"})
       EXPECT_NE(node(name).store->table()->find_user(user), nullptr) << user << " on " << name;
@@ -270,7 +126,7 @@ TEST_F(AccessControlTest, removing_a_node_changes_the_gossip_key_of_the_others) 
   const AccessTablePtr table = node("web2").store->table();
   EXPECT_EQ(table->gossip_keys.size(), 1U);
   EXPECT_NE(table->gossip_keys.front(), before);
-  EXPECT_TRUE(table->is_removed("web3", clock.wall()));
+  EXPECT_TRUE(table->is_removed("web3", clock.wall(), 0));
   node("web3").is_reachable = false;
   node("web1").control->cluster_changed(view_of("web1"));
   EXPECT_EQ(forgotten, std::vector<std::string>{"web3"});
@@ -282,7 +138,7 @@ TEST_F(AccessControlTest, a_new_signing_key_is_known_everywhere_before_it_is_use
   const auto rotated =
       run([&](AccessControl& control, auto done) { control.rotate_key({{"key", "jwt"}}, done); });
   ASSERT_TRUE(rotated) << rotated.error().message();
-  const std::string fresh = KeyRing::from_seed(node("web1").signing_seed)->public_key();
+  const std::string fresh = node("web1").signing_keys().public_key();
   const auto& keys = node("web2").store->table()->token_keys;
   ASSERT_EQ(keys.size(), 2U);
   EXPECT_TRUE(keys.front().until) << "the old one is accepted until its last token has expired";
@@ -315,8 +171,8 @@ TEST_F(AccessControlTest, what_a_crash_has_interrupted_is_finished_after_the_nex
   const AccessTablePtr table = node("web2").store->table();
   EXPECT_EQ(table->gossip_keys.size(), 1U);
   EXPECT_NE(table->gossip_keys.front(), std::string(32, 'g')) << "a removed node knows it";
-  EXPECT_EQ(table->token_keys.back().key, KeyRing::from_seed(node("web1").signing_seed)->public_key());
-  EXPECT_FALSE(table->token_keys.back().until) << "the coordinator still signs with its old key";
+  EXPECT_EQ(table->token_keys.back().key, node("web1").signing_keys().public_key());
+  EXPECT_FALSE(table->token_keys.back().until);
 }
 
 TEST_F(AccessControlTest, keys_are_replaced_one_after_another) {
@@ -333,26 +189,60 @@ TEST_F(AccessControlTest, keys_are_replaced_one_after_another) {
 TEST_F(AccessControlTest, a_machine_that_is_no_longer_listed_can_be_removed) {
   const auto removed = run([&](AccessControl& control, auto done) { control.remove_node("web9", done); });
   ASSERT_TRUE(removed) << removed.error().message();
-  EXPECT_TRUE(node("web2").store->table()->is_removed("web9", clock.wall()));
+  EXPECT_TRUE(node("web2").store->table()->is_removed("web9", clock.wall(), 0));
 }
 
-TEST_F(AccessControlTest, another_table_of_the_same_version_does_not_count_as_confirmed) {
-  const std::string backup(node("web1").control->document());
-  ASSERT_TRUE(add_user({{"name", "eve"}}));
-  const auto restored = AccessStore::verify(backup, ca.certificate());
-  ASSERT_TRUE(restored);
-  AccessTable other = *restored;  // a change of the restored coordinator, made before it heard of the others
-  ++other.version;
-  ASSERT_TRUE(other.add_user({.name = "bob", .role = Role::viewer}));
-  ASSERT_EQ(other.version, node("web2").store->table()->version);
-  ASSERT_TRUE(node("web1").store->accept(AccessStore::sign(ca, other)->reveal(), true).value());
-  std::optional<AccessSync::Confirmations> result;
-  node("web1").sync->push(
-      [&](AccessSync::Confirmations confirmations) { result = std::move(confirmations); });
-  loop.run_ready();
-  ASSERT_TRUE(result);
-  EXPECT_TRUE(result->is_outdated);
-  EXPECT_NE(node("web1").store->table()->find_user("eve"), nullptr);
+TEST_F(AccessControlTest, a_removal_survives_a_restored_coordinator_that_has_reached_a_higher_version) {
+  ASSERT_TRUE(claim(add_user({{"name", "eve"}}).value()["claim"], 'e'));
+  const Backup backup = back_up();
+  ASSERT_TRUE(remove_user("eve"));
+  cut_off_workers();
+  restore(backup);
+  for (const char* name : {"a", "b", "c"}) ASSERT_TRUE(add_user({{"name", name}}));
+  ASSERT_EQ(node("web2").sync->accept(node("web1").control->document()), true);
+  node("web2").start();
+  EXPECT_FALSE(logs_in('e', "eve", "web2")) << "the worker keeps both tables, also over a restart";
+  EXPECT_TRUE(node("web2").sync->problems().at(0).contains("diverged"));
+  cut_off_workers(false);
+  settle();
+  for (const char* name : {"web1", "web2", "web3"}) {
+    EXPECT_FALSE(logs_in('e', "eve", name)) << name;
+    EXPECT_NE(node(name).table()->find_user("c"), nullptr) << name;
+  }
+  EXPECT_TRUE(node("web1").sync->problems().at(0).ends_with("the user eve stays removed"));
+  EXPECT_TRUE(node("web2").sync->problems().empty());
+  EXPECT_FALSE(std::filesystem::exists(node("web2").state.path() / "access.other-1.json"));
+}
+
+TEST_F(AccessControlTest, a_restore_does_not_bring_back_a_retired_signing_key) {
+  const std::string retired = node("web1").signing_keys().public_key();
+  const Backup backup = back_up();
+  ASSERT_TRUE(run([&](AccessControl& control, auto done) { control.rotate_key({{"key", "jwt"}}, done); }));
+  restore(backup);
+  settle();
+  const AccessTable::VerificationKey current = node("web2").table()->token_keys.back();
+  EXPECT_NE(current.key, retired);
+  EXPECT_EQ(current.key, node("web1").signing_keys().public_key());
+}
+
+TEST_F(AccessControlTest, unused_tokens_end_with_the_token_that_requested_them) {
+  Caller thief, colleague;
+  thief.credential = TokenOrigin{"alice", "stolen-token", clock.wall(), 0};
+  colleague.credential = TokenOrigin{"alice", "another-token", clock.wall(), 0};
+  const Value of_thief = join_token(thief), of_colleague = join_token(colleague);
+  const Value claim_of_thief = add_user({{"name", "mallory"}}, thief).value()["claim"];
+  EXPECT_EQ(revoke({{"id", "stolen-t"}}).value()["ended_tokens"].size(), 2U);
+  EXPECT_FALSE(join(of_thief, "db1"));
+  EXPECT_FALSE(claim(claim_of_thief, 'm'));
+  EXPECT_TRUE(join(of_colleague, "db1"));
+}
+
+TEST_F(AccessControlTest, a_removed_machine_cannot_repeat_its_request_to_join) {
+  const Value token = join_token();
+  ASSERT_TRUE(join(token, "db1"));
+  ASSERT_TRUE(join(token, "db1")) << "the response may have been lost";
+  ASSERT_TRUE(run([&](AccessControl& control, auto done) { control.remove_node("db1", done); }));
+  EXPECT_EQ(join(token, "db1").error().code(), Errc::unauthenticated);
 }
 
 TEST_F(AccessControlTest, wrong_requests_are_refused_with_a_reason) {
@@ -361,9 +251,6 @@ TEST_F(AccessControlTest, wrong_requests_are_refused_with_a_reason) {
   EXPECT_EQ(add_user({{"name", "x y"}}).error().code(), Errc::invalid_params);
   EXPECT_EQ(add_user({{"name", "bob"}, {"role", "root"}}).error().code(), Errc::invalid_params);
   EXPECT_TRUE(add_user({{"name", "eve"}})) << "another login for the same user";
-  const auto revoke = [&](const Value& request) {
-    return run([&](AccessControl& control, auto done) { control.revoke_tokens(request, done); });
-  };
   EXPECT_EQ(revoke(Value::object()).error().code(), Errc::invalid_params);
   EXPECT_EQ(revoke({{"id", "short"}}).error().code(), Errc::invalid_params);
   EXPECT_TRUE(revoke({{"id", "4fa1c07e"}}));

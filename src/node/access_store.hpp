@@ -4,7 +4,8 @@
 //   store.change([](AccessTable& table) { return table.remove_user("eve", now); });   // on the coordinator
 //   store.accept(document);                                                           // from another node
 //
-// A change is on disk before the function returns, together with the gossip keys that the next start needs.
+// A table that has diverged from this node's is kept beside it, in access.other-N.json, until one arrives that includes
+// both. Meanwhile the node enforces the removals of all of them.
 //
 // Threads: the main loop; `table` any.
 #pragma once
@@ -13,10 +14,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "auth/access_table.hpp"
 #include "base/clock.hpp"
 #include "base/published.hpp"
+#include "base/random.hpp"
 #include "base/result.hpp"
 #include "base/secret.hpp"
 #include "pki/cluster_ca.hpp"
@@ -28,39 +31,71 @@ class AccessStore {
  public:
   using Edit = std::function<Result<void>(AccessTable& table)>;
 
-  /// `ca`: only on the coordinator, which may change the table. unavailable when access.json is missing or damaged.
+  /// `ca`: only on the coordinator, which may change the table. unavailable when a file is missing or damaged.
   [[nodiscard]] static Result<std::unique_ptr<AccessStore>> open(const StateDir& state,
                                                                  std::string ca_certificate,
-                                                                 const ClusterCa* ca, const Clock& clock);
+                                                                 const ClusterCa* ca, const Clock& clock,
+                                                                 Random& random);
 
+  /// What this node enforces.
   [[nodiscard]] AccessTablePtr table() const { return table_.get(); }
   /// The signed table, for other nodes.
-  [[nodiscard]] std::string_view document() const noexcept { return document_.reveal(); }
+  [[nodiscard]] std::string_view document() const noexcept { return copies_.front().document.reveal(); }
+  /// Distinguishes tables of the same version.
+  [[nodiscard]] const std::string& hash() const noexcept { return hash_; }
+  [[nodiscard]] bool has_diverged() const noexcept { return copies_.size() > 1; }
+  /// The documents of this node that a node with `document` needs.
+  [[nodiscard]] std::vector<std::string_view> missing_in(std::string_view document) const;
+  /// The table in a document; unauthenticated unless the CA has signed it.
+  [[nodiscard]] static Result<AccessTable> verify(std::string_view document, std::string_view ca_certificate);
+  [[nodiscard]] Result<AccessTable> verify(std::string_view document) const {
+    return verify(document, ca_certificate_);
+  }
 
-  /// Makes the next version. Errors of `edit` change nothing.
+  /// Makes the next version, which is on disk when this returns. After an error nothing has changed.
   [[nodiscard]] Result<void> change(const Edit& edit);
-  /// Distinguishes tables of the same version, which a coordinator that was restored from a backup can make.
-  [[nodiscard]] std::string hash() const;
-  /// Takes over a newer version; false when it is not newer. unauthenticated unless the CA has signed it. `also_equal`:
-  /// another table of the same version counts as newer.
-  [[nodiscard]] Result<bool> accept(std::string_view document, bool also_equal = false);
+  /// Takes over another node's table; false when it has nothing new. It is enforced even if it cannot be saved.
+  [[nodiscard]] Result<bool> accept(std::string_view document);
+  /// On the coordinator, while `has_diverged`: merges one of the diverged tables into a new version, which is enforced
+  /// even if it cannot be saved. Returns MergedTable::notes.
+  [[nodiscard]] Result<std::vector<std::string>> merge();
+
+  /// Why the table is only in memory; empty: it is on disk.
+  [[nodiscard]] const std::string& save_error() const noexcept { return save_error_; }
+  /// Tries again.
+  void save();
 
   /// A signed table, as `document`.
   [[nodiscard]] static Result<Secret> sign(const ClusterCa& ca, const AccessTable& table);
-  /// The table in a document that the CA has signed.
-  [[nodiscard]] static Result<AccessTable> verify(std::string_view document, std::string_view ca_certificate);
 
  private:
-  AccessStore(const StateDir& state, std::string ca_certificate, const ClusterCa* ca, const Clock& clock)
-      : state_(state), ca_certificate_(std::move(ca_certificate)), ca_(ca), clock_(clock) {}
-  [[nodiscard]] Result<void> save(AccessTable table, Secret document);
+  struct Copy {
+    Secret document;
+    AccessTable table;
+  };
+
+  AccessStore(const StateDir& state, std::string ca_certificate, const ClusterCa* ca, const Clock& clock,
+              std::string writer)
+      : state_(state),
+        ca_certificate_(std::move(ca_certificate)),
+        ca_(ca),
+        clock_(clock),
+        writer_(std::move(writer)) {}
+  [[nodiscard]] Result<void> load(const std::string& file);
+  [[nodiscard]] bool add(Copy copy);
+  [[nodiscard]] Result<Copy> signed_copy(const AccessTable& table) const;
+  [[nodiscard]] Result<void> write(const Copy& first);
+  void publish();
 
   const StateDir& state_;
   const std::string ca_certificate_;
   const ClusterCa* const ca_;
   const Clock& clock_;
+  const std::string writer_;
+  std::vector<Copy> copies_;     // none includes another; only the first one grants access
+  std::size_t other_files_ = 0;  // the highest number of a file that may exist
   Published<AccessTable> table_;
-  Secret document_;
+  std::string hash_, save_error_;
 };
 
 }  // namespace p2p

@@ -23,12 +23,13 @@ using test_state::TempFolder;
 struct AccessStoreTest : testing::Test {
   TempFolder coordinator_folder, worker_folder;
   ManualClock clock;
+  SystemRandom random;
   StateDir coordinator_state = std::move(*StateDir::open(coordinator_folder / "state"));
   StateDir worker_state = std::move(*StateDir::open(worker_folder / "state"));
   const ClusterCa ca = std::move(*ClusterCa::create(std::string(32, 'a'), clock.wall()));
 
   std::unique_ptr<AccessStore> open(const StateDir& state, const ClusterCa* signing) {
-    auto store = AccessStore::open(state, ca.certificate(), signing, clock);
+    auto store = AccessStore::open(state, ca.certificate(), signing, clock, random);
     EXPECT_TRUE(store) << store.error().message();
     return store ? *std::move(store) : nullptr;
   }
@@ -87,7 +88,7 @@ TEST_F(AccessStoreTest, only_what_the_ca_has_signed_is_accepted) {
 
 TEST_F(AccessStoreTest, a_missing_or_damaged_file_is_named) {
   ASSERT_TRUE(worker_state.write(access_file, "{}"));
-  const auto opened = AccessStore::open(worker_state, ca.certificate(), nullptr, clock);
+  const auto opened = AccessStore::open(worker_state, ca.certificate(), nullptr, clock, random);
   ASSERT_FALSE(opened);
   EXPECT_NE(opened.error().message().find("access.json: "), std::string::npos) << opened.error().message();
 }

@@ -1,18 +1,19 @@
 // AccessSync: keeps the access table equal on all nodes.
 //
-// The coordinator tells each node after a change; the node fetches the table and confirms. Who was out of reach
-// notices the newer version in the tags of others. A node that gossip does not reach, for example since the gossip keys
+// The coordinator tells each node after a change; the node fetches the table and confirms. A node that was out of reach
+// notices the newer version in the tags of others. A node that gossip does not reach, for example because the gossip keys
 // were changed while it was off, asks the coordinators by their configured addresses.
 //
-// A coordinator whose state was restored from a backup learns the newer table from the nodes in the same way.
+// A worker sends the coordinator every table that the coordinator's does not include, and the coordinator merges it.
 //
 // Threads:  the main loop.
-// Lifetime: the loop and everything that the hooks use outlive it.
+// Lifetime: the constructor's arguments and everything that the hooks use outlive it.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -24,48 +25,58 @@
 #include "base/result.hpp"
 #include "cluster/cluster_view.hpp"
 #include "cluster/peer_http_client.hpp"
+#include "node/access_store.hpp"
 
 namespace p2p {
 
 class AccessSync {
  public:
   static constexpr std::size_t max_requests = 16;  ///< at a time: PeerHttpClient allows no more
-  static constexpr std::chrono::seconds confirm_timeout{2}, fetch_timeout{10}, coordinator_poll{5};
+  static constexpr std::chrono::seconds confirm_timeout{2}, fetch_timeout{10}, poll_interval{5};
+  static constexpr std::chrono::hours merge_shown_for{24};  ///< among the `problems`
 
   struct Hooks {
-    std::string node_id;
-    std::function<std::uint64_t()> version;  ///< of this node's table
-    std::function<std::string()> hash;       ///< likewise
-    /// As AccessStore::accept.
-    std::function<Result<bool>(std::string_view document, bool also_equal)> accept;
-    std::function<ClusterViewPtr()>
-        view;  ///< with the machines of the inventory, which are named when they are off
+    bool is_coordinator = false;
+    /// A table from another node has changed the store.
+    std::function<void()> changed;
+    /// The coordinator has merged diverged tables; `report` says what that has changed.
+    std::function<void(const std::string& report)> merged;
+    /// With the machines of the inventory, which are named when they are off.
+    std::function<ClusterViewPtr()> view;
     std::function<void(PeerHttpRequest, PeerHttpClient::Done)> send;
-    /// Gets the table of a coordinator by its configured address, or passes on this node's if that is newer; null on
-    /// a coordinator.
-    std::function<void(PeerHttpClient::Done)> compare_with_coordinator;
+    /// Exchanges tables by addresses instead of gossip, and passes what it gets to `accept`: a worker with its configured
+    /// coordinators, the coordinator with the machines of its inventory.
+    std::function<void(Job done)> exchange_directly;
   };
   /// Which nodes have confirmed a version.
   struct Confirmations {
     std::size_t confirmed = 0;
-    std::vector<std::string> unreachable{};
-    bool is_outdated = false;  ///< a node has a newer table, which this one has now taken over
-    std::vector<std::string>
-        unseen{};  ///< those of `unreachable` that have been off since before the inventory
+    std::vector<std::string> unreachable{};  ///< all that have not confirmed
+    std::vector<std::string> unseen{};       ///< those of them that have been off since before the inventory
+    std::map<std::string, std::string>
+        unsaved{};  ///< those of them that enforce it but cannot save it, and why
   };
 
-  AccessSync(Executor& loop, Log& log, Hooks hooks);
+  AccessSync(Executor& loop, Log& log, AccessStore& store, Hooks hooks);
   AccessSync(const AccessSync&) = delete;
   AccessSync& operator=(const AccessSync&) = delete;
   ~AccessSync() { stop(); }
 
+  /// As AccessStore::accept; the coordinator also merges.
+  [[nodiscard]] Result<bool> accept(std::string_view document);
+  /// On the coordinator: merges the store's diverged tables, if it has any.
+  void merge();
+  /// On the coordinator: whether no machine of the inventory has answered since its start. It asks until one does.
+  void set_alone(bool is_alone) { is_alone_ = is_alone; }
+
   /// Tells all other nodes about this node's version. `done` runs when each has confirmed or failed.
   void push(std::move_only_function<void(Confirmations)> done);
-  /// Another node has this version, which is fetched if it is newer. `done` gets the version that this node then has.
-  void fetch(const std::string& node, std::uint64_t version,
-             std::move_only_function<void(Result<std::uint64_t>)> done);
+  /// Gets the table of another node; `done` gets its document after that was accepted.
+  void fetch(const std::string& node, PeerHttpClient::Done done);
   /// Called when gossip reports changes.
   void cluster_changed(const ClusterViewPtr& view);
+  /// What an administrator should know, for `status`.
+  [[nodiscard]] std::vector<std::string> problems() const;
   void start();
   void stop();
 
@@ -75,22 +86,27 @@ class AccessSync {
   void on_confirmation(const std::shared_ptr<Push>& push, const std::string& node,
                        const Result<std::string>& response);
   void finish_one(const std::shared_ptr<Push>& push);
-  void request_from_coordinator();
-  void try_again(std::chrono::seconds pause);
-  void fetch_newer(const std::string& node, std::uint64_t version, bool also_equal,
-                   std::move_only_function<void(Result<std::uint64_t>)> done);
+  void poll();
+  [[nodiscard]] const ClusterMember* choose_source(const ClusterView& view) const;
+  void send_missing(const std::string& coordinator, std::string_view its_document);
+  void try_again(const std::string& node, const Error& error);
 
   Executor& loop_;
   Log& log_;
+  AccessStore& store_;
   const Hooks hooks_;
-  bool is_fetching_ = false;
-  std::set<std::string> failed_sources_;  // nodes whose newer table could not be taken over
-  std::uint64_t fetches_ = 0;
+  bool is_fetching_ = false, is_polling_ = false, is_alone_ = false;
+  std::set<std::string> failed_sources_;  // nodes with which tables could not be exchanged
+  std::string compared_hash_;  // what the coordinator announced when this node last fetched its table
+  std::string merge_report_, merge_error_;
+  Instant merged_at_{};
+  std::uint64_t requests_ = 0;
   Executor::TimerId poll_timer_ = 0, retry_timer_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-/// The tag by which nodes announce the version of their table.
-inline constexpr std::string_view access_version_tag = "access_version";
+/// The tags by which nodes announce their table. Nodes of earlier releases have only the first.
+inline constexpr std::string_view access_version_tag = "access_version", access_hash_tag = "access_hash";
+inline constexpr std::size_t access_hash_tag_length = 8;  ///< all tags together are limited
 
 }  // namespace p2p

@@ -248,7 +248,11 @@ void Deployments::advance_rollouts() {
   std::vector<Deployment> changed;
   for (Deployment deployment : store_.table().deployments) {
     const auto look = [&](const std::string& node) { return progress_of(node, deployment.service); };
-    if (watches_[deployment.service].advance(deployment, look, now)) changed.push_back(std::move(deployment));
+    const bool is_revoked = deployment.is_rolling() && !deployment.rollout.is_rolling_back &&
+                            hooks_.revocations->is_revoked(deployment.credential);
+    if (is_revoked) stop_rollout(deployment, "the access of " + deployment.by + " has ended");
+    if (is_revoked || watches_[deployment.service].advance(deployment, look, now))
+      changed.push_back(std::move(deployment));
   }
   if (changed.empty()) return;
   const DeploymentTable before = store_.table();
@@ -310,7 +314,8 @@ void Deployments::ask_all(const std::string& also, Job done) {
 }
 
 Result<Value> Deployments::change(const std::string& service, const FleetNodes& nodes, bool is_dry_run,
-                                  const Plan& plan) {
+                                  const Caller& by, const Plan& plan) {
+  if (hooks_.revocations->is_revoked(by)) return fail(Errc::unauthenticated, "revoked");
   const Result<Deployment> planned = plan(store_.table().find(service));
   if (!planned) return fail(planned.error());
   if (is_dry_run) return deployment_page(*planned, nodes).set("dry_run", true);
@@ -319,6 +324,7 @@ Result<Value> Deployments::change(const std::string& service, const FleetNodes& 
     Deployment* const current = table.find(service);
     Result<Deployment> next = plan(current);  // another node of this machine may have changed the table
     if (!next) return fail(next.error());
+    next->credential = by.credential;
     if (current == nullptr) return table.add(*std::move(next));
     *current = *std::move(next);
     return {};
@@ -344,13 +350,12 @@ void Deployments::deploy(const Value& body, const Caller& by, Done done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
   Result<DeploymentRequest> read = DeploymentRequest::read(body);
   if (!read) return done(fail(read.error()));
-  auto begin = [this, request = *read, by = by.subject,
-                done = std::move(done)](const ServiceReport& own) mutable {
+  auto begin = [this, request = *read, by, done = std::move(done)](const ServiceReport& own) mutable {
     const FleetNodes nodes = fleet(&own);
     if (auto checked = request.is_canary ? check_canaries_survive(nodes) : Result<void>(); !checked)
       return done(fail(checked.error()));
-    const Author author{by, rfc3339(loop_.clock().wall())};
-    done(change(request.service, nodes, request.is_dry_run,
+    const Author author{by.subject, rfc3339(loop_.clock().wall())};
+    done(change(request.service, nodes, request.is_dry_run, by,
                 [&](const Deployment* current) { return plan_deployment(current, request, nodes, author); }));
   };
   ask_all(read->service, [this, service = read->service, begin = std::move(begin)]() mutable {
@@ -360,22 +365,22 @@ void Deployments::deploy(const Value& body, const Caller& by, Done done) {
 
 void Deployments::roll_back(const std::string& service, bool is_dry_run, const Caller& by, Done done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
-  ask_all({}, [this, service, is_dry_run, by = by.subject, done = std::move(done)]() mutable {
+  ask_all({}, [this, service, is_dry_run, by, done = std::move(done)]() mutable {
     const FleetNodes nodes = fleet();
-    done(change(service, nodes, is_dry_run, [&](const Deployment* current) -> Result<Deployment> {
+    done(change(service, nodes, is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
       if (current == nullptr) return fail(no_deployment(service));
-      return plan_rollback(*current, nodes, {by, rfc3339(loop_.clock().wall())});
+      return plan_rollback(*current, nodes, {by.subject, rfc3339(loop_.clock().wall())});
     }));
   });
 }
 
 void Deployments::remove(const std::string& service, const Caller& by, Done done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
-  ask_all({}, [this, service, by = by.subject, done = std::move(done)]() mutable {
+  ask_all({}, [this, service, by, done = std::move(done)]() mutable {
     const FleetNodes nodes = fleet();
-    done(change(service, nodes, false, [&](const Deployment* current) -> Result<Deployment> {
+    done(change(service, nodes, false, by, [&](const Deployment* current) -> Result<Deployment> {
       if (current == nullptr) return fail(no_deployment(service));
-      return plan_removal(*current, nodes, {by, rfc3339(loop_.clock().wall())});
+      return plan_removal(*current, nodes, {by.subject, rfc3339(loop_.clock().wall())});
     }));
   });
 }

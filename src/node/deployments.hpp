@@ -23,6 +23,7 @@
 #include "deploy/fleet.hpp"
 #include "deploy/rollout.hpp"
 #include "deploy/service_keeper.hpp"
+#include "model/revocations.hpp"
 #include "node/node_reports.hpp"
 #include "service_layer/deployment_view.hpp"
 
@@ -46,6 +47,7 @@ class Deployments final : public DeploymentView {
         record_end;  ///< in the audit log, by the node that runs the rollout
     /// In network mode: the error on a node that is not the coordinator. Null in local mode.
     std::function<Error()> only_coordinator;
+    const Revocations* revocations = nullptr;  ///< of the main loop
   };
 
   Deployments(Executor& loop, Log& log, DeploymentStore& store, ServiceKeeper& keeper, Hooks hooks);
@@ -76,7 +78,7 @@ class Deployments final : public DeploymentView {
   [[nodiscard]] Result<void> check_canaries_survive(const FleetNodes& nodes) const;
   /// Stores what `plan` makes, unless it is a dry run, and returns its page.
   [[nodiscard]] Result<Value> change(const std::string& service, const FleetNodes& nodes, bool is_dry_run,
-                                     const Plan& plan);
+                                     const Caller& by, const Plan& plan);
   /// As DeploymentStore::change, for what this node does by itself. A failure is logged once and kept in `stalled_`.
   [[nodiscard]] bool save(const DeploymentStore::Edit& edit);
   /// Reads the table's file if it has changed, and returns whether the table has. Requests begin with this: in local mode

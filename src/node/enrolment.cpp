@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/digest.hpp"
+#include "pki/serial_number.hpp"
 #include "service_layer/change_outcome.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/node_id.hpp"
@@ -63,6 +64,39 @@ Result<bool> must_revoke_owner(const Machine* owner, const Machine& joining, con
   return name_is_taken(*owner);
 }
 
+Value issuer_of(const Caller& by) { return by.credential ? by.credential->to_value() : Value(); }
+
+AccessTable::SpentToken use_of(const EnrolmentEntry& token) {
+  return {token.id, token.expires, token.uses_left};
+}
+
+AccessTable::SpentToken revocation_of(const EnrolmentEntry& token) {
+  return {.id = token.id, .until = token.expires, .is_revoked = true};
+}
+
+bool is_revocation_recorded(const EnrolmentEntry& token, const AccessTable& table) {
+  return std::ranges::find(table.spent_tokens, revocation_of(token)) != table.spent_tokens.end();
+}
+
+bool has_revoked_issuer(const EnrolmentEntry& token, const AccessTable& table) {
+  const std::optional<TokenOrigin> issuer = TokenOrigin::read(token.issuer);
+  return token.uses_left > 0 && issuer && table.is_revoked(*issuer);
+}
+
+/// A machine may repeat its request to join because the response was lost, but not after it was removed.
+void apply_table(EnrolmentRegister& tokens, const EnrolmentEntry& token, const AccessTable& table) {
+  if (is_revocation_recorded(token, table) || has_revoked_issuer(token, table)) {
+    tokens.remove(token.id);
+    return;
+  }
+  const bool has_removed_node = std::ranges::any_of(table.spent_tokens, [&](const auto& use) {
+    return use.id == token.id && use.uses_left == token.uses_left &&
+           use.epoch != table.node_epoch(use.node_id);
+  });
+  const std::optional<int> left = table.uses_left(token.id);
+  tokens.limit_uses(token.id, left.value_or(token.uses_left), has_removed_node || left != token.uses_left);
+}
+
 }  // namespace
 
 Result<Enrolment> Enrolment::open(ClusterCa ca, Parts parts) {
@@ -80,6 +114,13 @@ Result<void> Enrolment::save(EnrolmentRegister changed) {
   if (auto written = parts_.state.write(register_file, changed.serialise()); !written) return written;
   tokens_ = std::move(changed);
   return {};
+}
+
+EnrolmentRegister Enrolment::tokens_for(std::string_view id) const {
+  EnrolmentRegister tokens = tokens_;
+  if (const EnrolmentEntry* const token = tokens_.find(id))
+    apply_table(tokens, *token, *parts_.access_table());
+  return tokens;
 }
 
 Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t uses) const {
@@ -102,7 +143,7 @@ Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t us
   return terms;
 }
 
-Result<Value> Enrolment::issue_join_token(const Value& parameters) {
+Result<Value> Enrolment::issue_join_token(const Value& parameters, const Caller& by) {
   const auto uses = read_number(parameters, "uses", 1, max_uses);
   if (!uses) return fail(uses.error());
   const auto ttl = read_number(parameters, "ttl_seconds", default_ttl, max_ttl);
@@ -112,7 +153,7 @@ Result<Value> Enrolment::issue_join_token(const Value& parameters) {
   EnrolmentRegister changed = tokens_;
   Result<EnrolmentToken> token =
       changed.issue(EnrolmentToken::Purpose::join, static_cast<int>(*uses), std::chrono::seconds(*ttl),
-                    ca_.key_hash(), parts_.random, parts_.clock.wall(), {}, *terms);
+                    ca_.key_hash(), parts_.random, parts_.clock.wall(), {}, *terms, issuer_of(by));
   if (!token) return fail(std::move(token.error()));
   if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
   return with_terms({{"token", std::string(token->text().reveal())},
@@ -124,7 +165,10 @@ Result<Value> Enrolment::issue_join_token(const Value& parameters) {
 
 Value Enrolment::tokens() const {
   Value rows = Value::array();
-  for (const EnrolmentEntry& token : tokens_.list())
+  EnrolmentRegister current = tokens_;
+  const AccessTablePtr table = parts_.access_table();
+  for (const EnrolmentEntry& token : tokens_.list()) apply_table(current, token, *table);
+  for (const EnrolmentEntry& token : current.list())
     rows.push_back(with_terms({{"id", token.id},
                                {"purpose", purpose_name(token.purpose)},
                                {"uses_left", token.uses_left},
@@ -133,25 +177,51 @@ Value Enrolment::tokens() const {
   return rows;
 }
 
-Result<void> Enrolment::revoke_token(std::string_view id) {
-  EnrolmentRegister changed = tokens_;
-  if (!changed.remove(id)) return fail(Errc::not_found, "no join token " + std::string(id.substr(0, 64)));
-  return save(std::move(changed));
+void Enrolment::revoke_token(std::string_view id, Done done) {
+  const EnrolmentRegister current = tokens_for(id);
+  const EnrolmentEntry* const token = current.find(id);
+  if (token == nullptr) return done(fail(Errc::not_found, "no join token " + std::string(id.substr(0, 64))));
+  parts_.publish(revocation_of(*token),
+                 [this, id = token->id, done = std::move(done)](Result<Value> revoked) mutable {
+                   if (revoked) (void)save(tokens_for(id));  // only frees its place: the access table decides
+                   done(std::move(revoked));
+                 });
+}
+
+std::vector<std::string> Enrolment::revoke_dependent_tokens(AccessTable& table) const {
+  std::vector<std::string> ids;
+  for (const EnrolmentEntry& token : tokens_.list()) {
+    const bool has_lost_user = !token.user.empty() && table.find_user(token.user) == nullptr;
+    if (!has_lost_user && !has_revoked_issuer(token, table)) continue;
+    if (token.uses_left == 0 || table.uses_left(token.id) == 0) continue;
+    table.spent_tokens.push_back(revocation_of(token));
+    if (token.expires > parts_.clock.wall()) ids.push_back(token.id);
+  }
+  return ids;
+}
+
+std::vector<AccessTable::SpentToken> Enrolment::unrecorded_tokens() const {
+  std::vector<AccessTable::SpentToken> spent;
+  const AccessTablePtr table = parts_.access_table();
+  for (const EnrolmentEntry& token : tokens_.list())
+    if (token.uses_left == 0 && token.expires > parts_.clock.wall() && table->uses_left(token.id) != 0)
+      spent.push_back(use_of(token));
+  return spent;
 }
 
 Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node, const Value& request,
-                                               const Endpoint& from) const {
+                                               const Endpoint& from, std::uint64_t epoch) const {
   const Value& signing_request = request["certificate_request"];
   if (!signing_request.is_string())
     return fail(Errc::invalid_request, "certificate_request: expected a PKCS #10 request in PEM");
-  // A removal covers the certificates of its whole second.
+  // Nodes of earlier releases compare times, and for them a removal covers the certificates of its whole second.
   WallTime issued = parts_.clock.wall();
   const AccessTablePtr table = parts_.access_table();
-  for (const AccessTable::RemovedNode& removed : table->removed_nodes)
-    if (removed.node_id == node.node_id)
-      issued = std::max<WallTime>(issued, removed.at + std::chrono::seconds(1));
+  if (const AccessTable::RemovedNode* const removed = table->find_removed_node(node.node_id);
+      removed != nullptr && removed->at < issued + std::chrono::minutes(1))
+    issued = std::max<WallTime>(issued, removed->at + std::chrono::seconds(1));
   // Only the address: a name that the machine chooses, as its id, could be that of another one for browsers.
-  return ca_.issue(signing_request.as_string(), node, {from.unmapped().address_text()}, issued);
+  return ca_.issue(signing_request.as_string(), node, {from.unmapped().address_text()}, issued, epoch);
 }
 
 Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const Endpoint& from) const {
@@ -159,14 +229,15 @@ Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const E
   const std::string for_what =
       hex(as_text(sha256(node_id + '\n' + text_value(request["certificate_request"]))));
   // The token first: strangers learn nothing, and cost nothing.
-  EnrolmentRegister changed = tokens_;
-  if (auto used = changed.use(EnrolmentToken::Purpose::join, text_value(request["token_id"]),
-                              Secret(text_value(request["secret"])), parts_.clock.wall(), for_what);
+  const std::string token_id = text_value(request["token_id"]);
+  EnrolmentRegister changed = tokens_for(token_id);
+  if (auto used = changed.use(EnrolmentToken::Purpose::join, token_id, Secret(text_value(request["secret"])),
+                              parts_.clock.wall(), for_what);
       !used)
     return fail(std::move(used.error()));
   if (!is_node_id(node_id))
     return fail(Errc::invalid_params, "node_id: expected 1 to 63 characters of a-z, 0-9, '.', '_' and '-'");
-  const JoinTerms terms = changed.find(text_value(request["token_id"]))->terms;
+  const JoinTerms terms = changed.find(token_id)->terms;
   if (!terms.replaces.empty() && terms.replaces != node_id)
     return fail(
         Errc::conflict,
@@ -184,7 +255,7 @@ Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const E
   const Result<bool> must_revoke =
       must_revoke_owner(parts_.inventory->inventory().find(node_id), machine, terms);
   if (!must_revoke) return fail(must_revoke.error());
-  return Admission{std::move(changed), std::move(machine), *must_revoke};
+  return Admission{std::move(changed), token_id, std::move(machine), *must_revoke};
 }
 
 void Enrolment::join(const Value& request, const Endpoint& from, Done done) {
@@ -193,7 +264,7 @@ void Enrolment::join(const Value& request, const Endpoint& from, Done done) {
   if (!admission->must_revoke) return done(admit(*std::move(admission), request, from));
   const std::string name = admission->machine.name;
   // An invalid request must not cost the earlier machine its certificate.
-  if (auto trial = certificate_for({parts_.cluster_id, "worker", name}, request, from); !trial)
+  if (auto trial = certificate_for({parts_.cluster_id, "worker", name}, request, from, 0); !trial)
     return done(fail(std::move(trial.error())));
   parts_.revoke(name, [this, name, request, from,
                        done = std::move(done)](const Result<Value>& revoked) mutable {
@@ -209,14 +280,20 @@ void Enrolment::join(const Value& request, const Endpoint& from, Done done) {
 Result<Value> Enrolment::admit(Admission admission, const Value& request, const Endpoint& from) {
   const Result<ClusterKeys> keys = load_cluster_keys(parts_.state, parts_.random);
   if (!keys) return fail(keys.error());
+  AccessTable::SpentToken use = use_of(*admission.tokens.find(admission.token_id));
+  use.node_id = admission.machine.name;
+  use.epoch = parts_.access_table()->node_epoch(use.node_id);
   const Result<std::string> certificate =
-      certificate_for({parts_.cluster_id, "worker", admission.machine.name}, request, from);
+      certificate_for({parts_.cluster_id, "worker", use.node_id}, request, from, use.epoch);
   if (!certificate) return fail(certificate.error());
   // The name first: if the token cannot be saved, the same machine may try again with it.
   if (auto enrolled = parts_.inventory->enrol(std::move(admission.machine)); !enrolled)
     return fail(std::move(enrolled.error()));
   if (auto saved = save(std::move(admission.tokens)); !saved)
     return fail(partly_done(saved.error(), "this machine has not joined; the join token is still valid"));
+  if (auto spent = parts_.spend(std::move(use)); !spent)
+    return fail(
+        partly_done(spent.error(), "this machine has not joined, and one use of the join token is lost"));
   return Value{{"cluster_id", parts_.cluster_id},
                {"certificate", *certificate},
                {"ca_certificate", ca_.certificate()},
@@ -224,37 +301,40 @@ Result<Value> Enrolment::admit(Admission admission, const Value& request, const 
                {"access_table", parts_.access_document()}};
 }
 
-Result<Value> Enrolment::renew(const Caller& node, const Value& request, const Endpoint& from) {
+Result<Value> Enrolment::renew(const Caller& node, std::string_view serial, const Value& request,
+                               const Endpoint& from) {
+  // After a restore, the node may belong to an epoch that this coordinator has yet to learn of.
+  const std::uint64_t known = parts_.access_table()->node_epoch(node.subject);
+  const std::uint64_t epoch = known != 0 ? known : epoch_of_serial(serial).value_or(0);
   // A coordinator has the CA and renews its certificate itself, so this is a worker.
   const Result<std::string> certificate =
-      certificate_for({parts_.cluster_id, "worker", node.subject}, request, from);
+      certificate_for({parts_.cluster_id, "worker", node.subject}, request, from, epoch);
   if (!certificate) return fail(certificate.error());
   return Value{{"certificate", *certificate}};
 }
 
-Result<Secret> Enrolment::issue_claim(const std::string& user, std::chrono::seconds lifetime) {
+Result<Secret> Enrolment::issue_claim(const std::string& user, std::chrono::seconds lifetime,
+                                      const Caller& by) {
   EnrolmentRegister changed = tokens_;
-  const Result<EnrolmentToken> token = changed.issue(
-      EnrolmentToken::Purpose::claim, 1, lifetime, ca_.key_hash(), parts_.random, parts_.clock.wall(), user);
+  const Result<EnrolmentToken> token =
+      changed.issue(EnrolmentToken::Purpose::claim, 1, lifetime, ca_.key_hash(), parts_.random,
+                    parts_.clock.wall(), user, {}, issuer_of(by));
   if (!token) return fail(token.error());
   if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
   return token->text();
 }
 
-Result<void> Enrolment::use_claim(const std::string& id, const Secret& secret,
-                                  const std::function<Result<void>(const std::string& user)>& is_possible) {
-  EnrolmentRegister changed = tokens_;
+Result<AccessTable::SpentToken> Enrolment::use_claim(
+    const std::string& id, const Secret& secret,
+    const std::function<Result<void>(const std::string& user)>& is_possible) {
+  EnrolmentRegister changed = tokens_for(id);
   const Result<std::string> user =
       changed.use(EnrolmentToken::Purpose::claim, id, secret, parts_.clock.wall());
   if (!user) return fail(user.error());
-  if (auto possible = is_possible(*user); !possible) return possible;
-  return save(std::move(changed));
-}
-
-void Enrolment::drop_claims(const std::string& user) {
-  EnrolmentRegister changed = tokens_;
-  changed.remove_claims_of(user);
-  (void)save(std::move(changed));  // a claim of a removed user is refused anyway
+  if (auto possible = is_possible(*user); !possible) return fail(std::move(possible.error()));
+  AccessTable::SpentToken use = use_of(*changed.find(id));
+  if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
+  return use;
 }
 
 }  // namespace p2p

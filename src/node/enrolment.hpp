@@ -4,11 +4,15 @@
 // A name belongs to the machine that enrolled it. Another machine gets it only with a token that replaces it, or after it
 // was forgotten, and the earlier certificate is revoked first.
 //
+// Uses and revocations of tokens are also entered in the access table, which all nodes have, so that a restore of this
+// coordinator revives no token.
+//
 // Threads: the main loop. Writes small files, which takes milliseconds.
 #pragma once
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "auth/access_table.hpp"
 #include "base/clock.hpp"
@@ -33,36 +37,45 @@ class Enrolment final : public EnrolmentView {
     std::function<std::string_view()> access_document;  ///< the signed access table
     /// Whether a living member has this id.
     std::function<bool(const std::string& node_id)> is_member;
-    InventorySync* inventory = nullptr;  ///< this and the next two are needed for joining
+    InventorySync* inventory = nullptr;  ///< this and the following are needed for joining
     std::function<AccessTablePtr()> access_table = {};
     std::function<void(const std::string& node_id, Done done)> revoke = {};  ///< AccessControl::revoke_node
+    std::function<Result<void>(AccessTable::SpentToken)> spend = {};         ///< AccessControl::spend_token
+    std::function<void(AccessTable::SpentToken, Done done)> publish =
+        {};  ///< AccessControl::revoke_enrolment_token
   };
   /// unavailable when the register cannot be read.
   [[nodiscard]] static Result<Enrolment> open(ClusterCa ca, Parts parts);
 
-  [[nodiscard]] Result<Value> issue_join_token(const Value& parameters) override;
+  [[nodiscard]] Result<Value> issue_join_token(const Value& parameters, const Caller& by) override;
   [[nodiscard]] Value tokens() const override;
-  [[nodiscard]] Result<void> revoke_token(std::string_view id) override;
+  void revoke_token(std::string_view id, Done done) override;
   void join(const Value& request, const Endpoint& from, Done done) override;
   [[nodiscard]] Result<Value> exchange_inventory(const Caller& node, const Value& request) override {
     return parts_.inventory->exchange(node.subject, request);
   }
-  [[nodiscard]] Result<Value> renew(const Caller& node, const Value& request, const Endpoint& from) override;
+  [[nodiscard]] Result<Value> renew(const Caller& node, std::string_view serial, const Value& request,
+                                    const Endpoint& from) override;
 
   /// A claim token, with which `user` logs in; an empty name: the first administrator.
-  [[nodiscard]] Result<Secret> issue_claim(const std::string& user, std::chrono::seconds lifetime);
-  /// Spends a claim token, unless `is_possible` fails for its user.
-  [[nodiscard]] Result<void> use_claim(
+  [[nodiscard]] Result<Secret> issue_claim(const std::string& user, std::chrono::seconds lifetime,
+                                           const Caller& by);
+  /// Spends a claim token, unless `is_possible` fails for its user. The caller enters the result in the access table.
+  [[nodiscard]] Result<AccessTable::SpentToken> use_claim(
       const std::string& id, const Secret& secret,
       const std::function<Result<void>(const std::string& user)>& is_possible);
-  /// The claim tokens of a removed user.
-  void drop_claims(const std::string& user);
+  /// Revokes in `table` the unused tokens that were requested with a credential that it revokes, and the claim tokens of
+  /// users that it lacks. Returns their ids.
+  [[nodiscard]] std::vector<std::string> revoke_dependent_tokens(AccessTable& table) const;
+  /// The tokens that were used up under an earlier release, which the access table does not know of.
+  [[nodiscard]] std::vector<AccessTable::SpentToken> unrecorded_tokens() const;
   [[nodiscard]] const ClusterCa& ca() const noexcept { return ca_; }
 
  private:
   /// A request to join that may be granted.
   struct Admission {
     EnrolmentRegister tokens;  ///< after the use
+    std::string token_id;
     Machine machine;
     bool must_revoke = false;  ///< another machine has a valid certificate for the name
   };
@@ -71,11 +84,13 @@ class Enrolment final : public EnrolmentView {
       : ca_(std::move(ca)), tokens_(std::move(tokens)), parts_(std::move(parts)) {}
   /// Writes the changed register; it counts only then.
   [[nodiscard]] Result<void> save(EnrolmentRegister changed);
+  /// The register, with what the access table knows of this token.
+  [[nodiscard]] EnrolmentRegister tokens_for(std::string_view id) const;
   [[nodiscard]] Result<JoinTerms> read_terms(const Value& parameters, std::int64_t uses) const;
   [[nodiscard]] Result<Admission> check_join(const Value& request, const Endpoint& from) const;
   [[nodiscard]] Result<Value> admit(Admission admission, const Value& request, const Endpoint& from);
   [[nodiscard]] Result<std::string> certificate_for(const CertificateIdentity& node, const Value& request,
-                                                    const Endpoint& from) const;
+                                                    const Endpoint& from, std::uint64_t epoch) const;
 
   ClusterCa ca_;
   EnrolmentRegister tokens_;

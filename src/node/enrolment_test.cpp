@@ -23,26 +23,27 @@ class EnrolmentTest : public testing::Test {
   EnrolmentTest() { open(); }
 
   void open() {
-    Result<Enrolment> opened =
-        Enrolment::open(ClusterCa::load(ca_.certificate(), ca_.private_key().clone()).value(),
-                        {.state = state_,
-                         .clock = clock_,
-                         .random = random_,
-                         .cluster_id = test_pki::cluster_id,
-                         .access_document = [] { return std::string_view("the access table"); },
-                         .is_member = [this](const std::string& id) { return members_.contains(id); },
-                         .inventory = &inventory_,
-                         .access_table = [this] { return std::make_shared<const AccessTable>(table_); },
-                         .revoke =
-                             [this](const std::string& id, Enrolment::Done done) {
-                               EXPECT_TRUE(table_.remove_node(id, clock_.wall()));
-                               done(Value::object());
-                             }});
+    Result<Enrolment> opened = Enrolment::open(
+        ClusterCa::load(ca_.certificate(), ca_.private_key().clone()).value(),
+        {.state = state_,
+         .clock = clock_,
+         .random = random_,
+         .cluster_id = test_pki::cluster_id,
+         .access_document = [] { return std::string_view("the access table"); },
+         .is_member = [this](const std::string& id) { return members_.contains(id); },
+         .inventory = &inventory_,
+         .access_table = [this] { return std::make_shared<const AccessTable>(table_); },
+         .revoke =
+             [this](const std::string& id, Enrolment::Done done) {
+               EXPECT_TRUE(table_.remove_node(id, clock_.wall()));
+               done(Value::object());
+             },
+         .spend = [this](const AccessTable::SpentToken& use) { return table_.spend_token(use); }});
     ASSERT_TRUE(opened) << opened.error().message();
     enrolment_.emplace(*std::move(opened));
   }
   EnrolmentToken issue(const Value& parameters = Value::object()) {
-    const Result<Value> issued = enrolment_->issue_join_token(parameters);
+    const Result<Value> issued = enrolment_->issue_join_token(parameters, {});
     EXPECT_TRUE(issued) << problem(issued);
     return EnrolmentToken::parse((*issued)["token"].as_string()).value();
   }
@@ -123,8 +124,8 @@ TEST_F(EnrolmentTest, a_name_passes_to_another_machine_only_with_a_token_that_re
   ASSERT_TRUE(joined) << problem(joined);
   const WallTime issued =
       read_certificate((*joined)["certificate"].as_string())->valid_until - certificate_lifetime;
-  EXPECT_TRUE(table_.is_removed("web2", std::chrono::floor<std::chrono::seconds>(clock_.wall())));
-  EXPECT_FALSE(table_.is_removed("web2", issued)) << "although it is the same second";
+  EXPECT_TRUE(table_.is_removed("web2", std::chrono::floor<std::chrono::seconds>(clock_.wall()), 0));
+  EXPECT_GT(issued, table_.removed_nodes.front().at) << "nodes of earlier releases compare the times";
 }
 
 TEST_F(EnrolmentTest, the_name_of_a_forgotten_or_ephemeral_machine_is_free) {
@@ -140,10 +141,10 @@ TEST_F(EnrolmentTest, the_name_of_a_forgotten_or_ephemeral_machine_is_free) {
 
 TEST_F(EnrolmentTest, a_token_replaces_one_known_machine) {
   ASSERT_TRUE(join(issue()));
-  EXPECT_EQ(enrolment_->issue_join_token({{"replace", "wbe2"}}).error().code(), Errc::node_not_found);
+  EXPECT_EQ(enrolment_->issue_join_token({{"replace", "wbe2"}}, {}).error().code(), Errc::node_not_found);
   for (const Value& parameters :
        {Value{{"replace", "web2"}, {"uses", 2}}, Value{{"replace", 2}}, Value{{"ephemeral", 1}}})
-    EXPECT_EQ(enrolment_->issue_join_token(parameters).error().code(), Errc::invalid_params);
+    EXPECT_EQ(enrolment_->issue_join_token(parameters, {}).error().code(), Errc::invalid_params);
 }
 
 TEST_F(EnrolmentTest, without_a_valid_token_nobody_learns_which_nodes_there_are) {
@@ -156,14 +157,14 @@ TEST_F(EnrolmentTest, without_a_valid_token_nobody_learns_which_nodes_there_are)
 
 TEST_F(EnrolmentTest, a_token_that_cannot_be_saved_is_not_issued) {
   std::filesystem::create_directory(folder_ / "enrolment.json");
-  EXPECT_FALSE(enrolment_->issue_join_token(Value::object()));
+  EXPECT_FALSE(enrolment_->issue_join_token(Value::object(), {}));
   EXPECT_EQ(enrolment_->tokens().size(), 0U);
 }
 
 TEST_F(EnrolmentTest, uses_and_lifetime_have_limits) {
   for (const Value& parameters : {Value{{"uses", 0}}, Value{{"uses", 10'001}}, Value{{"uses", "many"}},
                                   Value{{"ttl_seconds", 0}}, Value{{"ttl_seconds", 31 * 24 * 3600}}})
-    EXPECT_EQ(enrolment_->issue_join_token(parameters).error().code(), Errc::invalid_params)
+    EXPECT_EQ(enrolment_->issue_join_token(parameters, {}).error().code(), Errc::invalid_params)
         << json::dump(parameters);
   const EnrolmentToken token = issue({{"uses", 2}, {"ttl_seconds", 60}});
   EXPECT_TRUE(join(token, "web2"));
@@ -175,7 +176,7 @@ TEST_F(EnrolmentTest, a_node_renews_the_certificate_of_itself_only) {
   Caller node;
   node.subject = "web2";
   const Result<Value> renewed = enrolment_->renew(
-      node, Value{{"node_id", "web3"}, {"certificate_request", test_pki::new_request()}}, from_);
+      node, {}, Value{{"node_id", "web3"}, {"certificate_request", test_pki::new_request()}}, from_);
   ASSERT_TRUE(renewed) << problem(renewed);
   EXPECT_EQ(read_certificate((*renewed)["certificate"].as_string())->identity.node_id, "web2");
 }

@@ -131,7 +131,7 @@ Result<CallerPtr> NodeState::identify_peer(const TlsPeer& peer, bool accepts_ret
   if (tls_ == nullptr) return fail(Errc::unauthenticated, "this node uses no certificates");
   const Result<CertificateIdentity> identity = tls_->identify(peer);
   if (!identity) return fail(identity.error());
-  if (is_removed_(identity->node_id, peer.valid_until - certificate_lifetime))
+  if (is_removed_(identity->node_id, peer))
     return fail(Errc::forbidden, identity->node_id + " was removed from the cluster",
                 Value{{"hint", "it returns with a new join token: p2p_admin token join"}});
   if (peer.is_early && !accepts_returning)

@@ -114,9 +114,9 @@ class NodeState final : public NodeView {
     tls_ = &tls;
     enrolment_ = enrolment;
   }
-  /// `is_removed`: whether a node with a certificate that was issued then has been removed from the cluster.
+  /// `is_removed`: whether the certificate of this node belongs to one that was removed from the cluster.
   void set_access(AccessView& access,
-                  std::function<bool(std::string_view node_id, WallTime issued)> is_removed) {
+                  std::function<bool(std::string_view node_id, const TlsPeer&)> is_removed) {
     access_ = &access;
     is_removed_ = std::move(is_removed);
   }
@@ -288,7 +288,7 @@ class NodeState final : public NodeView {
   AccessView* access_ = nullptr;
   DeploymentView* deployments_ = nullptr;
   PackagesView* packages_ = nullptr;
-  std::function<bool(std::string_view, WallTime)> is_removed_;
+  std::function<bool(std::string_view, const TlsPeer&)> is_removed_;
   NodeCommandRunner run_node_command_;
   CheckReachability check_reachability_;
   ReadPage read_page_;

@@ -8,6 +8,7 @@
 #include "node/node_state.hpp"
 #include "node/own_problems.hpp"
 #include "node/token_keys.hpp"
+#include "service_layer/access_view.hpp"
 #include "service_layer/deployment_view.hpp"
 
 namespace p2p {
@@ -167,8 +168,12 @@ Value NodeState::own_problems(const std::string& refused_config) const {
   add_catalogue_problems(services, own_catalogue_);
   std::vector<std::string> of_folder = services_.folder_problems();
   if (deployments_ != nullptr) std::ranges::move(deployments_->problems(), std::back_inserter(of_folder));
-  return OwnProblems{services, of_folder, audit_.writable() ? std::string() : audit_.problem(),
-                     refused_config, inventory_ == nullptr ? std::string() : inventory_->problem()}
+  return OwnProblems{services,
+                     of_folder,
+                     audit_.writable() ? std::string() : audit_.problem(),
+                     refused_config,
+                     inventory_ == nullptr ? std::string() : inventory_->problem(),
+                     access_ == nullptr ? std::vector<std::string>() : access_->problems()}
       .document();
 }
 

@@ -13,14 +13,15 @@ namespace p2p {
 struct OwnProblems {
   const Value& services;  ///< ServiceRegistry::describe()
   const std::vector<std::string>&
-      of_folder;            ///< what is wrong in the services folder and belongs to no service
-  std::string audit;        ///< why the audit log cannot be written; empty: it can
-  std::string config{};     ///< where the configuration that was refused is wrong; empty: none was
-  std::string inventory{};  ///< InventorySync::problem
+      of_folder;                      ///< what is wrong in the services folder and belongs to no service
+  std::string audit;                  ///< why the audit log cannot be written; empty: it can
+  std::string config{};               ///< where the configuration that was refused is wrong; empty: none was
+  std::string inventory{};            ///< InventorySync::problem
+  std::vector<std::string> access{};  ///< AccessSync::problems
 
   /// {"problems": [...], "programs": {SERVICE: {"version", "program"}}}. A problem is
   ///   {"kind": "service", "service", "status", "reason", "update", "problem", "step", "waits_long"}, as in GET /services
-  ///   {"kind": "folder" | "audit" | "config" | "inventory", "reason"}
+  ///   {"kind": "folder" | "audit" | "config" | "inventory" | "access", "reason"}
   [[nodiscard]] Value document() const;
 };
 

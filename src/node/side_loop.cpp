@@ -45,9 +45,11 @@ void SideLoop::replace_keys(KeyRing keys) {
       [this, keys = std::move(keys)]() mutable { (void)authenticator_->replace_keys(std::move(keys)); });
 }
 
-void SideLoop::use_access_table(const AccessTablePtr& table) {
-  loop().post(
-      [this, table] { (void)authenticator_->use(table); });  // the main loop has reported an invalid one
+void SideLoop::use_access_table(const AccessTablePtr& table, const RevocationRule& rule) {
+  loop().post([this, table, rule] {
+    (void)authenticator_->use(table);  // the main loop has reported an invalid one
+    runner_.end_revoked(rule);
+  });
 }
 
 }  // namespace p2p

@@ -58,8 +58,8 @@ class SideLoop {
   [[nodiscard]] Result<void> listen_beside(HttpServer& first) { return server_.listen_on_same_port(first); }
   /// Takes effect on the loop's next turn.
   void set_limits(const LoopLimits& limits);
-  /// As Authenticator::use. Takes effect on the loop's next turn.
-  void use_access_table(const AccessTablePtr& table);
+  /// As Authenticator::use and CallRunner::end_revoked. Takes effect on the loop's next turn.
+  void use_access_table(const AccessTablePtr& table, const RevocationRule& rule);
   void replace_keys(KeyRing keys);
   /// Starts the thread, which handles connections that were accepted before.
   void start();

@@ -27,6 +27,7 @@ void write_caller(const Caller& caller, const std::string& node, std::string& ou
     for (const Scope& scope : caller.scopes) scopes.push_back(scope.text);
     document.set("scopes", std::move(scopes));
   }
+  if (caller.credential) document.set("credential", caller.credential->to_value());
   json::write(document, out);
 }
 
@@ -84,6 +85,13 @@ Result<void> CallerDecoder::define(std::uint32_t number, std::string_view json) 
         !std::ranges::all_of(scopes->as_array(), [](const Value& item) { return item.is_string(); }))
       return fail(Errc::forbidden, "caller frame: scopes is not a list of 1 to 256 strings");
     for (const Value& scope : scopes->as_array()) caller->scopes.push_back({scope.as_string()});
+  }
+  if (const Value* credential = document->find("credential")) {
+    caller->credential = TokenOrigin::read(*credential);
+    if (!caller->credential) return fail(Errc::forbidden, "caller frame: credential is invalid");
+  } else if (max_role_ != Role::admin && !caller->jti.empty()) {
+    // A worker of an earlier release, whose table may be old. Only the token's id and its user can be checked.
+    caller->credential = TokenOrigin{caller->subject, caller->jti, WallTime::max()};
   }
   callers_[number] = std::move(caller);
   return {};

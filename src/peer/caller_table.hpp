@@ -4,7 +4,7 @@
 // CallerEncoder assigns the numbers, CallerDecoder resolves them. There are 256; when all are used, the
 // oldest is reassigned, and its new caller sent before the first use.
 //
-// Sent are subject, role, scopes, jti, authentication method, expiry, and the node at which the caller
+// Sent are subject, role, scopes, jti, authentication method, expiry, credential, and the node at which the caller
 // entered the cluster; never the token itself.
 //
 // No I/O. Threads: one.

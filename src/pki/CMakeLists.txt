@@ -1,6 +1,6 @@
 p2p_folder(pki
   HEADERS certificate.hpp certificate_identity.hpp certificate_request.hpp cluster_ca.hpp
-          enrolment_register.hpp enrolment_token.hpp public_certificate.hpp
+          enrolment_register.hpp enrolment_token.hpp public_certificate.hpp serial_number.hpp
   SOURCES certificate.cpp certificate_identity.cpp certificate_request.cpp cluster_ca.cpp
           enrolment_register.cpp enrolment_token.cpp public_certificate.cpp
           impl/alternative_names.cpp impl/openssl.cpp impl/pem.cpp impl/sign_certificate.cpp

@@ -86,7 +86,8 @@ Result<ClusterCa> ClusterCa::load(std::string certificate_pem, Secret private_ke
 }
 
 Result<std::string> ClusterCa::issue(std::string_view request_pem, const CertificateIdentity& identity,
-                                     const std::vector<std::string>& hosts, WallTime now) const {
+                                     const std::vector<std::string>& hosts, WallTime now,
+                                     std::uint64_t epoch) const {
   const pki::ErrorQueue errors;
   if (auto checked = CertificateIdentity::parse(identity.uri()); !checked)
     return fail(std::move(checked.error()));
@@ -108,7 +109,8 @@ Result<std::string> ClusterCa::issue(std::string_view request_pem, const Certifi
                                 .public_key = X509_REQ_get0_pubkey(request->get()),
                                 .lifetime = certificate_lifetime,
                                 .extensions = node_extensions,
-                                .alternative_names = names->get()},
+                                .alternative_names = names->get(),
+                                .epoch = epoch},
                                issuer->get(), key->get(), now);
 }
 

@@ -10,6 +10,7 @@
 // machine joins again.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,9 +31,11 @@ class ClusterCa {
 
   /// A certificate for the public key in `request_pem`, whose signature is verified. Nothing else comes from
   /// the request. `hosts` are the DNS names and IP addresses by which browsers and curl reach the node.
+  /// `epoch`: see serial_number.hpp.
   /// invalid_params when one of these is invalid; unavailable when the CA itself has expired.
   [[nodiscard]] Result<std::string> issue(std::string_view request_pem, const CertificateIdentity& identity,
-                                          const std::vector<std::string>& hosts, WallTime now) const;
+                                          const std::vector<std::string>& hosts, WallTime now,
+                                          std::uint64_t epoch = 0) const;
 
   /// A signature of `text`, which everyone with the CA's certificate can verify (verify_ca_signature).
   [[nodiscard]] Result<std::string> sign(std::string_view text) const;

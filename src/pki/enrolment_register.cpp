@@ -28,6 +28,7 @@ Value row_of(const EnrolmentEntry& token) {
   if (!token.last_use.empty()) row.set("last_use", token.last_use);
   if (token.terms.is_ephemeral) row.set("ephemeral", true);
   if (!token.terms.replaces.empty()) row.set("replace", token.terms.replaces);
+  if (!token.issuer.is_null()) row.set("issuer", token.issuer);
   return row;
 }
 
@@ -55,15 +56,16 @@ std::optional<EnrolmentEntry> token_of(const Value& row) {
   const Value &user = row["user"], &last_use = row["last_use"], &replaces = row["replace"];
   for (const Value* text : {&user, &last_use, &replaces})
     if (!text->is_null() && !text->is_string()) return std::nullopt;
-  return EnrolmentEntry{.id = row["id"].as_string(),
-                        .purpose = *purpose,
-                        .uses_left = static_cast<int>(row["uses_left"].as_int()),
-                        .expires = WallTime(std::chrono::seconds(row["expires"].as_int())),
-                        .secret_hash = row["secret_sha256"].as_string(),
-                        .user = user.is_string() ? user.as_string() : std::string(),
-                        .last_use = last_use.is_string() ? last_use.as_string() : std::string(),
-                        .terms = {row["ephemeral"] == Value(true),
-                                  replaces.is_string() ? replaces.as_string() : std::string()}};
+  return EnrolmentEntry{
+      .id = row["id"].as_string(),
+      .purpose = *purpose,
+      .uses_left = static_cast<int>(row["uses_left"].as_int()),
+      .expires = WallTime(std::chrono::seconds(row["expires"].as_int())),
+      .secret_hash = row["secret_sha256"].as_string(),
+      .user = user.is_string() ? user.as_string() : std::string(),
+      .last_use = last_use.is_string() ? last_use.as_string() : std::string(),
+      .terms = {row["ephemeral"] == Value(true), replaces.is_string() ? replaces.as_string() : std::string()},
+      .issuer = row["issuer"]};
 }
 
 std::unexpected<Error> damaged_register(std::string_view reason) {
@@ -118,7 +120,7 @@ std::string EnrolmentRegister::serialise() const {
 
 Result<EnrolmentToken> EnrolmentRegister::issue(Purpose purpose, int uses, std::chrono::seconds lifetime,
                                                 std::string ca_key_hash, Random& random, WallTime now,
-                                                std::string user, JoinTerms terms) {
+                                                std::string user, JoinTerms terms, Value issuer) {
   const std::string_view name = purpose_name(purpose);
   if (uses < 1 || uses > max_uses)
     return fail(Errc::invalid_params, fmt::format("{} token: {} uses; give 1 to {}", name, uses, max_uses));
@@ -138,7 +140,8 @@ Result<EnrolmentToken> EnrolmentRegister::issue(Purpose purpose, int uses, std::
                      .expires = std::chrono::floor<std::chrono::seconds>(now) + lifetime,
                      .secret_hash = hash_of(token.secret),
                      .user = std::move(user),
-                     .terms = std::move(terms)});
+                     .terms = std::move(terms),
+                     .issuer = std::move(issuer)});
   return token;
 }
 
@@ -158,10 +161,11 @@ Result<std::string> EnrolmentRegister::use(Purpose purpose, std::string_view id,
   return token->user;
 }
 
-void EnrolmentRegister::remove_claims_of(std::string_view user) {
-  std::erase_if(tokens_, [user](const EnrolmentEntry& token) {
-    return token.purpose == Purpose::claim && !user.empty() && token.user == user;
-  });
+void EnrolmentRegister::limit_uses(std::string_view id, int most, bool forgets_last_use) {
+  const auto token = std::ranges::find(tokens_, id, &EnrolmentEntry::id);
+  if (token == tokens_.end()) return;
+  token->uses_left = std::min(token->uses_left, most);
+  if (forgets_last_use) token->last_use.clear();
 }
 
 const EnrolmentEntry* EnrolmentRegister::find(std::string_view id) const {

@@ -20,6 +20,8 @@
 #include <string_view>
 #include <vector>
 
+#include <p2p/value.hpp>
+
 #include "base/clock.hpp"
 #include "base/random.hpp"
 #include "base/result.hpp"
@@ -43,6 +45,7 @@ struct EnrolmentEntry {
   std::string user{};       ///< who logs in with a claim token; empty: the first administrator
   std::string last_use{};   ///< what `use` was given
   JoinTerms terms{};
+  Value issuer{};  ///< the credential with which it was requested; null: none
 };
 
 class EnrolmentRegister {
@@ -59,7 +62,7 @@ class EnrolmentRegister {
   /// invalid_params when `uses` or `lifetime` is out of range, conflict when there are too many valid tokens.
   [[nodiscard]] Result<EnrolmentToken> issue(Purpose purpose, int uses, std::chrono::seconds lifetime,
                                              std::string ca_key_hash, Random& random, WallTime now,
-                                             std::string user = {}, JoinTerms terms = {});
+                                             std::string user = {}, JoinTerms terms = {}, Value issuer = {});
 
   /// Counts one use and returns the token's `user`, or says why not: unauthenticated. A wrong secret looks like an
   /// unknown id, also in the time it takes. `for_what` identifies the use: the same again is not counted, since the
@@ -71,7 +74,8 @@ class EnrolmentRegister {
   [[nodiscard]] const EnrolmentEntry* find(std::string_view id) const;
   /// False when there is no such token.
   bool remove(std::string_view id);
-  void remove_claims_of(std::string_view user);
+  /// Lowers the uses that a token has left. With `forgets_last_use`, that use cannot be repeated either.
+  void limit_uses(std::string_view id, int most, bool forgets_last_use);
 
   /// In the order of their issue; with those that are used up or have expired.
   [[nodiscard]] const std::vector<EnrolmentEntry>& list() const noexcept { return tokens_; }

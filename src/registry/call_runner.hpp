@@ -21,6 +21,7 @@
 
 #include "base/executor.hpp"
 #include "base/log.hpp"
+#include "model/revocations.hpp"
 #include "registry/call_audit.hpp"
 #include "registry/call_record.hpp"
 #include "registry/method_registry.hpp"
@@ -139,6 +140,9 @@ class CallRunner {
   void cancel_calls_of(const Generation& generation);
   /// The node is stopping: receivers get `draining` now, and the methods are asked to stop.
   void fail_all();
+  /// Ends the calls whose credential `rule` revokes, and all other work of this loop that runs on one.
+  void end_revoked(RevocationRule rule);
+  [[nodiscard]] Revocations& revocations() noexcept { return revocations_; }
 
  private:
   /// The trace that log lines written under `context` belong to.
@@ -186,6 +190,7 @@ class CallRunner {
   static void stop_waiting(detail::PendingCall& call) noexcept;
   void abandon(CallRecord& record, Stop why);
   void expire(CallRecord& record);
+  void fail_requests(Errc code, std::string_view why, const std::function<bool(const Caller&)>& is_affected);
   void fail_early(CallRecord& record, Errc code, std::string message);
   [[nodiscard]] AuditedCall make_audited_call(const CallRecord& record, const MethodEntry& method) const;
   void audit_service_call(CallRecord& record, std::string_view outcome);
@@ -210,6 +215,7 @@ class CallRunner {
   SlowStepHandler slow_step_handler_;
   RunningWork work_;
   TaskNames task_names_;
+  Revocations revocations_;
   std::vector<std::unique_ptr<CallRecord>> records_;  // all records ever made
   std::vector<CallRecord*> free_;
 };

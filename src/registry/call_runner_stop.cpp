@@ -144,13 +144,27 @@ void CallRunner::cancel_calls_of(const Generation& generation) {
 }
 
 void CallRunner::fail_all() {
+  fail_requests(Errc::draining, "the node is stopping", [](const Caller&) { return true; });
+}
+
+/// Not `unauthenticated`: a client would log in again and repeat a call that has run.
+void CallRunner::end_revoked(RevocationRule rule) {
+  revocations_.apply(std::move(rule));  // first, so that no broadcast begins its next calls
+  fail_requests(Errc::cancelled, "the caller's access was revoked",
+                [this](const Caller& caller) { return revocations_.is_revoked(caller); });
+}
+
+/// Ends calls that came from outside; those that services have made for them stop with them.
+void CallRunner::fail_requests(Errc code, std::string_view why,
+                               const std::function<bool(const Caller&)>& is_affected) {
   std::vector<std::pair<CallRecord*, std::uint64_t>> running;
   for (const auto& record : records_)
-    if ((record->method != nullptr || record->outstanding != nullptr) && record->receiver != nullptr)
+    if ((record->method != nullptr || record->outstanding != nullptr) && record->receiver != nullptr &&
+        is_affected(*record->caller))
       running.emplace_back(record.get(), record->serial);
   for (const auto& [record, serial] : running)  // completing one call may end others
     if (record->serial == serial && record->receiver != nullptr)
-      fail_early(*record, Errc::draining, path_of(*record) + " was cancelled: the node is stopping");
+      fail_early(*record, code, path_of(*record) + " was cancelled: " + std::string(why));
 }
 
 }  // namespace p2p

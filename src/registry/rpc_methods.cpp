@@ -25,6 +25,11 @@ std::string failed_node(const Error& error, const std::string& target_node) {
   return target_node.empty() ? std::string(unknown_node) : target_node;
 }
 
+/// The caller was authenticated earlier, or by a node that has not heard of the revocation.
+Error revoked_error(const Caller& caller) {
+  return {Errc::unauthenticated, "revoked: the token of " + caller.subject + " is no longer valid"};
+}
+
 }  // namespace
 
 void RpcCall::call_ended(Result<Value> result) {
@@ -140,6 +145,8 @@ Result<bool> RPCMethods::is_remote_call(const CallRequest& request, bool is_loca
 /// A caller whose role is too low is refused here, by `dispatch`, and not on the other node.
 void RPCMethods::send_remote(CallRequest request, RpcCall& call) {
   if (refuses(request.path)) return refuse(call, runner_.stats().unknown(), draining_error());
+  if (revocations().is_revoked(*request.caller))
+    return refuse(call, runner_.stats().unknown(), revoked_error(*request.caller));
   if (const MethodEntry* known = find_public(request.path);
       known != nullptr && !covers(request.caller->role, known->role))
     return dispatch(std::move(request), call);
@@ -185,6 +192,7 @@ void RPCMethods::dispatch(CallRequest request, RpcCall& call) {
 Result<void> RPCMethods::check_permission(const CallRequest& request, const MethodEntry& method,
                                           const RpcCall& call) {
   const Caller& caller = *request.caller;
+  if (revocations().is_revoked(caller)) return fail(revoked_error(caller));
   const bool role = covers(caller.role, method.role);
   if (!role || !caller.may_call(request.path, runner_.node_id())) {
     if (audit_ != nullptr) {

@@ -115,6 +115,8 @@ class RPCMethods {
     allows_maintenance_ = allows_maintenance;
   }
 
+  [[nodiscard]] Revocations& revocations() noexcept { return runner_.revocations(); }
+
   void call(CallRequest request, RpcCall& call);
   /// The caller disconnected or its deadline passed: `on_result` gets `why` now unless it was called already;
   /// the method is asked to stop.

@@ -50,17 +50,17 @@ void run_recorded(ApiContext& api, const Request& request, HttpExchange& exchang
   });
 }
 
-using Change = void (AccessView::*)(const Value& request, AccessView::Done done);
+using Change = std::function<void(AccessView&, const Value& request, AccessView::Done done)>;
 
 /// A change that is described by the body; `named_by` is the member with the object's name.
 void change(ApiContext& api, const Request& request, HttpExchange& exchange, const char* action,
-            const char* named_by, Change what) {
+            const char* named_by, const Change& what) {
   const Result<Value> body = body_of(api, request);
   if (!body) return respond_error(api, request, exchange, body.error());
   const Value& name = (*body)[named_by];
   run_recorded(api, request, exchange, action,
                name.is_string() ? name.as_string().substr(0, 64) : std::string(),
-               [&](AccessView& access, AccessView::Done done) { (access.*what)(*body, std::move(done)); });
+               [&](AccessView& access, AccessView::Done done) { what(access, *body, std::move(done)); });
 }
 
 void claim(ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -75,7 +75,10 @@ void list_users(ApiContext& api, const Request& request, HttpExchange& exchange)
 }
 
 void add_user(ApiContext& api, const Request& request, HttpExchange& exchange) {
-  change(api, request, exchange, "user.add", "name", &AccessView::add_user);
+  change(api, request, exchange, "user.add", "name",
+         [&](AccessView& access, const Value& body, AccessView::Done done) {
+           access.add_user(body, *request.caller, std::move(done));
+         });
 }
 
 void remove_user(ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -120,7 +123,9 @@ void notice_version(ApiContext& api, const Request& request, HttpExchange& excha
   const Value& version = (*body)["version"];
   if (version.kind() != Value::Kind::integer || version.as_int() < 0)
     return respond_error(api, request, exchange, Error(Errc::invalid_request, "version: expected a number"));
+  const Value& hash = (*body)["hash"];
   access->notice_version(request.caller->subject, static_cast<std::uint64_t>(version.as_int()),
+                         hash.is_string() ? hash.as_string() : std::string(),
                          [&api, &exchange, request_copy = copy_request(request)](const Result<Value>& done) {
                            done ? respond_json(api, **request_copy, exchange, *done)
                                 : respond_error(api, **request_copy, exchange, done.error());

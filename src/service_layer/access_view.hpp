@@ -11,6 +11,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <p2p/value.hpp>
 
@@ -31,7 +32,8 @@ class AccessView {
   [[nodiscard]] virtual Value users() const = 0;
   /// Exchanges a claim token for a login: adds the public key of the user's machine.
   virtual void claim(const Value& request, Done done) = 0;
-  virtual void add_user(const Value& request, Done done) = 0;
+  /// The claim token that this may issue ends when the token of `by` is revoked.
+  virtual void add_user(const Value& request, const Caller& by, Done done) = 0;
   /// The last administrator only if `also_last_admin`: then only the coordinator's own machine has access.
   virtual void remove_user(std::string_view name, bool also_last_admin, Done done) = 0;
   /// Ends tokens before they expire.
@@ -42,11 +44,16 @@ class AccessView {
 
   /// The signed access table, for another node.
   [[nodiscard]] virtual std::string_view document() const = 0;
-  /// The node `from` has this version of it. `done` gets the version that this node then has.
-  virtual void notice_version(const std::string& from, std::uint64_t version, Done done) = 0;
+  /// The node `from` has this version of it. `done` gets the version that this node then has. Earlier releases send no
+  /// `hash`.
+  virtual void notice_version(const std::string& from, std::uint64_t version, std::string_view hash,
+                              Done done) = 0;
 
-  /// Takes over a signed table that is newer than this node's. Returns the version that this node then has.
+  /// Takes over a signed table with changes that this node lacks. Returns the version that this node then has.
   [[nodiscard]] virtual Result<Value> accept_document(std::string_view document) = 0;
+
+  /// What an administrator should know about the table on this node.
+  [[nodiscard]] virtual std::vector<std::string> problems() const = 0;
 
   /// The error on a node that is not the coordinator: names where to send the request.
   [[nodiscard]] virtual Error only_coordinator() const = 0;

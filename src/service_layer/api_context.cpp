@@ -26,11 +26,12 @@ ApiContext::ApiContext(ApiSettings api_settings, RPCMethods& rpc_methods, CallRu
       log(node_log),
       clock(node_clock),
       exchanges(std::make_unique<RpcExchanges>(*this)),
-      log_followers(std::make_unique<LogFollowers>(log.ring(), runner.executor(), settings.self.node_id)),
+      log_followers(std::make_unique<LogFollowers>(log.ring(), runner.executor(), runner.revocations(),
+                                                   settings.self.node_id)),
       cluster_followers(std::make_unique<ClusterFollowers>(*this)),
       deployment_followers(std::make_unique<DeploymentFollowers>(*this)),
       event_followers(std::make_unique<EventFollowers>(
-          node.events(), runner.executor(),
+          node.events(), runner.executor(), runner.revocations(),
           EventFollowers::Sources{settings.self.node_id, [&view] { return view.node_loads(); },
                                   [&view] { return view.follow_traces(); }})),
       job_followers(std::make_unique<JobFollowers>(*this)),
@@ -159,6 +160,21 @@ Error not_recorded(const ApiContext& api, std::string_view done) {
       Value{{"sent", true}});
 }
 
+namespace {
+
+/// The result is not sent, since it may hold a secret that the audit log does not know of. But the nodes that have not
+/// confirmed the change must not get lost with it.
+Error change_not_recorded(const ApiContext& api, const Value& result) {
+  const Value& unconfirmed = result["unreachable"];
+  if (!unconfirmed.is_array() || unconfirmed.size() == 0) return not_recorded(api, "the change was made");
+  std::string names;
+  for (const Value& node : unconfirmed.as_array()) names += (names.empty() ? "" : ", ") + node.as_string();
+  return not_recorded(api, "the change was made here, and is not confirmed by " + names)
+      .with("unreachable", unconfirmed);
+}
+
+}  // namespace
+
 void respond_when_recorded(ApiContext& api, const std::shared_ptr<RequestCopy>& request,
                            HttpExchange& exchange, AuditEvent event, Result<Value> result) {
   if (!result)
@@ -169,7 +185,7 @@ void respond_when_recorded(ApiContext& api, const std::shared_ptr<RequestCopy>& 
   if (!result && event.caller == nullptr) return respond_error(api, **request, exchange, result.error());
   api.node.record(event, [&api, &exchange, request, result = std::move(result)](bool written) {
     if (!written && result)  // the error of a request that failed says what was done
-      return respond_error(api, **request, exchange, not_recorded(api, "the request was handled"));
+      return respond_error(api, **request, exchange, change_not_recorded(api, *result));
     result ? respond_json(api, **request, exchange, *result)
            : respond_error(api, **request, exchange, result.error());
   });

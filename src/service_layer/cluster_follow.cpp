@@ -34,14 +34,8 @@ void ClusterFollowers::follow(HttpExchange& exchange, ClusterLog::Query query, F
   followers_.push_back(std::make_unique<Follower>(*this, exchange, std::move(query), format));
   if (followers_.size() == 1) schedule_keepalives();
   Follower& follower = *followers_.back();
-  follower.end_when_token_expires(caller);
+  follower.end_with_token(caller, api_.runner.revocations());
   exchange.set_listener(&follower);  // may destroy the follower
-}
-
-void ClusterFollowers::end_revoked(const AccessTable& table) {
-  std::vector<Follower*> all;
-  for (const auto& follower : followers_) all.push_back(follower.get());
-  for (Follower* follower : all) follower->end_if_revoked(table);
 }
 
 void ClusterFollowers::remove(const Follower& follower) {

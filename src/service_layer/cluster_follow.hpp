@@ -26,8 +26,6 @@ class ClusterFollowers {
   /// `exchange` has begun its response; the stream ends it.
   void follow(HttpExchange& exchange, ClusterLog::Query query, FollowedStream::Format format,
               const Caller& caller);
-  /// Ends the streams whose token has been revoked.
-  void end_revoked(const AccessTable& table);
 
  private:
   class Follower;

@@ -80,18 +80,12 @@ void DeploymentFollowers::follow(HttpExchange& exchange, std::string service, Fo
                                  const Caller& caller) {
   followers_.push_back(std::make_unique<Follower>(*this, exchange, std::move(service), format));
   Follower& follower = *followers_.back();
-  follower.end_when_token_expires(caller);
+  follower.end_with_token(caller, api_.runner.revocations());
   api_.runner.executor().post([this, &follower] {
     if (std::ranges::any_of(followers_, [&](const auto& each) { return each.get() == &follower; }))
       follower.look();
   });
   exchange.set_listener(&follower);  // may destroy the follower
-}
-
-void DeploymentFollowers::end_revoked(const AccessTable& table) {
-  std::vector<Follower*> all;
-  for (const auto& follower : followers_) all.push_back(follower.get());
-  for (Follower* follower : all) follower->end_if_revoked(table);
 }
 
 void DeploymentFollowers::remove(const Follower& follower) {

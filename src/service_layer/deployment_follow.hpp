@@ -28,8 +28,6 @@ class DeploymentFollowers {
   /// `exchange` has begun its response; the stream ends it.
   void follow(HttpExchange& exchange, std::string service, FollowedStream::Format format,
               const Caller& caller);
-  /// Ends the streams whose token has been revoked.
-  void end_revoked(const AccessTable& table);
 
  private:
   class Follower;

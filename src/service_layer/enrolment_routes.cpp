@@ -65,24 +65,23 @@ void renew(ApiContext& api, const Request& request, HttpExchange& exchange) {
   run_enrolment(
       api, request, exchange, "certificate.renew", request.caller->subject,
       [](EnrolmentView& enrolment, const Request& renewing, const Value& body, EnrolmentView::Done done) {
-        done(enrolment.renew(*renewing.caller, body, *renewing.http.client));
+        const TlsPeer* const peer = renewing.http.tls;
+        done(enrolment.renew(*renewing.caller, peer == nullptr ? std::string_view() : peer->serial, body,
+                             *renewing.http.client));
       });
 }
 
 void issue_token(ApiContext& api, const Request& request, HttpExchange& exchange) {
   run_enrolment(api, request, exchange, "join_token.issue", {},
-                [](EnrolmentView& enrolment, const Request&, const Value& body, EnrolmentView::Done done) {
-                  done(enrolment.issue_join_token(body));
-                });
+                [](EnrolmentView& enrolment, const Request& issuing, const Value& body,
+                   EnrolmentView::Done done) { done(enrolment.issue_join_token(body, *issuing.caller)); });
 }
 
 void revoke_token(ApiContext& api, const Request& request, HttpExchange& exchange) {
   run_enrolment(
       api, request, exchange, "join_token.revoke", std::string(request.path_params[0].substr(0, 64)),
       [](EnrolmentView& enrolment, const Request& revoking, const Value&, EnrolmentView::Done done) {
-        if (auto revoked = enrolment.revoke_token(revoking.path_params[0]); !revoked)
-          return done(fail(std::move(revoked.error())));
-        done(Value{{"revoked", std::string(revoking.path_params[0])}});
+        enrolment.revoke_token(revoking.path_params[0], std::move(done));
       });
 }
 

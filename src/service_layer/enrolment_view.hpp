@@ -18,19 +18,20 @@ class EnrolmentView {
  public:
   using Done = std::move_only_function<void(Result<Value>)>;
 
-  /// Creates a join token. `parameters`: "uses", "ttl_seconds", "ephemeral", "replace".
-  [[nodiscard]] virtual Result<Value> issue_join_token(const Value& parameters) = 0;
+  /// Creates a join token. `parameters`: "uses", "ttl_seconds", "ephemeral", "replace". It ends when the token of `by` is
+  /// revoked.
+  [[nodiscard]] virtual Result<Value> issue_join_token(const Value& parameters, const Caller& by) = 0;
   /// The join tokens, without their secrets.
   [[nodiscard]] virtual Value tokens() const = 0;
-  /// not_found when there is no such token.
-  [[nodiscard]] virtual Result<void> revoke_token(std::string_view id) = 0;
+  /// not_found when there is no such token. `done` runs as for a change of AccessView.
+  virtual void revoke_token(std::string_view id, Done done) = 0;
   /// Exchanges a join token for a certificate and the keys of the cluster. `from`: the machine's address.
   /// May call `done` inside.
   virtual void join(const Value& request, const Endpoint& from, Done done) = 0;
   /// The changes of the inventory that a worker asks for.
   [[nodiscard]] virtual Result<Value> exchange_inventory(const Caller& node, const Value& request) = 0;
-  /// The next certificate of a node that has sent its current one.
-  [[nodiscard]] virtual Result<Value> renew(const Caller& node, const Value& request,
+  /// The next certificate of a node that has sent its current one, with this `serial` number.
+  [[nodiscard]] virtual Result<Value> renew(const Caller& node, std::string_view serial, const Value& request,
                                             const Endpoint& from) = 0;
 
  protected:

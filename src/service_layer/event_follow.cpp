@@ -74,9 +74,11 @@ class EventFollowers::Follower final : public FollowedStream {
   std::unique_ptr<ClusterLog> log_;  // only with the topic `logs`
 };
 
-EventFollowers::EventFollowers(LiveEvents& events, Executor& executor, Sources sources)
+EventFollowers::EventFollowers(LiveEvents& events, Executor& executor, Revocations& revocations,
+                               Sources sources)
     : events_(events),
       executor_(executor),
+      revocations_(revocations),
       samples_(executor, std::move(sources.loads), [this] { send_new_events(); }),
       calls_(executor, std::move(sources.node), std::move(sources.calls), [this] { send_new_events(); }),
       self_(std::make_shared<EventFollowers*>(this)) {}
@@ -97,7 +99,7 @@ void EventFollowers::follow(HttpExchange& exchange, EventQuery query, std::strin
                                          [this] { send_keepalives(); });
   }
   update_wanted();
-  follower.end_when_token_expires(caller);
+  follower.end_with_token(caller, revocations_);
   follower.begin(last_id);
   exchange.set_listener(&follower);  // may destroy the follower
 }
@@ -105,12 +107,6 @@ void EventFollowers::follow(HttpExchange& exchange, EventQuery query, std::strin
 bool EventFollowers::full_with_logs() const noexcept {
   return std::ranges::count_if(followers_, [](const auto& each) { return each->query().logs; }) >=
          static_cast<std::ptrdiff_t>(max_log_streams);
-}
-
-void EventFollowers::end_revoked(const AccessTable& table) {
-  std::vector<Follower*> all;
-  for (const auto& follower : followers_) all.push_back(follower.get());
-  for (Follower* follower : all) follower->end_if_revoked(table);
 }
 
 void EventFollowers::remove(const Follower& follower) {

@@ -28,7 +28,7 @@ class EventFollowers {
     std::function<TraceReader()> calls;
   };
   /// All must outlive this object, also what `sources` refer to.
-  EventFollowers(LiveEvents& events, Executor& executor, Sources sources);
+  EventFollowers(LiveEvents& events, Executor& executor, Revocations& revocations, Sources sources);
   EventFollowers(const EventFollowers&) = delete;
   EventFollowers& operator=(const EventFollowers&) = delete;
   /// All connections must be closed before.
@@ -48,9 +48,6 @@ class EventFollowers {
   void follow(HttpExchange& exchange, EventQuery query, std::string_view last_id, const Caller& caller,
               const OpenLog& open_log = {});
 
-  /// Ends the streams whose token has been revoked.
-  void end_revoked(const AccessTable& table);
-
  private:
   class Follower;
 
@@ -61,6 +58,7 @@ class EventFollowers {
 
   LiveEvents& events_;
   Executor& executor_;
+  Revocations& revocations_;
   LoadSamples samples_;
   CallEvents calls_;
   std::vector<std::unique_ptr<Follower>> followers_;

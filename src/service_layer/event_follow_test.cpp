@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "auth/access_table.hpp"
 #include "testing/manual_clock.hpp"
 #include "testing/manual_executor.hpp"
 
@@ -81,8 +82,10 @@ class EventFollow : public testing::Test {
   std::vector<NodeLoad> loads;
   int loads_read = 0;
   TraceRing traces;
+  Revocations revocations;
   EventFollowers followers{events,
                            executor,
+                           revocations,
                            {"web-1",
                             [this] {
                               ++loads_read;
@@ -205,6 +208,7 @@ TEST_F(EventFollow, ends_when_the_token_is_revoked) {
     caller.subject = subject;
     caller.jti = caller.subject + "-token";
     caller.expires = clock.wall() + 1h;
+    caller.credential = TokenOrigin{caller.subject, caller.jti, clock.wall()};
     followers.follow(client, parse_query("", clock.wall()).value(), "", caller);
   };
   follow_as(of_eve, "eve");
@@ -213,13 +217,14 @@ TEST_F(EventFollow, ends_when_the_token_is_revoked) {
   ASSERT_TRUE(table.revoke_subject("eve", clock.wall()));
   executor.advance(2s);
   follow_as(later, "eve");
-  followers.end_revoked(table);
+  const auto is_revoked = [&table](const TokenOrigin& token) { return table.is_revoked(token); };
+  revocations.apply({1, is_revoked});
   EXPECT_TRUE(of_eve.sent.ends_with("event: end\ndata: {\"end\":\"token_revoked\"}\n\n"));
   EXPECT_TRUE(of_eve.ended);
   EXPECT_FALSE(of_bob.ended);
   EXPECT_FALSE(later.ended) << "with a new token";
   ASSERT_TRUE(table.revoke_token("bob-token", clock.wall() + 1h));
-  followers.end_revoked(table);
+  revocations.apply({2, is_revoked});
   EXPECT_TRUE(of_bob.ended);
   later.abort->on_client_disconnected();
 }

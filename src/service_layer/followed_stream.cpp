@@ -4,23 +4,15 @@
 
 namespace p2p {
 
-void FollowedStream::end_when_token_expires(const Caller& caller) {
+void FollowedStream::end_with_token(const Caller& caller, Revocations& revocations) {
   const Clock& clock = executor_.clock();
-  subject_ = caller.subject;
-  token_id_ = caller.jti;
-  started_at_ = clock.wall();
+  revocation_ = revocations.watch(caller.credential, [this] { end("token_revoked"); });
   const auto lifetime = caller.expires - clock.wall();
   if (lifetime >= std::chrono::hours(24 * 365)) return;
   expiry_ = executor_.post_at(clock.now() + lifetime, [this] {
     expiry_ = 0;
     end("token_expired");
   });
-}
-
-/// A token that was accepted at the start is not older than a revocation before it. Revocations name whole seconds.
-void FollowedStream::end_if_revoked(const AccessTable& table) {
-  if (table.is_revoked(token_id_, subject_, std::chrono::floor<std::chrono::seconds>(started_at_)))
-    end("token_revoked");
 }
 
 void FollowedStream::send_pending() {

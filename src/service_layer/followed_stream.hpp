@@ -1,4 +1,4 @@
-// FollowedStream: a streamed response that lasts until the client disconnects, its token expires or the node
+// FollowedStream: a streamed response that lasts until the client disconnects, its token ends or the node
 // stops. The derived class supplies the content: LogFollowers streams log lines, EventFollowers events.
 //
 // It writes while the connection's buffer has room and continues when there is room again, so a slow client
@@ -10,9 +10,8 @@
 #include <string>
 #include <string_view>
 
-#include "auth/access_table.hpp"
 #include "base/executor.hpp"
-#include "model/caller.hpp"
+#include "model/revocations.hpp"
 #include "net/http_server.hpp"
 
 namespace p2p {
@@ -29,10 +28,8 @@ class FollowedStream : public HttpExchangeListener {
   FollowedStream(const FollowedStream&) = delete;
   FollowedStream& operator=(const FollowedStream&) = delete;
 
-  /// Ends the stream when the token of `caller` expires.
-  void end_when_token_expires(const Caller& caller);
-  /// Ends the stream, which destroys this object, if its token has been revoked since.
-  void end_if_revoked(const AccessTable& table);
+  /// Ends the stream when the token of `caller` expires or is revoked.
+  void end_with_token(const Caller& caller, Revocations& revocations);
   /// Sends pending data, as long as the connection's buffer has room.
   void send_pending();
   void send_keepalive() { exchange_.send(format_ == Format::event_stream ? ": ping\n\n" : "\n"); }
@@ -71,8 +68,7 @@ class FollowedStream : public HttpExchangeListener {
   const Format format_;
   bool blocked_ = false;
   Executor::TimerId expiry_ = 0;
-  std::string subject_, token_id_;  // of the token
-  WallTime started_at_{};
+  Revocations::Watch revocation_;
   std::string buffer_;
 };
 

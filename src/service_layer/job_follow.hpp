@@ -34,8 +34,6 @@ class JobFollowers {
   [[nodiscard]] bool full() const noexcept { return followers_.size() >= max_streams; }
   /// `exchange` has begun its response; the stream ends it.
   void follow(HttpExchange& exchange, Query query, FollowedStream::Format format, const Caller& caller);
-  /// Ends the streams whose token has been revoked.
-  void end_revoked(const AccessTable& table);
 
  private:
   class Follower;

@@ -55,9 +55,10 @@ class LogFollowers::Follower final : public FollowedStream {
   std::string object_;
 };
 
-LogFollowers::LogFollowers(LogRing& ring, Executor& executor, std::string node)
+LogFollowers::LogFollowers(LogRing& ring, Executor& executor, Revocations& revocations, std::string node)
     : ring_(ring),
       executor_(executor),
+      revocations_(revocations),
       node_(std::move(node)),
       self_(std::make_shared<LogFollowers*>(this)) {}
 
@@ -76,15 +77,9 @@ void LogFollowers::follow(HttpExchange& exchange, LogQuery query, Format format,
     keepalive_timer_ =
         executor_.post_at(executor_.clock().now() + keepalive_interval, [this] { send_keepalives(); });
   }
-  follower.end_when_token_expires(caller);
+  follower.end_with_token(caller, revocations_);
   follower.begin();
   exchange.set_listener(&follower);  // may destroy the follower
-}
-
-void LogFollowers::end_revoked(const AccessTable& table) {
-  std::vector<Follower*> all;
-  for (const auto& follower : followers_) all.push_back(follower.get());
-  for (Follower* follower : all) follower->end_if_revoked(table);
 }
 
 void LogFollowers::remove(const Follower& follower) {

@@ -30,7 +30,7 @@ class LogFollowers {
   using Format = FollowedStream::Format;
 
   /// All arguments must outlive this object. `node` is the node id in each line.
-  LogFollowers(LogRing& ring, Executor& executor, std::string node);
+  LogFollowers(LogRing& ring, Executor& executor, Revocations& revocations, std::string node);
   LogFollowers(const LogFollowers&) = delete;
   LogFollowers& operator=(const LogFollowers&) = delete;
   /// All connections must be closed before.
@@ -44,9 +44,6 @@ class LogFollowers {
   /// `exchange` has begun its response; the stream ends it.
   void follow(HttpExchange& exchange, LogQuery query, Format format, const Caller& caller);
 
-  /// Ends the streams whose token has been revoked.
-  void end_revoked(const AccessTable& table);
-
  private:
   class Follower;
 
@@ -57,6 +54,7 @@ class LogFollowers {
 
   LogRing& ring_;
   Executor& executor_;
+  Revocations& revocations_;
   std::string node_;
   std::vector<std::unique_ptr<Follower>> followers_;
   std::uint64_t missed_lines_ = 0;

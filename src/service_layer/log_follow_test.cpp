@@ -81,7 +81,8 @@ class LogFollow : public testing::Test {
   ManualClock clock;
   ManualExecutor executor{clock, 4};
   LogRing ring{100};
-  LogFollowers followers{ring, executor, "web-1"};
+  Revocations revocations;
+  LogFollowers followers{ring, executor, revocations, "web-1"};
 };
 
 TEST_F(LogFollow, sends_the_tail_and_continues_without_a_gap) {

@@ -6,12 +6,7 @@
 #include "auth/host_check.hpp"
 #include "model/error_table.hpp"
 #include "model/may_have_run.hpp"
-#include "service_layer/cluster_follow.hpp"
-#include "service_layer/deployment_follow.hpp"
-#include "service_layer/event_follow.hpp"
 #include "service_layer/gzip.hpp"
-#include "service_layer/job_follow.hpp"
-#include "service_layer/log_follow.hpp"
 #include "service_layer/problem.hpp"
 #include "service_layer/request_rate.hpp"
 #include "service_layer/token_issue.hpp"
@@ -91,14 +86,6 @@ std::string P2PServiceLayer::constant_headers() {
 void P2PServiceLayer::set_limits(const json::Limits& json, std::size_t body) {
   api_.settings.json = json;
   api_.settings.body_limit = body;
-}
-
-void P2PServiceLayer::end_revoked_streams(const AccessTable& table) {
-  api_.event_followers->end_revoked(table);
-  api_.log_followers->end_revoked(table);
-  api_.cluster_followers->end_revoked(table);
-  api_.deployment_followers->end_revoked(table);
-  api_.job_followers->end_revoked(table);
 }
 
 void P2PServiceLayer::on_request(const HttpRequest& http, HttpExchange& exchange) {

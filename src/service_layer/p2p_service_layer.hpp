@@ -25,8 +25,6 @@ class P2PServiceLayer final : public HttpHandler {
 
   /// For new requests.
   void set_limits(const json::Limits& json, std::size_t body);
-  /// Ends the streams whose token this table revokes.
-  void end_revoked_streams(const AccessTable& table);
 
   void on_request(const HttpRequest& request, HttpExchange& exchange) override;
   [[nodiscard]] std::size_t body_limit(const HttpRequest& head) override;

@@ -32,6 +32,8 @@ Result<Files> files_of_joined(const JoinedCluster& joined, Random& random) {
 Result<Files> files_of_own_cluster(const StateDir& state) {
   std::vector<std::string> names{"cluster.json", "cluster.key", "gossip.keys", "enrolment.json",
                                  std::string(access_file)};
+  for (std::size_t number = 1; number <= max_other_access_files; ++number)
+    names.push_back(other_access_file(number));
   for (const std::string_view folder : {"jwt", "tls", "nodes"}) {
     auto found = state.names_in(folder);
     if (!found) return fail(std::move(found.error()));

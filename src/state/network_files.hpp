@@ -3,6 +3,7 @@
 //   tls/ca.pem             the certificate of the cluster's CA; network mode is on when it exists
 //   tls/ca.key             its private key; only on the machine of the coordinator
 //   access.json            the access table, signed by the CA (node/access_store.hpp)
+//   access.other-N.json    access tables that have diverged from it, until they are merged
 //   tls/node-<id>.pem      the certificate of a node of this directory
 //   tls/node-<id>.key      its private key
 //
@@ -22,6 +23,12 @@ namespace p2p {
 
 inline constexpr std::string_view ca_certificate_file = "tls/ca.pem", ca_key_file = "tls/ca.key",
                                   access_file = "access.json";
+
+inline constexpr std::size_t max_other_access_files = 8;  ///< every restore can add one
+/// `number` counts from 1.
+[[nodiscard]] inline std::string other_access_file(std::size_t number) {
+  return "access.other-" + std::to_string(number) + ".json";
+}
 
 /// Bytes of one of these files. A certificate has about 1000; more would allow longer chains.
 inline constexpr std::size_t max_pem_bytes = 64 * 1024;

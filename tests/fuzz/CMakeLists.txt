@@ -28,6 +28,7 @@ function(p2p_fuzz name library)
     FAIL_REGULAR_EXPRESSION "Is the code instrumented for coverage")   # it would search blindly, and pass
 endfunction()
 
+p2p_fuzz(access_table p2p_auth)
 p2p_fuzz(broadcast_options p2p_bridge)
 p2p_fuzz(gossip_packet p2p_gossip)
 p2p_fuzz(gossip_stream p2p_gossip)

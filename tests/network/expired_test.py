@@ -45,6 +45,19 @@ class Expired(NetworkCase):
             until(lambda: "pong" in second.ran("call", "system.ping", "--target", "web3").stdout,
                   lambda: second.text() + third.text() + first.text(), 60)
 
+    def test_a_removal_holds_although_the_clock_has_gone_back_since_the_join(self):
+        with Machines("web1", "web2", "web3") as net:
+            first, second, third = self.old_cluster(net, 0)
+            yesterday = self.long_ago(1)
+            first.start("coordinator", env=yesterday)
+            self.assertEqual(first.ran("forget", "web3", "--remove", env=yesterday).returncode, 7, "web2 is off")
+            first.stop()
+            first.start("coordinator")
+            third.start("worker")
+            until(lambda: "was removed from the cluster" in third.text(), third.text, 30)
+            second.start("worker")
+            until(lambda: "pong" in second.ran("call", "system.ping", "--target", "web1").stdout, second.text, 60)
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -58,13 +58,20 @@ class FullDisk(NetworkCase):
         self.web.start(*self.join)
         self.hub.wait_nodes("hub", "web")
 
-    def test_a_joining_machine_keeps_its_token(self):
+    def test_a_worker_keeps_its_join_token_and_enforces_removals(self):
         with filled(self.web):
             self.refused(self.web, self.join, "the join token is still valid")
         self.web.start(*self.join)
         self.hub.wait_nodes("hub", "web")
+        self.hub.run("user", "add", "eve")
+        token = self.hub.run("token", "issue", "-q", "--subject", "eve").strip()
+        self.web.run("nodes", "--token", token)
         with filled(self.web):
-            self.assertIn("out of reach: web", self.hub.ran("keys", "rotate", "jwt").stdout)
+            removed = self.hub.ran("user", "rm", "eve")
+            self.assertEqual(removed.returncode, 7)
+            self.assertRegex(removed.stdout, "web enforces it but could not save it.*disk full")
+            self.assertIn("revoked", self.web.run("nodes", "--token", token, code=4))
+            self.assertIn("enforced from memory", self.hub.run("status"))
         until(lambda: "problem" not in self.hub.run("status"), self.web.text, 30)
 
 

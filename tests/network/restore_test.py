@@ -9,24 +9,62 @@ from machines import NetworkCase, cluster
 from wire import until
 
 
+def back_up(machine):
+    shutil.copytree(machine.state, machine.home / "backup", ignore=shutil.ignore_patterns("run"))
+
+
+def restore(machine):
+    machine.stop()
+    shutil.rmtree(machine.state)
+    shutil.copytree(machine.home / "backup", machine.state)
+    for path in (machine.state, *machine.state.rglob("*")):
+        shutil.chown(path, machine.user, machine.user)
+    machine.start("coordinator")
+
+
 class Restoring(NetworkCase):
+    def test_ended_access_stays_ended_whether_the_workers_run_or_start_later(self):
+        with cluster("web1", "web2", spare=("laptop", "other")) as net:
+            first, second, laptop, other = (net[name] for name in ("web1", "web2", "laptop", "other"))
+            laptop.run(*first.run("user", "add", "eve", "--role", "admin").split()[1:])
+            log_in = first.run("user", "add", "ann").split()[1:]
+            revoked = first.run("token", "join", "--uses", "40", "-q").strip()
+            back_up(first)
+            other.run(*log_in)
+            other.run("logout")
+            first.run("token", "revoke", revoked)
+            first.run("user", "rm", "eve", "--yes")
+
+            restore(first)
+            self.assertEqual(first.run("user", "ls", "-o", "name"), "ann\n", "from the first request on")
+            self.assertIn("already used", other.ran(*log_in).stderr)
+            self.assertIn("join token: unknown", other.ran("worker", "--coord", first.at, "--join-token", revoked).stderr)
+            laptop.run("nodes", code=4)
+
+            second.stop()
+            restore(first)
+            self.assertIn("no other machine has answered", first.run("status"))
+            for number in range(6):  # its version passes that of the worker
+                first.ran("user", "add", f"new{number}")
+            second.start("worker")
+            until(lambda: "the user eve stays removed" in first.run("status"), lambda: first.run("status") + first.text(), 60)
+            self.assertNotIn("no other machine has answered", first.run("status"))
+            for machine in (first, second):
+                until(lambda m=machine: "new5" in m.run("user", "ls", "-o", "name"), machine.text, 30)
+                self.assertNotIn("eve", machine.run("user", "ls", "-o", "name"))
+            laptop.run("nodes", code=4)
+
     def test_what_has_happened_since_the_backup_comes_back_from_the_workers(self):
         with cluster("web1", "web2", "web3") as net:
             first, second, third = (net[name] for name in ("web1", "web2", "web3"))
             first.stop()
-            backup = first.home / "backup"
-            shutil.copytree(first.state, backup, ignore=shutil.ignore_patterns("run"))
+            back_up(first)
             first.start("coordinator")
             first.wait_nodes("web1", "web2", "web3")
             first.run("user", "add", "eve")
             first.run("forget", "web3", "--remove")  # changes the keys of gossip
             first.run("keys", "rotate", "jwt")
-            first.stop()
-            shutil.rmtree(first.state)
-            backup.rename(first.state)
-            for path in (first.state, *first.state.rglob("*")):
-                shutil.chown(path, first.user, first.user)
-            first.start("coordinator")
+            restore(first)
             until(lambda: "eve" in first.run("user", "ls", "-o", "name"), first.text, 60)
             second.stop()
             third.stop()

@@ -108,8 +108,12 @@ Result<int> revoke_token(const Invocation& args, CliContext& cli) {
   if (const Value& id = (*request)["id"]; id.is_string() && is_join_token_id(id.as_string())) {
     const Result<Value> revoked = client.remove("/admin/join-tokens/" + id.as_string());
     if (revoked && is_machine_readable(cli.output)) print_document(cli.terminal, cli.output, *revoked);
-    if (revoked && !is_machine_readable(cli.output))
-      cli.terminal.note("nobody can use it any more; who has joined or logged in with it stays\n");
+    // Only the coordinator takes such tokens, so a machine that is off does not make this a partial success.
+    if (revoked && !is_machine_readable(cli.output)) {
+      const std::string text = "nobody can use it any more, but machines and users that have used it stay" +
+                               confirmation_text(*revoked) + '\n';
+      (*revoked)["unreachable"].size() > 0 ? cli.terminal.err(text) : cli.terminal.note(text);
+    }
     if (revoked) return 0;
     if (revoked.error().code() != Errc::not_found) return fail(revoked.error());
   }

@@ -43,6 +43,21 @@ std::string expiry(const Value& claims, WallTime now) {
                           : "expired " + text_of_duration(-left) + " ago";
 }
 
+/// Between machines a node issues tokens only in the caller's own name, whatever `node_id` says. That name is read from
+/// the token, since nodes of earlier releases do not report it.
+Result<void> check_subject(const std::string& wanted, const Value& response) {
+  const std::string token = response["access_token"].is_string() ? response["access_token"].as_string() : "";
+  const Result<TokenParts> parts = split_token(token);
+  const Result<RawClaims> claims = parts ? read_token_claims(parts->claims) : fail(parts.error());
+  if (!claims) return fail(claims.error());
+  if (claims->sub == wanted) return {};
+  return fail(
+      Errc::forbidden,
+      fmt::format("--subject {}: the node issues tokens for you only under the name {}", wanted, claims->sub),
+      Value{{"hint", fmt::format("leave out --subject, or give {0} a key: p2p_admin user add {0} --api-key",
+                                 wanted)}});
+}
+
 /// The token from the given file or stdin, otherwise the one that a call would use.
 Result<Secret> selected_token(const Invocation& args, const ClientEnvironment& environment) {
   if (args.has("FILE"))
@@ -73,6 +88,9 @@ Result<int> issue_token(const Invocation& args, CliContext& cli) {
   if (!session) return fail(session.error());
   const Result<Value> response = (*session)->client().issue_token(request);
   if (!response) return fail(response.error());
+  if (auto named = args.has("subject") ? check_subject(args.text("subject"), *response) : Result<void>();
+      !named)
+    return fail(named.error());
   if (is_machine_readable(cli.output)) {
     print_document(cli.terminal, cli.output, *response);
     return 0;

@@ -168,6 +168,9 @@ const TlsPeer* StreamSocket::Tls::peer() {
   const X509* const certificate = SSL_get0_peer_certificate(session_.get());
   if (certificate == nullptr) return &*peer_;
   peer_->uri = uri_of(certificate);
+  const ASN1_INTEGER* const serial = X509_get0_serialNumber(certificate);
+  peer_->serial.assign(reinterpret_cast<const char*>(ASN1_STRING_get0_data(serial)),
+                       static_cast<std::size_t>(ASN1_STRING_length(serial)));
   peer_->is_early = X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0;
   peer_->is_expired = peer_->is_early || X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0;
   std::tm parts{};

@@ -135,7 +135,8 @@ struct P2PAdminSystem::Parts {
   std::unique_ptr<AccessStore> access_store;                  // the next three as `tls`
   std::optional<AccessSync> access_sync;
   std::optional<AccessControl> access_control;
-  std::size_t known_removals = 0;                    // of the access table: links of further ones are closed
+  AccessTablePtr applied_table;  // null until the first one is applied
+  std::uint64_t applied_tables = 0;
   std::set<std::string, std::less<>> other_secrets;  // nodes that were reported, by their tag `inst`
   bool is_removal_logged = false, knows_coordinator = false;
   std::optional<Authenticator> authenticator;
@@ -230,16 +231,18 @@ struct P2PAdminSystem::Parts {
   [[nodiscard]] std::optional<ClusterMember> unlisted_machine(const std::string& id) const;
   void forget_machine(std::string id, NodeCommands::Forgotten done);
   [[nodiscard]] Result<void> open_access_table();
+  [[nodiscard]] std::vector<ServerAddress> machine_addresses() const;
+  [[nodiscard]] bool survey_access_tables();
   void make_access(const Config& config);
   void start_access();
-  [[nodiscard]] Result<bool> accept_access_table(std::string_view document, bool also_equal);
   void apply_access_table();
-  void close_links_of_removed(const AccessTable& table);
+  void close_links_of_removed(const AccessTable& before, const AccessTable& table);
+  [[nodiscard]] bool is_removed(std::string_view node_id, const TlsPeer& certificate) const;
   [[nodiscard]] ServerAddress secured_address_of(const ClusterMember& member) const;
-  void compare_access_tables(std::vector<std::string> coordinators, PeerHttpClient::Done done);
-  void compare_access_tables_with(const Endpoint& coordinator, std::vector<std::string> others,
-                                  PeerHttpClient::Done done);
-  void send_newer_access_table(const ServerAddress& coordinator, std::string_view its_document);
+  void exchange_with_machines(Job done);
+  void exchange_with_coordinators(std::vector<std::string> coordinators, Job done);
+  void exchange_with_coordinator(const Endpoint& coordinator, std::vector<std::string> others, Job done);
+  void take_coordinators_table(const ServerAddress& coordinator, std::string_view its_document);
   [[nodiscard]] Result<void> use_signing_key(Secret seed);
   [[nodiscard]] std::chrono::seconds token_lifetime(const Config& config) const;
   void renew_certificate();

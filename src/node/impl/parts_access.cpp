@@ -1,12 +1,13 @@
 // The access table in network mode: where it comes from, and which parts of the node use it.
 #include <algorithm>
-#include <span>
 
 #include "base/json.hpp"
 #include "base/pool_job.hpp"
 #include "net/host_port.hpp"
 #include "net/http_fetch.hpp"
+#include "node/access_survey.hpp"
 #include "node/impl/parts.hpp"
+#include "pki/serial_number.hpp"
 #include "state/network_files.hpp"
 
 namespace p2p {
@@ -32,31 +33,68 @@ Result<void> write_first_access_table(const StateDir& state, const ClusterCa& ca
 Result<void> P2PAdminSystem::Parts::open_access_table() {
   Result<CaFiles> files = read_ca(*state);
   if (!files) return fail(std::move(files.error()));
-  auto opened =
-      AccessStore::open(*state, std::move(files->certificate), enrolment ? &enrolment->ca() : nullptr, clock);
+  auto opened = AccessStore::open(*state, std::move(files->certificate),
+                                  enrolment ? &enrolment->ca() : nullptr, clock, random);
   if (!opened) return fail(std::move(opened.error()));
   access_store = *std::move(opened);
   return authenticator->use(access_store->table());
 }
 
+std::vector<ServerAddress> P2PAdminSystem::Parts::machine_addresses() const {
+  std::vector<ServerAddress> addresses;
+  const ClusterView machines = inventory->inventory().complete({}, clock.now(), clock.wall());
+  for (const ClusterMember& machine : machines.members())
+    if (machine.id != settled_id.id) addresses.push_back(tls->address_of(machine.endpoint, machine.id));
+  return addresses;
+}
+
+/// The coordinator may have been restored from a backup, and cannot tell. So it collects the tables of the other machines
+/// on a loop of its own, while connections wait in the listener's queue. False when there are some and none has answered.
+bool P2PAdminSystem::Parts::survey_access_tables() {
+  std::vector<ServerAddress> machines = machine_addresses();
+  if (machines.empty()) return true;
+  Loop own_loop(clock, nullptr);
+  bool has_answer = false;
+  const auto take = [&](std::string_view document) {
+    const Result<bool> accepted = access_store->accept(document);
+    if (!accepted)
+      return log.warn("Access", "a machine's table was not taken over: {}", accepted.error().message());
+    has_answer = true;
+    if (*accepted) log.warn("Access", "took over changes of the access table that this coordinator had lost");
+  };
+  AccessSurvey{std::move(machines), take, [&own_loop] { own_loop.stop(); }}.start(own_loop);
+  own_loop.run();
+  if (!has_answer)
+    log.warn("Access", "no other machine has answered; the access table is merged when one does");
+  return has_answer;
+}
+
 void P2PAdminSystem::Parts::make_access(const Config& config) {
   if (!tls) return;
   AccessSync::Hooks hooks;
-  hooks.node_id = node->facts().node_id;
-  hooks.version = [this] { return access_store->table()->version; };
-  hooks.hash = [this] { return access_store->hash(); };
-  hooks.accept = [this](std::string_view document, bool also_equal) {
-    return accept_access_table(document, also_equal);
+  hooks.is_coordinator = enrolment.has_value();
+  hooks.changed = [this] {
+    apply_access_table();
+    loop.post([this] { access_control->resume(); });
+  };
+  hooks.merged = [this](const std::string& report) {
+    AuditEvent event;
+    event.action = "access.merge";
+    event.outcome = "ok";
+    event.params = Value{{"report", report}};
+    audit->record(event, [](bool) {});
   };
   hooks.view = [this] { return fleet(); };
   hooks.send = [this](PeerHttpRequest request, PeerHttpClient::Done done) {
     cluster->peer_client().send(std::move(request), std::move(done));
   };
-  if (!enrolment)
-    hooks.compare_with_coordinator = [this, coordinators = config.coordinators](PeerHttpClient::Done done) {
-      compare_access_tables(coordinators, std::move(done));
-    };
-  access_sync.emplace(loop, log, std::move(hooks));
+  hooks.exchange_directly = [this, coordinators = config.coordinators](Job done) {
+    enrolment ? exchange_with_machines(std::move(done))
+              : exchange_with_coordinators(coordinators, std::move(done));
+  };
+  access_sync.emplace(loop, log, *access_store, std::move(hooks));
+  if (enrolment) access_sync->set_alone(!survey_access_tables());
+  access_sync->merge();
   access_control.emplace(AccessControl::Parts{
       .store = *access_store,
       .sync = *access_sync,
@@ -67,16 +105,15 @@ void P2PAdminSystem::Parts::make_access(const Config& config) {
       .token_lifetime = token_lifetime(config),
       .view = [this] { return cluster->view(); },
       .apply = [this] { apply_access_table(); },
-      .accept = [this](std::string_view document) { return accept_access_table(document, false); },
       .signing_key = [this] { return authenticator->keys().public_key(); },
       .use_signing_key = [this](Secret seed) { return use_signing_key(std::move(seed)); },
       .forget_node = [this](const std::string& id) { cluster->forget(id, [](const Result<void>&) {}); },
       .drop_machine =
           [this](const std::string& id) { return inventory->drop(id, Machine::State::removed); }});
-  node->set_access(*access_control, [this](std::string_view id, WallTime issued) {
-    return access_store->table()->is_removed(id, issued);
-  });
+  node->set_access(*access_control,
+                   [this](std::string_view id, const TlsPeer& peer) { return is_removed(id, peer); });
   apply_access_table();
+  access_control->replace_retired_signing_key();
 }
 
 void P2PAdminSystem::Parts::start_access() {
@@ -86,37 +123,31 @@ void P2PAdminSystem::Parts::start_access() {
   loop.post_at(clock.now() + until_others_are_known, [this] { access_control->resume(); });
 }
 
-Result<bool> P2PAdminSystem::Parts::accept_access_table(std::string_view document, bool also_equal) {
-  Result<bool> accepted = access_store->accept(document, also_equal);
-  if (!accepted || !*accepted) return accepted;
-  apply_access_table();
-  loop.post([this] { access_control->resume(); });  // this coordinator may have been restored from a backup
-  return accepted;
-}
-
 /// All parts of the node use the current table from now on.
 void P2PAdminSystem::Parts::apply_access_table() {
   const AccessTablePtr table = access_store->table();
   if (auto used = authenticator->use(table); !used)
     log.error("Access", "the new access table cannot be used: {}", used.error().message());
-  for (const auto& side : sides) side->use_access_table(table);
-  layer->end_revoked_streams(*table);
-  jobs->cancel_revoked([&table](const Caller& by, WallTime started) {
-    return table->is_revoked(by.jti, by.subject, started);
-  });
-  cluster->use_access_table(*table);
+  const RevocationRule rule{++applied_tables,
+                            [table](const TokenOrigin& token) { return table->is_revoked(token); }};
+  for (const auto& side : sides) side->use_access_table(table, rule);
+  runner->end_revoked(rule);
+  cluster->use_access_table(*table, access_store->hash());
   if (RedisCache* const redis = results->redis()) redis->use_gossip_keys(table->gossip_keys);
-  close_links_of_removed(*table);
+  if (const AccessTablePtr before = std::exchange(applied_table, table))
+    close_links_of_removed(*before, *table);
 }
 
-void P2PAdminSystem::Parts::close_links_of_removed(const AccessTable& table) {
+void P2PAdminSystem::Parts::close_links_of_removed(const AccessTable& before, const AccessTable& table) {
   const ClusterViewPtr view = cluster->view();
-  const std::size_t known = std::exchange(known_removals, table.removed_nodes.size());
-  const std::span added = std::span(table.removed_nodes).subspan(std::min(known, table.removed_nodes.size()));
   links->update_health([&](std::string_view id, std::string_view inst) {
-    const bool is_removed = std::ranges::find(added, id, &AccessTable::RemovedNode::node_id) != added.end();
-    return is_removed ? PeerHealth::gone : peer_health(*view, id, inst);
+    return table.node_epoch(id) != before.node_epoch(id) ? PeerHealth::gone : peer_health(*view, id, inst);
   });
+}
+
+bool P2PAdminSystem::Parts::is_removed(std::string_view node_id, const TlsPeer& certificate) const {
+  return access_store->table()->is_removed(node_id, certificate.valid_until - certificate_lifetime,
+                                           epoch_of_serial(certificate.serial));
 }
 
 /// How to reach a member, which must not have been removed.
@@ -127,17 +158,26 @@ ServerAddress P2PAdminSystem::Parts::secured_address_of(const ClusterMember& mem
   address.check_server = [this, id = member.id,
                           check = std::move(address.check_server)](const TlsPeer& peer) {
     if (auto is_right = check(peer); !is_right) return is_right;
-    if (!access_store->table()->is_removed(id, peer.valid_until - certificate_lifetime))
-      return Result<void>();
+    if (!is_removed(id, peer)) return Result<void>();
     return Result<void>(fail(Errc::forbidden, id + " was removed from the cluster"));
   };
   return address;
 }
 
-/// Requests the table of the first configured coordinator that responds, since gossip shows none.
-void P2PAdminSystem::Parts::compare_access_tables(std::vector<std::string> coordinators,
-                                                  PeerHttpClient::Done done) {
-  if (coordinators.empty()) return done(fail(Errc::node_unreachable, "no coordinator is configured"));
+void P2PAdminSystem::Parts::exchange_with_machines(Job done) {
+  std::vector<ServerAddress> machines = machine_addresses();
+  if (machines.empty()) access_sync->set_alone(false);  // they were forgotten meanwhile
+  const auto take = [this](std::string_view document) {
+    if (const Result<bool> accepted = access_sync->accept(document); !accepted)
+      log.warn("Access", "a machine's table was not taken over: {}", accepted.error().message());
+  };
+  AccessSurvey{std::move(machines), take, [done = std::make_shared<Job>(std::move(done))] { (*done)(); }}
+      .start(loop);
+}
+
+/// With the first configured coordinator that responds, since gossip shows none.
+void P2PAdminSystem::Parts::exchange_with_coordinators(std::vector<std::string> coordinators, Job done) {
+  if (coordinators.empty()) return done();
   const auto find_endpoint = [first = coordinators.front(), v6 = listen.v6]() -> Result<Endpoint> {
     const Result<HostPort> host = split_host_port(first, default_port);
     const Result<std::vector<Endpoint>> all = host ? resolve_all(*host) : fail(host.error());
@@ -149,45 +189,48 @@ void P2PAdminSystem::Parts::compare_access_tables(std::vector<std::string> coord
   run_on_pool(loop, alive, find_endpoint,
               [this, others = std::move(coordinators),
                done = std::move(done)](const Result<Endpoint>& found) mutable {
-                if (found) return compare_access_tables_with(*found, std::move(others), std::move(done));
-                if (others.empty()) return done(fail(found.error()));
-                compare_access_tables(std::move(others), std::move(done));
+                if (found) return exchange_with_coordinator(*found, std::move(others), std::move(done));
+                log.debug("Access", "coordinator: {}", found.error().message());
+                exchange_with_coordinators(std::move(others), std::move(done));
               });
 }
 
-void P2PAdminSystem::Parts::compare_access_tables_with(const Endpoint& coordinator,
-                                                       std::vector<std::string> others,
-                                                       PeerHttpClient::Done done) {
+void P2PAdminSystem::Parts::exchange_with_coordinator(const Endpoint& coordinator,
+                                                      std::vector<std::string> others, Job done) {
   const ServerAddress address = tls->address_of(coordinator, {}, "coordinator");
   http_fetch(loop, address, {.target = "/peer/access", .body_limit = AccessTable::max_bytes},
              [this, address, others = std::move(others),
-              done = std::move(done)](Result<HttpFetchResponse> response) mutable {
+              done = std::move(done)](const Result<HttpFetchResponse>& response) mutable {
                if (response && response->status == 200) {
-                 send_newer_access_table(address, response->body);
-                 return done(std::move(response->body));
+                 take_coordinators_table(address, response->body);
+                 return done();
                }
                if (response && response->status == 403 && !std::exchange(is_removal_logged, true))
                  log.error("Access",
                            "this node was removed from the cluster; to return it needs a new join token: "
                            "worker --join-token");
-               if (!others.empty()) return compare_access_tables(std::move(others), std::move(done));
-               done(response ? fail(Errc::unavailable, "HTTP status " + std::to_string(response->status))
-                             : Result<std::string>(fail(response.error())));
+               log.debug(
+                   "Access", "coordinator: {}",
+                   response ? "HTTP status " + std::to_string(response->status) : response.error().message());
+               exchange_with_coordinators(std::move(others), std::move(done));
              });
 }
 
 /// A coordinator that was restored from a backup may have older gossip keys, and then hears of nobody.
-void P2PAdminSystem::Parts::send_newer_access_table(const ServerAddress& coordinator,
+void P2PAdminSystem::Parts::take_coordinators_table(const ServerAddress& coordinator,
                                                     std::string_view its_document) {
-  const Result<AccessTable> its_table = AccessStore::verify(its_document, tls->ca_certificate());
-  if (!its_table || its_table->version >= access_store->table()->version) return;
-  http_fetch(loop, coordinator,
-             {.target = "/peer/access", .json = json::dump(Value{{"document", access_store->document()}})},
-             [this](const Result<HttpFetchResponse>& response) {
-               if (response && response->status == 200)
-                 log.info("Access",
-                          "the coordinator has an older access table, and took over that of this node");
-             });
+  if (const Result<bool> accepted = access_sync->accept(its_document); !accepted)
+    log.warn("Access", "the coordinator's access table could not be taken over: {}",
+             accepted.error().message());
+  else if (*accepted)
+    log.info("Access", "took over the coordinator's access table, with new keys");
+  for (const std::string_view document : access_store->missing_in(its_document))
+    http_fetch(loop, coordinator,
+               {.target = "/peer/access", .json = json::dump(Value{{"document", document}})},
+               [this](const Result<HttpFetchResponse>& response) {
+                 if (response && response->status == 200)
+                   log.info("Access", "the coordinator lacked changes of the access table, and has got them");
+               });
 }
 
 /// The new key is known to all nodes; this one signs with it, also after a restart.

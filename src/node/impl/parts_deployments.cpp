@@ -125,6 +125,7 @@ void P2PAdminSystem::Parts::make_deployments(const Config& config) {
   };
   hooks.record_end = [this](const Deployment& ended) { audit->rollout_ended(ended); };
   if (access_control) hooks.only_coordinator = [this] { return access_control->only_coordinator(); };
+  hooks.revocations = &runner->revocations();
   deployments.emplace(loop, log, *deployment_store, *keeper, std::move(hooks));
   node->set_deployments(*deployments);
 }

@@ -124,7 +124,12 @@ Result<void> P2PAdminSystem::Parts::make_network(const Config& config, const Clu
          .inventory = &*inventory,
          .access_table = [this] { return access_store->table(); },
          .revoke = [this](const std::string& id,
-                          AccessView::Done done) { access_control->revoke_node(id, std::move(done)); }});
+                          AccessView::Done done) { access_control->revoke_node(id, std::move(done)); },
+         .spend = [this](const AccessTable::SpentToken& use) { return access_control->spend_token(use); },
+         .publish =
+             [this](const AccessTable::SpentToken& revocation, AccessView::Done done) {
+               access_control->revoke_enrolment_token(revocation, std::move(done));
+             }});
     if (!opened) return fail(std::move(opened.error()));
     enrolment.emplace(*std::move(opened));
   }
@@ -149,8 +154,8 @@ Role P2PAdminSystem::Parts::role_limit(const StreamSocket& connection) const {
 /// What an administrator types next. It contains secrets.
 std::string P2PAdminSystem::Parts::introduction() {
   if (!enrolment || !access_store->table()->users.empty()) return {};  // shown until someone has logged in
-  const Result<Value> token = enrolment->issue_join_token(Value::object());
-  const Result<Secret> claim = enrolment->issue_claim({}, first_login_lifetime);
+  const Result<Value> token = enrolment->issue_join_token(Value::object(), {});
+  const Result<Secret> claim = enrolment->issue_claim({}, first_login_lifetime, {});
   const std::string address = cluster->advertised().text();
   if (!token || !claim) return "p2p_admin token join   creates a token with which another machine joins\n";
   return fmt::format(

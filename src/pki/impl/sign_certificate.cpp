@@ -1,16 +1,22 @@
 #include "pki/impl/sign_certificate.hpp"
 
+#include <vector>
+
+#include <openssl/rand.h>
+
 #include "pki/impl/pem.hpp"
+#include "pki/serial_number.hpp"
 
 namespace p2p::pki {
 namespace {
 
-constexpr int serial_bits = 128;  // random, so that the CA keeps no list
-
-bool set_serial(X509* certificate) {
-  const Owned<BIGNUM> number(BN_new());
-  return number && BN_rand(number.get(), serial_bits, BN_RAND_TOP_ANY, BN_RAND_BOTTOM_ANY) == 1 &&
-         BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr;
+bool set_serial(X509* certificate, std::uint64_t epoch) {
+  const std::string prefix = serial_prefix(epoch);
+  std::vector<unsigned char> bytes(prefix.begin(), prefix.end());
+  bytes.resize(prefix.size() + serial_random_bytes);
+  return RAND_bytes(&bytes[prefix.size()], serial_random_bytes) == 1 &&
+         ASN1_STRING_set(X509_get_serialNumber(certificate), bytes.data(), static_cast<int>(bytes.size())) ==
+             1;
 }
 
 bool set_dates(X509* certificate, WallTime now, std::chrono::seconds lifetime) {
@@ -45,7 +51,7 @@ Result<std::string> sign_certificate(const CertificateContent& content, X509* is
                                      WallTime now) {
   const Owned<X509> certificate(X509_new());
   X509* const made = certificate.get();
-  if (made == nullptr || X509_set_version(made, X509_VERSION_3) != 1 || !set_serial(made) ||
+  if (made == nullptr || X509_set_version(made, X509_VERSION_3) != 1 || !set_serial(made, content.epoch) ||
       !set_dates(made, now, content.lifetime) || !set_names(made, content.common_name, issuer) ||
       X509_set_pubkey(made, content.public_key) != 1 || !add_extensions(made, content, issuer) ||
       X509_sign(made, issuer_key, EVP_sha256()) <= 0) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <span>
 #include <string>
 
@@ -26,6 +27,7 @@ struct CertificateContent {
   std::chrono::seconds lifetime{};
   std::span<const Extension> extensions;
   GENERAL_NAMES* alternative_names = nullptr;  ///< may be null
+  std::uint64_t epoch = 0;                     ///< for the serial number
 };
 
 /// The certificate as PEM text. `issuer` is the certificate of the CA, null for a CA's own; `issuer_key` is

@@ -1,0 +1,234 @@
+#include "auth/access_merge.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace p2p {
+namespace {
+
+template <class Item>
+bool has_item(const std::vector<Item>& items, const Item& item) {
+  return std::ranges::find(items, item) != items.end();
+}
+
+template <class Item>
+void add_missing(std::vector<Item>& items, const std::vector<Item>& others) {
+  for (const Item& item : others)
+    if (!has_item(items, item)) items.push_back(item);
+}
+
+/// The same person, and not another user of this name.
+const User* find_same_user(const AccessTable& table, const User& user) {
+  const User* const found = table.find_user(user.name);
+  return found != nullptr && found->created == user.created ? found : nullptr;
+}
+
+/// Earlier releases keep no lasting record of a removal. What one of them has granted, and a later table of such a
+/// release lacks, was removed.
+bool was_dropped_by_earlier_release(std::uint64_t added, const AccessTable& table, const AccessTable& other) {
+  return added == 0 &&
+         other.version_of(AccessTable::earlier_release) > table.version_of(AccessTable::earlier_release);
+}
+
+bool has_recorded_removal(const AccessTable& table, const User& user) {
+  if (table.has_removed(user)) return true;
+  const AccessTable::RevokedSubject* const revoked = table.find_revoked_subject(user.name);
+  return user.added == 0 && revoked != nullptr && revoked->was_removed && revoked->epoch.is_from_time() &&
+         user.created <= revoked->issued_until && find_same_user(table, user) == nullptr;
+}
+
+/// A removal also ends a user of the same name who was added without knowledge of it.
+bool is_ended_by(const AccessTable& other, const User& user, const AccessTable& table) {
+  if (find_same_user(other, user) != nullptr) return false;
+  return has_recorded_removal(other, user) || was_dropped_by_earlier_release(user.added, table, other) ||
+         std::ranges::any_of(other.removed_users, [&](const AccessTable::RemovedUser& removed) {
+           return removed.name == user.name && !has_item(table.removed_users, removed);
+         });
+}
+
+/// Takes out the users and API keys that `other` has ended, and returns whose tokens must end with them.
+std::vector<std::string> drop_ended_grants(AccessTable& table, const AccessTable& other) {
+  std::vector<std::string> subjects;
+  std::vector<AccessTable::RemovedUser> removed;
+  for (User& user : table.users) {
+    const User* const same = find_same_user(other, user);
+    const auto is_key_ended = [&](const ApiKey& key) {
+      const bool is_there =
+          same != nullptr && std::ranges::find(same->api_keys, key.id, &ApiKey::id) != same->api_keys.end();
+      return has_item(other.removed_api_keys, key.id) ||
+             (!is_there && was_dropped_by_earlier_release(key.added, table, other));
+    };
+    const bool is_ended = is_ended_by(other, user, table);
+    if (is_ended) removed.push_back({user.name, user.created});
+    if (is_ended || std::erase_if(user.api_keys, is_key_ended) > 0) subjects.push_back(user.name);
+  }
+  std::erase_if(table.users, [&](const User& user) { return has_item(removed, {user.name, user.created}); });
+  add_missing(table.removed_users, other.removed_users);
+  for (const AccessTable::RemovedUser& user : removed)
+    if (!table.has_removed({.name = user.name, .created = user.created})) table.removed_users.push_back(user);
+  add_missing(table.removed_api_keys, other.removed_api_keys);
+  return subjects;
+}
+
+/// Adds the entries of `others`; `combine` handles those whose `key` is in both lists.
+template <class Item, class Combine>
+void merge_by(std::vector<Item>& items, const std::vector<Item>& others, std::string Item::* key,
+              Combine combine) {
+  for (const Item& other : others) {
+    const auto same = std::ranges::find(items, other.*key, key);
+    if (same == items.end())
+      items.push_back(other);
+    else
+      combine(*same, other);
+  }
+}
+
+void add_revocations(AccessTable& table, const AccessTable& other) {
+  merge_by(table.revoked_tokens, other.revoked_tokens, &AccessTable::RevokedToken::id,
+           [](auto& token, const auto& same) { token.until = std::max(token.until, same.until); });
+  merge_by(table.revoked_subjects, other.revoked_subjects, &AccessTable::RevokedSubject::subject,
+           [](auto& subject, const auto& same) {
+             subject.issued_until = std::max(subject.issued_until, same.issued_until);
+             subject.until = std::max(subject.until, same.until);
+             subject.was_removed = subject.was_removed || same.was_removed;
+             subject.epoch.merge(same.epoch);
+           });
+  merge_by(table.removed_nodes, other.removed_nodes, &AccessTable::RemovedNode::node_id,
+           [](auto& node, const auto& same) {
+             node.at = std::max(node.at, same.at);
+             node.epoch.merge(same.epoch);
+           });
+  add_missing(table.spent_tokens, other.spent_tokens);
+}
+
+/// Adds the keys of the same user in another table, up to the limit.
+void add_keys(MergedTable& merged, User& user, const User& same) {
+  user.role = std::min(user.role, same.role);
+  for (const std::string& key : same.keys)
+    if (merged.table.find_user_of_key(key) == nullptr) user.keys.push_back(key);
+  merge_by(user.api_keys, same.api_keys, &ApiKey::id, [](const ApiKey&, const ApiKey&) {});
+  if (user.keys.size() <= AccessTable::max_keys && user.api_keys.size() <= AccessTable::max_keys) return;
+  user.keys.resize(std::min(user.keys.size(), AccessTable::max_keys));
+  user.api_keys.resize(std::min(user.api_keys.size(), AccessTable::max_keys));
+  merged.notes.push_back(fmt::format("{} keeps only {} keys of each kind", user.name, AccessTable::max_keys));
+}
+
+void add_users(MergedTable& merged, const std::vector<User>& others, WallTime now) {
+  AccessTable& table = merged.table;
+  for (const User& user : others) {
+    const auto known = std::ranges::find(table.users, user.name, &User::name);
+    if (known == table.users.end()) {
+      table.users.push_back(user);
+      merged.notes.push_back(fmt::format("the user {} is back", user.name));
+    } else if (known->created == user.created) {
+      add_keys(merged, *known, user);
+    } else {
+      table.removed_users.push_back({user.name, user.created});
+      table.end_tokens_of(user.name, now);
+      merged.notes.push_back(fmt::format("{} was added twice, and only the later keys are valid", user.name));
+    }
+  }
+}
+
+/// Ends what this coordinator has granted for a token that, as it learns only now, was used up or revoked before.
+void undo_uses_of_spent_tokens(MergedTable& merged, const AccessTable& own, const AccessTable& other,
+                               WallTime now) {
+  AccessTable& table = merged.table;
+  for (const AccessTable::SpentToken& use : own.spent_tokens) {
+    if (has_item(other.spent_tokens, use) || other.uses_left(use.id) != 0) continue;
+    const User* const user = use.key.empty() ? nullptr : table.find_user_of_key(use.key);
+    if (user != nullptr) {
+      const std::string name = user->name;
+      table.end_user(name, now);
+      merged.notes.push_back(
+          fmt::format("the user {} is removed: a login used the spent claim token {}", name, use.id));
+    }
+    if (!use.node_id.empty() && table.node_epoch(use.node_id) == use.epoch) {
+      table.end_certificates_of(use.node_id, now);
+      merged.notes.push_back(
+          fmt::format("the node {} is removed: it joined with the spent token {}", use.node_id, use.id));
+    }
+  }
+}
+
+/// The last writers of the two come last, so that they outlast the limit and the result includes both tables.
+void merge_history(AccessTable& table, const AccessTable& own, const AccessTable& other) {
+  using Writer = AccessTable::Writer;
+  merge_by(table.history, other.history, &Writer::id,
+           [](auto& known, const auto& same) { known.version = std::max(known.version, same.version); });
+  std::ranges::sort(table.history, {}, [&](const Writer& writer) {
+    const bool is_last = writer.id == own.last_writer() || writer.id == other.last_writer();
+    return std::tuple(writer.id != AccessTable::earlier_release, is_last, writer.version);
+  });
+  table.version = std::max(own.version, other.version);
+}
+
+/// A key that only one table has may have been retired in the other, so it is left out. Without a current signing key, or
+/// with two gossip keys, the coordinator replaces the keys (AccessControl::resume).
+void merge_keys(AccessTable& table, const AccessTable& own, const AccessTable& other, WallTime now) {
+  table.token_keys.clear();
+  for (const AccessTable::VerificationKey& key : own.token_keys) {
+    const auto same = std::ranges::find(other.token_keys, key.key, &AccessTable::VerificationKey::key);
+    if (same != other.token_keys.end()) table.token_keys.push_back(key.until ? key : *same);
+  }
+  if (table.token_keys.empty()) table.token_keys.push_back({own.token_keys.back().key, now});
+  const bool has_new_removal = std::ranges::any_of(table.removed_nodes, [&](const auto& node) {
+    return node.epoch.current != own.node_epoch(node.node_id) ||
+           node.epoch.current != other.node_epoch(node.node_id);
+  });
+  if (has_new_removal || own.gossip_keys != other.gossip_keys)
+    table.gossip_keys = {other.gossip_keys.front(), own.gossip_keys.front()};
+}
+
+}  // namespace
+
+bool includes(const AccessTable& table, const AccessTable& other) {
+  if (table.version <= other.version || table.version_of(other.last_writer()) < other.version) return false;
+  // The history cannot tell restored tables of earlier releases apart, nor two copies of a running coordinator.
+  const auto is_still_user = [&](const User& user) { return has_recorded_removal(other, user); };
+  const auto is_unknown = [&](const auto& node) { return table.node_epoch(node.node_id) == 0; };
+  return std::ranges::none_of(table.users, is_still_user) &&
+         std::ranges::none_of(other.removed_nodes, is_unknown);
+}
+
+void add_removals(AccessTable& table, const AccessTable& other) {
+  std::vector<std::pair<std::string, std::uint64_t>> ended;  // subjects, with the epoch of their tokens
+  for (std::string& subject : drop_ended_grants(table, other)) {
+    const std::uint64_t epoch = table.subject_epoch(subject);
+    ended.emplace_back(std::move(subject), epoch);
+  }
+  add_revocations(table, other);
+  for (const auto& [subject, epoch] : ended) {
+    const AccessTable::RevokedSubject* const revoked = table.find_revoked_subject(subject);
+    if (revoked == nullptr || revoked->epoch.current == epoch || revoked->epoch.is_from_time())
+      table.end_tokens_of(subject, WallTime());
+  }
+}
+
+MergedTable merge_tables(const AccessTable& own, const AccessTable& other, const std::string& writer,
+                         WallTime now) {
+  MergedTable merged{own, {}};
+  AccessTable& table = merged.table;
+  AccessTable granted = other;
+  add_removals(granted, own);
+  add_removals(table, other);
+  for (const User& user : own.users)
+    if (find_same_user(table, user) == nullptr)
+      merged.notes.push_back(fmt::format("the user {} stays removed", user.name));
+  for (const AccessTable::RemovedNode& node : table.removed_nodes)
+    if (node.epoch.current != own.node_epoch(node.node_id))
+      merged.notes.push_back(fmt::format("the removal of the node {} holds", node.node_id));
+  add_revocations(table, granted);
+  add_missing(table.removed_users, granted.removed_users);
+  merge_history(table, own, other);
+  table.begin_version(writer);
+  add_users(merged, granted.users, now);
+  undo_uses_of_spent_tokens(merged, own, other, now);
+  merge_keys(table, own, other, now);
+  return merged;
+}
+
+}  // namespace p2p

@@ -1,0 +1,35 @@
+// TokenOrigin: what a node needs to decide whether an access token has been revoked, without the token itself. It travels
+// with its Caller to other nodes, and is saved with jobs and with the join and claim tokens that were requested with it.
+//
+// Threads: any.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <p2p/value.hpp>
+
+#include "base/clock.hpp"
+
+namespace p2p {
+
+struct TokenOrigin {
+  static constexpr std::size_t max_ancestors = 16;  ///< each adds about 50 bytes to a token
+
+  std::string subject;
+  std::string id;  ///< the claim `jti`
+  WallTime issued{};
+  /// The subject's epoch when the token was issued (auth/epoch.hpp). Tokens of earlier releases have none.
+  std::optional<std::uint64_t> epoch{};
+  /// The ids of the tokens with which this one was obtained, directly or through others.
+  std::vector<std::string> ancestors{};
+
+  [[nodiscard]] Value to_value() const;
+  /// Nothing unless `document` is a valid result of `to_value`.
+  [[nodiscard]] static std::optional<TokenOrigin> read(const Value& document);
+};
+
+}  // namespace p2p

@@ -1,0 +1,103 @@
+"""What runs on a credential ends when that is revoked, on every node."""
+
+import concurrent.futures
+import json
+import sys
+import time
+import unittest
+
+sys.dont_write_bytecode = True
+from machines import NetworkCase, cluster
+from wire import until
+
+SERVICE = '''
+from service_framework import BaseService, service_method
+
+class Run(BaseService):
+    @service_method(description="Its version", public=True, role="viewer")
+    async def version(self) -> str:
+        return "1"
+'''
+
+
+def lines(file):
+    return len(file.read_text().splitlines()) if file.exists() else 0
+
+
+def has_stopped_growing(file):
+    before = lines(file)
+    time.sleep(0.5)  # five turns of the command that writes it
+    return lines(file) == before
+
+
+class Revoking(NetworkCase):
+    @classmethod
+    def setUpClass(cls):
+        net = cls.enterClassContext(cluster("web1", "web2", spare=("laptop",)))
+        cls.first, cls.second, cls.laptop = (net[name] for name in ("web1", "web2", "laptop"))
+        cls.pool = cls.enterClassContext(concurrent.futures.ThreadPoolExecutor(8))
+
+    def log_in(self, name):
+        self.laptop.run(*self.first.run("user", "add", name, "--role", "admin").split()[1:])
+        self.addCleanup(self.laptop.ran, "logout")
+        return self.laptop.run("token", "issue", "-q", "--role", "admin").strip()
+
+    def post(self, token, path, body, *options):
+        return self.laptop.tool("curl", "-skN", "-m", "50", "-H", f"Authorization: Bearer {token}", "-H",
+                                "Content-Type: application/json", *options, "-d", json.dumps(body),
+                                f"https://{self.first.at}{path}")[1]
+
+    def test_the_calls_streams_broadcasts_jobs_and_rollouts_of_a_removed_user_end(self):
+        token = self.log_in("eve")
+        folder = self.laptop.home / "shop"
+        folder.mkdir()
+        (folder / "main.py").write_text(SERVICE)
+        rollout = self.pool.submit(self.laptop.ran, "deploy", folder, "--batch", "1", "--healthy-for", "50s", "--yes")
+        until(lambda: any(one.home.joinpath("services/shop").exists() for one in (self.first, self.second)), "deployed", 30)
+        called, ran, begun = (self.second.home / name for name in ("called", "ran", "begun"))
+        loop = "for i in $(seq 500); do echo x >>{}; sleep 0.1; done".format
+        others = self.first.run("run", "--node", "web2", "--detach", "--", "for i in $(seq 500); do echo secret; sleep 0.1; done")
+        self.addCleanup(self.first.ran, "jobs", "cancel", others.strip())
+        stream = self.pool.submit(self.post, token, "/rpc/system/read_job",
+                                  {"params": {"job": others.strip(), "follow": True}}, "-H", "Accept: application/x-ndjson")
+        call = self.pool.submit(self.laptop.ran, "call", "system.execute_command", f"command={loop(called)}", "--node", "web2",
+                                "--timeout", "55s")
+        self.laptop.run("run", "--node", "web2", "--detach", "--", loop(ran))
+        broadcast = self.pool.submit(self.post, token, "/admin/broadcast", {
+            "method": "system/execute_command", "params": {"command": "echo x >>$HOME/begun"}, "include_self": True,
+            "batch": 1, "batch_wait_ms": 45_000})
+        until(lambda: lines(called) and lines(ran) and lines(self.first.home / "begun"), "her work has begun", 30)
+
+        self.first.run("user", "rm", "eve", "--yes")
+        self.assertIn("access was revoked", stream.result(10))
+        self.assertIn("access was revoked", call.result(10).stderr)
+        self.assertEqual(json.loads(broadcast.result(10))["stopped_by"], "revoked")
+        self.assertFalse(begun.exists())
+        for file in (called, ran):
+            until(lambda f=file: has_stopped_growing(f), f"the command that writes {file.name} ends", 10)
+        self.assertNotEqual(rollout.result(20).returncode, 0)
+        until(lambda: not any(one.home.joinpath("services/shop").exists() for one in (self.first, self.second)),
+              "the rollout is rolled back", 30)
+        self.assertEqual(self.first.json("jobs", others.strip())["status"], "running")
+
+    def test_tokens_end_with_the_token_that_obtained_them(self):
+        token = self.log_in("ann")
+        copy = json.loads(self.post(token, "/auth/token", {"node_id": "ann"}))["access_token"]
+        copy_of_copy = json.loads(self.post(copy, "/auth/token", {"node_id": "ann"}))["access_token"]
+        join = json.loads(self.post(copy_of_copy, "/admin/join-tokens", {}))
+        self.second.run("nodes", "--token", copy_of_copy)
+        self.assertEqual(self.first.json("token", "revoke", copy)["ended_tokens"], [join["id"]])
+        self.assertIn("revoked", self.second.run("nodes", "--token", copy_of_copy, code=4))
+        self.second.run("nodes", "--token", token)
+        refused = self.laptop.ran("worker", "--coord", self.first.at, "--join-token", join["token"])
+        self.assertIn("join token: unknown", refused.stderr)
+
+    def test_no_token_is_issued_under_another_name_than_the_one_requested(self):
+        self.log_in("bob")
+        ran = self.laptop.ran("token", "issue", "--subject", "eve")
+        self.assertEqual((ran.returncode, ran.stdout), (4, ""), ran)
+        self.assertIn("only under the name bob", ran.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
