@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "captured_output.hpp"
+#include "hidden_secrets.hpp"
 #include "proc_reader.hpp"
 #include "steady.hpp"
 #include "text_scan.hpp"
@@ -138,12 +139,21 @@ std::optional<std::int64_t> Processes::real_uid(std::int64_t pid) const {
   return parse_real_uid(read_text(file(pid, "status")));
 }
 
+std::vector<std::string> Processes::arguments(std::int64_t pid, Secrets secrets) const {
+  std::string text = read_text(file(pid, "cmdline"), max_command_line_bytes);
+  if (secrets == Secrets::shown) return parse_command_line(text);
+  // The word that the limit has cut may be a secret whose end would have revealed it, as the @ of a URL does.
+  if (text.size() >= max_command_line_bytes)
+    text.replace(text.find_last_of(std::string_view(" \0", 2)) + 1, std::string::npos, hidden_mark);
+  return hide_secret_arguments(parse_command_line(text));
+}
+
 /// Most names are complete. Only otherwise the command line is read, which may have to wait for the process's
 /// memory.
-std::string Processes::full_name(const ProcessStat& stat) const {
-  if (!may_be_truncated(stat.name)) return stat.name;
-  return whole_name(stat.name,
-                    parse_command_line(read_text(file(stat.pid, "cmdline"), max_command_line_bytes)));
+std::string Processes::full_name(const ProcessStat& stat, Secrets secrets) const {
+  const std::string name =
+      may_be_truncated(stat.name) ? whole_name(stat.name, arguments(stat.pid, secrets)) : stat.name;
+  return secrets == Secrets::shown ? name : hide_secrets(name);  // a process can put arguments into its name
 }
 
 double Processes::cpu_percent(const ProcessStat& stat) {
@@ -158,7 +168,7 @@ ProcessList Processes::list(const ProcessQuery& query, const Machine& machine) {
     const std::optional<ProcessStat> stat = this->stat(pid);
     const std::optional<std::int64_t> uid = stat ? real_uid(pid) : std::nullopt;
     if (!uid) continue;  // it has ended meanwhile
-    std::string name = full_name(*stat);
+    std::string name = full_name(*stat, query.secrets);
     if (!contains_ignoring_case(name, query.part_of_name)) continue;
     list.processes.push_back({pid, std::move(name), users.name_of(*uid),
                               std::string(status_word(stat->state)), cpu_percent(*stat),
@@ -170,14 +180,14 @@ ProcessList Processes::list(const ProcessQuery& query, const Machine& machine) {
   return list;
 }
 
-std::optional<ProcessInfo> Processes::info(std::int64_t pid, const Machine& machine) {
+std::optional<ProcessInfo> Processes::info(std::int64_t pid, const Machine& machine, Secrets secrets) {
   const std::optional<ProcessStat> stat = this->stat(pid);
   const std::optional<std::int64_t> uid = stat ? real_uid(pid) : std::nullopt;
   if (!uid) return std::nullopt;
   ProcessInfo info;
-  info.cmdline = parse_command_line(read_text(file(pid, "cmdline"), max_command_line_bytes));
+  info.cmdline = arguments(pid, secrets);
   info.pid = pid;
-  info.name = whole_name(stat->name, info.cmdline);
+  info.name = full_name(*stat, secrets);
   info.username = user_name(*uid);
   info.status = status_word(stat->state);
   info.cpu_percent = cpu_percent(*stat);

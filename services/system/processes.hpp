@@ -19,11 +19,14 @@
 namespace system_service {
 
 enum class ProcessSort { cpu, memory, pid };
+/// What happens to the secrets in names and arguments of processes (hidden_secrets.hpp).
+enum class Secrets { hidden, shown };
 
 struct ProcessQuery {
   std::string part_of_name;  ///< ignores case; empty: all
   std::size_t limit = 1000;
   ProcessSort sort = ProcessSort::pid;
+  Secrets secrets = Secrets::hidden;  ///< also from `part_of_name`
 };
 
 /// Data of the machine that percentages and times are computed with.
@@ -45,14 +48,16 @@ class Processes {
   /// first.
   [[nodiscard]] ProcessList list(const ProcessQuery& query, const Machine& machine);
   /// Nothing when there is no such process.
-  [[nodiscard]] std::optional<ProcessInfo> info(std::int64_t pid, const Machine& machine);
+  [[nodiscard]] std::optional<ProcessInfo> info(std::int64_t pid, const Machine& machine,
+                                                Secrets secrets = Secrets::hidden);
 
   [[nodiscard]] std::optional<ProcessStat> stat(std::int64_t pid) const;
   [[nodiscard]] std::optional<std::int64_t> real_uid(std::int64_t pid) const;
 
  private:
   [[nodiscard]] std::string file(std::int64_t pid, std::string_view name) const;
-  [[nodiscard]] std::string full_name(const ProcessStat& stat) const;
+  [[nodiscard]] std::vector<std::string> arguments(std::int64_t pid, Secrets secrets) const;
+  [[nodiscard]] std::string full_name(const ProcessStat& stat, Secrets secrets) const;
   [[nodiscard]] double cpu_percent(const ProcessStat& stat);
 
   const std::string proc_;

@@ -22,6 +22,10 @@ ProcessSort sort_of(const std::string& word, ParameterValidator& parameters) {
   return ProcessSort::pid;
 }
 
+Secrets secrets_for(const Context& call) {
+  return call.caller.role == Role::admin ? Secrets::shown : Secrets::hidden;
+}
+
 }  // namespace
 
 Machine Run::machine() const {
@@ -41,6 +45,7 @@ Task<Value> Run::list_processes(std::optional<std::string> filter_name, std::int
   parameters.check_range("limit", limit, 1, 5000);
   ProcessQuery query{filter_name.value_or(""), static_cast<std::size_t>(limit), sort_of(sort, parameters)};
   parameters.throw_if_invalid();
+  query.secrets = secrets_for(co_await this_call());
   Value result = co_await run_blocking([processes = processes_, query, machine = machine()] {
     ProcessList list = processes->list(query, machine);
     list.truncated = list.not_read > 0 || std::cmp_greater(list.total, list.processes.size());
@@ -54,8 +59,11 @@ Task<ProcessInfo> Run::get_process_info(std::int64_t pid) {
   ParameterValidator parameters;
   parameters.check_pid("pid", pid);
   parameters.throw_if_invalid();
-  std::optional<ProcessInfo> info = co_await run_blocking(
-      [processes = processes_, pid, machine = machine()] { return processes->info(pid, machine); });
+  const Secrets secrets = secrets_for(co_await this_call());
+  std::optional<ProcessInfo> info =
+      co_await run_blocking([processes = processes_, pid, machine = machine(), secrets] {
+        return processes->info(pid, machine, secrets);
+      });
   if (!info)
     throw Error(Errc::method_failed, "there is no process " + std::to_string(pid),
                 Value{{"hint", "list the processes again with system/list_processes"}});

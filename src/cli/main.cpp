@@ -1,7 +1,12 @@
 // The entry point of p2p_admin.
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <exception>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -21,11 +26,28 @@ void keep_standard_streams() {
     if (::fcntl(fd, F_GETFD) == -1) (void)::open("/dev/null", fd == STDOUT_FILENO ? O_RDONLY : O_RDWR);
 }
 
+/// Overwrites the values of options that take a secret: every user of the machine can read /proc/PID/cmdline.
+void erase_secret_arguments(std::span<char*> arguments) {
+  bool is_value = false;
+  for (char* const argument : arguments) {
+    const std::string_view word(argument), name = word.substr(0, word.find('='));
+    const bool is_secret_option =
+        name == "--join-token" || name == "--claim" || name == "--token" || name == "--redis-url";
+    const std::size_t kept = is_secret_option ? name.size() + 1 : word.size();
+    const std::size_t from = is_value ? 0 : std::min(kept, word.size());
+    is_value = !is_value && is_secret_option && name == word;
+    std::fill(argument + from, argument + word.size(), 'x');
+  }
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
   using namespace p2p;
   try {
+    const std::span<char*> arguments(argv + std::min(argc, 1), argv + argc);
+    const std::vector<std::string> words(arguments.begin(), arguments.end());
+    erase_secret_arguments(arguments);  // before a container's process 1 keeps a copy
     leave_process_1();
     keep_standard_streams();
     std::signal(SIGPIPE, SIG_IGN);  // write() returns EPIPE instead
@@ -35,7 +57,7 @@ int main(int argc, char** argv) {
     const SystemClock clock;
     Terminal terminal(Terminal::detect(environment.columns));
     CliContext cli{terminal, environment, clock};
-    return run_program({argv + std::min(argc, 1), argv + argc}, cli);
+    return run_program(words, cli);
   } catch (const std::exception& error) {
     std::fprintf(stderr, "error: %s\n", exception_text(error.what()).c_str());
     return 1;

@@ -11,8 +11,9 @@
 
 #include "../../services/system/captured_output.hpp"
 #include "../../services/system/cgroup_limits.hpp"
-#include "../../services/system/figures.hpp"
+#include "../../services/system/hidden_secrets.hpp"
 #include "../../services/system/host_facts.hpp"
+#include "../../services/system/metrics_calculator.hpp"
 #include "../../services/system/mounts.hpp"
 #include "../../services/system/process_texts.hpp"
 #include "../../services/system/unit_texts.hpp"
@@ -67,6 +68,9 @@ void check_process(std::string_view text) {
     must(whole_name(stat->name, parse_command_line(text)).starts_with(stat->name));
   }
   for (const std::string& argument : parse_command_line(text)) must_be_text(argument);
+  for (const std::string& argument : hide_secret_arguments(parse_command_line(text))) must_be_text(argument);
+  must_be_text(hide_secrets(as_utf8(text)));
+  must(!hide_secrets(std::string(text) + "\napp --password=\x01").ends_with('\x01'));
   if (const auto uid = parse_real_uid(text)) must(*uid >= 0);
   (void)ignores_hangup(text);
 }

@@ -138,7 +138,8 @@ TEST(Processes, a_command_line_is_cut_at_4_KiB) {
   proc.put(5, "long", 1);
   std::ofstream(proc.path() + "/5/cmdline") << std::string(10'000, 'x');
   Processes processes(proc.path());
-  EXPECT_EQ(processes.info(5, machine)->cmdline.at(0).size(), 4096U);
+  EXPECT_EQ(processes.info(5, machine, Secrets::shown)->cmdline.at(0).size(), 4096U);
+  EXPECT_EQ(processes.info(5, machine, Secrets::hidden)->cmdline.at(0), "***") << "it may be half a secret";
 }
 
 /// The CPU time of a process as reported by the kernel.
