@@ -250,6 +250,27 @@ Wanted wanted_on(const Deployment& deployment, const Value& node, const std::vec
   return {Wanted::Kind::nothing, {}};
 }
 
+bool is_deployed_to(const Deployment& deployment, const Value& node, std::string_view package) {
+  if (package.empty()) return false;
+  const Wanted wanted = wanted_on(deployment, node);
+  if (wanted.kind == Wanted::Kind::package && wanted.package == package) return true;
+  const auto id = node["node_id"].get<std::string>();
+  const RolloutNode* const part = deployment.rollout.find(id);
+  if (deployment.is_rolling() && part != nullptr && deployment.rollout.package == package) return true;
+  if (const std::optional<Deployment::Before>& before = deployment.before) {
+    const auto canary = before->canaries.find(id);
+    if (canary != before->canaries.end() ? canary->second == package
+                                         : before->package == package && before->select.matches(node))
+      return true;
+  }
+  // The node itself has reported what it had before, so that counts only if it is a version of this service.
+  const bool may_return = deployment.is_rolling() || wanted.kind == Wanted::Kind::own_before;
+  return may_return && part != nullptr && part->before == package &&
+         (deployment.package == package || std::ranges::any_of(deployment.history, [&](const auto& release) {
+            return release.package == package;
+          }));
+}
+
 Value selector_value(const NodeSelector& select) {
   Value value = Value::object();
   const auto add = [&](const char* key, const std::vector<std::string>& words) {

@@ -132,6 +132,10 @@ struct Wanted {
 [[nodiscard]] Wanted wanted_on(const Deployment& deployment, const Value& node,
                                const std::vector<Value>& neighbours = {});
 
+/// Whether the node with this row may download the package: it is to run there, a rollout is bringing it there, or the
+/// node returns to it if that rollout fails.
+[[nodiscard]] bool is_deployed_to(const Deployment& deployment, const Value& node, std::string_view package);
+
 /// The selector as in the body of a broadcast; members that select nothing are left out.
 [[nodiscard]] Value selector_value(const NodeSelector& select);
 

@@ -17,6 +17,30 @@ Deployment web_check() {
   return deployment;
 }
 
+TEST(Deployment, a_node_may_download_only_what_is_deployed_to_it) {
+  Deployment deployment = web_check();
+  deployment.history = {{"old"}};
+  deployment.canaries = {{"w2", "newer"}};
+  EXPECT_TRUE(is_deployed_to(deployment, row("w1"), "new"));
+  EXPECT_TRUE(is_deployed_to(deployment, row("w2"), "newer"));
+  EXPECT_FALSE(is_deployed_to(deployment, row("w1"), "newer"));
+  EXPECT_FALSE(is_deployed_to(deployment, row("w1"), "old"));
+  EXPECT_FALSE(is_deployed_to(deployment, row("c1", "coordinator"), "new"));
+}
+
+TEST(Deployment, during_a_rollout_a_node_may_download_the_version_that_it_would_return_to) {
+  Deployment deployment = web_check();
+  deployment.rollout.status = RolloutStatus::running;
+  deployment.rollout.step = 1;
+  deployment.before = {"old", {.nodes = {"w1"}}, {}};
+  deployment.rollout.nodes.back().before = "of another service";
+  EXPECT_TRUE(is_deployed_to(deployment, row("w1"), "old"));
+  EXPECT_TRUE(is_deployed_to(deployment, row("w2"), "new")) << "this table may be one step behind";
+  EXPECT_FALSE(is_deployed_to(deployment, row("w2"), "old"));
+  EXPECT_FALSE(is_deployed_to(deployment, row("w2"), "of another service")) << "the node has reported that";
+  EXPECT_FALSE(is_deployed_to(deployment, row("c1", "coordinator"), "new"));
+}
+
 TEST(Deployment, is_the_same_after_it_was_written_and_read) {
   DeploymentTable table{.version = 7, .deployments = {web_check()}};
   Deployment& deployment = table.deployments.front();

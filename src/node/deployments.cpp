@@ -76,6 +76,16 @@ std::vector<std::string> Deployments::packages() const {
   return all;
 }
 
+bool Deployments::is_deployed(std::string_view node, std::string_view package) const {
+  const ClusterViewPtr view = hooks_.view();
+  const ClusterMember* const member = view->find(node);
+  if (member == nullptr) return false;
+  const Value row = hooks_.row_of(*member);
+  return std::ranges::any_of(store_.table().deployments, [&](const Deployment& deployment) {
+    return is_deployed_to(deployment, row, package);
+  });
+}
+
 // ---------------------------------------------------------------- this node's services
 
 void Deployments::keep_services() {

@@ -55,6 +55,8 @@ class Deployments final : public DeploymentView {
   void cluster_changed(const ClusterViewPtr& view);
   /// The packages that nodes may need: for joining later, and for a rollback.
   [[nodiscard]] std::vector<std::string> packages() const;
+  /// Whether that member of the cluster may download the package.
+  [[nodiscard]] bool is_deployed(std::string_view node, std::string_view package) const;
 
   void read(const std::string& service, Done done) override;
   void deploy(const Value& request, const Caller& by, Done done) override;

@@ -48,8 +48,11 @@ void PackageAccess::add(std::string_view hash, std::uint64_t offset, std::uint64
       });
 }
 
-void PackageAccess::read(std::string_view hash, std::uint64_t offset,
+void PackageAccess::read(std::string_view node, std::string_view hash, std::uint64_t offset,
                          std::move_only_function<void(Result<std::string>)> done) {
+  // This node's table may be the older one. After not_found the other node asks the next, whatever its release.
+  if (!is_deployed_(node, hash))
+    return done(fail(Errc::not_found, "no package of this name is deployed to " + std::string(node)));
   if (auto begun = begin_piece(); !begun) return done(fail(begun.error()));
   run_on_pool(
       loop_, alive_, [store = store_, name = std::string(hash), offset] { return store.read(name, offset); },

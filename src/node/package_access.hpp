@@ -1,10 +1,11 @@
-// PackageAccess: takes in packages for the HTTP API, and passes them on to other nodes.
+// PackageAccess: takes in packages for the HTTP API, and passes them on to the nodes to which they are deployed.
 //
 // Threads:  the loop's; the disk is used on the pool.
 // Lifetime: the loop outlives it. After its destruction no callback runs.
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -20,12 +21,15 @@ class PackageAccess final : public PackagesView {
   /// Pieces in memory at a time. A node that is refused one tries another node.
   static constexpr std::size_t max_pieces = 32;
 
-  PackageAccess(Executor& loop, PackageStore store) : loop_(loop), store_(std::move(store)) {}
+  using IsDeployed = std::function<bool(std::string_view node, std::string_view hash)>;
+
+  PackageAccess(Executor& loop, PackageStore store, IsDeployed is_deployed)
+      : loop_(loop), store_(std::move(store)), is_deployed_(std::move(is_deployed)) {}
 
   void describe(std::string_view hash, Done done) override;
   void add(std::string_view hash, std::uint64_t offset, std::uint64_t size, std::string piece,
            Done done) override;
-  void read(std::string_view hash, std::uint64_t offset,
+  void read(std::string_view node, std::string_view hash, std::uint64_t offset,
             std::move_only_function<void(Result<std::string>)> done) override;
 
  private:
@@ -33,6 +37,7 @@ class PackageAccess final : public PackagesView {
 
   Executor& loop_;
   PackageStore store_;
+  IsDeployed is_deployed_;
   std::size_t pieces_ = 0;
   std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

@@ -1,7 +1,7 @@
 // PUT /packages/{hash}: takes in a package, piece by piece; GET says how much of it is here. A complete upload is recorded
 // in the audit log.
 //
-// GET /peer/packages/{hash}/{offset}: a piece for another node.
+// GET /peer/packages/{hash}/{offset}: a piece for another node to which the package is deployed.
 #include <array>
 #include <charconv>
 #include <optional>
@@ -57,7 +57,7 @@ void send_piece(ApiContext& api, const Request& request, HttpExchange& exchange)
   const auto offset = read_number(request.path_params[1]);
   if (!offset) return respond_error(api, request, exchange, no_number("offset"));
   api.node.packages().read(
-      request.path_params[0], *offset,
+      request.caller->subject, request.path_params[0], *offset,
       [&api, &exchange, request_copy = copy_request(request)](const Result<std::string>& piece) {
         piece ? respond_text(api, **request_copy, exchange, *piece, "application/octet-stream")
               : respond_error(api, **request_copy, exchange, piece.error());

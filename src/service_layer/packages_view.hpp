@@ -24,8 +24,8 @@ class PackagesView {
   /// Adds a piece that begins at `offset`. `size`: of the whole package, or 0. Responds as `describe`.
   virtual void add(std::string_view hash, std::uint64_t offset, std::uint64_t size, std::string piece,
                    Done done) = 0;
-  /// Reads a piece for another node.
-  virtual void read(std::string_view hash, std::uint64_t offset,
+  /// Reads a piece for another node; not_found unless the package is deployed to that node.
+  virtual void read(std::string_view node, std::string_view hash, std::uint64_t offset,
                     std::move_only_function<void(Result<std::string>)> done) = 0;
 
  protected:

@@ -17,6 +17,7 @@ class Run(BaseService):
     async def size(self) -> int:
         return (pathlib.Path(__file__).parent / "data.bin").stat().st_size
 """
+INTERNAL_NAME = "node.p2p-admin.internal"  # nodes ask for this server name; only then certificates of clients count
 SIZE = 5_000_000  # five pieces
 
 
@@ -50,6 +51,26 @@ class Packages(NetworkCase):
             self.assertEqual((self.archives(first), self.archives(third)), ([], [name]))
             owner = pathlib.Path(third.home / "services/bulky/main.py").stat().st_uid
             self.assertEqual(owner, third.user)
+
+            def status(asking, holder):
+                identity = asking.state / f"tls/node-{asking.name}"
+                return asking.tool("curl", "-sk", "-o", "/dev/null", "-w", "%{http_code}", "--cert", f"{identity}.pem",
+                                   "--key", f"{identity}.key", "--connect-to", f"{INTERNAL_NAME}:443:{holder.at}",
+                                   f"https://{INTERNAL_NAME}/peer/packages/{name.removesuffix('.tar')}/0")[1]
+
+            self.assertEqual(status(third, second), "200")
+            first.run("deploy", folder, "--node", "web2", "--healthy-for", "100ms", "--yes")
+            self.assertEqual((status(second, first), status(third, first)), ("200", "404"))
+            until(lambda: status(third, second) == "404", "the refusal of the other worker")
+
+    def test_a_worker_erases_its_join_token_from_its_arguments(self):
+        with cluster("web1", "web2", spare=("web3",)) as net:
+            token = net["web1"].run("token", "join", "-q").strip()
+            net["web3"].start("worker", f"--join-token={token}", "--coord", net["web1"].at)
+            for name in ("web2", "web3"):
+                arguments = pathlib.Path(f"/proc/{net[name].node.pid}/cmdline").read_text()
+                self.assertRegex(arguments, "--join-token[=\0]x+\0")
+                self.assertIn(net["web1"].at, arguments)
 
 
 if __name__ == "__main__":

@@ -37,7 +37,9 @@ Result<void> P2PAdminSystem::Parts::make_packages(const Config& config) {
     audit->service_deployed(service, package);
   };
   hooks.also_needed = [this] { return deployments ? deployments->packages() : std::vector<std::string>(); };
-  package_access.emplace(loop, store);
+  package_access.emplace(loop, store, [this](std::string_view to, std::string_view hash) {
+    return deployments && deployments->is_deployed(to, hash);
+  });
   package_versions.emplace(loop, log, ServiceFolders(config.services_dir), store, std::move(network),
                            std::move(hooks));
   node->set_packages(*package_access);
