@@ -54,6 +54,8 @@ void broadcast(ApiContext& api, const Request& request, HttpExchange& exchange) 
 }
 
 void state(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  if (auto allowed = api.broadcasts->check_access(request.path_params[0], *request.caller); !allowed)
+    return respond_error(api, request, exchange, allowed.error());
   const auto known = api.broadcasts->find(request.path_params[0]);
   if (known == nullptr)
     return respond_error(api, request, exchange,
@@ -64,6 +66,8 @@ void state(ApiContext& api, const Request& request, HttpExchange& exchange) {
 }
 
 void cancel(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  if (auto allowed = api.broadcasts->check_access(request.path_params[0], *request.caller); !allowed)
+    return respond_error(api, request, exchange, allowed.error());
   if (api.broadcasts->cancel(request.path_params[0])) {
     AuditEvent event = make_audit_event(request, "broadcast.cancel", std::string(request.path_params[0]));
     event.outcome = "ok";

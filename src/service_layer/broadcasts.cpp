@@ -1,5 +1,7 @@
 #include "service_layer/broadcasts.hpp"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 #include <p2p/convert.hpp>
 
@@ -39,6 +41,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     self_excluded_ = nodes.self_excluded;
     left_ = to_value(nodes.left);
     target_domain_ = options.target_domain;
+    method_ = options.method;
     const Request& request = **request_;
     BroadcastOrigin origin{request.caller, request.http.client_name().text(), request.call_options()};
     broadcast_ =
@@ -50,6 +53,16 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     exchange_->set_listener(this);
   }
   void stop(std::string_view why) { broadcast_->stop(why); }
+
+  [[nodiscard]] bool is_open_to(const Caller& caller) const {
+    const Caller& starter = *(**request_).caller;
+    if (!covers(caller.role, starter.role)) return false;
+    const Result<MethodPath> path = MethodPath::parse(method_);
+    const auto could_call = [&](const std::string& node) {
+      return caller.may_call(*path, node) || !starter.may_call(*path, node);
+    };
+    return path && std::ranges::all_of(broadcast_->nodes(), could_call);
+  }
 
   [[nodiscard]] std::string stopped_by() const {
     const Value summary = broadcast_->summary();
@@ -190,6 +203,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
   Executor::TimerId keepalive_timer_ = 0;
   bool self_excluded_ = false;
   Value left_, target_domain_;
+  std::string method_;
 };
 
 Broadcasts::Broadcasts(ApiContext& api)
@@ -243,6 +257,13 @@ std::shared_ptr<const std::string> Broadcasts::find(std::string_view id) {
   forget_old();
   const auto run = runs_.find(id);
   return run == runs_.end() ? nullptr : std::make_shared<const std::string>(run->second->document());
+}
+
+Result<void> Broadcasts::check_access(std::string_view id, const Caller& caller) const {
+  const auto run = runs_.find(id);
+  if (run == runs_.end() || run->second->is_open_to(caller)) return {};
+  return fail(Errc::forbidden, "this broadcast was started with a role or scope that the token lacks",
+              Value{{"hint", "use the token that started it"}});
 }
 
 bool Broadcasts::cancel(std::string_view id) {

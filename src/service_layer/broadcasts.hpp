@@ -40,6 +40,8 @@ class Broadcasts {
   void run(const Request& request, HttpExchange& exchange, BroadcastOptions options, ChosenNodes nodes);
   /// The broadcast's document as JSON text, also while it runs; null when the id is unknown.
   [[nodiscard]] std::shared_ptr<const std::string> find(std::string_view id);
+  /// forbidden unless `caller` has the rights with which the broadcast was started, and so may read and cancel it.
+  [[nodiscard]] Result<void> check_access(std::string_view id, const Caller& caller) const;
   /// Stops the broadcast. False when the id is unknown; one that has ended is left as it is.
   bool cancel(std::string_view id);
 

@@ -166,6 +166,9 @@ void P2PServiceLayer::run_idempotent(const Request& request, HttpExchange& excha
   for (const auto part : {request.http.target, request.headers.target, request.headers.timeout,
                           request.headers.accept, request.http.body})
     request_digest.add(std::to_string(part.size())).add(":").add(part);
+  // A replay checks no rights of the method, so the user's token with fewer rights must not get the response.
+  request_digest.add(role_name(request.caller->role));
+  for (const Scope& scope : request.caller->scopes) request_digest.add(" ").add(scope.text);
   const bool gzip_accepted = accepts_gzip(request.headers.accept_encoding);
   const auto outcome =
       api_.idempotency.begin(request.caller->subject, key, request_digest.finish(), exchange, gzip_accepted);
