@@ -29,6 +29,16 @@ int ms_until(std::int64_t at_ns) {
   return static_cast<int>(std::clamp<std::int64_t>(ms, 0, 60'000));
 }
 
+std::vector<std::string> with_variables(std::vector<std::string> environment,
+                                        const std::vector<std::string>& variables) {
+  for (const std::string& variable : variables) {
+    const std::string_view name = std::string_view(variable).substr(0, variable.find('=') + 1);
+    std::erase_if(environment, [&](const std::string& each) { return each.starts_with(name); });
+    environment.push_back(variable);
+  }
+  return environment;
+}
+
 }  // namespace
 
 Command::Command(CommandRequest request, const std::vector<std::string>& environment, CommandGuard& guard,
@@ -68,7 +78,8 @@ bool Command::start() {
   const Descriptor directory(::open(request_.working_dir.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (!directory) return fail_start(End::no_directory, errno);
   if (const int error = guard_.ensure_running(); error != 0) return fail_start(End::not_started, error);
-  auto spawned = spawn_process(request_.arguments, directory, environment_);
+  auto spawned =
+      spawn_process(request_.arguments, directory, with_variables(environment_, request_.variables));
   if (!spawned) {
     const bool directory_closed =
         spawned.error() == EACCES && request_.working_dir != "/";  // the program may be executed by everyone

@@ -42,6 +42,8 @@ struct CommandRequest {
   std::string working_dir = "/";
   std::size_t max_output = std::size_t{256} << 10;  ///< bytes kept of each stream; memory per running command
   std::shared_ptr<CommandSink> sink{};              ///< gets the output instead of the outcome; null: none
+  std::vector<std::string>
+      variables{};  ///< NAME=VALUE; they replace those of the same name in the environment
 };
 
 /// `timeout_ms` of a command without a time limit: ten years.

@@ -49,6 +49,10 @@ bool JobCommands::cancel(const std::string& job) {
   return true;
 }
 
+bool JobCommands::has_unreported() const {
+  return std::ranges::any_of(all_, [](const auto& each) { return !each->is_end_read; });
+}
+
 void JobCommands::wake_readers() const {
   for (const auto& each : all_)
     if (each->ticket) each->output->wake_reader();

@@ -35,6 +35,7 @@ class JobCommands {
     CommandOutcome ended;
     std::string script;  ///< the file that is removed in the end; empty: none
     bool is_cancelled = false;
+    bool is_end_read = false;  ///< a reader has got all of its output, and its outcome
     std::int64_t started_ns = steady_ns();
 
     ~Running();
@@ -53,6 +54,8 @@ class JobCommands {
   /// False when it is unknown or has ended. An unknown one cannot be started afterwards: its start may be delayed in the
   /// network.
   bool cancel(const std::string& job);
+  /// Whether a command runs, or has ended without anybody having read how.
+  [[nodiscard]] bool has_unreported() const;
   /// Lets readers that wait for output respond, which shows their callers that this node is reachable.
   void wake_readers() const;
   /// `find` knows every command that was started within this time: since the node started, unless it has dropped outcomes.

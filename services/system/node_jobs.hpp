@@ -48,6 +48,14 @@ struct JobQuery {
   std::string reader{};
 };
 
+/// How the node controls the commands that one instance of `system` runs on this machine.
+struct CommandHooks {
+  std::function<void()> stop;  ///< ends the commands of jobs, when the node begins to stop
+  std::function<bool()>
+      has_admin_work;  ///< whether the end of the instance would end a command, or lose its outcome
+  std::function<void(bool is_closed)> set_closed;  ///< a closed instance starts no commands of administrators
+};
+
 class NodeJobs {
  public:
   /// Newest first, without their `nodes`.
@@ -58,8 +66,9 @@ class NodeJobs {
   [[nodiscard]] virtual p2p::Value request_of(const std::string& job) const = 0;
   [[nodiscard]] virtual std::shared_ptr<JobRows> read(const std::string& job, JobQuery query) = 0;
   virtual p2p::Value cancel(const std::string& job) = 0;
-  /// Calls `callback` when the node begins to stop. An empty one ends that.
-  virtual void when_stopping(const void* who, std::function<void()> callback) = 0;
+  /// During a reload there are two instances. Each removes its hooks before it is destroyed.
+  virtual void add_hooks(const void* instance, CommandHooks hooks) = 0;
+  virtual void remove_hooks(const void* instance) = 0;
 
  protected:
   ~NodeJobs() = default;

@@ -16,6 +16,7 @@
 #include <p2p/service.hpp>
 #include <system/api.hpp>
 
+#include "admin_work.hpp"
 #include "cgroup_limits.hpp"
 #include "command_guard.hpp"
 #include "command_pool.hpp"
@@ -101,12 +102,12 @@ class Run : public p2p::BaseService {
   // Called by the job's node for each of its nodes.
   SERVICE_METHOD(start_command,
                  (job, command = "", script = "", arguments = [], timeout_ms = 0, working_dir = "/",
-                  script_base64 = ""),
+                  script_base64 = "", env = null),
                  description = "Starts the command of a job on this node, once for each job", public = true,
-                 role = "admin", timeout = 30, broadcastable = false, max_body = 2097152);
+                 role = "admin", timeout = 30, broadcastable = false, max_body = 2097152, secret = "env");
   Task<Value> start_command(std::string job, std::string command, std::string script,
                             std::vector<std::string> arguments, std::int64_t timeout_ms,
-                            std::string working_dir, std::string script_base64);
+                            std::string working_dir, std::string script_base64, std::optional<Value> env);
 
   SERVICE_METHOD(read_command, (job, after = 0, max_bytes = 65536, attach = false),
                  description =
@@ -259,6 +260,7 @@ class Run : public p2p::BaseService {
   Settings settings_;
   Sampler sampler_;
   SampleAge sample_age_;
+  AdminWork admin_work_;
   CommandGuard guard_;
   CommandPool commands_, systemctl_, job_pool_;
   JobCommands job_commands_{job_pool_};

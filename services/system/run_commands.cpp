@@ -68,7 +68,9 @@ Task<CommandOutcome> Run::run_to_end(CommandPool& pool, CommandRequest request) 
 
 Task<Value> Run::run_command(std::string command, std::optional<std::int64_t> timeout,
                              std::string working_dir) {
-  const CommandTime time = command_time(timeout, settings_.execute_timeout_max, co_await this_call());
+  const Context& call = co_await this_call();
+  const AdminWork::Entry entry = admin_work_.begin(call.caller.role);
+  const CommandTime time = command_time(timeout, settings_.execute_timeout_max, call);
   const CommandOutcome outcome =
       co_await run_to_end(commands_, {shell_command(command), time.ms, working_dir, settings_.output_max});
   using End = CommandOutcome::End;

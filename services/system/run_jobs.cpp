@@ -5,6 +5,7 @@
 #include <p2p/detail/base64.hpp>
 #include <unistd.h>
 
+#include "command_environment.hpp"
 #include "job_items.hpp"
 #include "job_script.hpp"
 #include "parameter_validator.hpp"
@@ -78,17 +79,34 @@ class RowArrival {
   Arrival arrival_;
 };
 
+void throw_unless_empty(const std::string& error) {
+  if (!error.empty()) throw Error(Errc::invalid_params, error);
+}
+
+/// As NAME=VALUE.
+std::vector<std::string> variables_of(const Value& env) {
+  throw_unless_empty(environment_error(env));
+  throw_unless_empty(missing_value_error(env, env));
+  std::vector<std::string> variables;
+  if (env.is_object())
+    for (const auto& [name, value] : env.as_object()) variables.push_back(name + '=' + value.as_string());
+  return variables;
+}
+
 }  // namespace
 
 void set_node_jobs(BaseService& system, NodeJobs& jobs) { static_cast<Run&>(system).set_jobs(jobs); }
 
 void Run::set_jobs(NodeJobs& jobs) {
   jobs_ = &jobs;
-  jobs.when_stopping(this, [this] { job_pool_.stop_all(); });
+  jobs.add_hooks(
+      this, {.stop = [this] { job_pool_.stop_all(); },
+             .has_admin_work = [this] { return admin_work_.is_running() || job_commands_.has_unreported(); },
+             .set_closed = [this](bool is_closed) { admin_work_.set_closed(is_closed); }});
 }
 
 Run::~Run() {
-  if (jobs_ != nullptr) jobs_->when_stopping(this, {});
+  if (jobs_ != nullptr) jobs_->remove_hooks(this);
 }
 
 NodeJobs& Run::jobs() const {
@@ -112,16 +130,21 @@ Task<std::string> Run::write_script(std::string text) {
 
 Task<Value> Run::start_command(std::string job, std::string command, std::string script,
                                std::vector<std::string> arguments, std::int64_t timeout_ms,
-                               std::string working_dir, std::string script_base64) {
+                               std::string working_dir, std::string script_base64, std::optional<Value> env) {
   const Value started{{"job", job}, {"started", true}}, known{{"job", job}, {"started", false}};
   if (job_commands_.find(job) != nullptr) co_return known;
+  const AdminWork::Entry entry = admin_work_.begin(Role::admin);
+  const Value values = std::move(env).value_or(Value());
+  CommandRequest request;
+  request.variables = variables_of(values);
   if (command.empty() && script.empty() &&
       script_base64.empty()) {  // it is a job of this node, whose audit log has the text already
-    const Value request = jobs().request_of(job);
-    command = request["command"].get<std::string>();
-    script = request["script"].get<std::string>();
-    script_base64 = request["script_base64"].get<std::string>();
-    arguments = request["arguments"].get<std::vector<std::string>>();
+    const Value body = jobs().request_of(job);
+    throw_unless_empty(missing_value_error(body["env"], values));
+    command = body["command"].get<std::string>();
+    script = body["script"].get<std::string>();
+    script_base64 = body["script_base64"].get<std::string>();
+    arguments = body["arguments"].get<std::vector<std::string>>();
   }
   ParameterValidator parameters;
   parameters.check_length("job", job, 1, max_job_id);
@@ -134,7 +157,6 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
   script = script_base64.empty() ? as_linux_text(std::move(script)) : std::string();
   if (!p2p::detail::append_from_base64(script_base64, script))
     throw Error(Errc::invalid_params, "script_base64: expected base64");
-  CommandRequest request;
   request.timeout_ms = timeout_ms == 0 ? no_time_limit_ms : timeout_ms;
   request.working_dir = std::move(working_dir);
   std::string file;
@@ -175,6 +197,7 @@ Task<Value> Run::read_command(std::string job, std::int64_t after, std::int64_t 
     if (!running->output->is_finished()) co_await sleep(pause_for_output);
     part = running->output->read(offset, max);
   }
+  if (part.is_end) running->is_end_read = true;
   Value ended = part.is_end ? end_item(*running) : Value();
   co_return chunk_item(std::move(part), std::move(ended), attach);
 }
@@ -198,6 +221,7 @@ Stream<Value> Run::follow_command(std::string job, std::int64_t after) {
     co_await arrival;
     co_await sleep(pause_for_output);
   }
+  running->is_end_read = true;
   co_yield Value{{"ended", end_item(*running)}};
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "hidden_secrets.hpp"
 #include "parameter_validator.hpp"
 #include "run.hpp"
 #include "steady.hpp"
@@ -84,6 +85,12 @@ std::string explain_action(const std::string& unit, const std::string& action, c
   if (action == "reload" && complaint.contains("not applicable"))
     return unit + " does not support reload; use restart";
   return explain_refusal(unit, done);
+}
+
+/// `status` lists the processes of the unit. The role of the method is admin, but an installation may lower it.
+void hide_secrets_in(ServiceActionResult& result) {
+  for (std::string* text : {&result.stdout, &result.stderr, &result.reason}) *text = hide_secrets(*text);
+  for (std::string& line : result.log) line = hide_secrets(line);
 }
 
 }  // namespace
@@ -194,6 +201,8 @@ Task<UnitList> Run::list_services(std::string pattern, std::int64_t limit) {
   list.total = static_cast<std::int64_t>(list.services.size());
   list.truncated = list.total > limit;
   if (list.truncated) list.services.resize(static_cast<std::size_t>(limit));
+  // systemd-run makes the command line the description. The result is cached for callers of all roles.
+  for (UnitRow& row : list.services) row.description = hide_secrets(row.description);
   list.timestamp = timestamp();
   co_return list;
 }
@@ -209,6 +218,8 @@ Task<ServiceActionResult> Run::service_action(std::string service_name, std::str
   const bool only_looks = action == "status";
   if (!only_looks && !matches_any(unit, settings_.services_allow))
     throw not_allowed(unit, settings_.services_allow);
+  const Role role = (co_await this_call()).caller.role;
+  const AdminWork::Entry entry = admin_work_.begin(role);
   const std::string begun = timestamp();
   // Flags come before the names: everything after `--` is a name.
   CommandOutcome done;
@@ -248,6 +259,7 @@ Task<ServiceActionResult> Run::service_action(std::string service_name, std::str
   result.active_state = std::move(state.active);
   result.sub_state = std::move(state.sub);
   result.timestamp = timestamp();
+  if (role != Role::admin) hide_secrets_in(result);
   co_return result;
 }
 

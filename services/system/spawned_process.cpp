@@ -133,7 +133,7 @@ std::expected<SpawnedProcess, int> spawn_process(const std::vector<std::string>&
   for (const Descriptor* pipe_end : {&out->read, &err->read})
     if (::fcntl(pipe_end->get(), F_SETFL, O_NONBLOCK) != 0) return std::unexpected(errno);
   if (::access(arguments.front().c_str(), X_OK) != 0) return std::unexpected(errno);
-  std::vector<std::string> waiting{"/bin/sh", "-c", "read -r go && exec \"$@\" </dev/null", "sh"};
+  std::vector<std::string> waiting{"/bin/sh", "-c", "read -r _p2p_go && exec \"$@\" </dev/null", "sh"};
   waiting.insert(waiting.end(), arguments.begin(), arguments.end());
   auto spawned =
       spawn(waiting, {gate->read.get(), out->write.get(), err->write.get()}, directory.get(), environment);

@@ -1,5 +1,6 @@
 #include "cli/config_reader.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 

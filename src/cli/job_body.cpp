@@ -1,6 +1,7 @@
 #include "cli/job_body.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include <fmt/format.h>
 #include <p2p/detail/base64.hpp>
@@ -113,6 +114,27 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
 
 }  // namespace
 
+Result<Value> env_member(const std::vector<std::string>& names) {
+  Value env = Value::object();
+  for (const std::string& name : names) {
+    const std::string shown = escape_control(name.substr(0, name.find('=')));
+    if (name.empty() || name.contains('='))
+      return fail(Errc::invalid_params, "--env: expected only a name, because others can read a command line",
+                  Value{{"hint", "export NAME=VALUE; p2p_admin run --env NAME -- COMMAND"}});
+    const char* const value = std::getenv(name.c_str());  // NOLINT(concurrency-mt-unsafe): a client sets none
+    if (value == nullptr)
+      return fail(
+          Errc::invalid_params,
+          fmt::format("--env {}: the variable is not set in your environment; nothing was started", shown),
+          Value{{"hint", fmt::format("export {}=VALUE", shown)}});
+    if (!is_utf8(value))
+      return fail(Errc::invalid_params, fmt::format("--env {}: its value is not valid UTF-8", shown),
+                  Value{{"hint", "encode it with base64, and decode it in the command"}});
+    env.set(name, value);
+  }
+  return env;
+}
+
 const std::string* word_that_loses_quotes(const std::vector<std::string>& words) {
   if (words.size() < 2) return nullptr;
   const auto found = std::ranges::find_if(words, [](const std::string& word) {
@@ -165,6 +187,9 @@ Result<Value> job_body(const Invocation& args, CliContext& cli) {
   // --batch implies --max-failures 0.
   if (args.has("max-failures") || args.has("batch"))
     body->set("max_failures", parse_amount(args.text("max-failures", "0")));
+  Result<Value> env = env_member(args.all("env"));
+  if (!env) return env;
+  if (env->size() > 0) body->set("env", *std::move(env));
   if (args.has("dir")) body->set("working_dir", args.text("dir"));
   for (const auto& [key, member] : {std::pair{"timeout", "timeout_ms"}, {"batch-wait", "batch_wait_ms"}}) {
     const auto span = args.duration(key, {});

@@ -12,6 +12,9 @@ namespace p2p {
 
 [[nodiscard]] Result<Value> job_body(const Invocation& args, CliContext& cli);
 
+/// The member `env`: these variables with their values in this process's environment. invalid_params when one is not set.
+[[nodiscard]] Result<Value> env_member(const std::vector<std::string>& names);
+
 /// The first of several words that the shell will split or interpret once they are joined; null when there is none.
 [[nodiscard]] const std::string* word_that_loses_quotes(const std::vector<std::string>& words);
 

@@ -67,6 +67,22 @@ void ServiceActions::run(ServiceAction action, std::string_view service, std::ch
   check_finished(folder);  // it may have finished already
 }
 
+void ServiceActions::run_as(Role role, ServiceAction action, std::string_view service,
+                            std::chrono::milliseconds limit, Done done) {
+  const ServiceSlot* slot = registry_.find(service);
+  const bool ends_commands = slot != nullptr && slot->folder == "system" &&
+                             (action == ServiceAction::reload || action == ServiceAction::restart);
+  if (role == Role::admin || !ends_commands) return run(action, service, limit, std::move(done));
+  // The action would wait, and then end an instance that the guard has not seen.
+  if (!slot->is_idle() || pending_.contains(slot->folder))
+    return done(fail(Errc::conflict, "system is being started or changed; try again when it runs"));
+  if (auto closed = guard_.close(); !closed) return done(fail(std::move(closed.error())));
+  run(action, service, limit, [this, done = std::move(done)](Result<Value> result) mutable {
+    guard_.reopen();
+    done(std::move(result));
+  });
+}
+
 Error ServiceActions::timeout_error(const std::string& folder, const PendingAction& waiting,
                                     std::chrono::milliseconds limit) const {
   const ServiceSlot* at = registry_.find_folder(folder);

@@ -20,6 +20,8 @@
 #include <string>
 #include <string_view>
 
+#include <p2p/context.hpp>
+
 #include "base/executor.hpp"
 #include "base/result.hpp"
 #include "hosting/services_folder.hpp"
@@ -44,6 +46,16 @@ class ServiceActions {
   /// `done` is called exactly once, possibly before this returns.
   void run(ServiceAction action, std::string_view service, std::chrono::milliseconds limit, Done done);
 
+  /// Keeps operators from ending the commands of administrators, which `system` runs.
+  struct SystemGuard {
+    std::function<Result<void>()> close;  ///< fails while such a command runs; otherwise no new one starts
+    std::function<void()> reopen;
+  };
+  void set_system_guard(SystemGuard guard) { guard_ = std::move(guard); }
+  /// As `run`, for a user with this role.
+  void run_as(Role role, ServiceAction action, std::string_view service, std::chrono::milliseconds limit,
+              Done done);
+
  private:
   struct PendingAction {
     ServiceAction action;
@@ -65,6 +77,7 @@ class ServiceActions {
   Executor& loop_;
   ServiceRegistry& registry_;
   ServicesFolder& folder_;
+  SystemGuard guard_;
   std::map<std::string, PendingAction, std::less<>> pending_;  // by folder; one action at a time
 };
 

@@ -5,13 +5,14 @@
 
 #include <p2p/detail/base64.hpp>
 #include <p2p/detail/nearest.hpp>
+#include <system/command_environment.hpp>
 
 namespace p2p {
 namespace {
 
-constexpr std::array<std::string_view, 12> request_members{
-    "command",       "script",       "script_base64", "arguments",   "select",  "batch",
-    "batch_wait_ms", "max_failures", "timeout_ms",    "working_dir", "dry_run", "retry_of"};
+constexpr std::array<std::string_view, 13> request_members{
+    "command",      "script",     "script_base64", "arguments", "select",   "batch", "batch_wait_ms",
+    "max_failures", "timeout_ms", "working_dir",   "dry_run",   "retry_of", "env"};
 constexpr std::size_t max_command = std::size_t{96} << 10;  // bytes: what the kernel takes as one argument
 constexpr std::size_t max_shown_command = 4096;
 constexpr std::int64_t max_timeout_ms = std::int64_t{366} * 24 * 3600 * 1000;
@@ -65,12 +66,29 @@ Result<void> check_arguments(const Value& body) {
   return {};
 }
 
+/// Leaves only the names in `body`. Null when it has no value.
+Value take_env_values(Value& body) {
+  Value values, names = Value::object();
+  if (body["env"].is_null()) return values;
+  for (const auto& [name, value] : body["env"].as_object()) {
+    names.set(name, nullptr);
+    if (value.is_null()) continue;
+    if (values.is_null()) values = Value::object();
+    values.set(name, value);
+  }
+  body.set("env", std::move(names));
+  return values;
+}
+
 }  // namespace
 
 Result<JobRequest> JobRequest::read(Value body) {
   if (auto known = check_members(body); !known) return fail(known.error());
   if (auto checked = check_what_runs(body); !checked) return fail(checked.error());
   if (auto checked = check_arguments(body); !checked) return fail(checked.error());
+  if (std::string error = system_service::environment_error(body["env"]); !error.empty())
+    return invalid(std::move(error));
+  Value env_values = take_env_values(body);
   if (const Value& first = body["retry_of"];
       !first.is_null() && (text_in(first).empty() || text_in(first).size() > max_job_id))
     return invalid("retry_of: expected the id of a job");
@@ -86,7 +104,7 @@ Result<JobRequest> JobRequest::read(Value body) {
   Result<BroadcastOptions> nodes = BroadcastOptions::read(std::move(selection));
   if (!nodes) return fail(nodes.error());
   const bool has_batch = !body["batch"].is_null();
-  return JobRequest{std::move(body), *std::move(nodes), has_batch};
+  return JobRequest{std::move(body), *std::move(nodes), has_batch, std::move(env_values)};
 }
 
 std::string JobRequest::source() const {
@@ -96,6 +114,20 @@ std::string JobRequest::source() const {
 }
 
 std::string JobRequest::text() const { return source().substr(0, max_shown_command); }
+
+Value JobRequest::env_names() const {
+  Value names = Value::array();
+  if (const Value& env = body["env"]; env.is_object())
+    for (const Member& variable : env.as_object()) names.push_back(variable.first);
+  return names;
+}
+
+Value JobRequest::audit_params() const {
+  Value params{{body["command"].is_null() ? "script" : "command", source()}};
+  if (body["arguments"].size() > 0) params.set("args", body["arguments"]);
+  if (Value names = env_names(); names.size() > 0) params.set("env", std::move(names));
+  return params;
+}
 
 std::chrono::milliseconds JobRequest::timeout() const {
   return std::chrono::milliseconds(unsigned_in(body["timeout_ms"]));

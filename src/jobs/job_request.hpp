@@ -10,9 +10,11 @@
 namespace p2p {
 
 struct JobRequest {
-  Value body;              ///< as it was sent
+  Value body;              ///< as it was sent, but the values in `env` are null
   BroadcastOptions nodes;  ///< select, batch, batch_wait, max_failures, dry_run
   bool has_batch = false;  ///< without it, all nodes begin at once
+  /// `env` as it was sent. It exists only in memory, so it is null after a restart.
+  Value env_values{};
 
   /// invalid_request and invalid_params name the member.
   [[nodiscard]] static Result<JobRequest> read(Value body);
@@ -20,6 +22,10 @@ struct JobRequest {
   [[nodiscard]] std::string source() const;
   /// For lists: the beginning of `source`.
   [[nodiscard]] std::string text() const;
+  /// The names in `env`, as a list.
+  [[nodiscard]] Value env_names() const;
+  /// For the audit record: the command or the script, its `args`, and the names in `env`.
+  [[nodiscard]] Value audit_params() const;
   /// For each node; zero: none.
   [[nodiscard]] std::chrono::milliseconds timeout() const;
 };

@@ -32,6 +32,7 @@ Value start_params(const JobRecord& job, const JobNode& node) {
   copy({"timeout_ms", "working_dir"});
   // The audit log of this node has the text already, with the start of the job.
   if (node.id != job.node_id) copy({"command", "script", "script_base64", "arguments"});
+  if (!job.request.env_values.is_null()) params.set("env", job.request.env_values);
   return params;
 }
 
@@ -73,7 +74,20 @@ void JobRun::resume() {
   if (!is_running()) return;
   feed_->expect_follower(wait_for_nodes_until_);
   needs_save_ = needs_publishing_ = true;
+  fail_nodes_without_env();
   step();
+}
+
+void JobRun::fail_nodes_without_env() {
+  if (job_.request.env_names().size() == 0 || !job_.stopped_by.empty()) return;
+  for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
+    if (job_.nodes[i].status != JobNodeStatus::waiting) continue;
+    job_.nodes[i].leave_out(
+        JobNodeStatus::failed,
+        "not run: the job's node was restarted, and the values of --env are never stored; "
+        "set the variables and use jobs retry");
+    changed(i);
+  }
 }
 
 void JobRun::cancel() {
@@ -105,6 +119,7 @@ Value JobRun::document(bool with_nodes) const {
   const bool has_lost_rows = !is_writing_ && log_->end() < job_.log_end;
   document.set("output_complete", log_->begin() == 0 && !has_lost_rows &&
                                       std::ranges::none_of(job_.nodes, &JobNode::has_dropped_output));
+  if (Value names = job_.request.env_names(); names.size() > 0) document.set("env", std::move(names));
   if (!write_error_.empty()) document.set("write_error", write_error_);
   return document;
 }
@@ -131,7 +146,10 @@ void JobRun::step() {
       mark_due();
       flush();
     });
-  if (job_.is_over()) job_.end(rfc3339(calls_.loop.clock().wall()));
+  if (job_.is_over()) {
+    job_.end(rfc3339(calls_.loop.clock().wall()));
+    job_.request.env_values = Value();
+  }
   flush();
 }
 

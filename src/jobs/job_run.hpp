@@ -55,6 +55,7 @@ class JobRun final : private RemoteCommandListener {
     bool has_record = false;
   };
 
+  void fail_nodes_without_env();
   void step();
   void mark_due();
   void send_starts(const std::vector<std::size_t>& nodes);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <system/command_environment.hpp>
+
 #include "bridge/broadcast.hpp"
 #include "jobs/job_reading.hpp"
 #include "model/protocol_level.hpp"
@@ -103,6 +105,9 @@ Result<void> Jobs::check_room() {
 Result<JobRecord> Jobs::plan(JobStart& start) {
   Result<JobRequest> request = JobRequest::read(std::move(start.body));
   if (!request) return fail(request.error());
+  if (std::string missing = system_service::missing_value_error(request->body["env"], request->env_values);
+      !missing.empty())
+    return fail(Errc::invalid_params, std::move(missing));
   // One node has all attempts, so that none is overlooked while another node is down.
   const std::string first = text_in(request->body["retry_of"]), keeper = first.substr(first.find('-') + 1);
   if (!first.empty() && keeper != node_id_)
@@ -145,7 +150,7 @@ void Jobs::start(JobStart start) {
   if (job->request.nodes.dry_run) return start.done(job->to_plan());
   if (auto room = check_room(); !room) return start.done(fail(room.error()));
   const Value document = job->to_value(false);
-  Value what_runs{{job->request.body["command"].is_null() ? "script" : "command", job->request.source()}};
+  Value what_runs = job->request.audit_params();
   start.record(document, std::move(what_runs),
                [this, alive = std::weak_ptr(alive_), job = *std::move(job),
                 done = std::move(start.done)](const Result<void>& recorded) mutable {
@@ -184,7 +189,7 @@ void Jobs::cancel_revoked(const std::function<bool(const Caller& by, WallTime st
 
 void Jobs::stop() {
   is_stopping_ = true;
-  for (const auto& [who, callback] : stop_callbacks_) callback();
+  for (const auto& [instance, hooks] : hooks_) hooks.stop();
   for (JobRun& run : runs_) {
     run.suspend();
     run.feed()->stop();
@@ -218,9 +223,21 @@ Value Jobs::cancel(const std::string& job) {
   return run.document(true);
 }
 
-void Jobs::when_stopping(const void* who, std::function<void()> callback) {
-  stop_callbacks_.erase(who);
-  if (callback) stop_callbacks_.emplace(who, std::move(callback));
+void Jobs::add_hooks(const void* instance, system_service::CommandHooks hooks) {
+  hooks_.insert_or_assign(instance, std::move(hooks));
+}
+
+Result<void> Jobs::close_commands() {
+  if (std::ranges::any_of(hooks_, [](const auto& each) { return each.second.has_admin_work(); }))
+    return fail(Errc::conflict,
+                "system is running a command of an administrator, which this would end; nothing was changed",
+                Value{{"hint", "try again when the command has ended, or ask an administrator"}});
+  for (const auto& [instance, hooks] : hooks_) hooks.set_closed(true);
+  return {};
+}
+
+void Jobs::reopen_commands() {
+  for (const auto& [instance, hooks] : hooks_) hooks.set_closed(false);
 }
 
 void Jobs::remember_nodes(const Value& rows) {

@@ -55,6 +55,10 @@ class Jobs final : public system_service::NodeJobs {
   void cancel_revoked(const std::function<bool(const Caller& by, WallTime started)>& is_revoked);
   /// The node begins to stop: ends all readers. The commands continue, and so do the jobs after the next start.
   void stop();
+  /// Before an operator restarts `system`: conflict while it runs a command of an administrator. Otherwise its present
+  /// instance starts no such command until `reopen_commands`.
+  [[nodiscard]] Result<void> close_commands();
+  void reopen_commands();
 
   [[nodiscard]] std::vector<Value> list() const override;
   [[nodiscard]] Value find(const std::string& job) const override;
@@ -62,7 +66,8 @@ class Jobs final : public system_service::NodeJobs {
   [[nodiscard]] std::shared_ptr<system_service::JobRows> read(const std::string& job,
                                                               system_service::JobQuery query) override;
   Value cancel(const std::string& job) override;
-  void when_stopping(const void* who, std::function<void()> callback) override;
+  void add_hooks(const void* instance, system_service::CommandHooks hooks) override;
+  void remove_hooks(const void* instance) override { hooks_.erase(instance); }
 
  private:
   struct KnownNode {
@@ -88,8 +93,8 @@ class Jobs final : public system_service::NodeJobs {
   CommandCalls calls_;
   std::map<std::string, KnownNode> nodes_;
   Instant nodes_read_at_{};
-  mutable std::list<JobRun> runs_;  // the newest first
-  std::map<const void*, std::function<void()>> stop_callbacks_;
+  mutable std::list<JobRun> runs_;                             // the newest first
+  std::map<const void*, system_service::CommandHooks> hooks_;  // by instance of `system`
   bool is_stopping_ = false;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

@@ -15,6 +15,7 @@ constexpr seconds pause_between_tries{1}, pause_between_stops{5};
 /// While the listener has no room, the other node is still called so often: without a reader it would drop output.
 constexpr seconds keepalive_interval{10};
 constexpr int max_starts = 5;
+constexpr std::int64_t env_level = 3;  // the protocol level from which start_command takes `env`
 constexpr unsigned max_halvings = 4;
 
 /// Whether the method has certainly not run, so that the error is final.
@@ -132,6 +133,10 @@ void RemoteCommand::call(const char* method, Value params, std::chrono::nanoseco
 
 void RemoteCommand::send_start() {
   if (wants_stop_) return end({.status = JobNodeStatus::cancelled, .certainty = Certainty::not_run});
+  // An earlier release would refuse the call too, but write the values into its audit log.
+  if (!params_["env"].is_null() && calls_.protocol_level(node_) < env_level)
+    return end({.certainty = Certainty::not_run,
+                .error = "the node is unknown or runs an earlier release, which lacks --env; upgrade it"});
   ++starts_;
   wants_items = false;
   call("start_command", params_, start_time);

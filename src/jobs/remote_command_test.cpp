@@ -141,5 +141,17 @@ TEST_F(RemoteCommandTest, an_error_before_the_start_is_final) {
   EXPECT_EQ(listener_.end.value_or(CommandEnd{}).error, "8 commands run already");
 }
 
+TEST_F(RemoteCommandTest, variables_are_not_sent_to_a_node_of_an_earlier_release) {
+  calls_.protocol_level = [](const std::string&) { return 2; };
+  RecordingCommand listener;
+  RemoteCommand command(calls_, {"job-2", 0, FakeNode::request("a/b").caller}, {.id = "web-1"}, listener);
+  command.start(Value{{"job", "job-2"}, {"env", Value{{"KEY", "secret"}}}});
+  node_.executor.run_ready();
+  EXPECT_EQ(called(), "start_command ") << "that of the other job";
+  const CommandEnd end = listener.end.value_or(CommandEnd{});
+  EXPECT_EQ(end.certainty, Certainty::not_run);
+  EXPECT_TRUE(end.error.contains("lacks --env")) << end.error;
+}
+
 }  // namespace
 }  // namespace p2p

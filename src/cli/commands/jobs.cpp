@@ -40,6 +40,10 @@ constexpr Option run_options[] = {
      .default_value = "auto",
      .value_kind = ValueKind::choice,
      .choices = "auto|lf|keep"},
+    {.names = "--env",
+     .value = "NAME",
+     .purpose = "pass this variable of your environment; its value is not stored",
+     .repeatable = true},
     {.names = "--dir", .value = "PATH", .purpose = "folder in which it runs", .default_value = "/"}};
 constexpr std::string_view run_examples[] = {
     "p2p_admin run --node 'web-*' -- systemctl is-active nginx",
@@ -47,6 +51,7 @@ constexpr std::string_view run_examples[] = {
     "p2p_admin run --group -- uname -r",
     "p2p_admin run --node web-1 --exec -- rm -r '/srv/shop old'",
     "p2p_admin run --node db-1 --raw -- tar -cz /etc > etc.tar.gz",
+    "p2p_admin run --node db-1 --env PGPASSWORD -- pg_dump -f /srv/shop.sql shop",
     "p2p_admin run --script patch.sh --timeout 2h -- --reboot"};
 constexpr std::string_view run_about =
     "Prints each line as it comes, with its node in front, and then the nodes that did not succeed.\n"
@@ -110,7 +115,8 @@ constexpr Command job_verbs[] = {
      .option_sets = job_option_sets | confirmation_options,
      .examples = jobs_retry_examples,
      .description = "Starts a new job with the same command and options. Nodes where an earlier retry "
-                    "succeeded are\nleft out. The exit status is that of `run`.\n"},
+                    "succeeded are\nleft out. Variables of --env are read from your environment again.\n"
+                    "The exit status is that of `run`.\n"},
     {.name = "log",
      .group = Group::act,
      .purpose = "its output so far",

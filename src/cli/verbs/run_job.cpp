@@ -2,7 +2,9 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "base/log_line.hpp"
 #include "cli/cells.hpp"
 #include "cli/confirmation.hpp"
 #include "cli/error_output.hpp"
@@ -97,13 +99,18 @@ int print_detached(CliContext& cli, const Value& job) {
   return exit_partial;
 }
 
-/// A node of an earlier release leaves machines that are off out of the job. Names them, and returns whether there are any.
+/// A node of an earlier release leaves machines that are off out of the job. Names them, and returns whether there may be any.
 bool report_left_out(CliContext& cli, P2PClient& client, const Value& job, const Value& body) {
   if (!job["protocol_level"].is_null() || !body["select"].is_null()) return false;
   const Result<Value> rows = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
+  if (!rows) {
+    cli.terminal.err("warning: the job leaves out machines that are off, and they cannot be listed: " +
+                     escape_control(rows.error().message()) + '\n');
+    return true;
+  }
   std::vector<std::string> off;
-  for (std::size_t i = 0; rows && i < (*rows)["nodes"].size(); ++i)
-    if (const Value& row = (*rows)["nodes"][i]; is_machine_off(row)) off.push_back(cell_text(row["node_id"]));
+  for (const Value& row : (*rows)["nodes"].as_array())
+    if (is_machine_off(row)) off.push_back(cell_text(row["node_id"]));
   if (!off.empty()) cli.terminal.err(joined_nodes(off) + ": not run: the machine is off\n");
   return !off.empty();
 }
@@ -130,6 +137,20 @@ Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSessio
                                  ? print_detached(cli, *job)
                                  : follow_job(args, cli, session, *job, OnInterrupt::cancel_job);
   return is_partial && status == 0 ? exit_partial : status;
+}
+
+/// A job keeps only the names of its variables.
+Result<void> renew_env(CliContext& cli, Value& request) {
+  if (!request["env"].is_object() || request["env"].size() == 0) return {};
+  std::vector<std::string> names;
+  for (const Member& variable : request["env"].as_object()) names.push_back(variable.first);
+  Result<Value> env = env_member(names);
+  if (!env)
+    return fail(env.error().with("cause", "the job was started with --env, whose values are never stored"));
+  cli.terminal.note(escape_control(fmt::format("passing {} from your environment", fmt::join(names, ", "))) +
+                    '\n');
+  request.set("env", *std::move(env));
+  return {};
 }
 
 }  // namespace
@@ -164,6 +185,7 @@ Result<int> retry_job(const Invocation& args, CliContext& cli) {
       cli.terminal.note("nothing to retry: the job has succeeded on all of its nodes\n");
     return least_status;
   }
+  if (auto renewed = renew_env(cli, retry->request); !renewed) return fail(renewed.error());
   if (!args.has("dry-run"))
     if (auto agreed =
             confirm(args, cli, **session,
