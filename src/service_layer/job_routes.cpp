@@ -1,6 +1,7 @@
 // /jobs: commands on many nodes. A job is kept by the node where it was started, whose id is a part of the job's id; every
 // node passes requests for it on, as calls of the service `system` with the rights of the user.
 #include <algorithm>
+#include <functional>
 
 #include "bridge/broadcast.hpp"
 #include "service_layer/api_context.hpp"
@@ -30,12 +31,43 @@ CallRequest job_request(const Request& request, std::string_view method, Value p
   return call;
 }
 
+/// The audit record job.read, which is written once the job has been found. One reading takes many requests: pages, polls
+/// and new connections. They have the same `reader`, or else resume after a position.
+class ReadRecord {
+ public:
+  ReadRecord(const Request& request, const Value& params)
+      : event_(make_audit_event(request, "job.read", std::string(request.path_params[0].substr(0, 300)))) {
+    const std::string reader = params["reader"].get<std::string>().substr(0, 255);
+    const std::int64_t after = params["after"].get<std::int64_t>();
+    event_.outcome = "ok";
+    reading_ =
+        "job " + event_.object + ' ' + request.caller->subject + ' ' + request.caller->jti + ' ' + reader;
+    starts_over_ = reader.empty() && after == 0;
+    reads_nothing_ = request.http.method == "HEAD" || after == last_position;
+  }
+
+  /// The response does not wait for the disk: a command that fills it must remain visible.
+  void write(ApiContext& api) const {
+    if (reads_nothing_) return;
+    if (api.audit_readers.begins_to_read(reading_, api.clock.now()) || starts_over_)
+      api.node.record(event_, [](bool) {});
+  }
+
+ private:
+  static constexpr std::int64_t last_position =
+      999'999'999'999'999'999;  // a follower that leaves asks for it
+
+  AuditEvent event_;
+  std::string reading_;
+  bool starts_over_ = false, reads_nothing_ = false;
+};
+
 /// Calls the node that keeps the job, and responds with what `document` makes of the result. Deletes itself.
 class JobCall final : public RpcCall {
  public:
-  using Document = Value (*)(Value result);
+  using Document = std::function<Value(Value result)>;
   JobCall(ApiContext& api, const Request& request, HttpExchange& exchange, Document document)
-      : api_(api), request_(copy_request(request)), exchange_(exchange), document_(document) {}
+      : api_(api), request_(copy_request(request)), exchange_(exchange), document_(std::move(document)) {}
 
   void on_result(Result<Value> result) override {
     if (result)
@@ -67,7 +99,7 @@ void call_keeper(ApiContext& api, const Request& request, HttpExchange& exchange
   if (auto known = check_keeper(api, request); !known)
     return respond_error(api, request, exchange, known.error());
   params.set("job", request.path_params[0]);
-  auto call = std::make_unique<JobCall>(api, request, exchange, document);
+  auto call = std::make_unique<JobCall>(api, request, exchange, std::move(document));
   api.rpc.call(job_request(request, method, std::move(params)), *call.release());
 }
 
@@ -223,8 +255,10 @@ class FollowCheck final : public RpcCall {
         exchange_(exchange),
         job_(request.path_params[0]),
         params_(std::move(params)),
+        record_(request, params_),
         wants_events_(request.headers.accept.contains("text/event-stream")) {}
   void on_result(Result<Value> result) override {
+    if (result) record_.write(api_);
     if (result)
       follow_output(api_, **request_, exchange_, job_, std::move(params_), wants_events_);
     else
@@ -239,6 +273,7 @@ class FollowCheck final : public RpcCall {
   HttpExchange& exchange_;
   const std::string job_;  // what the copy does not have
   Value params_;
+  const ReadRecord record_;
   const bool wants_events_;
 };
 
@@ -261,7 +296,13 @@ void job_output(ApiContext& api, const Request& request, HttpExchange& exchange)
         api, request, exchange,
         Error(Errc::invalid_request, "format: expected lines or chunks, or with follow=1 also bytes"));
   if (!format.empty() && format != "lines") params.set("format", format);
-  if (!follows) return call_keeper(api, request, exchange, "read_job", std::move(params), &output_document);
+  if (!follows) {
+    auto document = [&api, record = ReadRecord(request, params)](Value rows) {
+      record.write(api);
+      return output_document(std::move(rows));
+    };
+    return call_keeper(api, request, exchange, "read_job", std::move(params), std::move(document));
+  }
   if (auto known = check_keeper(api, request); !known)
     return respond_error(api, request, exchange, known.error());
   auto check = std::make_unique<FollowCheck>(api, request, exchange, std::move(params));
