@@ -32,6 +32,8 @@ struct RoutePolicy {
   std::string_view scope{};   ///< required of tokens that have scopes; empty: none
   /// also nodes that return after a long time: their certificate has expired, or gossip does not know them
   bool accepts_returning = false;
+  /// runs shell commands or shows their output, so a token with scopes also needs one that permits such commands
+  bool runs_commands = false;
 };
 
 [[nodiscard]] std::span<const RoutePolicy> route_policies() noexcept;
