@@ -57,6 +57,7 @@ class JobRun final : private RemoteCommandListener {
   };
 
   void on_revoked();
+  void fail_nodes_without_env();
   void step();
   void mark_due();
   void send_starts(const std::vector<std::size_t>& nodes);
