@@ -40,7 +40,11 @@ constexpr RoutePolicy admin_route(std::string_view verb, std::string_view patter
 
 /// Commands on many nodes.
 constexpr RoutePolicy job_route(std::string_view verb, std::string_view pattern) {
-  return {.verb = verb, .pattern = pattern, .min_role = Role::admin, .scope = "admin:broadcast"};
+  return {.verb = verb,
+          .pattern = pattern,
+          .min_role = Role::admin,
+          .scope = "admin:broadcast",
+          .runs_commands = true};
 }
 
 constexpr RoutePolicy service_admin_route(std::string_view pattern) {
@@ -197,6 +201,21 @@ constexpr std::array policies = std::to_array<RoutePolicy>({
     {.verb = "GET", .pattern = "/debug/registry", .min_role = Role::operator_, .scope = "read:cluster"},
 });
 
+constexpr std::string_view command_scope = "rpc:system/execute_command";
+
+/// `admin:broadcast` is not enough, because every broadcast needs it. `admin:*` includes deployments, which run any code.
+bool may_run_commands(const Caller& caller) {
+  return caller.may_call({"system", "execute_command"}, {}) ||
+         caller.may_call({"system", "start_command"}, {}) || caller.has_scope("admin:*");
+}
+
+Error missing_scope(std::string_view scope, const Caller& caller) {
+  return {Errc::forbidden, "the token lacks the scope " + std::string(scope),
+          Value{{"reason", "scope"},
+                {"hint", caller.role_hint.empty() ? "use a token that was issued with this scope"
+                                                  : caller.role_hint}}};
+}
+
 }  // namespace
 
 std::span<const RoutePolicy> route_policies() noexcept { return policies; }
@@ -230,12 +249,8 @@ Result<void> check_access(const RoutePolicy& route, const Caller& caller) {
                     std::string(role_name(caller.role)),
                 Value{{"reason", "role"}});
   }
-  if (!route.scope.empty() && !caller.has_scope(route.scope)) {
-    return fail(Errc::forbidden, "the token lacks the scope " + std::string(route.scope),
-                Value{{"reason", "scope"},
-                      {"hint", caller.role_hint.empty() ? "use a token that was issued with this scope"
-                                                        : caller.role_hint}});
-  }
+  if (!route.scope.empty() && !caller.has_scope(route.scope)) return fail(missing_scope(route.scope, caller));
+  if (route.runs_commands && !may_run_commands(caller)) return fail(missing_scope(command_scope, caller));
   return {};
 }
 

@@ -81,8 +81,8 @@ class NodeState final : public NodeView {
   using NodeCommandRunner = std::function<void(const std::string&, const NodeCommandRequest&,
                                                std::move_only_function<void(Result<Value>)>)>;
   void set_node_command_runner(NodeCommandRunner runner) { run_node_command_ = std::move(runner); }
-  using ServiceCommandRunner =
-      std::function<void(std::string_view, ServiceCommand, std::move_only_function<void(Result<Value>)>)>;
+  using ServiceCommandRunner = std::function<void(std::string_view, ServiceCommand, Role,
+                                                  std::move_only_function<void(Result<Value>)>)>;
   void set_service_command_runner(ServiceCommandRunner runner) { run_service_command_ = std::move(runner); }
   using CheckReachability =
       std::function<void(std::string_view, std::move_only_function<void(Result<Value>)>)>;
@@ -190,10 +190,10 @@ class NodeState final : public NodeView {
   [[nodiscard]] std::vector<ReadyCheck> ready_checks() const override;
   [[nodiscard]] std::vector<ReadyCheck> live_checks() const override;
   [[nodiscard]] std::string metrics(MetricsFormat format) const override;
-  void run_service_command(std::string_view name, ServiceCommand command,
+  void run_service_command(std::string_view name, ServiceCommand command, Role by,
                            std::move_only_function<void(Result<Value>)> done) override {
     run_service_command_(
-        name, command,
+        name, command, by,
         [this, name = std::string(name), done = std::move(done)](Result<Value> result) mutable {
           if (Value row = result ? local_service(name) : Value(); !row.is_null()) result = std::move(row);
           done(std::move(result));

@@ -150,7 +150,7 @@ class NodeView {
 
   /// Runs a command on a service of this node. `done` gets the service's document once the command has
   /// finished or waits for something, or the error. It may be called inside.
-  virtual void run_service_command(std::string_view name, ServiceCommand command,
+  virtual void run_service_command(std::string_view name, ServiceCommand command, Role by,
                                    std::move_only_function<void(Result<Value>)> done) = 0;
   /// The same on another node, whose audit log names `by` as the actor.
   virtual void forward_service_command(const std::string& node_id, const std::string& service,

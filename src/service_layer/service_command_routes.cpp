@@ -28,8 +28,9 @@ constexpr const char* audit_action_of(ServiceCommand command) {
 void run_and_record(ApiContext& api, std::string_view service, ServiceCommand command, AuditEvent event,
                     Done done) {
   if (!api.node.can_record()) return done(fail(cannot_record(api, "the command was not run")));
+  const Role by = event.caller->role;
   api.node.run_service_command(
-      service, command,
+      service, command, by,
       [&api, event = std::move(event), done = std::move(done)](Result<Value> result) mutable {
         event.outcome = result ? "ok" : std::string(errc_name(result.error().code()));
         auto completion =

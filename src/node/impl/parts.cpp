@@ -239,10 +239,12 @@ void P2PAdminSystem::Parts::make_api(const Config& config, const std::string& no
   if (trace_exporter) node->set_trace_exporter(*trace_exporter);
   node->set_scanned([this] { return folder->first_scan_done(); });
   node->set_job_starter([this](JobStart start) { jobs->start(std::move(start)); });
+  actions->set_system_guard(
+      {.close = [this] { return jobs->close_commands(); }, .reopen = [this] { jobs->reopen_commands(); }});
   node->set_service_command_runner([this, limit = config.compile_timeout + reload_margin](
-                                       std::string_view service, ServiceCommand command, auto done) {
-    actions->run(
-        action_of(command), service, limit, [this, done = std::move(done)](Result<Value> result) mutable {
+                                       std::string_view service, ServiceCommand command, Role by, auto done) {
+    actions->run_as(
+        by, action_of(command), service, limit, [this, done = std::move(done)](Result<Value> result) mutable {
           loop.post(
               [done = std::move(done), result = std::move(result)]() mutable { done(std::move(result)); });
         });
