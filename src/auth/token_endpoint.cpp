@@ -214,9 +214,8 @@ Result<TokenGrant> decide_grant(const Value& body, const TokenCredentials& crede
 }
 
 Value token_response(const TokenGrant& grant, const IssuedToken& token) {
-  return {{"access_token", token.text},           {"token_type", "bearer"},
-          {"expires_in", grant.lifetime.count()}, {"subject", grant.subject},
-          {"role", role_name(grant.role)},        {"trust", grant.amr}};
+  return {{"access_token", token.text},    {"token_type", "bearer"}, {"expires_in", grant.lifetime.count()},
+          {"role", role_name(grant.role)}, {"trust", grant.amr},     {"subject", grant.subject}};
 }
 
 }  // namespace p2p

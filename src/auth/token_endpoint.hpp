@@ -41,7 +41,7 @@ struct TokenPolicy {
 /// Whether the caller has sent a key of a user, not a token.
 [[nodiscard]] bool is_login(const Caller& caller);
 
-/// {"access_token", "token_type", "expires_in", "subject", "role", "trust"}
+/// {"access_token", "token_type", "expires_in", "role", "trust", "subject"}
 [[nodiscard]] Value token_response(const TokenGrant& grant, const IssuedToken& token);
 
 }  // namespace p2p

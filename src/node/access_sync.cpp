@@ -31,6 +31,10 @@ bool is_live_coordinator(const ClusterMember& member) {
 
 }  // namespace
 
+std::string access_version_of(const AccessStore& store) {
+  return fmt::format("{}.{:.4}", store.table()->version, store.hash());
+}
+
 struct AccessSync::Push {
   AccessTablePtr table;
   std::string hash;
@@ -75,7 +79,7 @@ Result<bool> AccessSync::accept(std::string_view document) {
   Result<bool> accepted = store_.accept(document);
   if (accepted) is_alone_ = false;
   if (!accepted || !*accepted) return accepted;
-  compared_hash_.clear();
+  compared_tag_.clear();
   merge();
   if (was_saved && !store_.save_error().empty())
     log_.error("Access", "the access table is enforced, but could not be saved: {}", store_.save_error());
@@ -143,9 +147,9 @@ const ClusterMember* AccessSync::choose_source(const ClusterView& view) const {
   };
   for (const ClusterMember& member : view.members()) {
     if (member.is_self || !member.is_living() || failed_sources_.contains(member.id)) continue;
-    const std::string_view hash = member.tag(access_hash_tag);
-    const bool differs = member.role() == "coordinator" && !hash.empty() && hash != compared_hash_ &&
-                         (!store_.hash().starts_with(hash) || store_.has_diverged());
+    const std::string_view tag = member.tag(access_version_tag);
+    const bool differs = member.role() == "coordinator" && tag.contains('.') && tag != compared_tag_ &&
+                         (tag != access_version_of(store_) || store_.has_diverged());
     if (!differs && version_of(member) <= store_.table()->version) continue;
     if (source == nullptr || rank(member) > rank(*source)) source = &member;
   }
@@ -156,15 +160,16 @@ void AccessSync::cluster_changed(const ClusterViewPtr& view) {
   const ClusterMember* const source = is_fetching_ ? nullptr : choose_source(*view);
   if (source == nullptr) return;
   is_fetching_ = true;
-  fetch(source->id, [this, id = source->id, is_coordinator = source->role() == "coordinator",
-                     hash = std::string(source->tag(access_hash_tag))](const Result<std::string>& document) {
-    is_fetching_ = false;
-    if (!document) return try_again(id, document.error());
-    failed_sources_.clear();
-    if (!is_coordinator) return;
-    compared_hash_ = hash;
-    send_missing(id, *document);
-  });
+  fetch(source->id,
+        [this, id = source->id, is_coordinator = source->role() == "coordinator",
+         tag = std::string(source->tag(access_version_tag))](const Result<std::string>& document) {
+          is_fetching_ = false;
+          if (!document) return try_again(id, document.error());
+          failed_sources_.clear();
+          if (!is_coordinator) return;
+          compared_tag_ = tag;
+          send_missing(id, *document);
+        });
 }
 
 void AccessSync::send_missing(const std::string& coordinator, std::string_view its_document) {
@@ -178,7 +183,7 @@ void AccessSync::send_missing(const std::string& coordinator, std::string_view i
                   if (!*alive || response) return;
                   log_.warn("Access", "{} lacks changes of the access table, and they could not be sent: {}",
                             coordinator, response.error().message());
-                  compared_hash_.clear();
+                  compared_tag_.clear();
                   try_again(coordinator, response.error());
                 });
 }

@@ -97,7 +97,7 @@ class AccessSync {
   const Hooks hooks_;
   bool is_fetching_ = false, is_polling_ = false, is_alone_ = false;
   std::set<std::string> failed_sources_;  // nodes with which tables could not be exchanged
-  std::string compared_hash_;  // what the coordinator announced when this node last fetched its table
+  std::string compared_tag_;  // what the coordinator announced when this node last fetched its table
   std::string merge_report_, merge_error_;
   Instant merged_at_{};
   std::uint64_t requests_ = 0;
@@ -105,8 +105,9 @@ class AccessSync {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-/// The tags by which nodes announce their table. Nodes of earlier releases have only the first.
-inline constexpr std::string_view access_version_tag = "access_version", access_hash_tag = "access_hash";
-inline constexpr std::size_t access_hash_tag_length = 8;  ///< all tags together are limited
+/// The tag by which nodes announce their table. Nodes of earlier releases send and read only the number before the dot.
+inline constexpr std::string_view access_version_tag = "access_version";
+/// Its value: the version and the beginning of the hash, "12.9f2c". The room for tags allows no more.
+[[nodiscard]] std::string access_version_of(const AccessStore& store);
 
 }  // namespace p2p

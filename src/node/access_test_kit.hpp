@@ -185,8 +185,7 @@ class Cluster {
       member.status = one->is_reachable ? MemberStatus::alive : MemberStatus::dead;
       member.tags = {{"inst", "1"},
                      {"role", one->role},
-                     {std::string(access_version_tag), std::to_string(one->table()->version)},
-                     {std::string(access_hash_tag), one->store->hash().substr(0, access_hash_tag_length)}};
+                     {std::string(access_version_tag), access_version_of(*one->store)}};
     }
     return std::make_shared<const ClusterView>(std::move(members));
   }

@@ -84,7 +84,7 @@ TEST(Tags, the_longest_ones_leave_room_for_the_protocol_level) {
   EXPECT_EQ(value.size(), 343U) << "as in earlier releases";
   EXPECT_TRUE(check_tags({{"proto_level", "high"}})) << "earlier releases accepted it";
   for (const auto& [key, text] :
-       gossip::Tags{{"jwt_keys", "9f86d081,3b1e04c7"}, {"access_version", "999999"}}) {
+       gossip::Tags{{"jwt_keys", "9f86d081,3b1e04c7"}, {"access_version", "999999.9f2c"}}) {
     const gossip::Tags tags = with_node_tags({{"zone", value},
                                               {"role", "coordinator"},
                                               {"ver", "10.10.10"},

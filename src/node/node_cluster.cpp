@@ -200,9 +200,8 @@ void NodeCluster::set_tags(const std::map<std::string, std::string>& tags) {
   announce_tags();
 }
 
-void NodeCluster::use_access_table(const AccessTable& table, std::string_view hash) {
-  base_tags_[std::string(access_hash_tag)] = hash.substr(0, access_hash_tag_length);
-  base_tags_[std::string(access_version_tag)] = std::to_string(table.version);
+void NodeCluster::use_access_table(const AccessTable& table, std::string version_tag) {
+  base_tags_[std::string(access_version_tag)] = std::move(version_tag);
   std::vector<Secret> keys;
   for (const std::string& key : table.gossip_keys) keys.emplace_back(key);
   driver_->set_keys(std::move(keys));

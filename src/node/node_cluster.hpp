@@ -77,7 +77,7 @@ class NodeCluster final : private GossipListener {
                          std::string whole_hash, bool complete);
   void set_draining(bool draining) { driver_->set_draining(draining); }
   /// Announces the version of the access table and uses its gossip keys.
-  void use_access_table(const AccessTable& table, std::string_view hash);
+  void use_access_table(const AccessTable& table, std::string version_tag);
   /// Announces the version of the table of deployments (node/deployments.hpp).
   void announce_deployments(std::string tag);
   /// Announces which tokens this node accepts (node/token_keys.hpp).

@@ -132,7 +132,7 @@ void P2PAdminSystem::Parts::apply_access_table() {
                             [table](const TokenOrigin& token) { return table->is_revoked(token); }};
   for (const auto& side : sides) side->use_access_table(table, rule);
   runner->end_revoked(rule);
-  cluster->use_access_table(*table, access_store->hash());
+  cluster->use_access_table(*table, access_version_of(*access_store));
   if (RedisCache* const redis = results->redis()) redis->use_gossip_keys(table->gossip_keys);
   if (const AccessTablePtr before = std::exchange(applied_table, table))
     close_links_of_removed(*before, *table);
