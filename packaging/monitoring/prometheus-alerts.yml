@@ -89,7 +89,7 @@ groups:
             Its address is in the log: p2p_admin logs --level warn --coord {{ $labels.instance }}. Let that machine join
             again: p2p_admin token join
       - alert: P2pCertificateExpires
-        expr: p2p_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: p2p_certificate_expiry_timestamp_seconds{certificate!="ca"} - time() < 14 * 86400
         for: 1h
         labels: {severity: warning}
         annotations:
@@ -97,6 +97,15 @@ groups:
           description: >-
             cluster: the coordinator renews it, so look whether it runs: p2p_admin nodes --role coordinator. public:
             replace the files tls.cert and tls.key, which the node notices
+      - alert: P2pCaExpires
+        expr: min by (job) (p2p_certificate_expiry_timestamp_seconds{certificate="ca"}) - time() < 60 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "the certificate of the cluster's CA ends in {{ $value | humanizeDuration }}"
+          description: >-
+            The coordinator signs it again 30 days before its end, if it runs. When this alert has ended, replace the
+            copies that Prometheus, browsers and curl use with the output of: p2p_admin ca
       - alert: P2pRedisDown
         expr: p2p_redis_up == 0
         for: 5m

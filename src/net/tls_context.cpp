@@ -76,15 +76,35 @@ OpenSslPtr<SSL_CTX> make_context(const SSL_METHOD* method, int least_version) {
   return context;
 }
 
+bool is_date_problem(const X509_STORE_CTX* chain) {
+  const int error = X509_STORE_CTX_get_error(chain);
+  return error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID;
+}
+
 /// A certificate that is not valid now is accepted here and marked in TlsPeer: with it a node may still renew it, and
 /// it gets a response that names the reason.
 int accept_expired(int is_valid, X509_STORE_CTX* chain) {
-  const int error = X509_STORE_CTX_get_error(chain);
-  const bool is_only_expired =
-      (error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID) &&
-      X509_STORE_CTX_get_error_depth(chain) == 0;
-  if (is_valid == 0 && is_only_expired) X509_STORE_CTX_set_error(chain, X509_V_OK);
-  return is_valid == 1 || is_only_expired ? 1 : 0;
+  if (is_valid == 1 || !is_date_problem(chain)) return is_valid;
+  X509_STORE_CTX_set_error(chain, X509_V_OK);
+  return 1;
+}
+
+/// A cluster's CA is trusted by its key. A stored copy of its certificate may have been signed under a wrong clock, and
+/// the new one can only be fetched over such a connection.
+int accept_expired_ca(int is_valid, X509_STORE_CTX* chain) {
+  return X509_STORE_CTX_get_error_depth(chain) == 0 ? is_valid : accept_expired(is_valid, chain);
+}
+
+int report_sent_ca(X509_STORE_CTX* chain, void* receiver) {
+  const STACK_OF(X509)* const sent = X509_STORE_CTX_get0_untrusted(chain);
+  const OpenSslPtr<BIO> pem(BIO_new(BIO_s_mem()));
+  if (pem != nullptr && sk_X509_num(sent) > 0 &&
+      PEM_write_bio_X509(pem.get(), sk_X509_value(sent, sk_X509_num(sent) - 1)) == 1) {
+    char* text = nullptr;
+    const long size = BIO_get_mem_data(pem.get(), &text);
+    (*static_cast<const std::function<void(std::string)>*>(receiver))({text, static_cast<std::size_t>(size)});
+  }
+  return X509_verify_cert(chain);
 }
 
 std::string key_hash_of(X509* certificate) {
@@ -163,6 +183,7 @@ struct TlsClient::Impl {
   OpenSslPtr<SSL_CTX> context;
   std::string server_name, ca_key_hash;
   bool checks_name = true;
+  std::function<void(std::string)> on_sent_ca;
 };
 
 TlsClient::TlsClient(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -177,7 +198,9 @@ Result<TlsClientPtr> TlsClient::make(const Settings& settings) {
   impl->checks_name = settings.checks_name;
   impl->ca_key_hash = settings.ca_key_hash;
   SSL_CTX* const context = impl->context.get();
-  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, settings.checks_name ? nullptr : &accept_expired_ca);
+  impl->on_sent_ca = settings.on_sent_ca;
+  if (impl->on_sent_ca) SSL_CTX_set_cert_verify_callback(context, &report_sent_ca, &impl->on_sent_ca);
   if (!impl->ca_key_hash.empty()) {
     SSL_CTX_set_cert_verify_callback(context, &verify_by_ca_key, &impl->ca_key_hash);
   } else if (!settings.ca.empty()) {

@@ -58,9 +58,13 @@ class TlsClient {
     std::string ca{};
     /// Instead of `ca`, base64url(SHA-256) of a CA's public key. The server sends the CA's certificate along.
     std::string ca_key_hash{};
-    /// False: the certificate may have any name. Check StreamSocket::tls_peer before sending anything.
+    /// False, for the nodes of a cluster: the certificate may have any name, and the CA's own dates do not count. Check
+    /// StreamSocket::tls_peer before sending anything.
     bool checks_name = true;
     const TlsCertificate* certificate = nullptr;  ///< sent if the server asks for one
+    /// Gets the last certificate that a server has sent, as PEM, during the handshake. It is not verified. Not called
+    /// with a `ca_key_hash`.
+    std::function<void(std::string)> on_sent_ca{};
   };
   /// invalid_params when a certificate or key cannot be used.
   [[nodiscard]] static Result<std::shared_ptr<const TlsClient>> make(const Settings& settings);

@@ -140,7 +140,7 @@ Result<void> Enrolment::revoke_token(std::string_view id) {
 }
 
 Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node, const Value& request,
-                                               const Endpoint& from) const {
+                                               const Endpoint& from, std::vector<std::string> hosts) const {
   const Value& signing_request = request["certificate_request"];
   if (!signing_request.is_string())
     return fail(Errc::invalid_request, "certificate_request: expected a PKCS #10 request in PEM");
@@ -150,8 +150,9 @@ Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node, 
   for (const AccessTable::RemovedNode& removed : table->removed_nodes)
     if (removed.node_id == node.node_id)
       issued = std::max<WallTime>(issued, removed.at + std::chrono::seconds(1));
-  // Only the address: a name that the machine chooses, as its id, could be that of another one for browsers.
-  return ca_.issue(signing_request.as_string(), node, {from.unmapped().address_text()}, issued);
+  if (std::string source = from.unmapped().address_text(); std::ranges::find(hosts, source) == hosts.end())
+    hosts.push_back(std::move(source));
+  return ca_.issue(signing_request.as_string(), node, hosts, issued);
 }
 
 Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const Endpoint& from) const {
@@ -224,12 +225,23 @@ Result<Value> Enrolment::admit(Admission admission, const Value& request, const 
                {"access_table", parts_.access_document()}};
 }
 
-Result<Value> Enrolment::renew(const Caller& node, const Value& request, const Endpoint& from) {
-  // A coordinator has the CA and renews its certificate itself, so this is a worker.
-  const Result<std::string> certificate =
-      certificate_for({parts_.cluster_id, "worker", node.subject}, request, from);
-  if (!certificate) return fail(certificate.error());
-  return Value{{"certificate", *certificate}};
+void Enrolment::renew(const Caller& node, const Value& request, const Endpoint& from, Done done) {
+  Result<HostClaim> claim = HostClaim::read(request);
+  if (!claim) return done(fail(std::move(claim.error())));
+  Granted issue = [this, id = node.subject, request, from, version = parts_.access_table()->version,
+                   done = std::move(done)](HostGrant hosts) mutable {
+    // The node may have been removed while its names were checked.
+    if (parts_.access_table()->version != version)
+      return done(fail(Errc::unavailable, "the access table has changed meanwhile; try again"));
+    // A coordinator has the CA and renews its certificate itself, so this is a worker.
+    const Result<std::string> certificate =
+        certificate_for({parts_.cluster_id, "worker", id}, request, from, std::move(hosts.granted));
+    if (!certificate) return done(fail(certificate.error()));
+    done(Value{
+        {"certificate", *certificate}, {"ca_certificate", ca_.certificate()}, {"refused", hosts.refused}});
+  };
+  if (!check_hosts_) return issue({});
+  check_hosts_(node.subject, *std::move(claim), from, std::move(issue));
 }
 
 Result<Secret> Enrolment::issue_claim(const std::string& user, std::chrono::seconds lifetime) {

@@ -18,6 +18,7 @@
 #include "pki/certificate_identity.hpp"
 #include "pki/cluster_ca.hpp"
 #include "pki/enrolment_register.hpp"
+#include "pki/host_claim.hpp"
 #include "service_layer/enrolment_view.hpp"
 #include "state/state_dir.hpp"
 
@@ -47,7 +48,15 @@ class Enrolment final : public EnrolmentView {
   [[nodiscard]] Result<Value> exchange_inventory(const Caller& node, const Value& request) override {
     return parts_.inventory->exchange(node.subject, request);
   }
-  [[nodiscard]] Result<Value> renew(const Caller& node, const Value& request, const Endpoint& from) override;
+  void renew(const Caller& node, const Value& request, const Endpoint& from, Done done) override;
+
+  using Granted = std::move_only_function<void(HostGrant)>;
+  using CheckHosts =
+      std::function<void(const std::string& node_id, HostClaim, const Endpoint& from, Granted)>;
+  /// Who decides on the hosts that a worker claims when it renews. Without it, none are granted.
+  void check_hosts_with(CheckHosts check) { check_hosts_ = std::move(check); }
+  /// After the certificate of the CA was renewed.
+  void use_ca(ClusterCa ca) { ca_ = std::move(ca); }
 
   /// A claim token, with which `user` logs in; an empty name: the first administrator.
   [[nodiscard]] Result<Secret> issue_claim(const std::string& user, std::chrono::seconds lifetime);
@@ -75,8 +84,10 @@ class Enrolment final : public EnrolmentView {
   [[nodiscard]] Result<Admission> check_join(const Value& request, const Endpoint& from) const;
   [[nodiscard]] Result<Value> admit(Admission admission, const Value& request, const Endpoint& from);
   [[nodiscard]] Result<std::string> certificate_for(const CertificateIdentity& node, const Value& request,
-                                                    const Endpoint& from) const;
+                                                    const Endpoint& from,
+                                                    std::vector<std::string> hosts = {}) const;
 
+  CheckHosts check_hosts_;
   ClusterCa ca_;
   EnrolmentRegister tokens_;
   Parts parts_;

@@ -174,8 +174,9 @@ TEST_F(EnrolmentTest, uses_and_lifetime_have_limits) {
 TEST_F(EnrolmentTest, a_node_renews_the_certificate_of_itself_only) {
   Caller node;
   node.subject = "web2";
-  const Result<Value> renewed = enrolment_->renew(
-      node, Value{{"node_id", "web3"}, {"certificate_request", test_pki::new_request()}}, from_);
+  Result<Value> renewed;
+  enrolment_->renew(node, Value{{"node_id", "web3"}, {"certificate_request", test_pki::new_request()}}, from_,
+                    [&](Result<Value> result) { renewed = std::move(result); });
   ASSERT_TRUE(renewed) << problem(renewed);
   EXPECT_EQ(read_certificate((*renewed)["certificate"].as_string())->identity.node_id, "web2");
 }

@@ -193,6 +193,7 @@ void add_certificates(MetricsText& text, const NodeTls& tls) {
                seconds(valid_until.time_since_epoch()), {{"certificate", which}});
   };
   add("cluster", tls.certificate().valid_until);
+  add("ca", tls.ca_validity().until);
   if (const auto end = tls.public_valid_until()) add("public", *end);
 }
 

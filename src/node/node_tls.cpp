@@ -1,26 +1,34 @@
 #include "node/node_tls.hpp"
 
+#include <algorithm>
+#include <iterator>
+
+#include "net/host_port.hpp"
 #include "pki/certificate_request.hpp"
+#include "state/machine_traits.hpp"
 #include "state/network_files.hpp"
 
 namespace p2p {
 
-Result<NodeTls> NodeTls::open(const StateDir& state, CertificateIdentity self, std::vector<std::string> hosts,
-                              WallTime now) {
+HostClaim own_host_claim(const Endpoint& advertised, const std::string& advertise) {
+  const Result<HostPort> named = split_host_port(advertise, advertised.port);
+  return HostClaim::of(advertised, named ? named->host : "", host_name());
+}
+
+std::vector<std::string> self_issued_hosts(const HostClaim& claim) {
+  std::vector<std::string> hosts{"localhost", "127.0.0.1", "::1"};
+  if (claim.address && std::ranges::find(hosts, claim.address->address_text()) == hosts.end())
+    hosts.push_back(claim.address->address_text());
+  std::ranges::copy_if(claim.names, std::back_inserter(hosts), &is_dns_name);
+  std::ranges::sort(hosts);
+  return hosts;
+}
+
+Result<NodeTls> NodeTls::open(const StateDir& state, CertificateIdentity self,
+                              const std::vector<std::string>& hosts, WallTime now) {
   NodeTls tls;
   tls.self_ = std::move(self);
-  tls.hosts_ = std::move(hosts);
-  Result<CaFiles> ca = read_ca(state);
-  if (!ca) return fail(std::move(ca.error()));
-  tls.ca_certificate_ = ca->certificate;
-  const Result<WallTime> ca_end = read_expiry(ca->certificate);
-  if (!ca_end) return fail(ca_end.error());
-  tls.ca_valid_until_ = *ca_end;
-  if (ca->private_key) {
-    Result<ClusterCa> loaded = ClusterCa::load(ca->certificate, std::move(*ca->private_key));
-    if (!loaded) return fail(std::move(loaded.error()));
-    tls.ca_.emplace(*std::move(loaded));
-  }
+  if (auto loaded = tls.load_ca(state); !loaded) return fail(std::move(loaded.error()));
   Result<std::optional<NodeCertificate>> saved = read_node_certificate(state, tls.self_.node_id);
   if (!saved) return fail(std::move(saved.error()));
   if (*saved) {
@@ -39,11 +47,41 @@ Result<NodeTls> NodeTls::open(const StateDir& state, CertificateIdentity self, s
                 Value{{"hint",
                        "on the coordinator: p2p_admin token join; then here: p2p_admin worker --coord "
                        "HOST:PORT --join-token TOKEN"}});
-  if (auto issued = tls.issue(state, now); !issued) return fail(std::move(issued.error()));
+  if (auto issued = tls.issue(state, hosts, now); !issued) return fail(std::move(issued.error()));
   return tls;
 }
 
-Result<void> NodeTls::issue(const StateDir& state, WallTime now) {
+Result<void> NodeTls::load_ca(const StateDir& state) {
+  Result<CaFiles> files = read_ca(state);
+  if (!files) return fail(std::move(files.error()));
+  const Result<CaValidity> validity = read_ca_validity(files->certificate);
+  if (!validity) return fail(validity.error());
+  if (files->private_key) {
+    Result<ClusterCa> loaded = ClusterCa::load(files->certificate, std::move(*files->private_key));
+    if (!loaded) return fail(std::move(loaded.error()));
+    ca_ = *std::move(loaded);
+  }
+  ca_certificate_ = std::move(files->certificate);
+  ca_validity_ = *validity;
+  return {};
+}
+
+Result<void> NodeTls::renew_ca(const StateDir& state, WallTime now) {
+  if (!ca_validity_.is_renewal_due(now)) return {};
+  // Another node of this directory may have renewed it.
+  if (auto loaded = load_ca(state); !loaded || !ca_validity_.is_renewal_due(now)) return loaded;
+  const Result<ClusterCa> next = ca_->renewed(now);
+  if (!next) return fail(next.error());
+  if (auto written = write_ca(state, {next->certificate(), {}}); !written) return written;
+  return load_ca(state);
+}
+
+bool NodeTls::is_due(WallTime now) const {
+  return is_renewal_due(info_, now) || ca_validity_.is_renewal_due(now);
+}
+
+Result<void> NodeTls::issue(const StateDir& state, const std::vector<std::string>& hosts, WallTime now) {
+  if (auto current = renew_ca(state, now); !current) return current;
   if (private_key_.empty()) {
     Result<Secret> key = make_private_key();
     if (!key) return fail(std::move(key.error()));
@@ -51,7 +89,7 @@ Result<void> NodeTls::issue(const StateDir& state, WallTime now) {
   }
   const Result<std::string> request = make_certificate_request(private_key_);
   if (!request) return fail(request.error());
-  const Result<std::string> certificate = ca_->issue(*request, self_, hosts_, now);
+  const Result<std::string> certificate = ca_->issue(*request, self_, hosts, now);
   if (!certificate) return fail(certificate.error());
   return renewed(state, *certificate);
 }
@@ -117,20 +155,21 @@ Result<CertificateIdentity> NodeTls::identify(const TlsPeer& peer) const {
   return identity;
 }
 
-Result<bool> NodeTls::renew(const StateDir& state, WallTime now) {
-  if (!ca_ || !is_renewal_due(info_, now)) return false;
-  if (auto issued = issue(state, now); !issued) return fail(std::move(issued.error()));
-  return true;
-}
-
 Result<std::string> NodeTls::renewal_request() const { return make_certificate_request(private_key_); }
 
-Result<void> NodeTls::renewed(const StateDir& state, const std::string& certificate) {
+Result<void> NodeTls::renewed(const StateDir& state, const std::string& certificate,
+                              const std::string& ca_certificate) {
   const Result<CertificateInfo> info = read_certificate(certificate);
   if (!info) return fail(info.error());
   if (info->identity != self_)
     return fail(Errc::invalid_params,
                 "the certificate is for " + info->identity.uri() + ", not " + self_.uri());
+  if (!ca_certificate.empty() && ca_certificate != ca_certificate_) {
+    if (!is_same_ca(ca_certificate_, ca_certificate))
+      return fail(Errc::invalid_params, "the coordinator sent the certificate of another CA");
+    if (auto written = write_ca(state, {ca_certificate, {}}); !written) return written;
+    if (auto loaded = load_ca(state); !loaded) return loaded;
+  }
   if (auto written = write_node_certificate(state, self_.node_id, {certificate, private_key_.clone()});
       !written)
     return written;

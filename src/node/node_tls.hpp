@@ -1,7 +1,7 @@
 // NodeTls: the certificate of this node in network mode, and what follows from it: how it serves and makes
 // connections, and which node is at the other end of one.
 //
-// A coordinator has the cluster's CA and issues its certificate itself. A worker got one by joining and asks a
+// A coordinator has the cluster's CA, and renews both certificates itself. A worker got one by joining and asks a
 // coordinator for the next one (`renewal_request`, `renewed`).
 //
 // Threads: the main loop; `identify` any.
@@ -15,7 +15,9 @@
 #include "net/connect.hpp"
 #include "pki/certificate.hpp"
 #include "pki/cluster_ca.hpp"
+#include "pki/host_claim.hpp"
 #include "pki/public_certificate.hpp"
+#include "pki/renewal_schedule.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
@@ -23,12 +25,17 @@ namespace p2p {
 /// Nodes connect to each other by this server name, whatever their addresses are.
 inline constexpr const char* node_server_name = "node.p2p-admin.internal";
 
+/// How browsers and curl reach a node. `advertise`: the setting node.advertise.
+[[nodiscard]] HostClaim own_host_claim(const Endpoint& advertised, const std::string& advertise);
+/// The hosts in the certificate of a node that has the CA, sorted: those of the claim, and loopback.
+[[nodiscard]] std::vector<std::string> self_issued_hosts(const HostClaim& claim);
+
 class NodeTls {
  public:
   /// `hosts`: names and addresses of this node, for browsers and curl. unauthenticated with the remedy when there
   /// is no certificate for this identity and no CA to issue one.
   [[nodiscard]] static Result<NodeTls> open(const StateDir& state, CertificateIdentity self,
-                                            std::vector<std::string> hosts, WallTime now);
+                                            const std::vector<std::string>& hosts, WallTime now);
 
   [[nodiscard]] const TlsServerPtr& server() const noexcept { return server_; }
   /// For a connection to the node `node_id` at `endpoint`, or to any; `role`: "coordinator", or empty for any.
@@ -40,34 +47,41 @@ class NodeTls {
   [[nodiscard]] const CertificateIdentity& self() const noexcept { return self_; }
   [[nodiscard]] const std::string& ca_certificate() const noexcept { return ca_certificate_; }
   [[nodiscard]] const CertificateInfo& certificate() const noexcept { return info_; }
-  /// When the certificate of the CA ends.
-  [[nodiscard]] WallTime ca_valid_until() const noexcept { return ca_valid_until_; }
+  [[nodiscard]] const CaValidity& ca_validity() const noexcept { return ca_validity_; }
+  /// Null unless this node shares its state directory with the coordinator.
+  [[nodiscard]] const ClusterCa* ca() const noexcept { return ca_ ? &*ca_ : nullptr; }
+  /// Whether the dates of this node's certificate, or of the CA's, call for a new one.
+  [[nodiscard]] bool is_due(WallTime now) const;
+  [[nodiscard]] RenewalSchedule& schedule() noexcept { return schedule_; }
   /// What browsers get instead of the cluster's certificate; null: nothing else. Changes server().
   [[nodiscard]] Result<void> set_public_certificate(const PublicCertificate* certificate);
   /// When that ends; none without one.
   [[nodiscard]] std::optional<WallTime> public_valid_until() const noexcept { return public_valid_until_; }
-  /// Renews the certificate if it is due and this node has the CA. True when server() has changed.
-  [[nodiscard]] Result<bool> renew(const StateDir& state, WallTime now);
+  /// Issues the next certificate, after renewing that of the CA if it is due. Requires ca(); changes server().
+  [[nodiscard]] Result<void> issue(const StateDir& state, const std::vector<std::string>& hosts,
+                                   WallTime now);
   /// A request for the next certificate, to be sent to a coordinator.
   [[nodiscard]] Result<std::string> renewal_request() const;
-  /// Stores and uses the certificate that the coordinator has issued.
-  [[nodiscard]] Result<void> renewed(const StateDir& state, const std::string& certificate);
+  /// Stores and uses the certificate that the coordinator has issued, and that of the CA unless it is empty.
+  [[nodiscard]] Result<void> renewed(const StateDir& state, const std::string& certificate,
+                                     const std::string& ca_certificate = {});
 
  private:
   NodeTls() = default;
-  [[nodiscard]] Result<void> issue(const StateDir& state, WallTime now);
+  [[nodiscard]] Result<void> load_ca(const StateDir& state);
+  [[nodiscard]] Result<void> renew_ca(const StateDir& state, WallTime now);
   [[nodiscard]] Result<void> use(const std::string& certificate);
   [[nodiscard]] Result<TlsServerPtr> make_server(const TlsCertificate& own,
                                                  const TlsCertificate* others) const;
 
   CertificateIdentity self_;
-  std::vector<std::string> hosts_;
   std::string ca_certificate_;
   std::optional<ClusterCa> ca_;  // only on a coordinator
   Secret private_key_;
   CertificateInfo info_;
   std::string certificate_;  // with that of the CA
-  WallTime ca_valid_until_;
+  CaValidity ca_validity_;
+  RenewalSchedule schedule_;
   std::optional<TlsCertificate> public_certificate_;
   std::optional<WallTime> public_valid_until_;
   TlsServerPtr server_;

@@ -77,10 +77,35 @@ TEST_F(NodeTlsTest, a_coordinator_renews_its_certificate_when_it_is_due) {
   Result<NodeTls> tls = open(coordinator);
   ASSERT_TRUE(tls) << problem(tls);
   const WallTime due = test_pki::now() + certificate_renewal_age + std::chrono::hours(1);
-  EXPECT_FALSE(tls->renew(state_, test_pki::now()).value());
-  EXPECT_TRUE(tls->renew(state_, due).value());
-  EXPECT_GT(tls->certificate().valid_until, test_pki::now() + certificate_lifetime);
-  EXPECT_FALSE(tls->renew(state_, due).value());
+  EXPECT_FALSE(tls->is_due(test_pki::now()));
+  EXPECT_TRUE(tls->is_due(due));
+  EXPECT_TRUE(tls->issue(state_, {"web1", "fd00::5", "10.0.0.5"}, due));
+  EXPECT_FALSE(tls->is_due(due));
+  EXPECT_EQ(tls->certificate().hosts, (std::vector<std::string>{"10.0.0.5", "fd00::5", "web1"}));
+  EXPECT_EQ(read_ca(state_)->certificate, ca_.certificate());
+}
+
+TEST_F(NodeTlsTest, a_coordinator_renews_a_ca_that_has_expired) {
+  belong_to_cluster(true);
+  const WallTime late = test_pki::now() + std::chrono::days(5000);
+  const Result<NodeTls> tls = NodeTls::open(state_, coordinator, {}, late);
+  ASSERT_TRUE(tls) << problem(tls);
+  EXPECT_FALSE(read_ca_validity(read_ca(state_)->certificate)->is_renewal_due(late));
+  EXPECT_EQ(public_key_hash(read_ca(state_)->certificate).value(), ca_.key_hash());
+}
+
+TEST_F(NodeTlsTest, a_worker_takes_a_new_certificate_of_its_own_ca_only) {
+  belong_to_cluster(false);
+  store_certificate(test_pki::worker());
+  Result<NodeTls> tls = open(test_pki::worker());
+  ASSERT_TRUE(tls) << problem(tls);
+  const std::string next =
+      ca_.issue(tls->renewal_request().value(), test_pki::worker(), {}, test_pki::now()).value();
+  EXPECT_FALSE(tls->renewed(state_, next, test_pki::new_ca().certificate()));
+  EXPECT_EQ(read_ca(state_)->certificate, ca_.certificate());
+  const std::string renewed_ca = ca_.renewed(test_pki::now())->certificate();
+  EXPECT_TRUE(tls->renewed(state_, next, renewed_ca));
+  EXPECT_EQ(read_ca(state_)->certificate, renewed_ca);
 }
 
 TEST_F(NodeTlsTest, a_worker_takes_the_next_certificate_only_if_it_is_its_own) {
@@ -88,8 +113,7 @@ TEST_F(NodeTlsTest, a_worker_takes_the_next_certificate_only_if_it_is_its_own) {
   store_certificate(test_pki::worker());
   Result<NodeTls> tls = open(test_pki::worker());
   ASSERT_TRUE(tls) << problem(tls);
-  EXPECT_FALSE(tls->renew(state_, test_pki::now() + certificate_lifetime).value())
-      << "the coordinator does it";
+  EXPECT_EQ(tls->ca(), nullptr) << "the coordinator issues it";
   const std::string request = tls->renewal_request().value();
   const WallTime later = test_pki::now() + certificate_renewal_age;
   const auto issue = [&](const CertificateIdentity& identity) {

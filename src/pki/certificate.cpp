@@ -3,25 +3,45 @@
 #include <algorithm>
 
 #include "base/digest.hpp"
+#include "base/endpoint.hpp"
 #include "pki/impl/pem.hpp"
 
 namespace p2p {
 namespace {
 
-/// The URI among the alternative names; empty when there is none, or more than one.
-std::string uri_in(const X509& certificate) {
+/// The bytes of the alternative names of one type: GEN_URI, GEN_DNS or GEN_IPADD.
+std::vector<std::string> names_in(const X509& certificate, int type) {
   const pki::Owned<GENERAL_NAMES> names(
       static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)));
-  std::string uri;
+  std::vector<std::string> found;
   for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
-    if (name->type != GEN_URI) continue;
-    if (!uri.empty()) return {};
-    const ASN1_STRING* const text = name->d.uniformResourceIdentifier;
-    uri.assign(reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
-               static_cast<std::size_t>(ASN1_STRING_length(text)));
+    int its_type = 0;
+    const void* const value = GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), i), &its_type);
+    if (its_type != type) continue;
+    const auto* const text = static_cast<const ASN1_STRING*>(value);
+    found.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
+                       static_cast<std::size_t>(ASN1_STRING_length(text)));
   }
-  return uri;
+  return found;
+}
+
+/// The URI among the alternative names; empty when there is none, or more than one.
+std::string uri_in(const X509& certificate) {
+  const std::vector<std::string> uris = names_in(certificate, GEN_URI);
+  return uris.size() == 1 ? uris.front() : std::string();
+}
+
+std::vector<std::string> hosts_in(const X509& certificate) {
+  std::vector<std::string> hosts = names_in(certificate, GEN_DNS);
+  for (const std::string& bytes : names_in(certificate, GEN_IPADD)) {
+    Endpoint address;
+    address.v6 = bytes.size() == address.address.size();
+    if (!address.v6 && bytes.size() != 4) continue;
+    std::ranges::copy(bytes, address.address.begin());
+    hosts.push_back(address.address_text());
+  }
+  std::ranges::sort(hosts);
+  return hosts;
 }
 
 }  // namespace
@@ -34,20 +54,20 @@ Result<CertificateInfo> read_certificate(std::string_view pem) {
   if (!identity) return fail(std::move(identity.error()));
   const auto validity = pki::validity_of(**certificate);
   if (!validity) return fail(validity.error());
-  return CertificateInfo{*std::move(identity), validity->from, validity->until};
+  return CertificateInfo{*std::move(identity), validity->from, validity->until, hosts_in(**certificate)};
 }
 
-Result<WallTime> read_expiry(std::string_view pem) {
+Result<CaValidity> read_ca_validity(std::string_view pem) {
   const pki::ErrorQueue errors;
   const auto certificate = pki::read_certificate_pem(pem);
   if (!certificate) return fail(certificate.error());
   const auto validity = pki::validity_of(**certificate);
   if (!validity) return fail(validity.error());
-  return validity->until;
+  return CaValidity{validity->from, validity->until};
 }
 
 bool is_renewal_due(const CertificateInfo& certificate, WallTime now) {
-  return now >= certificate.valid_from + certificate_renewal_age;
+  return now < certificate.valid_from || now >= certificate.valid_from + certificate_renewal_age;
 }
 
 Result<void> check_key_matches(const Secret& key_pem, std::string_view certificate_pem) {

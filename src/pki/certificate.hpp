@@ -7,6 +7,7 @@
 #include <chrono>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/clock.hpp"
 #include "base/result.hpp"
@@ -23,14 +24,25 @@ inline constexpr std::chrono::days certificate_renewal_age{10};
 struct CertificateInfo {
   CertificateIdentity identity;
   WallTime valid_from, valid_until;  ///< in whole seconds
+  std::vector<std::string> hosts{};  ///< its DNS names and IP addresses, sorted
+};
+
+/// The dates of the CA's certificate.
+struct CaValidity {
+  WallTime from, until;
+
+  /// Whether the certificate has to be signed again: it is not valid yet, or a node's certificate would outlive it.
+  [[nodiscard]] bool is_renewal_due(WallTime now) const {
+    return now < from || now + certificate_lifetime >= until;
+  }
 };
 
 /// Reads the certificate of a node.
 [[nodiscard]] Result<CertificateInfo> read_certificate(std::string_view pem);
 
-/// When a certificate ends, also that of a CA.
-[[nodiscard]] Result<WallTime> read_expiry(std::string_view pem);
+[[nodiscard]] Result<CaValidity> read_ca_validity(std::string_view pem);
 
+/// Also true before the certificate is valid: it was issued under a clock that was ahead.
 [[nodiscard]] bool is_renewal_due(const CertificateInfo& certificate, WallTime now);
 
 /// An error unless the certificate was issued for this key.

@@ -57,6 +57,7 @@ TEST(Certificate, is_renewed_from_its_tenth_day_on) {
   EXPECT_FALSE(is_renewal_due(info, now() + std::chrono::days(10) - std::chrono::seconds(1)));
   EXPECT_TRUE(is_renewal_due(info, now() + std::chrono::days(10)));
   EXPECT_TRUE(is_renewal_due(info, now() + std::chrono::days(100))) << "also when it has expired";
+  EXPECT_TRUE(is_renewal_due(info, info.valid_from - std::chrono::seconds(1))) << "and before it is valid";
 }
 
 TEST(Certificate, belongs_to_one_key) {

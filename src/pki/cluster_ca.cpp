@@ -51,21 +51,36 @@ Result<pki::Owned<X509_REQ>> verified_request(std::string_view pem) {
   return request;
 }
 
+Result<ClusterCa> self_signed(std::string common_name, Secret key_pem, WallTime now) {
+  const auto key = pki::read_private_key_pem(key_pem);
+  if (!key) return fail(key.error());
+  auto certificate = pki::sign_certificate({.common_name = std::move(common_name),
+                                            .public_key = key->get(),
+                                            .lifetime = ca_lifetime,
+                                            .extensions = ca_extensions},
+                                           nullptr, key->get(), now);
+  if (!certificate) return fail(std::move(certificate.error()));
+  return ClusterCa::load(*std::move(certificate), std::move(key_pem));
+}
+
 }  // namespace
 
 Result<ClusterCa> ClusterCa::create(const std::string& cluster_id, WallTime now) {
   const pki::ErrorQueue errors;
   auto key_pem = make_private_key();
   if (!key_pem) return fail(std::move(key_pem.error()));
-  const auto key = pki::read_private_key_pem(*key_pem);
-  if (!key) return fail(key.error());
-  auto certificate = pki::sign_certificate({.common_name = "p2p_admin cluster " + cluster_id,
-                                            .public_key = key->get(),
-                                            .lifetime = ca_lifetime,
-                                            .extensions = ca_extensions},
-                                           nullptr, key->get(), now);
-  if (!certificate) return fail(std::move(certificate.error()));
-  return load(*std::move(certificate), *std::move(key_pem));
+  return self_signed("p2p_admin cluster " + cluster_id, *std::move(key_pem), now);
+}
+
+Result<ClusterCa> ClusterCa::renewed(WallTime now) const {
+  const pki::ErrorQueue errors;
+  const auto certificate = pki::read_certificate_pem(certificate_);
+  if (!certificate) return fail(certificate.error());
+  std::array<char, ub_common_name + 1> name{};
+  if (X509_NAME_get_text_by_NID(X509_get_subject_name(certificate->get()), NID_commonName, name.data(),
+                                static_cast<int>(name.size())) <= 0)
+    return pki::openssl_failed("certificate of the authority");
+  return self_signed(name.data(), private_key_.clone(), now);
 }
 
 Result<ClusterCa> ClusterCa::load(std::string certificate_pem, Secret private_key_pem) {
@@ -101,8 +116,8 @@ Result<std::string> ClusterCa::issue(std::string_view request_pem, const Certifi
   std::time_t today = std::chrono::system_clock::to_time_t(now);
   if (X509_cmp_time(X509_get0_notAfter(issuer->get()), &today) <= 0) {
     return fail(Errc::unavailable,
-                "certificate: the cluster's authority has expired; make a new one, and let all machines join "
-                "again");
+                "certificate: the cluster's authority has expired and is not renewed yet; try again, or read "
+                "the coordinator's log");
   }
   return pki::sign_certificate({.common_name = identity.node_id,
                                 .public_key = X509_REQ_get0_pubkey(request->get()),
@@ -128,6 +143,15 @@ Result<std::string> ClusterCa::sign(std::string_view text) const {
     return pki::openssl_failed("signature");
   signature.resize(size);
   return signature;
+}
+
+bool is_same_ca(std::string_view certificate_pem, std::string_view other_pem) {
+  const pki::ErrorQueue errors;
+  const auto known = pki::read_certificate_pem(certificate_pem), other = pki::read_certificate_pem(other_pem);
+  if (!known || !other) return false;
+  EVP_PKEY* const key = X509_get0_pubkey(known->get());
+  return is_intact_ca(other->get(), key) && EVP_PKEY_eq(key, X509_get0_pubkey(other->get())) == 1 &&
+         X509_subject_name_cmp(known->get(), other->get()) == 0;
 }
 
 Result<void> verify_ca_signature(std::string_view certificate_pem, std::string_view text,

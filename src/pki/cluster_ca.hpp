@@ -6,8 +6,7 @@
 //
 // Threads: any, after `create` or `load`.
 //
-// Limits: it is valid for ten years and cannot be renewed; after that the cluster needs a new one, and every
-// machine joins again.
+// Limits: its certificate is valid for ten years; `renewed` signs a new one for the same key.
 #pragma once
 
 #include <string>
@@ -28,6 +27,10 @@ class ClusterCa {
   /// belong together.
   [[nodiscard]] static Result<ClusterCa> load(std::string certificate_pem, Secret private_key_pem);
 
+  /// The same authority with a certificate whose ten years begin now. Tokens, signatures and the certificates of nodes
+  /// stay valid.
+  [[nodiscard]] Result<ClusterCa> renewed(WallTime now) const;
+
   /// A certificate for the public key in `request_pem`, whose signature is verified. Nothing else comes from
   /// the request. `hosts` are the DNS names and IP addresses by which browsers and curl reach the node.
   /// invalid_params when one of these is invalid; unavailable when the CA itself has expired.
@@ -36,6 +39,8 @@ class ClusterCa {
 
   /// A signature of `text`, which everyone with the CA's certificate can verify (verify_ca_signature).
   [[nodiscard]] Result<std::string> sign(std::string_view text) const;
+
+  [[nodiscard]] ClusterCa clone() const { return {certificate_, private_key_.clone(), key_hash_}; }
 
   [[nodiscard]] const std::string& certificate() const noexcept { return certificate_; }  ///< PEM
   [[nodiscard]] const Secret& private_key() const noexcept { return private_key_; }       ///< PEM
@@ -56,6 +61,9 @@ class ClusterCa {
 /// unauthenticated unless the cluster's CA has signed exactly this text; invalid_params for a damaged certificate.
 [[nodiscard]] Result<void> verify_ca_signature(std::string_view certificate_pem, std::string_view text,
                                                std::string_view signature);
+
+/// Whether `other_pem` is an intact certificate of the same CA as `certificate_pem`: signed with its key, under its name.
+[[nodiscard]] bool is_same_ca(std::string_view certificate_pem, std::string_view other_pem);
 
 /// Whether a certificate can have this DNS name. Allows '_', which many machines have in their names. The last part is no
 /// number, or a misspelt IP address would pass.

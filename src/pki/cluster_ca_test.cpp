@@ -190,6 +190,24 @@ TEST(ClusterCa, issues_nothing_once_it_has_expired) {
   EXPECT_EQ(late.error().code(), Errc::unavailable);
 }
 
+TEST(ClusterCa, is_valid_although_the_clock_was_ahead_when_it_was_made) {
+  const ClusterCa ca = ClusterCa::create(test_pki::cluster_id, now() + std::chrono::days(4000)).value();
+  EXPECT_EQ(verdict(ca.certificate(), ca.issue(new_request(), worker(), {}, now()).value(), now()), "ok");
+}
+
+TEST(ClusterCa, keeps_its_key_and_its_nodes_when_it_is_renewed) {
+  const ClusterCa old = ClusterCa::create(test_pki::cluster_id, now() - std::chrono::days(3650)).value();
+  const std::string node = old.issue(new_request(), worker(), {}, now()).value();
+  const ClusterCa renewed = old.renewed(now()).value();
+  const WallTime later = now() + std::chrono::days(10);
+  EXPECT_EQ(verdict(old.certificate(), node, later), "certificate has expired");
+  EXPECT_EQ(verdict(renewed.certificate(), node, later), "ok");
+  EXPECT_EQ(renewed.key_hash(), old.key_hash());
+  EXPECT_TRUE(is_same_ca(old.certificate(), renewed.certificate()));
+  EXPECT_FALSE(is_same_ca(old.certificate(), new_ca().certificate()));
+  EXPECT_FALSE(is_same_ca(old.certificate(), node));
+}
+
 TEST(ClusterCa, everyone_with_its_certificate_can_verify_what_it_has_signed) {
   const auto ca = ClusterCa::create(std::string(32, 'a'), WallTime(std::chrono::seconds(1'766'000'000)));
   const auto other = ClusterCa::create(std::string(32, 'a'), WallTime(std::chrono::seconds(1'766'000'000)));

@@ -29,9 +29,8 @@ class EnrolmentView {
   virtual void join(const Value& request, const Endpoint& from, Done done) = 0;
   /// The changes of the inventory that a worker asks for.
   [[nodiscard]] virtual Result<Value> exchange_inventory(const Caller& node, const Value& request) = 0;
-  /// The next certificate of a node that has sent its current one.
-  [[nodiscard]] virtual Result<Value> renew(const Caller& node, const Value& request,
-                                            const Endpoint& from) = 0;
+  /// The next certificate of a node that has sent its current one. May call `done` inside.
+  virtual void renew(const Caller& node, const Value& request, const Endpoint& from, Done done) = 0;
 
  protected:
   ~EnrolmentView() = default;

@@ -93,7 +93,7 @@ Result<void> adopt_cluster(const StateDir& state, const JoinedCluster& joined, R
       return file.name == "jwt/ed25519.seed" || is_stored(*own, file);
     });
     const auto changes_at_run_time = [](const FileChange& file) {
-      return file.name == access_file || file.name == "gossip.keys";
+      return file.name == access_file || file.name == "gossip.keys" || file.name == ca_certificate_file;
     };
     if (files->empty() || (!idle && std::ranges::all_of(*files, changes_at_run_time))) return {};
   }

@@ -50,6 +50,16 @@ tests:
       - expr: ALERTS{alertname="P2pCallsFail", alertstate="firing"}
         eval_time: 25m
         exp_samples: [{labels: 'ALERTS{alertname="P2pCallsFail", alertstate="firing", job="p2p", service="shop", severity="warning"}', value: 1}]
+  - name: a CA that ends within 60 days is reported once for the cluster
+    interval: 1m
+    input_series:
+      - {series: 'p2p_certificate_expiry_timestamp_seconds{job="p2p", instance="a:8001", certificate="ca"}', values: '1000000x90'}
+      - {series: 'p2p_certificate_expiry_timestamp_seconds{job="p2p", instance="b:8001", certificate="ca"}', values: '5000000x90'}
+      - {series: 'p2p_certificate_expiry_timestamp_seconds{job="later", instance="c:8001", certificate="ca"}', values: '5300000x90'}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 80m
+        exp_samples: [{labels: '{alertname="P2pCaExpires", job="p2p"}', value: 1}]
   - name: everything that a node reports of itself
     interval: 1m
     input_series:

@@ -14,8 +14,8 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds clocks_limit{2};    // with more, tokens may be rejected and log times mislead
-constexpr std::chrono::days ca_warning_time{365};  // before its end; every machine must join again then
+constexpr std::chrono::seconds clocks_limit{2};   // with more, tokens may be rejected and log times mislead
+constexpr std::chrono::days ca_warning_time{60};  // before its end, as the alert P2pCaExpires
 
 std::string word_in(const Value& object, std::string_view key) {
   const Value* found = object.is_object() ? object.find(key) : nullptr;
@@ -166,7 +166,7 @@ void report_certificates(const Value& found, WallTime now, DoctorReport& report)
                 "start the coordinator; the reason is in p2p_admin logs --level warn");
   if (*ca - ca_warning_time <= now)
     report.warn(name, fmt::format("the cluster's CA ends on {}", day(*ca)),
-                "until then set up a new coordinator, and let all machines join it");
+                "the coordinator renews it 30 days before; then replace your copies: p2p_admin ca");
   if (const std::string problem = word_in(ends, "public_problem"); !problem.empty())
     report.fail(name, problem, "correct it; the node reads the files again within a minute");
   else if (browsers && ends["public_ends_soon"] == Value(true))

@@ -114,7 +114,7 @@ TEST_F(DoctorTest, certificates_are_reported_before_they_end) {
     report_certificates(document, now, report);
   };
   judge("2026-12-20T00:00:00.000Z", "2036-12-20T00:00:00.000Z", false);
-  judge("2026-11-29T00:00:00.000Z", "2027-06-01T00:00:00.000Z", true);
+  judge("2026-11-29T00:00:00.000Z", "2027-01-01T00:00:00.000Z", true);
   judge("2026-11-21T00:00:00.000Z", "2036-12-20T00:00:00.000Z", false);
   report_certificates(found({}), now, report);  // local mode
   EXPECT_EQ(
@@ -123,9 +123,8 @@ TEST_F(DoctorTest, certificates_are_reported_before_they_end) {
       "warn certificates: that of web1 ends on 2026-11-29 and could not be renewed -> start the coordinator; "
       "the "
       "reason is in p2p_admin logs --level warn\n"
-      "warn certificates: the cluster's CA ends on 2027-06-01 -> until then set up a new coordinator, and "
-      "let "
-      "all machines join it\n"
+      "warn certificates: the cluster's CA ends on 2027-01-01 -> the coordinator renews it 30 days before; "
+      "then replace your copies: p2p_admin ca\n"
       "warn certificates: that for browsers ends on 2026-12-01 -> renew the file of tls.cert\n"
       "FAIL certificates: that of web1 has expired on 2026-11-21: other nodes refuse its calls -> check its "
       "clock; it renews its certificate as soon as it reaches a coordinator\n");

@@ -13,10 +13,10 @@ bool set_serial(X509* certificate) {
          BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr;
 }
 
-bool set_dates(X509* certificate, WallTime now, std::chrono::seconds lifetime) {
+bool set_dates(X509* certificate, WallTime from, WallTime until) {
   const auto seconds = [](WallTime time) { return std::chrono::system_clock::to_time_t(time); };
-  return ASN1_TIME_set(X509_getm_notBefore(certificate), seconds(now - clock_tolerance)) != nullptr &&
-         ASN1_TIME_set(X509_getm_notAfter(certificate), seconds(now + lifetime)) != nullptr;
+  return ASN1_TIME_set(X509_getm_notBefore(certificate), seconds(from)) != nullptr &&
+         ASN1_TIME_set(X509_getm_notAfter(certificate), seconds(until)) != nullptr;
 }
 
 bool set_names(X509* certificate, const std::string& common_name, X509* issuer) {
@@ -46,9 +46,9 @@ Result<std::string> sign_certificate(const CertificateContent& content, X509* is
   const Owned<X509> certificate(X509_new());
   X509* const made = certificate.get();
   if (made == nullptr || X509_set_version(made, X509_VERSION_3) != 1 || !set_serial(made) ||
-      !set_dates(made, now, content.lifetime) || !set_names(made, content.common_name, issuer) ||
-      X509_set_pubkey(made, content.public_key) != 1 || !add_extensions(made, content, issuer) ||
-      X509_sign(made, issuer_key, EVP_sha256()) <= 0) {
+      !set_dates(made, issuer == nullptr ? WallTime() : now - clock_tolerance, now + content.lifetime) ||
+      !set_names(made, content.common_name, issuer) || X509_set_pubkey(made, content.public_key) != 1 ||
+      !add_extensions(made, content, issuer) || X509_sign(made, issuer_key, EVP_sha256()) <= 0) {
     return openssl_failed("certificate");
   }
   return to_pem(*made);

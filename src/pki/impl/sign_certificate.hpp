@@ -11,7 +11,8 @@
 
 namespace p2p::pki {
 
-/// Certificates are valid from this long before they are made, for machines whose clocks are behind.
+/// The certificates of nodes are valid from this long before they are made, for machines whose clocks are behind. That
+/// of a CA is valid from 1970 on, so that it does not matter whether the clock was ahead.
 inline constexpr std::chrono::minutes clock_tolerance{5};
 
 struct CertificateContent {
