@@ -1,4 +1,6 @@
 find_package(CLI11 REQUIRED)
+find_package(LibArchive REQUIRED)
+find_package(ZLIB REQUIRED)
 p2p_folder(cli
   HEADERS changes.hpp claim_access.hpp confirmation.hpp coordinator_address.hpp credential.hpp saved_tokens.hpp user_login.hpp broadcast_results.hpp
     broadcast_body.hpp call_parameters.hpp call_target.hpp cells.hpp cheat_sheet.hpp client_environment.hpp command.hpp commands.hpp commands/groups.hpp
@@ -10,6 +12,8 @@ p2p_folder(cli
     self_test/environment.hpp self_test/node.hpp self_test/report.hpp verbs/verbs.hpp doctor/network.hpp unnamed_parameters.hpp loading_service.hpp
     result_printer.hpp unquoted_command.hpp deployment_lines.hpp deployment_marks.hpp package_upload.hpp audit_lines.hpp verbs/show_broadcast.hpp job_following.hpp job_output.hpp quit_key.hpp
     node_selection.hpp job_body.hpp job_groups.hpp job_lookup.hpp job_printer.hpp job_summary.hpp job_text.hpp rollout_view.hpp
+    backup/archive_reader.hpp backup/contents.hpp backup/layout.hpp backup/restore_state.hpp backup/snapshot.hpp backup/state_owner.hpp
+    backup/write_backup.hpp verbs/backup.hpp
   SOURCES changes.cpp claim_access.cpp confirmation.cpp coordinator_address.cpp credential.cpp saved_tokens.cpp user_login.cpp broadcast_results.cpp
     broadcast_body.cpp call_parameters.cpp call_target.cpp cells.cpp cheat_sheet.cpp client_environment.cpp commands.cpp commands/act.cpp
     commands/jobs.cpp commands/deploy.cpp commands/unit.cpp commands/develop.cpp commands/look.cpp commands/run.cpp commands/set_up.cpp error_output.cpp completion.cpp config_reader.cpp
@@ -27,13 +31,15 @@ p2p_folder(cli
     verbs/deploy.cpp audit_lines.cpp verbs/audit.cpp verbs/unit.cpp job_following.cpp job_output.cpp
     verbs/jobs.cpp verbs/run_job.cpp quit_key.cpp
     node_selection.cpp job_body.cpp job_groups.cpp job_lookup.cpp job_printer.cpp job_summary.cpp job_text.cpp rollout_view.cpp
+    backup/archive_reader.cpp backup/contents.cpp backup/layout.cpp backup/restore_state.cpp backup/snapshot.cpp backup/state_owner.cpp
+    backup/write_backup.cpp verbs/backup.cpp
   TESTS problem_texts_test.cpp changes_test.cpp credential_test.cpp transport_test.cpp saved_tokens_test.cpp user_login_test.cpp broadcast_results_test.cpp
     broadcast_body_test.cpp cells_test.cpp error_output_test.cpp completion_test.cpp config_reader_test.cpp console_test.cpp contexts_test.cpp
     doctor/cluster_test.cpp doctor/machine_test.cpp event_lines_test.cpp help_test.cpp output_test.cpp pages_test.cpp parameters_test.cpp parser_test.cpp
     process_1_test.cpp table_test.cpp terminal_test.cpp top_page_test.cpp trace_rows_test.cpp self_test/report_test.cpp doctor/node_test.cpp
     doctor/programs_test.cpp doctor/network_test.cpp unnamed_parameters_test.cpp result_printer_test.cpp deployment_lines_test.cpp audit_lines_test.cpp job_output_test.cpp
     job_body_test.cpp)
-target_link_libraries(p2p_cli PRIVATE CLI11::CLI11 fmt::fmt)
+target_link_libraries(p2p_cli PRIVATE CLI11::CLI11 fmt::fmt LibArchive::LibArchive ZLIB::ZLIB)
 if(BUILD_TESTING)
   target_link_libraries(p2p_cli_test PRIVATE p2p_system fmt::fmt)
   target_compile_definitions(p2p_cli_test PRIVATE P2P_GOLDEN_DIR="${PROJECT_SOURCE_DIR}/tests/cli/golden")

@@ -28,9 +28,11 @@ function(p2p_fuzz name library)
     FAIL_REGULAR_EXPRESSION "Is the code instrumented for coverage")   # it would search blindly, and pass
 endfunction()
 
+p2p_fuzz(backup "p2p_cli;p2p_system")
 p2p_fuzz(broadcast_options p2p_bridge)
 p2p_fuzz(gossip_packet p2p_gossip)
 p2p_fuzz(gossip_stream p2p_gossip)
+p2p_fuzz(host_claim p2p_pki)
 p2p_fuzz(http_head p2p_net)
 p2p_fuzz(job_text "p2p_cli;p2p_system")
 p2p_fuzz(ignore_rules p2p_deploy)

@@ -1,5 +1,6 @@
 // Set up: the commands for this machine, its settings and its tokens.
 #include "cli/commands/groups.hpp"
+#include "cli/verbs/backup.hpp"
 #include "cli/verbs/verbs.hpp"
 
 namespace p2p {
@@ -322,6 +323,28 @@ constexpr Command config_verbs[] = {
      .options = config_file_option},
 };
 
+constexpr Argument backup_argument[] = {{.name = "FILE",
+                                         .purpose = "the archive to write (.tar.gz); -: standard output",
+                                         .required = true,
+                                         .value_kind = ValueKind::file}};
+constexpr Option backup_options[] = {{.names = "--force", .purpose = "overwrite an existing file"}};
+constexpr std::string_view backup_examples[] = {"p2p_admin backup p2p_admin.tar.gz",
+                                                "sudo p2p_admin backup - | gpg --symmetric > backup.gpg"};
+constexpr std::string_view backup_about =
+    "Run it on the machine of the node, which can keep running. The archive holds all keys of the state\n"
+    "directory and gets mode 0600. Copy the services folder and the configuration file yourself.\n";
+constexpr Argument restore_argument[] = {{.name = "FILE",
+                                          .purpose = "an archive from 'backup' or tar; -: standard input",
+                                          .required = true,
+                                          .value_kind = ValueKind::file}};
+constexpr Option restore_options[] = {
+    {.names = "--dry-run", .purpose = "only check that the archive is complete and safe to unpack"}};
+constexpr std::string_view restore_examples[] = {"p2p_admin restore p2p_admin.tar.gz",
+                                                 "p2p_admin restore --dry-run p2p_admin.tar.gz"};
+constexpr std::string_view restore_about =
+    "Stop the nodes of this machine first. The archive is checked before anything changes, and the\n"
+    "replaced state is kept in the folder 'replaced' of the state directory.\n";
+
 constexpr Command set_up_table[] = {
     {.name = "login",
      .group = Group::set_up,
@@ -359,7 +382,9 @@ constexpr Command set_up_table[] = {
      .run = &show_ca,
      .option_sets = message_options | connection_options,
      .examples = ca_examples,
-     .description = "It is read from this machine: from your login, or from the node's state directory.\n"},
+     .description = "It is read from this machine: from your login, or from the node's state directory. If "
+                    "that copy is\n"
+                    "not valid now or ends within 30 days, the current one is fetched from the node.\n"},
     {.name = "context",
      .group = Group::set_up,
      .purpose = "add | ls | use | rm | validate: saved cluster addresses",
@@ -372,6 +397,24 @@ constexpr Command set_up_table[] = {
      .group = Group::set_up,
      .purpose = "show | check | init | path: settings of a node",
      .subcommands = config_verbs},
+    {.name = "backup",
+     .group = Group::set_up,
+     .purpose = "write this machine's state directory to an archive",
+     .run = &back_up_state,
+     .arguments = backup_argument,
+     .options = backup_options,
+     .option_sets = message_options | output_options | state_dir_options,
+     .examples = backup_examples,
+     .description = backup_about},
+    {.name = "restore",
+     .group = Group::set_up,
+     .purpose = "replace this machine's state directory with a backup",
+     .run = &restore_backup,
+     .arguments = restore_argument,
+     .options = restore_options,
+     .option_sets = message_options | output_options | state_dir_options,
+     .examples = restore_examples,
+     .description = restore_about},
     {.name = "doctor",
      .group = Group::set_up,
      .purpose = "find problems on this machine and how to fix them",

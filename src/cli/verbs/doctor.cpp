@@ -39,16 +39,6 @@ void report_config_errors(const Error& error, DoctorReport& report) {
     report.fail(name, mistake["pointer"].as_string() + ": " + mistake["detail"].as_string(), repair);
 }
 
-/// The state directory that a node uses on this machine: this user's or, as root can see, that of the packaged service.
-/// One in network mode is preferred, as it is when a command connects to a node.
-std::string state_dir_in_use(const std::string& own) {
-  std::error_code ignored;
-  for (const std::string_view sign : {std::string_view(ca_certificate_file), std::string_view("nodes")})
-    for (const std::string& folder : {own, std::string("/var/lib/p2p_admin")})
-      if (std::filesystem::exists(std::filesystem::path(folder) / sign, ignored)) return folder;
-  return own;
-}
-
 /// The settings that a node started here would use. When they have errors, the defaults are checked instead.
 struct Settings {
   Config config;

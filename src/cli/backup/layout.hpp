@@ -1,0 +1,25 @@
+// Which files of a state directory belong in a backup. Names are relative to the state directory.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace p2p::backup {
+
+/// The archive's only top folder, so that tar unpacks it in ~/.local/state or /var/lib.
+inline constexpr std::string_view archive_folder = "p2p_admin";
+/// Where `restore` keeps the states that it has replaced.
+inline constexpr std::string_view replaced_folder = "replaced";
+
+enum class Part : std::uint8_t {
+  state,         ///< written by the node itself
+  service_data,  ///< written by a service: any names, and links
+  left_out       ///< rebuilt when it is missing, or of use only to a running process
+};
+[[nodiscard]] Part part_of(std::string_view name);
+
+/// Whether a symbolic link with this name and target stays inside the data folder of its service, whatever other links
+/// of this kind there are.
+[[nodiscard]] bool is_link_within_service(std::string_view name, std::string_view target);
+
+}  // namespace p2p::backup

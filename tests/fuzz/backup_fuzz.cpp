@@ -1,0 +1,31 @@
+// An archive for `restore`: whatever read_contents accepts stays inside the state directory, and has links only in the
+// data of services.
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+#include <string>
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "base/unique_fd.hpp"
+#include "cli/backup/contents.hpp"
+#include "cli/backup/layout.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace p2p::backup;
+  const p2p::UniqueFd file(::memfd_create("archive", MFD_CLOEXEC));
+  if (::pwrite(file.get(), data, size, 0) != static_cast<ssize_t>(size)) std::abort();
+  const auto contents = read_contents(file.get());
+  if (!contents) return 0;
+  for (const auto& [name, entry] : contents->entries) {
+    if (name.empty() || name.starts_with('/') || ('/' + name + '/').contains("/../")) std::abort();
+    const bool is_plain = entry.type == Entry::Type::file || entry.type == Entry::Type::folder;
+    if (!is_plain && part_of(name) != Part::service_data) std::abort();
+    const std::size_t slash = name.rfind('/');
+    if (slash != name.npos && contents->entries.at(name.substr(0, slash)).type != Entry::Type::folder)
+      std::abort();
+  }
+  if (contents->bytes > max_unpacked_bytes) std::abort();
+  return 0;
+}

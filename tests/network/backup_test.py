@@ -1,0 +1,46 @@
+"""`restore` on a coordinator: its access tables are kept, and root finds the state directory of the package."""
+
+import subprocess
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+from machines import PATH, PROGRAM, NetworkCase, cluster
+
+
+class Restoring(NetworkCase):
+    def test_the_replaced_access_tables_are_kept_for_merging(self):
+        with cluster("web1") as net:
+            first = net["web1"]
+            first.run("backup", "first.tar.gz")
+            at_backup = (first.state / "access.json").read_text()
+            first.run("user", "add", "eve")
+            first.stop()
+            newer = (first.state / "access.json").read_text()
+
+            def tables():
+                return [path.read_text() for path in sorted(first.state.glob("access.other-*.json"))]
+
+            first.run("restore", "first.tar.gz")
+            self.assertEqual(((first.state / "access.json").read_text(), tables()), (at_backup, [newer]))
+            first.run("backup", "second.tar.gz")
+            first.run("restore", "second.tar.gz")
+            self.assertEqual(tables(), [newer, at_backup], "the table in the backup stays, and none is kept twice")
+            first.start("coordinator")
+
+    def test_root_restores_to_the_state_directory_of_the_package(self):
+        with cluster("web1") as net:
+            first = net["web1"]
+            first.run("backup", "state.tar.gz")
+            (net.folder / "passwd").write_text("root:x:0:0::/root:/bin/sh\np2p_admin:x:64100:64101::/nonexistent:/bin/false\n")
+            script = ('mount -t tmpfs -o size=8m,mode=755 none /var/lib && mount --bind passwd /etc/passwd && "$0" restore "$1"'
+                      ' && "$0" backup again.tar.gz && find /var/lib/p2p_admin -printf "%U:%G %m\\n" | sort -u')
+            ran = subprocess.run(["unshare", "--mount", "sh", "-c", script, PROGRAM, first.home / "state.tar.gz"], cwd=net.folder,
+                                 env={"PATH": PATH, "HOME": str(net.folder)}, capture_output=True, text=True, timeout=60, check=False)
+            self.assertEqual(ran.stdout, "64100:64101 600\n64100:64101 700\n", ran.stderr)
+            self.assertIn("next: systemctl start p2p-admin@coordinator", ran.stderr)
+            self.assertIn("backed up /var/lib/p2p_admin", ran.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
