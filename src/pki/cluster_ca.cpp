@@ -57,7 +57,8 @@ Result<ClusterCa> self_signed(std::string common_name, Secret key_pem, WallTime 
   auto certificate = pki::sign_certificate({.common_name = std::move(common_name),
                                             .public_key = key->get(),
                                             .lifetime = ca_lifetime,
-                                            .extensions = ca_extensions},
+                                            .extensions = ca_extensions,
+                                            .is_valid_from_1970 = true},
                                            nullptr, key->get(), now);
   if (!certificate) return fail(std::move(certificate.error()));
   return ClusterCa::load(*std::move(certificate), std::move(key_pem));

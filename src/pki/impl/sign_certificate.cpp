@@ -46,7 +46,8 @@ Result<std::string> sign_certificate(const CertificateContent& content, X509* is
   const Owned<X509> certificate(X509_new());
   X509* const made = certificate.get();
   if (made == nullptr || X509_set_version(made, X509_VERSION_3) != 1 || !set_serial(made) ||
-      !set_dates(made, issuer == nullptr ? WallTime() : now - clock_tolerance, now + content.lifetime) ||
+      !set_dates(made, content.is_valid_from_1970 ? WallTime() : now - clock_tolerance,
+                 now + content.lifetime) ||
       !set_names(made, content.common_name, issuer) || X509_set_pubkey(made, content.public_key) != 1 ||
       !add_extensions(made, content, issuer) || X509_sign(made, issuer_key, EVP_sha256()) <= 0) {
     return openssl_failed("certificate");

@@ -11,8 +11,7 @@
 
 namespace p2p::pki {
 
-/// The certificates of nodes are valid from this long before they are made, for machines whose clocks are behind. That
-/// of a CA is valid from 1970 on, so that it does not matter whether the clock was ahead.
+/// Certificates are valid from this long before they are made, for machines whose clocks are behind.
 inline constexpr std::chrono::minutes clock_tolerance{5};
 
 struct CertificateContent {
@@ -27,6 +26,7 @@ struct CertificateContent {
   std::chrono::seconds lifetime{};
   std::span<const Extension> extensions;
   GENERAL_NAMES* alternative_names = nullptr;  ///< may be null
+  bool is_valid_from_1970 = false;             ///< so that it does not matter whether the clock was ahead
 };
 
 /// The certificate as PEM text. `issuer` is the certificate of the CA, null for a CA's own; `issuer_key` is
