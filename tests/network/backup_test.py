@@ -36,7 +36,8 @@ class Restoring(NetworkCase):
             script = ('mount -t tmpfs -o size=8m,mode=755 none /var/lib && mount --bind passwd /etc/passwd && "$0" restore "$1"'
                       ' && "$0" backup again.tar.gz && find /var/lib/p2p_admin -printf "%U:%G %m\\n" | sort -u')
             ran = subprocess.run(["unshare", "--mount", "sh", "-c", script, PROGRAM, first.home / "state.tar.gz"], cwd=net.folder,
-                                 env={"PATH": PATH, "HOME": str(net.folder)}, capture_output=True, text=True, timeout=60, check=False)
+                                 env={"PATH": PATH, "HOME": str(net.folder)}, capture_output=True, text=True, timeout=60,
+                                 check=False)
             self.assertEqual(ran.stdout, "64100:64101 600\n64100:64101 700\n", ran.stderr)
             self.assertIn("next: systemctl start p2p-admin@coordinator", ran.stderr)
             self.assertIn("backed up /var/lib/p2p_admin", ran.stderr)

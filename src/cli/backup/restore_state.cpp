@@ -18,6 +18,7 @@
 #include "base/read_text.hpp"
 #include "base/units.hpp"
 #include "cli/backup/layout.hpp"
+#include "cli/cells.hpp"
 #include "node/access_store.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/file_io.hpp"
@@ -137,7 +138,8 @@ Result<Contents> unpack_archive(int archive, const fs::path& incoming) {
   if (const std::uintmax_t room = fs::space(incoming, error).available; !error && contents->bytes > room)
     return fail(Errc::unavailable,
                 fmt::format("{}: the archive needs {}, but only {} are free", incoming.parent_path().native(),
-                            size_text(contents->bytes), size_text(room)));
+                            text_of_bytes(static_cast<double>(contents->bytes)),
+                            text_of_bytes(static_cast<double>(room))));
   ::lseek(archive, 0, SEEK_SET);
   if (auto unpacked = unpack_contents(archive, *contents, incoming); !unpacked)
     return fail(std::move(unpacked.error()));

@@ -11,7 +11,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/units.hpp"
 #include "cli/backup/restore_state.hpp"
 #include "cli/backup/state_owner.hpp"
 #include "cli/backup/write_backup.hpp"
@@ -155,7 +154,8 @@ Result<int> check_archive_only(int archive, const std::string& path, CliContext&
     print_document(cli.terminal, cli.output, document.set("dry_run", true));
   else
     cli.terminal.note(fmt::format("{}: complete, with {} ({}); nothing was restored\n", path,
-                                  quantity(contents->files, "file"), size_text(contents->bytes)));
+                                  quantity(contents->files, "file"),
+                                  text_of_bytes(static_cast<double>(contents->bytes))));
   return 0;
 }
 
@@ -194,7 +194,8 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
       "replaced states\n"
       "The archive holds all keys. Copy the services folder and the configuration file separately.\n",
       state->folder.native(), is_piped ? "standard output" : path, quantity(written.files, "file"),
-      size_text(written.bytes), is_piped ? "check the copy with 'restore --dry-run'" : "verified"));
+      text_of_bytes(static_cast<double>(written.bytes)),
+      is_piped ? "check the copy with 'restore --dry-run'" : "verified"));
   return 0;
 }
 
