@@ -13,7 +13,8 @@ constexpr WallTime today{1'766'000'000s};
 
 AccessTable small_table() {
   AccessTable table;
-  table.version = 7;
+  table.version = 6;
+  table.begin_version("a-start");
   table.token_keys = {{std::string(32, 't'), {}}, {std::string(32, 'o'), today + 1h}};
   table.gossip_keys = {std::string(32, 'g')};
   EXPECT_TRUE(table.add_user({.name = "alice", .role = Role::admin, .created = today}));

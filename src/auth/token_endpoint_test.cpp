@@ -45,7 +45,8 @@ TEST(TokenEndpoint, the_documented_request_gets_an_admin_token_for_a_day_by_loca
                              {"token_type", "bearer"},
                              {"expires_in", 86400},
                              {"role", "admin"},
-                             {"trust", "local"}}));
+                             {"trust", "local"},
+                             {"subject", grant->subject}}));
 }
 
 TEST(TokenEndpoint, a_lower_role_a_shorter_lifetime_and_scopes_can_be_requested) {

@@ -4,6 +4,7 @@
 #include <map>
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/json.hpp"
@@ -60,6 +61,28 @@ bool has_lost_node(const JobRecord& job) {
   return std::ranges::find(job.nodes, Certainty::lost, &JobNode::certainty) != job.nodes.end();
 }
 
+/// Differs for each copy of a file; empty when there is no such file.
+std::string identity_of_file(const std::filesystem::path& path) {
+  struct statx facts{};
+  if (::statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME | STATX_CTIME, &facts) != 0) return {};
+  const statx_timestamp made = (facts.stx_mask & STATX_BTIME) != 0 ? facts.stx_btime : facts.stx_ctime;
+  return std::to_string(facts.stx_ino) + '@' + std::to_string(made.tv_sec) + '.' +
+         std::to_string(made.tv_nsec);
+}
+
+/// False when no node of the job was waiting.
+bool give_up_waiting_nodes(JobRecord& job) {
+  bool has_waiting = false;
+  for (JobNode& node : job.nodes) {
+    if (node.status != JobNodeStatus::waiting) continue;
+    has_waiting = true;
+    node.status = JobNodeStatus::failed;
+    node.certainty = Certainty::unknown;
+    node.error = "outcome unknown: the job was restored from a backup, and the command may have run since";
+  }
+  return has_waiting;
+}
+
 }  // namespace
 
 Result<JobFiles> JobFiles::open(const StateDir& state, std::string folder) {
@@ -92,7 +115,33 @@ std::vector<JobFiles::Loaded> JobFiles::load(Log& log) const {
     all.push_back({*std::move(job), std::move(rows)});
   }
   std::ranges::sort(all, {}, [](const Loaded& each) -> const std::string& { return each.job.started_at; });
+  Result<void> settled = is_restored() ? stop_restored_jobs(all, log) : Result<void>();
+  if (settled) settled = record_origin();
+  if (!settled) log.warn("Jobs", "{}/origin cannot be saved: {}", folder_, settled.error().message());
   return all;
+}
+
+/// Earlier releases wrote no `origin`.
+bool JobFiles::is_restored() const {
+  const Result<Secret> origin = state_->read(folder_ + "/origin");
+  return origin && origin->reveal() != identity_of_file(path_ / "anchor");
+}
+
+Result<void> JobFiles::stop_restored_jobs(std::vector<Loaded>& all, Log& log) const {
+  Result<void> result;
+  for (Loaded& each : all) {
+    if (!give_up_waiting_nodes(each.job)) continue;
+    log.warn("Jobs", "job {} was restored from a backup, so it starts no further commands", each.job.id);
+    if (auto saved = save(each.job.id, json::dump(each.job.to_saved()) + '\n'); !saved) result = saved;
+  }
+  return result;
+}
+
+Result<void> JobFiles::record_origin() const {
+  const auto anchor = state_->read_or_create(folder_ + "/anchor", [] { return Secret(); });
+  if (!anchor) return fail(anchor.error());
+  if (!is_restored() && state_->read(folder_ + "/origin")) return {};
+  return state_->write(folder_ + "/origin", identity_of_file(path_ / "anchor"));
 }
 
 Result<JobRecord> JobFiles::read_record(const std::string& id) const {

@@ -4,6 +4,10 @@
 // a restart too, although the record on disk still has waiting nodes. So an empty file JOB.stopped is left beside it, for
 // which even a full disk has room.
 //
+// In a folder that was restored from a backup, nodes that wait in a record may have run the command since. The file `origin`
+// holds the inode and creation time of the empty file `anchor`, which no copy preserves; if they differ, those nodes are
+// not started.
+//
 // Threads: any; all functions block. Lifetime: the state directory outlives it.
 #pragma once
 
@@ -41,6 +45,9 @@ class JobFiles {
       : state_(&state), folder_(std::move(folder)), path_(std::move(path)) {}
 
   [[nodiscard]] Result<JobRecord> read_record(const std::string& id) const;
+  [[nodiscard]] bool is_restored() const;
+  [[nodiscard]] Result<void> stop_restored_jobs(std::vector<Loaded>& all, Log& log) const;
+  [[nodiscard]] Result<void> record_origin() const;
   [[nodiscard]] bool mark_stopped(const std::string& job) const;
   [[nodiscard]] std::string record_of(const std::string& job) const { return folder_ + '/' + job + ".json"; }
   [[nodiscard]] std::filesystem::path mark_of(const std::string& job) const {

@@ -88,6 +88,7 @@ TEST(Job, is_the_same_after_it_was_saved) {
   job.by.subject = "ann";
   job.by.role = Role::admin;
   job.by.scopes = {{"rpc:system/start_command"}};
+  job.by.credential = TokenOrigin{"ann", "token", {}, 7, {"parent"}};
   begin(job);
   job.nodes[0].lines = 17;
   job.nodes[0].last_line = "up 3 days";

@@ -24,6 +24,14 @@ std::unexpected<Error> refuse(std::string reason, std::string_view hint) {
   return fail(Errc::unauthenticated, std::move(reason), Value{{"hint", hint}});
 }
 
+/// For a grant that did not outlast its own confirmation, in which a restored coordinator may learn of removals.
+std::unexpected<Error> removed_meanwhile(const std::string& user) {
+  return fail(
+      Errc::conflict, "the user " + user + " was removed meanwhile, or before a restore of the coordinator",
+      Value{{"hint",
+             "p2p_admin status says what a restore has changed; add the user again if that is wanted"}});
+}
+
 Value api_key_row(const ApiKey& key) {
   return {{"id", key.id}, {"expires", key.expires ? Value(rfc3339(*key.expires)) : Value()}};
 }
@@ -239,12 +247,13 @@ void AccessControl::claim(const Value& request, Done done) {
         const Result<void> edited = edit(table);
         return edited ? table.spend_token(*use) : edited;
       },
-      [this, name, role, done = std::make_shared<Done>(std::move(done))](
+      [this, name, role, key = use->key, done = std::make_shared<Done>(std::move(done))](
           const Result<AccessSync::Confirmations>& confirmations) {
         if (!confirmations)
           return (*done)(
               fail(partly_done(confirmations.error(),
                                "you are not logged in, and the claim token is used up; ask for a new one")));
+        if (parts_.store.table()->find_user_of_key(key) == nullptr) return (*done)(removed_meanwhile(name));
         (*done)(with_confirmations({{"user", name},
                                     {"role", role_name(role)},
                                     {"cluster_id", parts_.self.cluster_id},
@@ -292,6 +301,7 @@ void AccessControl::add_user(const Value& request, const Caller& by, Done done) 
 /// A claim token, with which the user logs in, or an API key.
 void AccessControl::add_credential(const std::string& name, Role role, const Value& request, const Caller& by,
                                    Done done) {
+  if (parts_.store.table()->find_user(name) == nullptr) return done(removed_meanwhile(name));
   const Value& ttl = request["ttl_seconds"];
   const auto lifetime = ttl.is_null() ? default_claim_ttl : std::chrono::seconds(ttl.as_int());
   Value result{{"name", name}, {"role", role_name(role)}};
@@ -309,12 +319,17 @@ void AccessControl::add_credential(const std::string& name, Role role, const Val
   if (!ttl.is_null()) key.expires = parts_.clock.wall() + lifetime;
   result.set("api_key", std::string(text.text().reveal()));
   result.set("expires", api_key_row(key)["expires"]);
-  change([name, key](AccessTable& next) { return next.add_api_key(name, key); },
-         [result = std::move(result), done = std::make_shared<Done>(std::move(done))](
-             const Result<AccessSync::Confirmations>& confirmations) {
-           if (!confirmations) return (*done)(fail(confirmations.error()));
-           (*done)(with_confirmations(result, *confirmations));
-         });
+  change(
+      [name, key](AccessTable& next) { return next.add_api_key(name, key); },
+      [this, name, id = key.id, result = std::move(result), done = std::make_shared<Done>(std::move(done))](
+          const Result<AccessSync::Confirmations>& confirmations) {
+        if (!confirmations) return (*done)(fail(confirmations.error()));
+        const AccessTablePtr table = parts_.store.table();
+        const User* const user = table->find_user(name);
+        if (user == nullptr || std::ranges::find(user->api_keys, id, &ApiKey::id) == user->api_keys.end())
+          return (*done)(removed_meanwhile(name));
+        (*done)(with_confirmations(result, *confirmations));
+      });
 }
 
 void AccessControl::remove_user(std::string_view name, bool also_last_admin, Done done) {

@@ -162,7 +162,7 @@ TEST_F(AccessControlTest, what_a_crash_has_interrupted_is_finished_after_the_nex
   ASSERT_TRUE(
       node("web1").store->change([](AccessTable& table) {  // keys are being replaced: the new ones are known
         table.gossip_keys = {std::string(32, 'g'), std::string(32, 'n')};
-        table.token_keys.front().until = WallTime::max();
+        table.token_keys.front().until = WallTime(4'000'000'000s);
         table.token_keys.push_back({std::string(32, 'n'), {}});
         return table.remove_node("web3", WallTime());
       }));

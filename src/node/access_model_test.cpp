@@ -65,8 +65,8 @@ class AccessModel {
     check();
     const Result<Value> added = cluster_.add_user({{"name", "newcomer"}});
     ASSERT_TRUE(added && cluster_.claim((*added)["claim"], '\xff'));
-    const auto token =
-        coordinator().authenticator->issue({"newcomer", Role::viewer}, coordinator().clock.wall());
+    const auto token = coordinator().authenticator->issue({"newcomer", Role::viewer, {}, "token"},
+                                                          coordinator().clock.wall());
     for (const auto& [name, node] : cluster_.nodes) {
       EXPECT_TRUE(cluster_.logs_in('\xff', "newcomer", name)) << name;
       EXPECT_TRUE(node->authenticator->authenticate(token->text, coordinator().clock.wall())) << name;
@@ -102,9 +102,11 @@ class AccessModel {
     if (all.empty()) return std::nullopt;
     return all[all.size() - 1 - below(std::min<std::size_t>(all.size(), 6))];  // a recent one
   }
-  void hold(Held held) {
+  void hold(Held held, Node* issuer = nullptr) {
     tell(fmt::format("  credential {} of kind {} for {}", held_.size(), static_cast<int>(held.kind),
                      held.name));
+    // Otherwise a later refusal would prove nothing.
+    EXPECT_TRUE(is_accepted(held, issuer == nullptr ? coordinator() : *issuer)) << story_;
     held_.push_back(std::move(held));
   }
 
@@ -161,7 +163,7 @@ class AccessModel {
     Node& node = any_node();
     if (!at || !is_accepted(held_[*at], node)) return;
     const Held& parent = held_[*at];
-    TokenGrant grant{parent.name, Role::viewer};
+    TokenGrant grant{parent.name, Role::viewer, {}, "token"};
     if (parent.kind == Kind::token) {
       grant.ancestors = (*node.authenticator->authenticate(parent.text, parent.issued))
                             ->credential.value_or(TokenOrigin())
@@ -170,7 +172,7 @@ class AccessModel {
     }
     const IssuedToken token = node.authenticator->issue(grant, node.clock.wall()).value();
     tell(fmt::format("token from {} for credential {}", node.id, *at));
-    hold({Kind::token, parent.name, token.text, token.jti, node.clock.wall(), 0, at, parent.ended_by});
+    hold({Kind::token, parent.name, token.text, token.jti, node.clock.wall(), 0, at, parent.ended_by}, &node);
   }
   void issue_join_token() {
     const Value token = coordinator().enrolment->issue_join_token(Value::object(), {}).value();

@@ -210,7 +210,8 @@ std::vector<AccessTable::SpentToken> Enrolment::unrecorded_tokens() const {
 }
 
 Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node, const Value& request,
-                                               const Endpoint& from, std::uint64_t epoch) const {
+                                               const Endpoint& from, std::uint64_t epoch,
+                                               std::vector<std::string> hosts) const {
   const Value& signing_request = request["certificate_request"];
   if (!signing_request.is_string())
     return fail(Errc::invalid_request, "certificate_request: expected a PKCS #10 request in PEM");
@@ -220,8 +221,9 @@ Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node, 
   if (const AccessTable::RemovedNode* const removed = table->find_removed_node(node.node_id);
       removed != nullptr && removed->at < issued + std::chrono::minutes(1))
     issued = std::max<WallTime>(issued, removed->at + std::chrono::seconds(1));
-  // Only the address: a name that the machine chooses, as its id, could be that of another one for browsers.
-  return ca_.issue(signing_request.as_string(), node, {from.unmapped().address_text()}, issued, epoch);
+  if (std::string source = from.unmapped().address_text(); std::ranges::find(hosts, source) == hosts.end())
+    hosts.push_back(std::move(source));
+  return ca_.issue(signing_request.as_string(), node, hosts, issued, epoch);
 }
 
 Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const Endpoint& from) const {
@@ -301,16 +303,27 @@ Result<Value> Enrolment::admit(Admission admission, const Value& request, const 
                {"access_table", parts_.access_document()}};
 }
 
-Result<Value> Enrolment::renew(const Caller& node, std::string_view serial, const Value& request,
-                               const Endpoint& from) {
+void Enrolment::renew(const Caller& node, std::string_view serial, const Value& request, const Endpoint& from,
+                      Done done) {
+  Result<HostClaim> claim = HostClaim::read(request);
+  if (!claim) return done(fail(std::move(claim.error())));
   // After a restore, the node may belong to an epoch that this coordinator has yet to learn of.
   const std::uint64_t known = parts_.access_table()->node_epoch(node.subject);
   const std::uint64_t epoch = known != 0 ? known : epoch_of_serial(serial).value_or(0);
-  // A coordinator has the CA and renews its certificate itself, so this is a worker.
-  const Result<std::string> certificate =
-      certificate_for({parts_.cluster_id, "worker", node.subject}, request, from, epoch);
-  if (!certificate) return fail(certificate.error());
-  return Value{{"certificate", *certificate}};
+  Granted issue = [this, id = node.subject, request, from, known, epoch,
+                   done = std::move(done)](HostGrant hosts) mutable {
+    // The node may have been removed while its names were checked.
+    if (parts_.access_table()->node_epoch(id) != known)
+      return done(fail(Errc::forbidden, id + " was removed from the cluster"));
+    // A coordinator has the CA and renews its certificate itself, so this is a worker.
+    const Result<std::string> certificate =
+        certificate_for({parts_.cluster_id, "worker", id}, request, from, epoch, std::move(hosts.granted));
+    if (!certificate) return done(fail(certificate.error()));
+    done(Value{
+        {"certificate", *certificate}, {"ca_certificate", ca_.certificate()}, {"refused", hosts.refused}});
+  };
+  if (!check_hosts_) return issue({});
+  check_hosts_(node.subject, *std::move(claim), from, std::move(issue));
 }
 
 Result<Secret> Enrolment::issue_claim(const std::string& user, std::chrono::seconds lifetime,

@@ -66,8 +66,8 @@ void renew(ApiContext& api, const Request& request, HttpExchange& exchange) {
       api, request, exchange, "certificate.renew", request.caller->subject,
       [](EnrolmentView& enrolment, const Request& renewing, const Value& body, EnrolmentView::Done done) {
         const TlsPeer* const peer = renewing.http.tls;
-        done(enrolment.renew(*renewing.caller, peer == nullptr ? std::string_view() : peer->serial, body,
-                             *renewing.http.client));
+        enrolment.renew(*renewing.caller, peer == nullptr ? std::string_view() : peer->serial, body,
+                        *renewing.http.client, std::move(done));
       });
 }
 

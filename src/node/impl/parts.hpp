@@ -138,7 +138,7 @@ struct P2PAdminSystem::Parts {
   AccessTablePtr applied_table;  // null until the first one is applied
   std::uint64_t applied_tables = 0;
   std::set<std::string, std::less<>> other_secrets;  // nodes that were reported, by their tag `inst`
-  bool is_removal_logged = false, knows_coordinator = false;
+  bool is_removal_logged = false;
   std::optional<Authenticator> authenticator;
   std::optional<NodeAudit> audit;
   std::unique_ptr<AuditLog> audit_log;

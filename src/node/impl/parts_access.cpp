@@ -37,6 +37,14 @@ Result<void> P2PAdminSystem::Parts::open_access_table() {
                                   enrolment ? &enrolment->ca() : nullptr, clock, random);
   if (!opened) return fail(std::move(opened.error()));
   access_store = *std::move(opened);
+  // A node that has the CA's key needs no join token, so it returns after a removal by starting again.
+  if (const std::uint64_t epoch = access_store->table()->node_epoch(settled_id.id);
+      epoch != 0 && tls->ca() != nullptr) {
+    tls->set_epoch(epoch);
+    if (auto issued = tls->issue(*state, std::vector(tls->certificate().hosts), clock.wall()); !issued)
+      return issued;
+    server.require_tls(tls->server());
+  }
   return authenticator->use(access_store->table());
 }
 

@@ -28,6 +28,7 @@ struct CertificateContent {
   std::span<const Extension> extensions;
   GENERAL_NAMES* alternative_names = nullptr;  ///< may be null
   std::uint64_t epoch = 0;                     ///< for the serial number
+  bool is_valid_from_1970 = false;             ///< so that it does not matter whether the clock was ahead
 };
 
 /// The certificate as PEM text. `issuer` is the certificate of the CA, null for a CA's own; `issuer_key` is
