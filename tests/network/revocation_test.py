@@ -78,7 +78,8 @@ class Revoking(NetworkCase):
         self.assertNotEqual(rollout.result(20).returncode, 0)
         until(lambda: not any(one.home.joinpath("services/shop").exists() for one in (self.first, self.second)),
               "the rollout is rolled back", 30)
-        self.assertEqual(self.first.json("jobs", others.strip())["status"], "running")
+        running = [job["job_id"] for job in self.first.json("jobs")["jobs"] if job["status"] == "running"]
+        self.assertEqual(running, [others.strip()])
 
     def test_tokens_end_with_the_token_that_obtained_them(self):
         token = self.log_in("ann")

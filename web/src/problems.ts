@@ -49,12 +49,12 @@ interface Reported {
 
 const reportInterval = 30_000; // each request is a call on every node
 
-/** What only the nodes themselves know, and no event tells: a refused configuration, an inventory that cannot be saved. */
+/** What only the nodes themselves know, and no event tells: a refused configuration, an unsaved or diverged table. */
 const reported = signal<Reported[]>([]);
 
 async function loadReported(): Promise<void> {
   const { problems: all } = await get<{ problems: Reported[] }>('/cluster/problems');
-  reported.value = all.filter(({ kind }) => kind === 'config' || kind === 'inventory');
+  reported.value = all.filter(({ kind }) => ['config', 'inventory', 'access'].includes(kind));
 }
 
 effect(() => {
