@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <span>
 #include <system_error>
 
 #include "base/json.hpp"
@@ -31,11 +32,23 @@ std::string first_audit_line(const fs::path& file) {
 
 /// Where the chain stands at the end of a file, from its last line and the first one of the next file. Either may be
 /// damaged. None while the next file has no record: the chain must go on from one that stays.
-std::optional<AuditLink> last_link(std::string_view own_last, std::string_view next_first) {
-  if (const auto next = read_audit_line(next_first))
+std::optional<AuditLink> last_link(std::string_view own_last, const fs::path& next_file) {
+  if (const auto next = first_audit_record(next_file))
     return AuditLink{.seq = next->link.seq - 1, .hash = next->prev};
   const auto own = read_audit_line(own_last);
-  return own && !next_first.empty() ? std::optional(own->link) : std::nullopt;
+  return own && !first_audit_line(next_file).empty() ? std::optional(own->link) : std::nullopt;
+}
+
+/// The time of the newest record in the first of these files. A time after `now` comes from a clock that was ahead; such
+/// a file is at least as old as the files after it.
+std::string time_of_newest(std::span<const EarlierAuditFile> files, const std::string& now) {
+  for (const EarlierAuditFile& file : files) {
+    if (!file.is_own) continue;
+    const std::string line = last_audit_line(file.path).value_or("");
+    if (line.empty()) break;
+    if (time_of_audit_line(line) <= now) return std::string(time_of_audit_line(line));
+  }
+  return now;
 }
 
 }  // namespace
@@ -83,24 +96,25 @@ std::optional<AuditRemoval> AuditRemoval::read(std::string_view line) {
 std::vector<AuditRemoval> audit_files_over(const fs::path& file, const AuditLimits& limits, WallTime now) {
   std::vector<AuditRemoval> over;
   if (limits == AuditLimits{}) return over;
-  std::vector<fs::path> files = rotated_audit_files(file);
-  files.push_back(file);
+  const std::vector<EarlierAuditFile> files = earlier_audit_files(file).files;
   // The file in use counts as if it were full, since nothing is removed before it is.
   std::uint64_t total = std::max(bytes_of(file), std::min(limits.bytes / 8, AuditLimits::usual_file_bytes));
-  for (std::size_t i = 0; i + 1 < files.size(); ++i) total += bytes_of(files[i]);
+  for (const EarlierAuditFile& one : files) total += one.is_own ? bytes_of(one.path) : 0;
   const std::string oldest = limits.age.count() > 0 ? rfc3339(now - limits.age) : std::string();
-  for (std::size_t i = 0; i + 1 < files.size(); ++i) {
-    const Result<std::string> newest = last_audit_line(files[i]);
-    const std::optional<AuditLink> last = last_link(newest.value_or(""), first_audit_line(files[i + 1]));
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    if (!files[i].is_own) continue;
+    const fs::path& path = files[i].path;
+    const std::optional<AuditLink> last =
+        last_link(last_audit_line(path).value_or(""), i + 1 < files.size() ? files[i + 1].path : file);
     if (!last) break;
-    AuditRemoval removal{.file = files[i], .last = *last, .limit = {}};
+    AuditRemoval removal{.file = path, .last = *last, .limit = {}};
     if (limits.bytes > 0 && total > limits.bytes)
       removal.limit = "audit.max_size = " + size_text(limits.bytes);
-    else if (newest && !newest->empty() && time_of_audit_line(*newest) < oldest)
+    else if (time_of_newest(std::span(files).subspan(i), rfc3339(now)) < oldest)
       removal.limit = "audit.max_age = " + duration_text(limits.age);
     else
       break;
-    total -= std::min(total, bytes_of(files[i]));
+    total -= std::min(total, bytes_of(path));
     over.push_back(std::move(removal));
   }
   return over;

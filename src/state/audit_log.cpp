@@ -12,6 +12,8 @@ namespace {
 
 constexpr std::chrono::seconds retry_interval{1};  // between attempts to write
 constexpr std::chrono::hours limits_interval{1};   // for files that have become too old
+// A clock that is set back by more begins a new file, so that readers find the records of each file in the order of time.
+constexpr std::chrono::seconds tolerated_step{2};
 constexpr std::string_view logger = "Audit";
 
 /// "2026-11-22T..." to "20261122".
@@ -43,10 +45,13 @@ AuditLog::AuditLog(AuditSettings settings, std::unique_ptr<AuditStore> store, Au
       executor_(executor),
       clock_(clock),
       log_(log),
+      head_(start.link),
       writer_(std::move(store), std::move(start.link), std::move(start.date), settings_.max_file_bytes) {
+  if (start.time > rfc3339(clock_.wall() + tolerated_step)) writer_.end_file();
   for (const AuditRecord& note : start.notes) {
-    log_.warn(logger, "{}: the end of the audit log was incomplete or changed; see {}", note.action,
-              note.object);
+    if (note.action != audit_moved_action)
+      log_.warn(logger, "{}: the end of the audit log was incomplete or changed; see {}", note.action,
+                note.object);
     queue_.push_back(make_item(note, Durability::now, {}));
   }
   thread_ = std::thread([this] { run(); });
@@ -55,11 +60,36 @@ AuditLog::AuditLog(AuditSettings settings, std::unique_ptr<AuditStore> store, Au
 AuditLog::~AuditLog() { stop(); }
 
 AuditLog::Item AuditLog::make_item(const AuditRecord& record, Durability durability, OnDone on_done) const {
+  Item item = make_item(record, clock_.wall());
+  item.durability = durability;
+  item.on_done = std::move(on_done);
+  return item;
+}
+
+AuditLog::Item AuditLog::make_item(const AuditRecord& record, WallTime time) const {
+  return {.body = audit_body(record, settings_.node, time), .time = time, .on_done = {}};
+}
+
+void AuditLog::append_start(AuditRecord record) {
   const WallTime now = clock_.wall();
-  return {.body = audit_body(record, settings_.node, now),
-          .date = date_of(now),
-          .durability = durability,
-          .on_done = std::move(on_done)};
+  const std::uint64_t call = record.call;
+  const std::unique_lock held(mutex_);
+  if (stopping_ || starts_.size() >= settings_.max_queued_records) {
+    failed_.fetch_add(1, std::memory_order_relaxed);
+    return;
+  }
+  starts_.try_emplace(call, std::move(record), now);
+  wake_.notify_one();
+}
+
+bool AuditLog::withdraw_start(std::uint64_t call) {
+  const std::unique_lock held(mutex_);
+  return starts_.erase(call) > 0;
+}
+
+AuditLink AuditLog::head() const {
+  const std::unique_lock held(mutex_);
+  return head_;
 }
 
 void AuditLog::append(AuditRecord record, Durability durability, OnDone on_done) {
@@ -142,10 +172,14 @@ void AuditLog::run() {
     auto folded = last ? denials_.flush() : denials_.due(clock_.now());
     std::vector<Item> batch = std::exchange(queue_, {});
     queued_bytes_ = 0;
+    const auto starts = std::exchange(starts_, {});
     held.unlock();
-    if (reopen && reopen_if_moved()) batch.insert(batch.begin(), make_moved_note());
+    for (const auto& [call, start] : starts) batch.push_back(make_item(start.first, start.second));
     for (const AuditRecord& record : folded) batch.push_back(make_item(record, Durability::soon, {}));
-    process_batch(std::move(batch), last);
+    const bool may_write = !batch.empty() || looks || are_limits_due();
+    if ((reopen || (may_write && writer_.is_displaced())) && reopen_if_moved())
+      batch.insert(batch.begin(), make_moved_note());
+    process_by_file(std::move(batch), last);
     const bool has_first_record = in_use_.load(std::memory_order_relaxed) == 0 && writer_.size() > 0;
     if (unrecorded_removal_ && writable()) (void)record_removal(AuditRemoval(*unrecorded_removal_));
     if (!settings_.file.empty() && !last && (looks || has_first_record || are_limits_due())) apply_limits();
@@ -154,7 +188,9 @@ void AuditLog::run() {
 }
 
 void AuditLog::wait(std::unique_lock<std::mutex>& held) {
-  const auto has_work = [this] { return stopping_ || reopening_ || limits_changed_ || !queue_.empty(); };
+  const auto has_work = [this] {
+    return stopping_ || reopening_ || limits_changed_ || !queue_.empty() || !starts_.empty();
+  };
   if (!unsynced_.empty()) {
     // The rest of the interval by our own clock; the actual wait is never longer than the whole interval.
     const auto left = settings_.sync_interval - (clock_.now() - unsynced_since_);
@@ -219,6 +255,21 @@ bool AuditLog::remove_file(const AuditRemoval& old) {
   return true;
 }
 
+/// Splits the batch where a new file begins because of the time of its records.
+void AuditLog::process_by_file(std::vector<Item> batch, bool last) {
+  const auto day_of = [](WallTime time) { return std::chrono::floor<std::chrono::days>(time); };
+  std::vector<Item> part;
+  for (Item& item : batch) {
+    const bool went_back = item.time + tolerated_step < newest_;
+    if (!part.empty() && (went_back || day_of(item.time) != day_of(part.front().time)))
+      process_batch(std::exchange(part, {}), true);
+    if (went_back) writer_.end_file();
+    newest_ = went_back ? item.time : std::max(newest_, item.time);
+    part.push_back(std::move(item));
+  }
+  process_batch(std::move(part), last);
+}
+
 void AuditLog::process_batch(std::vector<Item> batch, bool last) {
   const bool nothing_new = batch.empty();
   if (!writable()) add_gap_note(batch);
@@ -234,7 +285,7 @@ bool AuditLog::write(std::vector<Item>& batch) {
   std::vector<std::string> bodies;
   bodies.reserve(batch.size());
   for (Item& item : batch) bodies.push_back(std::move(item.body));
-  const auto written = writer_.write(bodies, batch.front().date);
+  const auto written = writer_.write(bodies, date_of(batch.front().time));
   if (unsynced_.empty()) unsynced_since_ = clock_.now();
   std::ranges::move(batch, std::back_inserter(unsynced_));
   if (!written) fail_items(std::exchange(unsynced_, {}), written.error());
@@ -247,6 +298,10 @@ void AuditLog::sync() {
   if (!writable_.exchange(true, std::memory_order_relaxed)) {
     log_.info(logger, "the audit log can be written again; {} records were lost", lost_records_);
     lost_records_ = 0;
+  }
+  {
+    const std::unique_lock held(mutex_);
+    head_ = writer_.synced_link();
   }
   written_.fetch_add(items.size(), std::memory_order_relaxed);
   post_results(std::move(items), true);
@@ -266,7 +321,7 @@ AuditLog::Item AuditLog::make_moved_note() const {
   log_.info(logger, "the audit log continues in a new file");
   AuditRecord record;
   record.actor = "node";
-  record.action = "audit.moved";
+  record.action = audit_moved_action;
   return make_item(record, Durability::now, {});
 }
 

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -74,6 +75,14 @@ class AuditLog {
   /// `on_done` is called exactly once, never inside this call; it may be empty.
   void append(AuditRecord record, Durability durability, OnDone on_done = {});
 
+  /// Hands the start record of a call to the writer, without waiting for it. `record.call` identifies it.
+  void append_start(AuditRecord record);
+  /// Takes that record back if the writer has not begun to write it: a short call needs only the record of its end.
+  [[nodiscard]] bool withdraw_start(std::uint64_t call);
+
+  /// The last record that is on disk.
+  [[nodiscard]] AuditLink head() const;
+
   /// A refused request: decision "deny", combined to one record per second for each address and `outcome`.
   void deny(AuditRecord record);
 
@@ -85,7 +94,7 @@ class AuditLog {
   [[nodiscard]] AuditCounters counters() const noexcept;
 
   /// After the file was moved away (logrotate), continues in a new one, with the same chain. Done by the
-  /// writer before its next record.
+  /// writer before its next record. The writer also notices by itself that the file was moved or emptied.
   void reopen();
 
   /// From when on which files go. They do so at once, when the file in use is rotated, and every hour.
@@ -99,16 +108,18 @@ class AuditLog {
  private:
   struct Item {
     std::string body;
-    std::string date;
+    WallTime time;
     Durability durability = Durability::soon;
     OnDone on_done;
     bool is_own_note = false;  // of the log about itself: written again, not lost
   };
 
   [[nodiscard]] Item make_item(const AuditRecord& record, Durability durability, OnDone on_done) const;
+  [[nodiscard]] Item make_item(const AuditRecord& record, WallTime time) const;
   [[nodiscard]] bool enqueue(Item& item);  // under mutex_
   void run();
   void wait(std::unique_lock<std::mutex>& held);
+  void process_by_file(std::vector<Item> batch, bool last);
   void process_batch(std::vector<Item> batch, bool last);
   [[nodiscard]] bool write(std::vector<Item>& batch);
   void sync();
@@ -129,10 +140,12 @@ class AuditLog {
   std::atomic<bool> writable_{true};
   std::atomic<std::uint64_t> written_{0}, failed_{0}, folded_{0}, in_use_{0};
 
-  mutable std::mutex mutex_;  // guards the next ten
+  mutable std::mutex mutex_;  // guards the members up to the next blank line
   std::string problem_;
   std::condition_variable wake_;
   std::vector<Item> queue_;
+  std::map<std::uint64_t, std::pair<AuditRecord, WallTime>> starts_;  // by their call
+  AuditLink head_;
   std::size_t queued_bytes_ = 0;
   DenialAggregator denials_;
   bool stopping_ = false, reopening_ = false, limits_changed_ = true;
@@ -142,6 +155,7 @@ class AuditLog {
   // Only used by the writer thread.
   AuditWriter writer_;
   std::vector<Item> unsynced_;
+  WallTime newest_{};  // of the records in the file in use that this process has written
   Instant unsynced_since_{};
   Instant limits_applied_at_{};  // when the files were compared with the limits
   std::uint64_t seen_rotations_ = 0;

@@ -1,7 +1,7 @@
 #include "state/audit_reader.hpp"
 
 #include <algorithm>
-#include <charconv>
+#include <deque>
 #include <ranges>
 
 #include <fcntl.h>
@@ -10,47 +10,89 @@
 
 #include "base/lower_case.hpp"
 #include "base/unique_fd.hpp"
+#include "state/audit_files.hpp"
 #include "state/audit_record.hpp"
-#include "state/audit_resume.hpp"
 #include "state/file_io.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::size_t block = 256 * 1024;
-// So many older records in a row end the search for later ones. Fewer may stand there because the clock was set back.
+constexpr std::size_t block = std::size_t{32} * 1024;
+// So many older records in a row end the search in a file. Within a file the time goes back only by a little, or, in the
+// files of earlier releases, for the few records that a machine writes before its clock is set.
 constexpr std::size_t enough_older = 200;
-
-std::uint64_t sequence_of(std::string_view line) {
-  constexpr std::string_view begin = R"({"seq":)";
-  std::uint64_t number = 0;
-  if (line.starts_with(begin)) std::from_chars(line.data() + begin.size(), line.data() + line.size(), number);
-  return number;
-}
+// A compressed file is read into memory. The node's own files have at most 64 MiB, and so have their copies.
+constexpr std::size_t max_unpacked_bytes = std::size_t{128} << 20;
 
 bool matches_text(std::string_view line, std::string_view text) {
   const auto same = [](char a, char b) { return lower_case(a) == b; };
   return text.empty() || !std::ranges::search(line, text, same).empty();
 }
 
-/// Collects records, newest first, until the page is full or the budget is spent.
-class Pager {
- public:
-  Pager(const AuditPageQuery& query, std::size_t budget)
-      : query_(query), budget_(budget), last_(query.before) {}
+/// Whether "20261122" is a day before that of "2026-11-23T...".
+bool is_earlier_day(std::string_view date, std::string_view time) {
+  std::string day(time.substr(0, 10));
+  std::erase(day, '-');
+  return !date.empty() && date < day;
+}
 
-  [[nodiscard]] bool done() const { return done_; }
-  AuditPage take_page() { return std::move(page_); }
+/// Passes the records of a log to `visit`, from the last one backwards, until that returns false. Parts of the log that
+/// are older than `since` are skipped; `visit` may move it forward.
+class Walk {
+ public:
+  using Visit = std::function<bool(std::string_view line, std::uint64_t number)>;
+  Walk(const std::string& since, std::uint64_t before, Visit visit)
+      : since_(since), last_(before), visit_(std::move(visit)) {}
+
+  /// The highest number that was seen.
+  [[nodiscard]] std::uint64_t newest() const { return newest_; }
+
+  [[nodiscard]] Result<void> run(const std::filesystem::path& file) {
+    // Opened before the others are listed: if it is rotated in between, it is read twice but not missed.
+    const UniqueFd current(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+    if (current)
+      if (auto read = read_plain(current.get(), file.native()); !read || done_) return read;
+    const std::vector<EarlierAuditFile> files = earlier_audit_files(file).files;
+    if (!current && files.empty()) return fail(Errc::not_found, file.native() + ": cannot be read");
+    for (const EarlierAuditFile& older : files | std::views::reverse)
+      if (auto read = read_earlier(older); !read || done_) return read;
+    return {};
+  }
+
+ private:
+  [[nodiscard]] Result<void> read_earlier(const EarlierAuditFile& file) {
+    if (newest_ != 0 && file.first && file.first->link.seq >= last_) return {};
+    older_ = 0;
+    is_of_earlier_day_ = file.first && is_earlier_day(file.first->date, since_);
+    if (file.is_gzip) return is_of_earlier_day_ ? Result<void>() : read_gzip(file.path);
+    const UniqueFd opened(::open(file.path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+    return opened ? read_plain(opened.get(), file.path.native()) : Result<void>();  // else deleted meanwhile
+  }
+
+  [[nodiscard]] bool wants_more() const { return !done_ && older_ < (is_of_earlier_day_ ? 1 : enough_older); }
+
+  [[nodiscard]] Result<void> read_gzip(const std::filesystem::path& file) {
+    auto reader = AuditLineReader::open(file);
+    std::deque<std::string> lines;
+    std::size_t bytes = 0;
+    for (std::string line; reader && reader->next(line) && !reader->is_incomplete();) {
+      bytes += line.size() + sizeof(std::string);
+      if (bytes > max_unpacked_bytes)
+        return fail(Errc::too_large, file.native() + ": is too large to be read compressed; unpack it");
+      lines.push_back(line);
+    }
+    for (; !lines.empty() && wants_more(); lines.pop_back()) add_line(lines.back());
+    return {};
+  }
 
   /// Reads the file's lines backwards. A last line without a line feed is still being written.
-  [[nodiscard]] Result<void> read(int file, const std::string& name) {
+  [[nodiscard]] Result<void> read_plain(int file, const std::string& name) {
     struct stat facts{};
     if (::fstat(file, &facts) != 0) return system_failure(name, "stat");
-    if (is_newer_file(file)) return {};
     std::string text;  // text from offset `at` on, without the lines already read
     bool complete = false;
-    for (auto at = static_cast<std::size_t>(facts.st_size); at > 0 && !done_;) {
-      const std::size_t size = std::min(at, block);
+    for (auto at = static_cast<std::size_t>(facts.st_size); at > 0 && wants_more();) {
+      const std::size_t size = std::min(at, std::max(block, text.size()));
       std::string before(size, '\0');
       const ssize_t count = ::pread(file, before.data(), size, static_cast<off_t>(at - size));
       if (count != static_cast<ssize_t>(size)) return system_failure(name, "read");
@@ -61,13 +103,6 @@ class Pager {
     return {};
   }
 
- private:
-  /// The file holds nothing for this page, and the newest record is known already.
-  [[nodiscard]] bool is_newer_file(int file) const {
-    char begin[64] = {};
-    const ssize_t count = ::pread(file, begin, sizeof begin, 0);
-    return page_.newest != 0 && count > 0 && sequence_of({begin, static_cast<std::size_t>(count)}) >= last_;
-  }
   /// Takes whole lines from the end of `text`; `first`: the text begins at the start of the file.
   void take_lines(std::string& text, bool first, bool& complete) {
     if (!complete) {  // skips the incomplete last line
@@ -76,7 +111,7 @@ class Pager {
       text.resize(end);
       complete = true;
     }
-    while (!done_) {
+    while (wants_more()) {
       const auto feed = text.rfind('\n');
       if (feed == text.npos && !first) return;
       const std::size_t begin = feed == text.npos ? 0 : feed + 1;
@@ -85,52 +120,70 @@ class Pager {
       text.resize(feed);
     }
   }
+
   void add_line(std::string_view line) {
-    const std::uint64_t number = sequence_of(line);
+    const std::uint64_t number = number_of_audit_line(line);
     if (number == 0) return;  // not one of our records
-    page_.newest = std::max(page_.newest, number);
+    newest_ = std::max(newest_, number);
     if (number >= last_) return;  // belongs to a later page, or was read before the file was rotated
-    if (page_.lines.size() == query_.limit || budget_ == 0) {
-      page_.next = last_;
-      done_ = true;
-      return;
-    }
     last_ = number;
-    budget_ -= std::min(budget_, line.size());
-    if (!query_.since.empty() && time_of_audit_line(line) < query_.since) {
-      done_ = ++older_ >= enough_older;
-      return;
-    }
-    older_ = 0;
-    if (query_.filter && !query_.filter(line)) return;
-    if (matches_text(line, query_.text)) page_.lines.emplace_back(line);
+    older_ = time_of_audit_line(line) < since_ ? older_ + 1 : 0;
+    done_ = !visit_(line, number);
   }
 
-  const AuditPageQuery& query_;
-  std::size_t budget_;
-  std::uint64_t last_;
-  bool done_ = false;
+  const std::string& since_;
+  std::uint64_t last_, newest_ = 0;
+  Visit visit_;
   std::size_t older_ = 0;
-  AuditPage page_;
+  bool done_ = false, is_of_earlier_day_ = false;  // a file has the records of one day
 };
 
 }  // namespace
 
 Result<AuditPage> read_audit_page(const std::filesystem::path& file, const AuditPageQuery& query,
                                   std::size_t budget) {
-  Pager pager(query, budget);
-  // Opened before the others are listed: if it is rotated in between, it is read twice but not missed.
-  const UniqueFd current(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
-  if (!current) return fail(Errc::not_found, file.native() + ": cannot be read");
-  const auto rotated = rotated_audit_files(file);
-  if (auto read = pager.read(current.get(), file.native()); !read) return fail(read.error());
-  for (const auto& older : rotated | std::views::reverse) {
-    if (pager.done()) break;
-    const UniqueFd opened(::open(older.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
-    if (!opened) continue;  // deleted meanwhile
-    if (auto read = pager.read(opened.get(), older.native()); !read) return fail(read.error());
-  }
-  return pager.take_page();
+  AuditPage page;
+  std::uint64_t last = query.before;
+  Walk walk(query.since, query.before, [&](std::string_view line, std::uint64_t number) {
+    const bool is_too_old = time_of_audit_line(line) < query.since;
+    if (is_too_old) return true;
+    if (page.lines.size() == query.limit || budget == 0) {
+      page.next = last;
+      return false;
+    }
+    last = number;
+    budget -= std::min(budget, line.size());
+    if ((!query.filter || query.filter(line)) && matches_text(line, query.text))
+      page.lines.emplace_back(line);
+    return true;
+  });
+  if (auto read = walk.run(file); !read) return fail(std::move(read.error()));
+  page.newest = walk.newest();
+  return page;
+}
+
+Result<std::vector<std::string>> read_latest_audit(const std::filesystem::path& file,
+                                                   const AuditPageQuery& query) {
+  std::vector<std::string> lines;
+  std::string since = query.since;
+  const auto keep_latest = [&] {
+    std::ranges::sort(lines, std::greater(), [](const std::string& line) {
+      return std::pair(time_of_audit_line(line), number_of_audit_line(line));
+    });
+    if (lines.empty() || lines.size() < query.limit) return;
+    lines.resize(query.limit);
+    if (!lines.empty()) since = time_of_audit_line(lines.back());
+  };
+  Walk walk(since, query.before, [&](std::string_view line, std::uint64_t) {
+    if (query.filter && !query.filter(line)) return true;
+    if (time_of_audit_line(line) < since || !matches_text(line, query.text)) return true;
+    lines.emplace_back(line);
+    if (lines.size() == query.limit || lines.size() > 2 * query.limit) keep_latest();
+    return true;
+  });
+  if (auto read = walk.run(file); !read) return fail(std::move(read.error()));
+  keep_latest();
+  return lines;
 }
 
 }  // namespace p2p

@@ -1,4 +1,4 @@
-// AuditReader: pages of the audit log, newest record first, across the current and the rotated files. It does
+// AuditReader: pages of the audit log, newest record first, across the current and the earlier files. It does
 // not verify the chain. After a broken chain was restarted, the records before the break are in the file that
 // the record `audit.broken` names, and are not returned here.
 //
@@ -35,5 +35,10 @@ struct AuditPage {
 [[nodiscard]] Result<AuditPage> read_audit_page(const std::filesystem::path& file,
                                                 const AuditPageQuery& query,
                                                 std::size_t budget = 64 * 1024 * 1024);
+
+/// The `query.limit` records with the latest times, the latest first. After the clock was set back they are not the last
+/// ones. `query.filter` sees the records from the last one backwards, also some that are too old.
+[[nodiscard]] Result<std::vector<std::string>> read_latest_audit(const std::filesystem::path& file,
+                                                                 const AuditPageQuery& query);
 
 }  // namespace p2p

@@ -17,6 +17,12 @@
 
 namespace p2p {
 
+/// The action of the record that is written before a call runs. The record of its end has the same `call`.
+inline constexpr std::string_view audit_start_action = "call.start";
+/// The first record after another program has moved or emptied the file.
+inline constexpr std::string_view audit_moved_action = "audit.moved";
+inline constexpr std::string_view audit_acknowledge_action = "audit.acknowledge";
+
 struct AuditRecord {
   std::string actor;  ///< the token's subject
   std::string role;
@@ -32,8 +38,11 @@ struct AuditRecord {
   std::uint64_t ms = 0;
   std::string trace_id;
   std::uint64_t count = 0;  ///< number of denials combined in this record
+  std::uint64_t call = 0;  ///< pairs the start and the end of a call, between two starts of the node; 0: none
+  std::string starts{};    ///< of a start record: the action of the call's last record
+  bool params_cut = false;
 
-  /// Sets the digest and, when `in_full`, the parameters themselves (unless they exceed 64 KiB).
+  /// Sets the digest and, when `in_full`, the parameters themselves. Beyond 128 KiB they are shortened, with `params_cut`.
   void set_params(const Value& value, bool in_full);
 };
 
@@ -60,6 +69,13 @@ struct AuditSeal {
 
 /// The record's time, as text; empty when it has none.
 [[nodiscard]] std::string_view time_of_audit_line(std::string_view line);
+
+/// The same for other members, without parsing the line. 0 or empty when it has none.
+[[nodiscard]] std::uint64_t number_of_audit_line(std::string_view line);
+[[nodiscard]] std::string_view action_of_audit_line(std::string_view line);
+[[nodiscard]] std::uint64_t call_of_audit_line(std::string_view line);
+
+[[nodiscard]] bool is_audit_hash(std::string_view text);
 
 /// Parses a line without its line feed. invalid_params with the reason when it was changed.
 [[nodiscard]] Result<AuditSeal> read_audit_line(std::string_view line);

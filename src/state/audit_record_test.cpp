@@ -97,13 +97,13 @@ TEST(AuditRecord, control_characters_do_not_break_the_line) {
   EXPECT_TRUE(read_audit_line(line));
 }
 
-TEST(AuditRecord, params_are_included_only_if_requested_and_not_too_large) {
+TEST(AuditRecord, params_are_included_only_if_requested_and_shortened_if_too_large) {
   AuditRecord record;
   record.set_params({{"a", 1}}, false);
   EXPECT_FALSE(record.params);
   EXPECT_EQ(record.params_sha256, hex(as_text(sha256(R"({"a":1})"))));
-  record.set_params(std::string(70'000, 'x'), true);
-  EXPECT_FALSE(record.params);
+  record.set_params(std::string(200'000, 'x'), true);
+  EXPECT_TRUE(record.params && record.params_cut);
   EXPECT_FALSE(record.params_sha256.empty());
 }
 

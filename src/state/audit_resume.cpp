@@ -83,18 +83,26 @@ Result<AuditRecord> move_broken_file(const fs::path& path, const std::string& re
   return note("audit.broken", moved_to, {{"reason", reason}});
 }
 
-/// Continues the chain from the newest rotated file: the process ended after a rotation and before the next
-/// record.
+/// Continues the chain from the newest earlier file: the process ended after a rotation and before the next
+/// record, or logrotate ran while the node was off. Numbers continue after the last intact record, since they order the
+/// files.
 Result<AuditStart> resume_rotated(const fs::path& path) {
-  const auto files = rotated_audit_files(path);
+  const std::vector<EarlierAuditFile> files = earlier_audit_files(path).files;
   if (files.empty()) return AuditStart{};
-  const auto last = last_audit_line(files.back());
-  if (!last) return fail(last.error());
-  const auto seal = read_audit_line(*last);
-  if (seal) return AuditStart{.link = seal->link, .date = {}, .notes = {}};
-  return AuditStart{.link = {},
-                    .date = {},
-                    .notes = {note("audit.broken", files.back(), {{"reason", seal.error().message()}})}};
+  const EarlierAuditFile& newest = files.back();
+  auto reader = AuditLineReader::open(newest.path);
+  if (!reader) return fail(std::move(reader.error()));
+  AuditStart start;
+  std::string damage;
+  for (std::string line; reader->next(line);) {
+    const auto seal = read_audit_line(line);
+    damage = seal ? std::string() : seal.error().message();
+    if (seal) start.link = seal->link;
+  }
+  if (!newest.is_own)
+    start.notes.push_back(note(std::string(audit_moved_action), newest.path, Value::object()));
+  if (!damage.empty()) start.notes.push_back(note("audit.broken", newest.path, {{"reason", damage}}));
+  return start;
 }
 
 }  // namespace
@@ -105,20 +113,6 @@ Result<std::string> last_audit_line(const fs::path& path) {
   auto tail = read_tail(file.get(), path);
   if (!tail) return fail(std::move(tail.error()));
   return std::move(tail->last_line);
-}
-
-std::vector<fs::path> rotated_audit_files(const fs::path& path) {
-  std::vector<fs::path> files;
-  const std::string prefix = path.stem().native() + "-";
-  std::error_code error;
-  for (fs::directory_iterator at(path.parent_path(), error), end; !error && at != end; at.increment(error)) {
-    const std::string name = at->path().filename().native();
-    const bool dated = name.starts_with(prefix) && name.size() > prefix.size() &&
-                       name[prefix.size()] >= '0' && name[prefix.size()] <= '9';
-    if (dated && at->path().extension() == path.extension()) files.push_back(at->path());
-  }
-  std::ranges::sort(files);
-  return files;
 }
 
 Result<AuditStart> resume_audit(const fs::path& path) {
@@ -140,10 +134,16 @@ Result<AuditStart> resume_audit(const fs::path& path) {
     if (!earlier) return earlier;
     start = std::move(*earlier);
   } else if (auto seal = read_audit_line(tail->last_line)) {
-    start = {.link = seal->link, .date = seal->date, .notes = {}};
+    start = {.link = seal->link,
+             .date = seal->date,
+             .notes = {},
+             .time = std::string(time_of_audit_line(tail->last_line))};
   } else {
     auto broken = move_broken_file(path, seal.error().message());
     if (!broken) return fail(std::move(broken.error()));
+    auto earlier = resume_rotated(path);
+    if (!earlier) return earlier;
+    start = std::move(*earlier);
     start.notes.push_back(std::move(*broken));
   }
   std::ranges::move(notes, std::back_inserter(start.notes));

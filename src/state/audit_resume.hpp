@@ -2,7 +2,7 @@
 // rotated one.
 //
 // An incomplete last line (the process was killed while writing) is moved into a file of its own. If the last
-// line is complete but was changed, the whole file is moved aside and a new chain begins. Nothing is deleted,
+// line is complete but was changed, the whole file is moved aside and the chain resumes from the file before it. Nothing is deleted,
 // and a record says what happened. A record that was acknowledged is never incomplete.
 #pragma once
 
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "state/audit_files.hpp"
 #include "state/audit_record.hpp"
 
 namespace p2p {
@@ -19,14 +20,12 @@ struct AuditStart {
   AuditLink link;
   std::string date;                ///< of the last record in the file, "20261122"; empty for an empty file
   std::vector<AuditRecord> notes;  ///< records to be written first
+  std::string time{};              ///< of the last record in the file, as in the record
 };
 
 [[nodiscard]] Result<AuditStart> resume_audit(const std::filesystem::path& path);
 
 /// The last complete line of a file, without its line feed; empty when it has none.
 [[nodiscard]] Result<std::string> last_audit_line(const std::filesystem::path& path);
-
-/// Rotated files, oldest first.
-[[nodiscard]] std::vector<std::filesystem::path> rotated_audit_files(const std::filesystem::path& path);
 
 }  // namespace p2p

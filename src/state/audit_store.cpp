@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <string>
 #include <system_error>
+#include <utility>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -27,7 +28,7 @@ Result<void> sync_parent(const fs::path& path) {
   return sync_file(folder.get(), parent.native());
 }
 
-/// After all that exist: the first ones may have been removed, and the names tell the order.
+/// After all that exist: the first ones may have been removed.
 fs::path unused_name(const fs::path& path, std::string_view suffix) {
   const std::string begin = path.stem().native() + "-" + std::string(suffix) + "-";
   unsigned last = 0;
@@ -110,14 +111,26 @@ Result<void> AuditFile::rotate(std::string_view date) {
   return sync_parent(path_);
 }
 
+/// A file with other content at the path is reported only by reopen_if_moved, so that it is not logged for each record.
+bool AuditFile::is_displaced() const {
+  struct stat at_path{}, opened_file{};
+  if (!file_ || ::fstat(file_.get(), &opened_file) != 0) return false;
+  if (::lstat(path_.c_str(), &at_path) != 0) return errno == ENOENT;
+  if (at_path.st_dev != opened_file.st_dev || at_path.st_ino != opened_file.st_ino)
+    return at_path.st_size == 0;
+  return std::cmp_less(at_path.st_size, size_);
+}
+
 /// An existing file is used only if it is empty; otherwise its records would belong to another chain.
 Result<bool> AuditFile::reopen_if_moved() {
   struct stat at_path{}, opened_file{};
   const bool gone = ::lstat(path_.c_str(), &at_path) != 0;
   if (gone && errno != ENOENT) return fail(system_failure(path_.native(), "stat").error());
   const bool open = file_ && ::fstat(file_.get(), &opened_file) == 0;
-  if (!gone && open && at_path.st_dev == opened_file.st_dev && at_path.st_ino == opened_file.st_ino)
-    return false;
+  if (!gone && open && at_path.st_dev == opened_file.st_dev && at_path.st_ino == opened_file.st_ino) {
+    const std::uint64_t before = std::exchange(size_, static_cast<std::uint64_t>(at_path.st_size));
+    return before > 0 && size_ == 0;  // logrotate's copytruncate
+  }
   if (!gone && at_path.st_size > 0)
     return fail(
         Errc::unavailable,

@@ -29,7 +29,9 @@ class AuditStore {
   [[nodiscard]] virtual Result<void> truncate(std::uint64_t size) = 0;
   /// Renames the file, adding `date`, and continues with an empty one.
   [[nodiscard]] virtual Result<void> rotate(std::string_view date) = 0;
-  /// Continues with a new file if the current one was moved away; true when it was.
+  /// Whether another program has moved, deleted or shortened the file.
+  [[nodiscard]] virtual bool is_displaced() const { return false; }
+  /// Continues with a new file if the current one was moved away or emptied; true when it was.
   [[nodiscard]] virtual Result<bool> reopen_if_moved() = 0;
   [[nodiscard]] virtual std::uint64_t size() const = 0;
 };
@@ -44,6 +46,7 @@ class AuditFile final : public AuditStore {
   [[nodiscard]] Result<void> sync() override;
   [[nodiscard]] Result<void> truncate(std::uint64_t size) override;
   [[nodiscard]] Result<void> rotate(std::string_view date) override;
+  [[nodiscard]] bool is_displaced() const override;
   [[nodiscard]] Result<bool> reopen_if_moved() override;
   [[nodiscard]] std::uint64_t size() const override { return size_; }
 

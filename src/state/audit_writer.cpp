@@ -21,6 +21,7 @@ Result<void> AuditWriter::write(std::span<const std::string> bodies, std::string
   auto written = store_->append(lines);
   if (!written) return roll_back(std::move(written));
   date_ = date;
+  is_file_ended_ = false;
   return {};
 }
 
@@ -35,7 +36,7 @@ Result<void> AuditWriter::sync() {
 
 Result<void> AuditWriter::rotate_if_due(std::string_view date) {
   const bool other_day = !date_.empty() && date != date_;
-  if (store_->size() == 0 || (store_->size() < file_bytes_ && !other_day)) return {};
+  if (store_->size() == 0 || (store_->size() < file_bytes_ && !other_day && !is_file_ended_)) return {};
   if (auto done = sync(); !done) return done;
   auto rotated = store_->rotate(date_.empty() ? date : date_);
   // The file was renamed, but a new one could not be created: the next write fails, and the attempt after it
@@ -47,7 +48,8 @@ Result<void> AuditWriter::rotate_if_due(std::string_view date) {
 }
 
 Result<bool> AuditWriter::reopen_if_moved() {
-  if (auto done = sync(); !done) return fail(std::move(done.error()));
+  if (damaged_ || link_ != synced_link_)  // not otherwise: a deleted file cannot be synced
+    if (auto done = sync(); !done) return fail(std::move(done.error()));
   auto renewed = store_->reopen_if_moved();
   synced_size_ = store_->size();
   return renewed;

@@ -31,6 +31,11 @@ class AuditWriter {
   [[nodiscard]] Result<bool> reopen_if_moved();
 
   [[nodiscard]] const AuditLink& link() const noexcept { return link_; }
+  /// The last record that is on disk.
+  [[nodiscard]] const AuditLink& synced_link() const noexcept { return synced_link_; }
+  [[nodiscard]] bool is_displaced() const { return store_->is_displaced(); }
+  /// The next write begins a new file.
+  void end_file() noexcept { is_file_ended_ = true; }
   /// Of the file in use.
   [[nodiscard]] std::uint64_t size() const { return store_->size(); }
   [[nodiscard]] std::uint64_t rotations() const noexcept { return rotations_; }
@@ -47,6 +52,7 @@ class AuditWriter {
   std::uint64_t synced_size_;
   std::string date_;
   std::uint64_t file_bytes_, rotations_ = 0;
+  bool is_file_ended_ = false;
   bool damaged_ = false;  // the file may contain more than synced_size_
 };
 
