@@ -48,11 +48,24 @@ std::string parameter_text(const Value& parameters) {
   return text;
 }
 
-/// A job, or its command on one node. The node that keeps the job has the command in the record of its start.
+/// " with arguments a 'b c'"; empty when there are none.
+std::string text_of_arguments(const Value& parameters) {
+  const Value& arguments = parameters["args"].is_array() ? parameters["args"] : parameters["arguments"];
+  if (!arguments.is_array() || arguments.size() == 0) return {};
+  std::string text = " with arguments";
+  for (const Value& one : arguments.as_array())
+    text += ' ' + escape_control(one.is_string() ? shell_quote(one.as_string()) : json::dump(one));
+  return text;
+}
+
+/// A job, or its command on one node. The node that keeps the job has the command in the record of its start. The
+/// arguments come before the script, since long lines are cut at their end.
 std::string text_of_job(const Value& parameters, const std::string& job) {
-  if (parameters["command"].is_string()) return "run -- " + cell_text(parameters["command"]);
-  if (parameters["script"].is_string()) return "run a script: " + cell_text(parameters["script"]);
-  return "run, for job " + job;
+  const std::string arguments = text_of_arguments(parameters);
+  if (parameters["command"].is_string()) return "run" + arguments + " -- " + cell_text(parameters["command"]);
+  if (parameters["script"].is_string())
+    return "run a script" + arguments + ": " + cell_text(parameters["script"]);
+  return "run" + arguments + ", for job " + job;
 }
 
 std::string text_of_call(const Value& record) {
@@ -70,6 +83,7 @@ std::string text_of_call(const Value& record) {
 
 std::string text_of_outcome(const Value& record) {
   std::string text = cell_text(record["outcome"]);
+  if (record["state"] == Value("unknown")) text += ", outcome unknown";
   if (record["decision"] == Value("deny")) text = "denied: " + text;
   if (!record["count"].is_null()) text += fmt::format(" ({} times)", record["count"].as_int());
   return text;
@@ -94,7 +108,9 @@ std::string text_or_none(const Value& value) {
 }  // namespace
 
 std::string text_of_act(const Value& record) {
-  const std::string action = cell_text(record["action"]), object = cell_text(record["object"]);
+  const std::string action = cell_text(record[record["starts"].is_string() ? "starts" : "action"]),
+                    object = cell_text(record["object"]);
+  if (action == "job.read") return "read the output of job " + object;
   if (action == "rpc") return text_of_call(record);
   if (action == "job.start") return text_of_job(record["params"], object);
   if (action == "job.end") return text_of_job_end(record["params"]) + "job " + object;
@@ -103,8 +119,9 @@ std::string text_of_act(const Value& record) {
     std::ranges::replace(method, '/', '.');
     return fmt::format("broadcast {} on {} nodes", method, object.substr(at + 1));
   }
-  const Value& reason = record["params"]["error"];
-  const std::string why = action == "deploy.end" && reason.is_string() ? ": " + cell_text(reason) : "";
+  const Value& reason = record["params"][action == "deploy.end" ? "error" : "reason"];
+  const bool has_reason = (action == "deploy.end" || action == "audit.acknowledge") && reason.is_string();
+  const std::string why = has_reason ? ": " + cell_text(reason) : "";
   return object.empty() || object == "-" ? action : action + ' ' + with_short_hashes(object) + why;
 }
 

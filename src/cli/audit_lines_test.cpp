@@ -71,5 +71,15 @@ TEST(AuditLines, each_record_is_a_line_with_who_where_and_what) {
   EXPECT_EQ(lines.text(Value::array(), {}), "");
 }
 
+TEST(AuditLines, arguments_reads_of_output_and_unfinished_calls_are_shown) {
+  EXPECT_EQ(text_of_act(Value{{"action", "job.start"},
+                              {"params", Value{{"script", "rm $1"}, {"args", Value::array({"a", "b c"})}}}}),
+            "run a script with arguments a 'b c': rm $1");
+  EXPECT_EQ(text_of_act(Value{{"action", "job.read"}, {"object", "k7-web-1"}}),
+            "read the output of job k7-web-1");
+  EXPECT_EQ(text_of_act(Value{{"action", "call.start"}, {"starts", "user.remove"}, {"object", "eve"}}),
+            "user.remove eve");
+}
+
 }  // namespace
 }  // namespace p2p

@@ -6,6 +6,7 @@ p2p_folder(node
     peer_usage.hpp quiet_point.hpp invalidation_sender.hpp side_loop.hpp system_settings.hpp used_tokens.hpp version.hpp watchdog.hpp
     certificate_files.hpp guarded_file.hpp reachability.hpp token_keys.hpp written_path.hpp stop_signals.hpp trace_exporter.hpp otlp_document.hpp
     otlp_settings.hpp service_pages.hpp package_access.hpp deployments.hpp node_reports.hpp page_fetches.hpp own_problems.hpp
+    audit_checks.hpp audit_witnesses.hpp
     inventory.hpp inventory_sync.hpp
   SOURCES access_control.cpp access_control_keys.cpp access_store.cpp access_sync.cpp cache_metrics.cpp config_change.cpp config_keys.cpp
     config_text.cpp config_values.cpp gossip_timing.cpp headroom.cpp degraded_state.cpp impl/parts.cpp impl/parts_links.cpp impl/parts_network.cpp
@@ -15,10 +16,11 @@ p2p_folder(node
     p2p_admin_system.cpp peer_usage.cpp invalidation_sender.cpp side_loop.cpp system_settings.cpp watchdog.cpp certificate_files.cpp config_from_text.cpp
     guarded_file.cpp reachability.cpp token_keys.cpp written_path.cpp trace_exporter.cpp otlp_document.cpp otlp_settings.cpp service_pages.cpp
     package_access.cpp impl/parts_deploy.cpp deployments.cpp deployments_page.cpp node_reports.cpp impl/parts_deployments.cpp page_fetches.cpp own_problems.cpp
+    audit_checks.cpp audit_witnesses.cpp impl/parts_audit.cpp
     inventory.cpp inventory_json.cpp inventory_sync.cpp impl/parts_inventory.cpp
   TESTS own_problems_test.cpp access_control_test.cpp access_store_test.cpp config_change_test.cpp config_keys_test.cpp config_text_test.cpp config_values_test.cpp
     gossip_timing_test.cpp headroom_test.cpp degraded_state_test.cpp live_config_test.cpp loop_pulse_test.cpp loop_stall_test.cpp node_commands_test.cpp
-    node_audit_test.cpp node_cluster_test.cpp node_events_test.cpp own_catalogue_test.cpp own_records_test.cpp machine_usage_test.cpp peer_usage_test.cpp
+    audit_witnesses_test.cpp node_audit_test.cpp node_cluster_test.cpp node_events_test.cpp own_catalogue_test.cpp own_records_test.cpp machine_usage_test.cpp peer_usage_test.cpp
     invalidation_sender_test.cpp quiet_point_test.cpp used_tokens_test.cpp certificate_files_test.cpp reachability_test.cpp enrolment_test.cpp
     node_tls_test.cpp token_keys_test.cpp written_path_test.cpp stop_signals_test.cpp otlp_document_test.cpp otlp_settings_test.cpp
     trace_exporter_test.cpp page_fetches_test.cpp inventory_test.cpp)

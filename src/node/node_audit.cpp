@@ -4,6 +4,7 @@
 #include <array>
 #include <memory>
 
+#include "state/audit_files.hpp"
 #include "state/audit_reader.hpp"
 
 namespace p2p {
@@ -41,6 +42,16 @@ bool is_read_for_list(const AuditedCall& call) {
   return is_read && !is_of_service && call.trace == TraceId{};
 }
 
+/// The record job.end says how such a command ended, so its first record is also its last, unless it cannot begin.
+bool starts_command_of_job(const AuditedCall& call) { return call.path == "system/start_command"; }
+
+void set_params_of(AuditRecord& record, const AuditedCall& call) {
+  if (call.shows_params || call.params_sha256.empty())
+    record.set_params(call.params, call.shows_params);
+  else
+    record.params_sha256 = call.params_sha256;
+}
+
 }  // namespace
 
 AuditRecord NodeAudit::record_of(const AuditedCall& call) const {
@@ -49,30 +60,72 @@ AuditRecord NodeAudit::record_of(const AuditedCall& call) const {
   record.peer = call.peer;
   record.action = "rpc";
   record.object = call.path + '@' + node_id_;
-  // Its command has only begun; the record job.end says how it ended.
-  const bool has_only_begun = call.path == "system/start_command" && call.outcome == "ok";
-  record.outcome = has_only_begun ? "started" : call.outcome;
+  record.outcome = starts_command_of_job(call) && call.outcome == "ok" ? "started" : call.outcome;
   record.ms = static_cast<std::uint64_t>(call.milliseconds);
   record.trace_id = trace_text(call.trace);
   return record;
 }
 
+std::uint64_t NodeAudit::append_start(AuditRecord record, AuditLog::OnDone done) {
+  const std::uint64_t call = last_call_.fetch_add(1, std::memory_order_relaxed) + 1;
+  record.call = call;
+  record.starts = std::exchange(record.action, audit_start_action);
+  record.outcome = "started";
+  if (done)
+    log_->append(std::move(record), Durability::now, std::move(done));
+  else
+    log_->append_start(std::move(record));
+  return call;
+}
+
+/// 0 when the log has no start record to pair it with.
+std::uint64_t NodeAudit::call_of_end(std::uint64_t call) {
+  return call == 0 || log_->withdraw_start(call) ? 0 : call;
+}
+
+bool NodeAudit::record_start(AuditedCall& call, std::move_only_function<void(bool)> done) {
+  if (is_read_for_list(call)) return false;
+  const bool waits = static_cast<bool>(done);
+  AuditRecord record = record_of(call);
+  set_params_of(record, call);
+  call.params_sha256 = record.params_sha256;
+  if (waits && starts_command_of_job(call)) {
+    record.outcome = "started";
+    call.id = last_call_.fetch_add(1, std::memory_order_relaxed) + 1;
+    log_->append(std::move(record), Durability::now, std::move(done));
+  } else {
+    call.id = append_start(std::move(record), std::move(done));
+  }
+  return waits;
+}
+
 void NodeAudit::record_call(AuditedCall call, std::move_only_function<void(bool)> done) {
-  if (is_read_for_list(call)) {
+  const bool is_recorded = starts_command_of_job(call) && call.id != 0 && call.outcome == "ok";
+  if (is_recorded || is_read_for_list(call)) {
     if (done) executor_->post([done = std::move(done)]() mutable { done(true); });
     return;
   }
+  const std::uint64_t start = starts_command_of_job(call) ? 0 : call_of_end(call.id);
   AuditRecord record = record_of(call);
-  record.set_params(call.params, call.shows_params);
+  record.call = start;
+  set_params_of(record, call);
   const Durability durability = done ? Durability::now : Durability::soon;
   log_->append(std::move(record), durability, std::move(done));
 }
 
-void LoopAudit::record_call(AuditedCall call, std::move_only_function<void(bool)> done) {
-  if (!done) return audit_.record_call(std::move(call), nullptr);
-  audit_.record_call(std::move(call), [&loop = loop_, done = std::move(done)](bool written) mutable {
+std::move_only_function<void(bool)> LoopAudit::on_this_loop(std::move_only_function<void(bool)> done) {
+  if (!done) return nullptr;
+  return [&loop = loop_, done = std::move(done)](bool written) mutable {
     loop.post([done = std::move(done), written]() mutable { done(written); });
-  });
+  };
+}
+
+bool LoopAudit::record_start(AuditedCall& call, std::move_only_function<void(bool)> done) {
+  return audit_.record_start(call, on_this_loop(std::move(done)));
+}
+
+void LoopAudit::record_call(AuditedCall call, std::move_only_function<void(bool)> done) {
+  audit_.record_call(std::move(call), on_this_loop(std::move(done)));
 }
 
 void NodeAudit::count_refusal(std::string_view kind) {
@@ -98,7 +151,13 @@ void NodeAudit::record_denial(const AuditEvent& event) {
 }
 
 void NodeAudit::record(const AuditEvent& event, std::function<void(bool)> done) {
-  log_->append(p2p::record_of(event), Durability::now, std::move(done));
+  AuditRecord record = p2p::record_of(event);
+  record.call = call_of_end(event.call);
+  log_->append(std::move(record), Durability::now, std::move(done));
+}
+
+std::uint64_t NodeAudit::record_start(const AuditEvent& event, std::function<void(bool)> done) {
+  return append_start(p2p::record_of(event), done ? AuditLog::OnDone(std::move(done)) : nullptr);
 }
 
 void NodeAudit::service_loaded(const std::string& service, const std::string& hash, bool succeeded) {
@@ -162,12 +221,18 @@ Result<AuditRows> NodeAudit::read_now(const AuditQuery& query) const {
   return AuditRows{std::move(page->lines), page->next, is_whole ? Value(page->newest) : Value()};
 }
 
-/// A log that is rotated meanwhile seems to lack a file: then once more.
-Result<AuditVerdict> NodeAudit::verify() const {
-  Result<AuditVerdict> verdict = verify_audit_log(file_);
-  if (verdict && !verdict->broken) return verdict;
-  return verify_audit_log(file_);
+Result<std::vector<std::string>> NodeAudit::read_latest(const AuditQuery& query) const {
+  return read_latest_audit(file_, {query.before, query.limit, query.text, query.filter, query.since});
 }
+
+/// A log that is rotated meanwhile seems to lack a file: then once more.
+Result<AuditVerdict> NodeAudit::verify(std::span<const WitnessedHead> heads) const {
+  Result<AuditVerdict> verdict = verify_audit_log(file_, heads);
+  if (verdict && !verdict->broken) return verdict;
+  return verify_audit_log(file_, heads);
+}
+
+bool NodeAudit::contains(const AuditLink& link) const { return audit_log_contains(file_, link); }
 
 void NodeAudit::read(const AuditQuery& query, std::move_only_function<void(Result<AuditRows>)> done) const {
   using Done = std::move_only_function<void(Result<AuditRows>)>;

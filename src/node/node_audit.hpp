@@ -3,10 +3,12 @@
 // Threads: any. The callbacks of `record_call` and `record` run on the main loop.
 #pragma once
 
+#include <atomic>
 #include <filesystem>
 #include <functional>
 #include <map>
 #include <mutex>
+#include <span>
 #include <string>
 
 #include "base/clock.hpp"
@@ -32,6 +34,7 @@ class NodeAudit final : public CallAudit {
 
   [[nodiscard]] bool writable() const override { return log_->writable(); }
   [[nodiscard]] std::string problem() const override { return log_->problem(); }
+  [[nodiscard]] bool record_start(AuditedCall& call, std::move_only_function<void(bool)> done) override;
   void record_call(AuditedCall call, std::move_only_function<void(bool)> done) override;
   void record_denial(const AuditedCall& call, std::string_view reason) override;
 
@@ -41,6 +44,8 @@ class NodeAudit final : public CallAudit {
 
   void record_denial(const AuditEvent& event);
   void record(const AuditEvent& event, std::function<void(bool)> done);
+  /// As NodeView::record_start.
+  [[nodiscard]] std::uint64_t record_start(const AuditEvent& event, std::function<void(bool)> done);
   void service_loaded(const std::string& service, const std::string& hash, bool succeeded);
   /// A version of a service was installed or, without a package, removed.
   void service_deployed(const std::string& service, const std::string& package);
@@ -52,8 +57,12 @@ class NodeAudit final : public CallAudit {
   void read(const AuditQuery& query, std::move_only_function<void(Result<AuditRows>)> done) const;
   /// Reads a page on this thread, which it blocks.
   [[nodiscard]] Result<AuditRows> read_now(const AuditQuery& query) const;
-  /// Checks the chain of all records, on this thread, which it blocks.
-  [[nodiscard]] Result<AuditVerdict> verify() const;
+  /// The records with the latest times (read_latest_audit), likewise.
+  [[nodiscard]] Result<std::vector<std::string>> read_latest(const AuditQuery& query) const;
+  /// Checks the chain of all records and that it has these heads, likewise.
+  [[nodiscard]] Result<AuditVerdict> verify(std::span<const WitnessedHead> heads) const;
+  /// Whether the log has this record, likewise.
+  [[nodiscard]] bool contains(const AuditLink& link) const;
   void node_started(const std::string& configuration);
   /// A setting was changed by SIGHUP. `applied`: it takes effect now, else after a restart.
   void setting_changed(const std::string& setting, bool applied);
@@ -62,12 +71,15 @@ class NodeAudit final : public CallAudit {
 
  private:
   [[nodiscard]] AuditRecord record_of(const AuditedCall& call) const;
+  [[nodiscard]] std::uint64_t append_start(AuditRecord record, AuditLog::OnDone done);
+  [[nodiscard]] std::uint64_t call_of_end(std::uint64_t call);
   void count_refusal(std::string_view kind);
 
   std::string node_id_;
   AuditLog* log_ = nullptr;
   std::filesystem::path file_;
   Executor* executor_ = nullptr;
+  std::atomic<std::uint64_t> last_call_{0};
   mutable std::mutex mutex_;  // guards refusals_
   Refusals refusals_;
 };
@@ -79,12 +91,15 @@ class LoopAudit final : public CallAudit {
 
   [[nodiscard]] bool writable() const override { return audit_.writable(); }
   [[nodiscard]] std::string problem() const override { return audit_.problem(); }
+  [[nodiscard]] bool record_start(AuditedCall& call, std::move_only_function<void(bool)> done) override;
   void record_call(AuditedCall call, std::move_only_function<void(bool)> done) override;
   void record_denial(const AuditedCall& call, std::string_view reason) override {
     audit_.record_denial(call, reason);
   }
 
  private:
+  [[nodiscard]] std::move_only_function<void(bool)> on_this_loop(std::move_only_function<void(bool)> done);
+
   NodeAudit& audit_;
   Executor& loop_;
 };

@@ -225,6 +225,11 @@ class NodeState final : public NodeView {
   void record(const AuditEvent& event, std::function<void(bool)> done) override {
     audit_.record(event, std::move(done));
   }
+  [[nodiscard]] std::uint64_t record_start(const AuditEvent& event, std::function<void(bool)> done) override {
+    return audit_.record_start(event, std::move(done));
+  }
+  void set_audit_view(AuditView& view) { audit_view_ = &view; }
+  [[nodiscard]] AuditView& audit() override { return *audit_view_; }
 
  private:
   struct LoopParts {
@@ -271,6 +276,7 @@ class NodeState final : public NodeView {
                           {"system", "follow_command"}}};
   ServiceMetrics& cells_;
   NodeAudit& audit_;
+  AuditView* audit_view_ = nullptr;
   std::vector<LoopParts> loops_;
   const Log& log_;
   const NodeCounters& counters_;

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <functional>
 #include <optional>
+#include <unordered_set>
 
 #include <fmt/format.h>
 
@@ -52,22 +53,31 @@ std::optional<PageEnd> end_of_page(const std::string& before) {
   return *std::move(end);
 }
 
-// How many records of the audit log may stand before older ones, because the clock was set back: a machine without a
-// battery for its clock writes some before it has the time. More cost each page the time to read them.
-constexpr std::size_t max_displaced = 200;
+/// Lets a call appear once: by the record of its end, or by that of its start if it has no end. It sees the records from the
+/// last one backwards.
+class UnfinishedCalls {
+ public:
+  /// False for the start of a call that has ended.
+  [[nodiscard]] bool is_shown(std::string_view line) {
+    const std::string_view action = action_of_audit_line(line);
+    if (action == "node.start") {
+      node_start_ = std::max(node_start_, number_of_audit_line(line));
+      ended_.clear();
+    }
+    const std::uint64_t call = call_of_audit_line(line);
+    if (action == audit_start_action) return ended_.erase(call) == 0;
+    if (call != 0) ended_.insert(call);
+    return true;
+  }
+  /// Of a start that is shown: a call from before the node's last start will never get the record of its end.
+  [[nodiscard]] std::string_view state_of(std::string_view line) const {
+    return number_of_audit_line(line) < node_start_ ? "unknown" : "running";
+  }
 
-/// A record begins with {"seq":1042,"ts":"...".
-std::uint64_t number_of_record(std::string_view line) {
-  const auto colon = line.find(':');
-  return colon == line.npos ? 0 : leading_number(line.substr(colon + 1));
-}
-std::string_view time_of_record(std::string_view line) {
-  constexpr std::string_view begin = R"("ts":")";
-  const auto at = line.find(begin);
-  if (at == line.npos) return {};
-  line.remove_prefix(at + begin.size());
-  return line.substr(0, line.find('"'));
-}
+ private:
+  std::unordered_set<std::uint64_t> ended_;
+  std::uint64_t node_start_ = 0;
+};
 
 bool has_text(const TracedCall& call, std::string_view lowercase_text) {
   return contains_text(call.path, lowercase_text) ||
@@ -93,54 +103,42 @@ std::vector<Value> OwnRecords::read_audit(const system_service::AuditFilter& fil
   AuditQuery query;
   query.text = lower_case(filter.text);
   std::function<bool(std::string_view line)> matches;
-  if (!filter.user.empty() || !filter.action.empty()) matches = AuditMatch(filter.user, filter.action);
+  if (!filter.user.empty() || !filter.action.empty()) matches = AuditMatch(filter.user, filter.action, true);
   if (!filter.since.empty()) {
     const Result<WallTime> since = read_since(filter.since, sources_.clock.wall());
     if (!since) throw Error(Errc::invalid_params, since.error().message());
     query.since = rfc3339(*since);
   }
-  query.filter = matches;
-  if (const auto end = end_of_page(filter.before); end)
-    query.filter = [this, matches, end = *end,
-                    time = end->key["ts"].get<std::string>()](std::string_view line) {
-      if (matches && !matches(line)) return false;
-      const std::string_view own_time = time_of_record(line);
-      if (own_time != time) return own_time < time;
-      return end.node == node_id_ ? number_of_record(line) < leading_number(end.position)
-                                  : node_id_ > end.node;
-    };
-  const std::size_t limit = static_cast<std::size_t>(filter.limit), wanted = limit + max_displaced;
-  std::vector<std::string> lines;
-  while (lines.size() < wanted && query.before > 0) {
-    query.limit = wanted - lines.size();
-    Result<AuditRows> page = sources_.audit.read_now(query);
-    if (!page) throw std::move(page.error());
-    std::ranges::move(page->lines, std::back_inserter(lines));
-    query.before = page->next;  // a page that searches for rare text may be short
-  }
-  std::ranges::sort(lines, std::greater(), [](const std::string& line) {
-    return std::pair(time_of_record(line), number_of_record(line));
-  });
-  if (lines.size() > limit) lines.resize(limit);
+  const std::optional<PageEnd> end = end_of_page(filter.before);
+  const std::string end_time = end ? end->key["ts"].get<std::string>() : std::string();
+  const auto is_after_end = [&](std::string_view line) {
+    if (!end) return true;
+    if (const std::string_view time = time_of_audit_line(line); time != end_time) return time < end_time;
+    return end->node == node_id_ ? number_of_audit_line(line) < leading_number(end->position)
+                                 : node_id_ > end->node;
+  };
+  UnfinishedCalls calls;
+  query.filter = [&](std::string_view line) {
+    return calls.is_shown(line) && is_after_end(line) && (!matches || matches(line));
+  };
+  query.limit = static_cast<std::size_t>(filter.limit);
+  const Result<std::vector<std::string>> lines = sources_.audit.read_latest(query);
+  if (!lines) throw Error(lines.error());
   std::vector<Value> rows;
-  for (const std::string& line : lines) {
+  for (const std::string& line : *lines) {
     Result<Value> row = json::parse(line);
     if (!row) continue;
     row->set("position", std::to_string((*row)["seq"].as_int()));
+    if (action_of_audit_line(line) == audit_start_action) row->set("state", calls.state_of(line));
     rows.push_back(*std::move(row));
   }
   return rows;
 }
 
 Value OwnRecords::verify_audit() const {
-  const Result<AuditVerdict> verdict = sources_.audit.verify();
-  if (!verdict) throw Error(verdict.error());
-  std::string reason;
-  if (const auto& broken = verdict->broken)
-    reason = fmt::format("{}, line {}: {}", broken->file, broken->line, broken->reason);
-  Value result{{"success", reason.empty()}, {"records", verdict->records}, {"reason", std::move(reason)}};
-  if (verdict->removed) result.set("removed", verdict->removed_text());
-  return result;
+  Result<Value> result = sources_.verify_audit();
+  if (!result) throw Error(result.error());
+  return *std::move(result);
 }
 
 std::vector<Value> OwnRecords::read_calls(const system_service::CallFilter& filter) const {

@@ -1,7 +1,7 @@
 // OwnRecords: implements the NodeRecords of the service `system` with the node's log, audit log, traces and
 // counters of calls.
 //
-// Threads: the main loop; any for read_audit.
+// Threads: the main loop; any for read_audit and verify_audit.
 // Lifetime: all constructor arguments outlive it.
 #pragma once
 
@@ -30,6 +30,7 @@ class OwnRecords final : public system_service::NodeRecords {
     std::function<Value()> load;
     const Clock& clock;
     std::function<Value()> problems = {};
+    std::function<Result<Value>()> verify_audit = {};  ///< blocks
   };
   OwnRecords(Sources sources, std::string node_id)
       : sources_(std::move(sources)), node_id_(std::move(node_id)), started_(sources_.clock.wall()) {}

@@ -22,6 +22,8 @@ struct AuditedCall {
   std::string outcome;        ///< "ok" or the error's name
   double milliseconds = 0;
   TraceId trace{};
+  std::uint64_t id = 0;         ///< set by `record_start`; 0: the start has no record
+  std::string params_sha256{};  ///< likewise, so that it is computed once
 };
 
 class CallAudit {
@@ -30,6 +32,9 @@ class CallAudit {
   [[nodiscard]] virtual bool writable() const = 0;
   /// Why it cannot be written.
   [[nodiscard]] virtual std::string problem() const { return {}; }
+  /// Records a call that is about to run. True: the call must wait for `done`, which says later whether the record is on
+  /// disk. Without `done` nothing waits, and the result is false.
+  [[nodiscard]] virtual bool record_start(AuditedCall& call, std::move_only_function<void(bool)> done) = 0;
   /// Records a call that ran. With `done` the record is written durably first: `done(true)` once it is on
   /// disk, `done(false)` if that failed. Without `done` it is written soon.
   virtual void record_call(AuditedCall call, std::move_only_function<void(bool)> done) = 0;

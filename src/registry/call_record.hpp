@@ -26,6 +26,8 @@
 
 namespace p2p {
 
+struct AuditedCall;
+
 /// Receives the result of a call that came from outside the node.
 class CallReceiver {
  public:
@@ -38,6 +40,8 @@ class CallReceiver {
   /// Set before the start. Without it, a stream is delivered as one array.
   bool wants_items = false;
   detail::ProgressListener* listener = nullptr;  ///< notified of the method's progress; null: no listener
+  /// Set before the start: the method runs only when the start of this call is in the audit log.
+  AuditedCall* to_record = nullptr;
   /// Set with the result or its first item: the other node that ran the method; empty: this node.
   std::string ran_on{};
   /// Set with the result: its age if it came from a cache; -1: the method ran for this call.
@@ -64,11 +68,12 @@ struct CallRecord final : detail::CallTrace, DeadlineWheel::Entry, detail::Compl
   std::uint64_t serial = 0;                      ///< incremented when the record is returned to the pool
   std::int64_t started_ns = 0;                   ///< 0: not timed
   bool in_limiter = false;                       ///< known to the method's ConcurrencyLimiter
-  bool is_queued = false;                        ///< ... and waiting in its queue
+  bool is_queued = false;                        ///< waits in that queue, or for its audit record
   bool is_retry = false;                         ///< from CallRequest
   bool is_node_error = false;  ///< the method's error is the node's: its process has refused or lost the call
   std::int64_t result_age_ns = -1;  ///< as CallReceiver::age_ns, of the latest call this one made
   Value audited_params;             ///< the parameters, when a service calls an audited method
+  std::uint64_t audit_id = 0;       ///< AuditedCall::id of such a call
 
   /// The caller whose text the context's views point to, kept by this record or a parent.
   [[nodiscard]] CallerPtr identity() const {

@@ -5,7 +5,7 @@
 //            calls of services: RPCMethods does it for requests
 //   begin    refuses a call whose deadline has passed or that finds too many running, pins the generation,
 //            counts the call and sets its deadline
-//   run      the method's coroutine; with a ConcurrencyLimiter it may have to queue first
+//   run      the method's coroutine; it may have to queue first, for its audit record or a ConcurrencyLimiter
 //   end      takes the result, counts, and returns the record to the pool
 //
 // Caller and callee resume each other directly: to post each step to the loop would cost more than the call.
@@ -193,7 +193,11 @@ CallRecord* CallRunner::start(const MethodEntry& method, CallRequest request, Ca
 CallRecord* CallRunner::start_uncached(const MethodEntry& method, CallRequest request,
                                        CallReceiver& receiver) {
   CallRecord& record = record_for(request, receiver);
+  const bool audits = method.role == Role::admin && audit_ != nullptr;
   try {
+    // The one run that serves several callers of a cached method is recorded like the call of a service.
+    if (audits && method.cache != nullptr && receiver.to_record == nullptr)
+      record.audited_params = mask_secrets(request.params, method);
     if (request.options.depth > max_depth)
       throw Error(
           Errc::invalid_request,
@@ -210,6 +214,7 @@ CallRecord* CallRunner::start_uncached(const MethodEntry& method, CallRequest re
     return nullptr;
   }
   record.frame.promise->completion = &record;
+  if (audits && wait_for_start_record(record)) return &record;
   if (method.limiter != nullptr && !method.limiter->try_acquire(record)) return &record;
   const std::uint64_t serial = record.serial;
   run_step(&record.context, record.frame.handle);
@@ -471,6 +476,8 @@ P2P_HOT std::coroutine_handle<> CallRunner::invoke(CallRecord& record, const Met
     record.frame.promise->completion = &record;
   else
     record.frame.promise->continuation = call.waiter;
+  if (audits && wait_for_start_record(record)) [[unlikely]]
+    return std::noop_coroutine();
   if (method.limiter != nullptr && !method.limiter->try_acquire(record)) return std::noop_coroutine();
   return record.frame.handle;
 }
@@ -497,7 +504,10 @@ void CallRunner::prepare_values(CallRecord& record, const MethodEntry& method, b
     if (!arguments) throw std::move(arguments.error());
     call.arguments = *std::move(arguments);
   }
-  if (audits) record.audited_params = mask_secrets(call.arguments, method);
+  if (audits) {
+    record.audited_params = mask_secrets(call.arguments, method);
+    record.audit_id = 0;
+  }
   if (!call.arguments.is_object() && !call.arguments.is_null())
     call.arguments = method.params_by_name(std::move(call.arguments));
 }

@@ -188,6 +188,10 @@ class CallRunner {
   void expire(CallRecord& record);
   void fail_early(CallRecord& record, Errc code, std::string message);
   [[nodiscard]] AuditedCall make_audited_call(const CallRecord& record, const MethodEntry& method) const;
+  /// True: the call is queued until its record is on disk.
+  [[nodiscard]] bool wait_for_start_record(CallRecord& record);
+  void run_recorded(CallRecord& record, bool written);
+  void refuse_queued(CallRecord& record, Error error);
   void audit_service_call(CallRecord& record, std::string_view outcome);
   [[nodiscard]] static const MethodEntry* held_method(const CallRecord& record, const ServiceEntry& entry);
   void release_limiter(CallRecord& record);

@@ -159,6 +159,19 @@ TEST_F(CallRunnerTest, a_nested_admin_call_is_recorded_for_the_user_with_secrets
   EXPECT_EQ(call.trace, (TraceId{0x0123456789abcdef, 0xfedcba9876543210}));
 }
 
+TEST_F(CallRunnerTest, a_nested_admin_call_waits_for_the_record_of_its_start) {
+  node.audit.delays_starts = true;
+  start("reboot", Value{{"password", "hunter2"}});
+  EXPECT_EQ(node.audit.starts.at(0).params, (Value{{"password", "***"}}));
+  EXPECT_TRUE(node.audit.calls.empty());
+  node.audit.finish_writes(true);
+  EXPECT_EQ(node.audit.calls.at(0).outcome, "ok");
+  start("reboot", Value{{"password", "hunter2"}});
+  node.audit.finish_writes(false);
+  EXPECT_TRUE(receiver.response.starts_with("audit_unavailable: ")) << receiver.response;
+  EXPECT_EQ(node.stats.running(), 0u);
+}
+
 TEST_F(CallRunnerTest, a_nested_admin_call_is_refused_while_the_audit_log_cannot_be_written) {
   node.audit.is_writable = false;
   start("reboot", Value{{"password", "x"}});

@@ -61,6 +61,7 @@ void CallRunner::admit_waiting(ConcurrencyLimiter& limiter) {
 
 /// The method has not begun and will not, so there is nothing to stop.
 void CallRunner::end_queued(CallRecord& record, Errc code) {
+  record.is_queued = false;
   stats_.end_failed(record.method->stats, code);
   if (!record.audited_params.is_null()) audit_service_call(record, errc_name(code));
   release_record(record);

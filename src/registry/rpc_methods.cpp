@@ -227,11 +227,16 @@ void RPCMethods::prepare_audit(const CallRequest& request, const MethodEntry& me
   deferred.audited.params = mask_secrets(request.params, method);
   deferred.audited.shows_params = method.role == Role::admin;
   deferred.audited.trace = request.options.trace;
+  if (!deferred.durable)
+    (void)audit_->record_start(deferred.audited, nullptr);
+  else if (method.cache == nullptr)  // otherwise the run of the method is recorded, if there is one
+    call.to_record = &deferred.audited;
 }
 
 void RPCMethods::finish_audited(RpcCall& call, Result<Value> result) {
   RpcCall::DeferredState& deferred = *call.deferred_;
   deferred.audit = false;
+  call.to_record = nullptr;
   deferred.audited.outcome = !result                 ? errc_name(result.error().code())
                              : call.reported_failure ? failed_outcome
                                                      : "ok";
@@ -247,7 +252,8 @@ void RPCMethods::finish_audited(RpcCall& call, Result<Value> result) {
                         RpcCall* waiting_call = std::exchange(*writing, nullptr);
                         if (waiting_call == nullptr) return;  // the caller left meanwhile
                         waiting_call->deferred_->awaiting_audit.reset();
-                        if (written)
+                        // A call that was refused for want of its first record has not run.
+                        if (written || (!result && result.error().code() == Errc::audit_unavailable))
                           waiting_call->deliver(std::move(result));
                         else
                           waiting_call->on_result(fail(not_recorded(*audit)));

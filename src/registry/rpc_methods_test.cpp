@@ -255,6 +255,44 @@ TEST_F(RPCMethodsTest, secrets_are_masked_in_positional_parameters_too) {
   EXPECT_EQ(node.audit.calls[0].params, (Value{{"key", "***"}, {"name", "n"}}));
 }
 
+TEST_F(RPCMethodsTest, an_admin_method_runs_only_when_its_start_is_on_disk) {
+  node.audit.delays_starts = true;
+  begin(call, "sample/reboot", Role::admin);
+  EXPECT_EQ(node.audit.starts.size(), 1u);
+  EXPECT_EQ(sample.object().reboots, 0);
+  node.audit.finish_writes(true);
+  EXPECT_EQ(sample.object().reboots, 1);
+  EXPECT_EQ(node.audit.calls.at(0).id, node.audit.starts.at(0).id);
+  node.audit.finish_writes(true);
+}
+
+TEST_F(RPCMethodsTest, an_admin_method_does_not_run_when_its_start_cannot_be_recorded) {
+  node.audit.delays_starts = true;
+  begin(call, "sample/reboot", Role::admin);
+  node.audit.finish_writes(false);
+  node.audit.finish_writes(false);
+  EXPECT_EQ(call.response,
+            "audit_unavailable: the audit log cannot be written; admin methods are refused until it can");
+  EXPECT_EQ(sample.object().reboots, 0);
+  EXPECT_EQ(node.stats.running(), 0u);
+}
+
+TEST_F(RPCMethodsTest, an_admin_call_that_is_cancelled_before_its_start_is_on_disk_never_runs) {
+  node.audit.delays_starts = true;
+  begin(call, "sample/reboot", Role::admin);
+  node.rpc.cancel(call);
+  node.audit.finish_writes(true);
+  EXPECT_EQ(call.responses, 1);
+  EXPECT_EQ(sample.object().reboots, 0);
+  EXPECT_EQ(sample.generation().pins().sum(), 0);
+}
+
+TEST_F(RPCMethodsTest, the_start_of_an_operator_call_is_recorded_without_waiting) {
+  node.audit.delays_starts = true;
+  EXPECT_EQ(response_of("sample/work", Value{{"key", "k"}, {"name", "n"}}, Role::operator_), "ok 2");
+  EXPECT_EQ(node.audit.starts.size(), 1u);
+}
+
 TEST_F(RPCMethodsTest, an_admin_call_completes_once_its_record_is_on_disk) {
   begin(call, "sample/reboot", Role::admin);
   EXPECT_EQ(sample.object().reboots, 1);

@@ -5,7 +5,7 @@ p2p_folder(service_layer
     request_rate.hpp route.hpp rpc_exchange.hpp side_loop_handler.hpp trace_rows.hpp load_samples.hpp local_rows.hpp openapi_document.hpp
     openapi_documents.hpp openapi_method.hpp openapi_route.hpp schema_example.hpp mcp_call.hpp mcp_reply.hpp mcp_tools.hpp token_issue.hpp
     cluster_follow.hpp cluster_log.hpp cluster_page.hpp merged_rows.hpp call_events.hpp packages_view.hpp deployment_follow.hpp deployment_view.hpp
-    audit_match.hpp audit_readers.hpp job_follow.hpp cluster_cursor.hpp row_order.hpp cluster_problems.hpp
+    audit_match.hpp audit_start.hpp audit_view.hpp audit_readers.hpp job_follow.hpp cluster_cursor.hpp row_order.hpp cluster_problems.hpp
   SOURCES access_routes.cpp login_guard.cpp audit_routes.cpp broadcast_routes.cpp broadcasts.cpp cache_routes.cpp catalogue_query.cpp
     catalogue_routes.cpp cross_origin.cpp response_format.cpp api_context.cpp envelope.cpp event_follow.cpp event_query.cpp event_routes.cpp
     followed_stream.cpp gzip.cpp idempotency.cpp json_rpc_routes.cpp list_query.cpp live_events.cpp log_follow.cpp log_query.cpp log_routes.cpp
@@ -14,7 +14,8 @@ p2p_folder(service_layer
     rpc_routes.cpp service_command_routes.cpp side_loop_handler.cpp token_routes.cpp trace_routes.cpp load_samples.cpp local_rows.cpp openapi_document.cpp
     openapi_method.cpp openapi_route.cpp openapi_routes.cpp schema_example.cpp mcp_call.cpp mcp_reply.cpp mcp_routes.cpp mcp_tools.cpp session_routes.cpp
     token_issue.cpp cluster_follow.cpp cluster_log.cpp cluster_page.cpp merged_rows.cpp call_events.cpp service_page_routes.cpp package_routes.cpp
-    deployment_follow.cpp deployment_routes.cpp audit_match.cpp job_follow.cpp job_routes.cpp cluster_cursor.cpp row_order.cpp cluster_problems.cpp
+    deployment_follow.cpp deployment_routes.cpp audit_match.cpp audit_start.cpp audit_check_routes.cpp
+    job_follow.cpp job_routes.cpp cluster_cursor.cpp row_order.cpp cluster_problems.cpp
     problem_routes.cpp
   TESTS cross_origin_test.cpp response_format_test.cpp envelope_test.cpp event_follow_test.cpp gzip_test.cpp idempotency_test.cpp list_query_test.cpp
     log_follow_test.cpp log_query_test.cpp offered_rows_test.cpp problem_test.cpp query_test.cpp route_test.cpp request_test.cpp openapi_document_test.cpp

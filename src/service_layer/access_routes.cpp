@@ -2,6 +2,7 @@
 // pass on the access table. Only in network mode. The response is sent when the audit record is on disk.
 #include "service_layer/access_view.hpp"
 #include "service_layer/api_context.hpp"
+#include "service_layer/audit_start.hpp"
 #include "service_layer/change_outcome.hpp"
 #include "service_layer/login_guard.hpp"
 
@@ -40,8 +41,7 @@ void run_recorded(ApiContext& api, const Request& request, HttpExchange& exchang
                   std::string object, const Start& start) {
   AccessView* const access = access_of(api, request, exchange);
   if (access == nullptr) return;
-  if (!api.node.can_record())
-    return respond_error(api, request, exchange, cannot_record(api, "nothing was changed"));
+  if (!is_start_recorded(api, request, exchange, action, object)) return;
   start(*access, [&api, &exchange, request_copy = copy_request(request),
                   event = make_audit_event(request, action, std::move(object))](Result<Value> done) mutable {
     count_login(api, **request_copy, done ? nullptr : &done.error());

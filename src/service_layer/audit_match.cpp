@@ -54,7 +54,10 @@ bool AuditMatch::operator()(std::string_view line) const {
     return is_user(text_in_record(line, "actor")) ||
            (action == "token.issue" && is_user(text_in_record(line, "issued_by")));
   };
-  return (user_.empty() || is_by_user()) && (action_.empty() || is_action(action, line));
+  const auto is_wanted_start = [&] {
+    return with_starts_ && action == "call.start" && is_action(text_in_record(line, "starts"), line);
+  };
+  return (user_.empty() || is_by_user()) && (action_.empty() || is_action(action, line) || is_wanted_start());
 }
 
 }  // namespace p2p

@@ -10,7 +10,9 @@ class AuditMatch {
  public:
   /// Globs; empty ones match all. `user`: "alice" is also "alice via sudo", and who has issued a token. `action`: "deploy*", "token.issue", or for calls
   /// the method: "system.execute_command".
-  AuditMatch(std::string user, std::string action) : user_(std::move(user)), action_(std::move(action)) {}
+  /// `with_starts`: the record of a call's start matches the action of that call, too.
+  AuditMatch(std::string user, std::string action, bool with_starts = false)
+      : user_(std::move(user)), action_(std::move(action)), with_starts_(with_starts) {}
 
   [[nodiscard]] bool operator()(std::string_view line) const;
 
@@ -19,6 +21,7 @@ class AuditMatch {
   [[nodiscard]] bool is_action(const std::string& action, std::string_view line) const;
 
   std::string user_, action_;
+  bool with_starts_;
 };
 
 }  // namespace p2p

@@ -2,6 +2,7 @@
 #include "base/lower_case.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/audit_match.hpp"
+#include "service_layer/audit_view.hpp"
 #include "service_layer/cluster_page.hpp"
 #include "service_layer/list_query.hpp"
 #include "service_layer/log_query.hpp"
@@ -31,8 +32,9 @@ Result<std::string> since_of(const ApiContext& api, const Query& query) {
 }
 
 constexpr std::string_view audit_columns[] = {
-    "seq",           "ts",     "node",     "actor",   "role", "amr",   "jti",      "peer", "action", "object",
-    "params_sha256", "params", "decision", "outcome", "ms",   "count", "trace_id", "prev", "hash"};
+    "seq",      "ts",     "node",          "actor",  "role",     "amr",     "jti",       "peer",
+    "action",   "object", "params_sha256", "params", "decision", "outcome", "ms",        "count",
+    "trace_id", "prev",   "hash",          "call",   "starts",   "state",   "params_cut"};
 constexpr ListShape audit_shape{"records of the audit log", "seq", audit_columns, {}};
 
 Value audit_row(const std::string& line, const std::vector<std::string>& fields) {
@@ -118,7 +120,10 @@ void cluster_audit(ApiContext& api, const Request& request, HttpExchange& exchan
 }  // namespace
 
 std::vector<Route> audit_routes() {
-  return {{"GET", "/audit", &audit, audit_query}, {"GET", "/cluster/audit", &cluster_audit, audit_query}};
+  std::vector<Route> routes = audit_check_routes();
+  routes.push_back({"GET", "/audit", &audit, audit_query});
+  routes.push_back({"GET", "/cluster/audit", &cluster_audit, audit_query});
+  return routes;
 }
 
 }  // namespace p2p

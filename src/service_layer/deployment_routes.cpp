@@ -1,6 +1,7 @@
 // Deployments: which version of a service is to run where. Changes are answered when the audit record is on disk. And how
 // nodes pass on the table of deployments.
 #include "service_layer/api_context.hpp"
+#include "service_layer/audit_start.hpp"
 #include "service_layer/deployment_follow.hpp"
 #include "service_layer/deployment_view.hpp"
 
@@ -20,8 +21,7 @@ using Start = std::function<void(DeploymentView&, DeploymentView::Done)>;
 
 void change_deployment(ApiContext& api, const Request& request, HttpExchange& exchange, const char* action,
                        std::string object, const Start& start) {
-  if (!api.node.can_record())
-    return respond_error(api, request, exchange, cannot_record(api, "nothing was changed"));
+  if (!is_start_recorded(api, request, exchange, action, object)) return;
   AuditEvent event = make_audit_event(request, action, std::move(object));
   event.outcome = "started";  // the record deploy.end says how it ended
   start(*api.node.deployments(), [&api, &exchange, request_copy = copy_request(request),

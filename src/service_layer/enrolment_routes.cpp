@@ -2,6 +2,7 @@
 // Only a coordinator in network mode has these routes; the response to a change is sent when the audit record is on disk.
 #include "service_layer/access_view.hpp"
 #include "service_layer/api_context.hpp"
+#include "service_layer/audit_start.hpp"
 #include "service_layer/change_outcome.hpp"
 #include "service_layer/enrolment_view.hpp"
 #include "service_layer/login_guard.hpp"
@@ -36,13 +37,12 @@ void run_enrolment(ApiContext& api, const Request& request, HttpExchange& exchan
                    std::string object, Act act) {
   EnrolmentView* const enrolment = enrolment_of(api, request, exchange);
   if (enrolment == nullptr) return;
-  if (!api.node.can_record())
-    return respond_error(api, request, exchange, cannot_record(api, "nothing was changed"));
   const Result<Value> body = enrolment_body(api, request);
   if (!body) return respond_error(api, request, exchange, body.error());
   for (const char* member : {"node_id", "replace"})
     if (const Value& node = (*body)[member]; object.empty() && node.is_string())
       object = node.as_string().substr(0, 64);
+  if (!is_start_recorded(api, request, exchange, action, object)) return;
   act(*enrolment, request, *body,
       [&api, &exchange, request_copy = copy_request(request),
        event = make_audit_event(request, action, std::move(object))](Result<Value> done) {

@@ -1,6 +1,7 @@
 // The commands on a node of the cluster: drain it, resume it, forget it; and /peer/drain, by which another
 // node forwards them. The response is sent when the audit record is on disk.
 #include "service_layer/api_context.hpp"
+#include "service_layer/audit_start.hpp"
 #include "service_layer/forwarded_command.hpp"
 
 namespace p2p {
@@ -20,6 +21,7 @@ void run_and_record_node_command(ApiContext& api, const Request& request, HttpEx
                                  AuditEvent event) {
   if (!api.node.can_record())
     return respond_error(api, request, exchange, cannot_record(api, "the command was not run"));
+  if (event.call == 0) event.call = api.node.record_start(event, nullptr);
   api.node.run_node_command(
       node, command_request,
       [&api, &exchange, request_copy = copy_request(request),
@@ -49,6 +51,10 @@ void run_for_user(ApiContext& api, const Request& request, HttpExchange& exchang
       command_request.command != NodeCommand::forget && request.path_params[0] != api.settings.self.node_id;
   if (auto allowed = is_forwarded ? check_may_forward(api) : Result<void>(); !allowed)
     return respond_error(api, request, exchange, allowed.error());
+  if (command_request.command == NodeCommand::forget &&
+      !is_start_recorded(api, request, exchange, node_action(command_request.command),
+                         std::string(request.path_params[0].substr(0, 128))))
+    return;
   command_request.by = request.caller;
   run_and_record_node_command(api, request, exchange, request.path_params[0], command_request,
                               make_audit_event(request, node_action(command_request.command),

@@ -24,6 +24,7 @@
 namespace p2p {
 
 class AccessView;
+class AuditView;
 class DeploymentView;
 class EnrolmentView;
 class LiveEvents;
@@ -45,7 +46,8 @@ struct AuditEvent {
   std::string outcome;  ///< "ok", or why it was refused
   std::string kind;     ///< of a refusal, for the metrics: "no_token", "role", ...
   TraceId trace{};
-  Value params{};  ///< what else the record shows, as an object; null: nothing
+  Value params{};          ///< what else the record shows, as an object; null: nothing
+  std::uint64_t call = 0;  ///< from `record_start`; 0: the start has no record
 };
 
 /// Prometheus text 0.0.4, or OpenMetrics 1.0.
@@ -187,6 +189,11 @@ class NodeView {
   /// Records an action. `done` is called when the record is on disk (true) or could not be written (false);
   /// the response must wait for it.
   virtual void record(const AuditEvent& event, std::function<void(bool)> done) = 0;
+  /// Records that an action begins, and returns the `call` for the record of its end. `done` is called later, as for
+  /// `record`; without it nothing waits for the disk.
+  [[nodiscard]] virtual std::uint64_t record_start(const AuditEvent& event,
+                                                   std::function<void(bool)> done) = 0;
+  [[nodiscard]] virtual AuditView& audit() = 0;
 
  protected:
   ~NodeView() = default;

@@ -60,6 +60,7 @@ struct Request {
   std::uint8_t trace_flags = 1;                      ///< as in CallOptions
   std::shared_ptr<const std::string> trace_state{};  ///< likewise
   Instant started{};                                 ///< set only while the log level is debug
+  std::uint64_t audit_call = 0;                      ///< set by is_start_recorded
 
   /// The options of the calls that this request makes.
   [[nodiscard]] CallOptions call_options() const noexcept {

@@ -28,6 +28,7 @@ constexpr const char* audit_action_of(ServiceCommand command) {
 void run_and_record(ApiContext& api, std::string_view service, ServiceCommand command, AuditEvent event,
                     Done done) {
   if (!api.node.can_record()) return done(fail(cannot_record(api, "the command was not run")));
+  event.call = api.node.record_start(event, nullptr);
   api.node.run_service_command(
       service, command,
       [&api, event = std::move(event), done = std::move(done)](Result<Value> result) mutable {

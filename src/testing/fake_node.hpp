@@ -21,6 +21,13 @@ namespace p2p {
 class FakeAudit final : public CallAudit {
  public:
   [[nodiscard]] bool writable() const override { return is_writable; }
+  [[nodiscard]] bool record_start(AuditedCall& call, std::move_only_function<void(bool)> done) override {
+    call.id = starts.size() + 1;
+    starts.push_back(call);
+    if (!done || !delays_starts) return false;
+    pending_writes.push_back(std::move(done));
+    return true;
+  }
   void record_call(AuditedCall call, std::move_only_function<void(bool)> done) override {
     calls.push_back(std::move(call));
     if (done) pending_writes.push_back(std::move(done));
@@ -34,7 +41,8 @@ class FakeAudit final : public CallAudit {
   }
 
   bool is_writable = true;
-  std::vector<AuditedCall> calls;
+  bool delays_starts = false;  ///< admin calls wait for `finish_writes` before they run
+  std::vector<AuditedCall> starts, calls;
   std::vector<std::string> refusals;
   std::vector<std::move_only_function<void(bool)>> pending_writes;
 };

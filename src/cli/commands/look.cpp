@@ -128,6 +128,12 @@ constexpr Argument audit_file[] = {{.name = "FILE",
                                     .purpose = "check this audit.jsonl of this machine instead",
                                     .value_kind = ValueKind::file}};
 constexpr std::string_view audit_verify_examples[] = {"p2p_admin audit verify --node 'web-*'"};
+constexpr Argument audit_node[] = {
+    {.name = "NODE", .purpose = "whose log it is", .required = true, .value_kind = ValueKind::node}};
+constexpr Option audit_acknowledge_options[] = {
+    {.names = "--reason", .value = "TEXT", .purpose = "why records are missing or changed; required"}};
+constexpr std::string_view audit_acknowledge_examples[] = {
+    "p2p_admin audit acknowledge web-1 --reason 'restored from the backup of 3 May'"};
 constexpr Command audit_verbs[] = {
     {.name = "verify",
      .group = Group::look,
@@ -137,8 +143,20 @@ constexpr Command audit_verbs[] = {
      .option_sets = message_options | connection_options | output_options | selector_options,
      .examples = audit_verify_examples,
      .description =
-         "Each record has the hash of the one before it. Files that audit.max_age or audit.max_size\n"
-         "removed are named, and are no fault. Exit 7 when a log is broken.\n"},
+         "Each record has the hash of the one before it, and other nodes remember the last one. Files\n"
+         "that audit.max_age, audit.max_size or logrotate removed are named, and are no fault. Exit 7\n"
+         "when a log is broken.\n"},
+    {.name = "acknowledge",
+     .group = Group::look,
+     .purpose = "accept the faults that verify has found in a node's log",
+     .run = &acknowledge_audit_gap,
+     .arguments = audit_node,
+     .options = audit_acknowledge_options,
+     .option_sets = message_options | connection_options | output_options,
+     .examples = audit_acknowledge_examples,
+     .description =
+         "Records your name, the reason and the faults in that log. Afterwards verify passes and mentions\n"
+         "the gap. Any later change of the log is a new fault.\n"},
 };
 
 constexpr Command look_table[] = {

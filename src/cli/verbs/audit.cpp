@@ -1,4 +1,5 @@
 // audit: who did what, on all nodes. audit verify: whether their audit logs are complete and unchanged.
+// audit acknowledge: accepts what verify has found.
 #include <algorithm>
 #include <map>
 
@@ -17,6 +18,7 @@ namespace {
 
 constexpr std::int64_t default_records = 50, max_records = 10'000, page_size = 1000;
 constexpr std::chrono::seconds follow_interval{2};
+constexpr std::chrono::minutes acknowledge_timeout{10};  // the node reads its whole log
 
 /// GET /cluster/audit with the filters of the command line.
 QueryBuilder audit_query(const Invocation& args) {
@@ -73,10 +75,12 @@ class AuditPrinter {
   explicit AuditPrinter(CliContext& cli) : cli_(cli) {}
 
   void print(const Value& records) {
+    // A record from a clock that was far ahead must not hide those that follow it.
+    const std::string soon = rfc3339(cli_.clock.wall() + std::chrono::seconds(5));
     for (const Value& record : records.as_array()) {
       std::int64_t& last = last_[cell_text(record["node"])];
       last = std::max(last, record["seq"].as_int());
-      newest_ = std::max(newest_, record["ts"].as_string());
+      if (record["ts"].as_string() <= soon) newest_ = std::max(newest_, record["ts"].as_string());
     }
     if (cli_.output == OutputFormat::table || cli_.output == OutputFormat::wide)
       return cli_.terminal.out(lines_.text(records, table_style(cli_)));
@@ -126,28 +130,35 @@ Result<int> follow_audit(const Invocation& args, CliContext& cli, P2PClient& cli
   return client.cancelled() ? exit_interrupted : 0;
 }
 
+/// "complete" only when witnesses have confirmed the end of the log, and nothing is missing before it.
 std::string verdict_text(const Value& result) {
   if (result["success"] != Value(true)) return cell_text(result["reason"]);
-  const Value& removed = result["removed"];  // by a limit
+  std::string notes;
+  if (result["removed"].is_string()) notes += "; " + cell_text(result["removed"]);
+  if (result["gaps"].is_array())
+    for (const Value& gap : result["gaps"].as_array()) notes += "; " + cell_text(gap);
+  if (result["unchecked"].is_string())
+    notes += "; the end of the log is not confirmed: " + cell_text(result["unchecked"]);
+  else if (!result["witnesses"].is_array())
+    notes += "; the end of the log is not confirmed: this release has no witnesses";
+  const bool is_complete = notes.empty();
+  if (result["earlier_installation"] == Value(true))
+    notes += "; an earlier installation with this name had another log";
   return fmt::format("{} records, {}unchanged{}", cell_text(result["records"]),
-                     removed.is_string() ? "" : "complete and ",
-                     removed.is_string() ? "; " + cell_text(removed) : "");
+                     is_complete ? "complete and " : "", notes);
 }
 
 /// A copy of an audit log, or that of a node on this machine.
 Result<int> verify_file(CliContext& cli, const std::string& file) {
   const Result<AuditVerdict> verdict = verify_audit_log(file);
   if (!verdict) return fail(verdict.error());
-  const auto& broken = verdict->broken;
-  const std::string reason =
-      broken ? fmt::format("{}, line {}: {}", broken->file, broken->line, broken->reason) : std::string();
-  Value result{{"success", reason.empty()}, {"records", verdict->records}, {"reason", reason}};
-  if (verdict->removed) result.set("removed", verdict->removed_text());
+  Value result = verdict->document();
+  result.set("unchecked", "no witness is asked about a file");
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, result);
   else
     cli.terminal.out(verdict_text(result) + '\n');
-  return reason.empty() ? 0 : 1;
+  return verdict->broken ? 1 : 0;
 }
 
 }  // namespace
@@ -198,9 +209,40 @@ Result<int> verify_audit_logs(const Invocation& args, CliContext& cli) {
   if ((*session)->client().cancelled()) return exit_interrupted;
   if (!left_out->empty()) return exit_partial;
   if (results->total() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
-  for (std::size_t at = 0; at < results->total(); ++at)
-    if (results->row(at)["result"]["success"] != Value(true)) return exit_partial;
-  return 0;
+  int status = 0;
+  for (std::size_t at = 0; at < results->total(); ++at) {
+    const Value& result = results->row(at)["result"];
+    if (result["success"] != Value(true)) status = exit_partial;
+    if (result["success"] == Value(false) && result["witnesses"].is_array())
+      cli.terminal.note(fmt::format("when you know the cause: p2p_admin audit acknowledge {} --reason TEXT\n",
+                                    cell_text(results->row(at)["node_id"])));
+  }
+  return status;
+}
+
+Result<int> acknowledge_audit_gap(const Invocation& args, CliContext& cli) {
+  if (!args.has("reason"))
+    return fail(Errc::invalid_params, "--reason: is missing; say why records are missing or changed");
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
+  if (!session) return fail(session.error());
+  P2PClient& client = (*session)->client();
+  if (!(*session)->deadline()) client.set_timeout(acknowledge_timeout);
+  const std::string node = args.text("NODE");
+  const Result<Value> done = client.post("/admin/nodes/" + percent_encoded(node) + "/audit/acknowledge",
+                                         Value{{"reason", args.text("reason")}});
+  if (!done) return fail(done.error());
+  const bool has_more = (*done)["has_more"] == Value(true);
+  if (is_machine_readable(cli.output)) {
+    print_document(cli.terminal, cli.output, *done);
+  } else {
+    for (const Value& fault : (*done)["acknowledged"].as_array())
+      cli.terminal.out(fmt::format("{}: acknowledged: {}\n", node, cell_text(fault)));
+    if ((*done)["acknowledged"].size() == 0) cli.terminal.out(node + ": there is nothing to acknowledge\n");
+  }
+  if (const Value& unchecked = (*done)["unchecked"]; unchecked.is_string())
+    cli.terminal.err(fmt::format("the end of the log is not confirmed: {}\n", cell_text(unchecked)));
+  if (has_more) cli.terminal.err("the log has further faults; run the command again\n");
+  return has_more ? exit_partial : 0;
 }
 
 }  // namespace p2p

@@ -24,9 +24,10 @@ Result<int> show_nodes(const Invocation& args, CliContext& cli);
 Result<int> show_services(const Invocation& args, CliContext& cli);
 Result<int> show_status(const Invocation& args, CliContext& cli);
 Result<int> show_top(const Invocation& args, CliContext& cli);
-Result<int> show_traces(const Invocation& args, CliContext& cli);        // trace.cpp
-Result<int> show_audit(const Invocation& args, CliContext& cli);         // audit.cpp
-Result<int> verify_audit_logs(const Invocation& args, CliContext& cli);  // audit.cpp
+Result<int> show_traces(const Invocation& args, CliContext& cli);            // trace.cpp
+Result<int> show_audit(const Invocation& args, CliContext& cli);             // audit.cpp
+Result<int> verify_audit_logs(const Invocation& args, CliContext& cli);      // audit.cpp
+Result<int> acknowledge_audit_gap(const Invocation& args, CliContext& cli);  // audit.cpp
 
 // act: each in the file of its name
 Result<int> bench(const Invocation& args, CliContext& cli);

@@ -110,7 +110,8 @@ void P2PAdminSystem::Parts::make_call_path(const Config& config, const std::stri
   rpc.emplace(*runner, &*audit, RPCMethods::Limits{});
   rpc->set_traces(&traces.front());
   records.emplace(OwnRecords::Sources{log.ring(), *audit, traces, [this] { return node->own_load(); }, clock,
-                                      [this] { return node->own_problems(live.refusal()); }},
+                                      [this] { return node->own_problems(live.refusal()); },
+                                      [this] { return audit_checks->verify(); }},
                   node_id);
 }
 

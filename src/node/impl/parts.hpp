@@ -5,6 +5,7 @@
 //   parts_network.cpp  the mode in which other machines reach the node
 //   parts_certificates.cpp, parts_reachability.cpp  its certificates, and whether it is reached
 //   parts_access.cpp   who has access to it then
+//   parts_audit.cpp      the witnesses of its audit log
 //   parts_inventory.cpp  which machines belong to its cluster then
 //   parts_deployments.cpp  which services it is to run, and what the others run
 //   parts_deploy.cpp   services that are deployed to it
@@ -39,6 +40,7 @@
 #include "node/access_control.hpp"
 #include "node/access_store.hpp"
 #include "node/access_sync.hpp"
+#include "node/audit_checks.hpp"
 #include "node/certificate_files.hpp"
 #include "node/deployments.hpp"
 #include "node/enrolment.hpp"
@@ -166,6 +168,8 @@ struct P2PAdminSystem::Parts {
   std::unique_ptr<NodeCluster> cluster;
   std::optional<OwnCatalogue> own_catalogue;
   std::optional<NodeState> node;
+  std::optional<AuditWitnesses> audit_witnesses;
+  std::optional<AuditChecks> audit_checks;
   std::optional<NodeEvents> node_events;
   std::optional<NodeCommands> node_commands;
   std::optional<Reachability> reachability;
@@ -199,6 +203,7 @@ struct P2PAdminSystem::Parts {
   [[nodiscard]] ApiSettings api_settings(const Config& config);
   [[nodiscard]] Result<void> make_cluster(const Config& config, ClusterKeys keys,
                                           std::unique_ptr<UdpSocket> udp);
+  [[nodiscard]] Result<void> make_audit_checks(const Config& config);
   void make_catalogue();
   void make_service_pages(const Config& config);
   [[nodiscard]] Result<void> make_packages(const Config& config);

@@ -203,6 +203,7 @@ void P2PAdminSystem::Parts::tick() {
   node->tick();
   live.tick();
   if (inventory) inventory->tick();
+  audit_witnesses->tick();
   if (deployments && !stopping) deployments->tick();
   notify_systemd(live.current().notify_socket, "WATCHDOG=1");
   tell_systemd_when_ready();

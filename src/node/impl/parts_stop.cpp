@@ -91,7 +91,7 @@ void P2PAdminSystem::Parts::stop_services() {
   loop.cancel(drain_timer);
   services->stop_all([this] {
     links->stop();
-    cluster->leave([this] { loop.stop(); });
+    audit_witnesses->flush([this] { cluster->leave([this] { loop.stop(); }); });
   });
 }
 

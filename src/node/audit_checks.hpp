@@ -1,0 +1,52 @@
+// AuditChecks: verifies this node's audit log against what its witnesses remember, records that an administrator has
+// acknowledged its faults, and is the witness of other nodes.
+//
+// Threads:  the main loop, except for `verify`. Files are read and written on the pool.
+// Lifetime: everything that `Parts` refers to outlives it, and it outlives the pool.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "node/audit_witnesses.hpp"
+#include "node/node_audit.hpp"
+#include "service_layer/audit_view.hpp"
+#include "state/state_dir.hpp"
+
+namespace p2p {
+
+class AuditChecks final : public AuditView {
+ public:
+  struct Parts {
+    Executor& executor;
+    const StateDir& state;
+    NodeAudit& audit;
+    AuditWitnesses& witnesses;
+    std::string node_id;
+    std::string folder;  ///< in the state directory, for the heads of other nodes
+    std::function<ClusterViewPtr()> fleet;
+    std::function<void(PeerHttpRequest, PeerHttpClient::Done)> send;
+  };
+
+  explicit AuditChecks(Parts parts) : parts_(std::move(parts)) {}
+  AuditChecks(const AuditChecks&) = delete;
+  AuditChecks& operator=(const AuditChecks&) = delete;
+  ~AuditChecks() = default;
+
+  /// The result of system.verify_audit: AuditVerdict::document, with `witnesses`, and `unchecked` if they could not confirm
+  /// the end of the log. On a thread of the pool, which it blocks.
+  [[nodiscard]] Result<Value> verify();
+
+  void witness(const std::string& node, const Value& report, Done done) override;
+  void acknowledge(AuditEvent event, std::string reason, Done done) override;
+  void forward_acknowledgement(const std::string& node, const Caller& by, const std::string& reason,
+                               Done done) override;
+
+ private:
+  void record_acknowledgement(AuditEvent event, const std::string& reason, const AuditTestimony& testimony,
+                              const Result<AuditVerdict>& verdict, Done done);
+
+  Parts parts_;
+};
+
+}  // namespace p2p

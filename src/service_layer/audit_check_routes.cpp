@@ -1,0 +1,76 @@
+// POST /peer/audit: another node reports the head of its audit log to this one, its witness.
+// POST /admin/nodes/{id}/audit/acknowledge: an administrator accepts the faults of a node's log. Another node gets the order
+// through POST /peer/audit/acknowledge.
+#include "service_layer/audit_start.hpp"
+#include "service_layer/audit_view.hpp"
+#include "service_layer/forwarded_command.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr const char* acknowledge_action = "audit.acknowledge";
+constexpr std::size_t max_reason_bytes = 500;
+
+AuditView::Done audit_responder(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  return [&api, &exchange, request_copy = copy_request(request)](const Result<Value>& done) {
+    done ? respond_json(api, **request_copy, exchange, *done)
+         : respond_error(api, **request_copy, exchange, done.error());
+  };
+}
+
+void witness_audit_head(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const Result<Value> body = json::parse(request.http.body, api.settings.json);
+  if (!body) return respond_error(api, request, exchange, body.error());
+  api.node.audit().witness(request.caller->subject, *body, audit_responder(api, request, exchange));
+}
+
+/// A body whose member `reason` is a text.
+Result<Value> read_acknowledgement(const ApiContext& api, const Request& request) {
+  Result<Value> body = json::parse(request.http.body, api.settings.json);
+  if (!body) return body;
+  const Value& reason = (*body)["reason"];
+  if (!reason.is_string() || reason.as_string().empty() || reason.as_string().size() > max_reason_bytes)
+    return fail(Errc::invalid_request, "reason: expected a text of 1 to 500 bytes that explains the gap");
+  return body;
+}
+
+void acknowledge_audit(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const Result<Value> body = read_acknowledgement(api, request);
+  if (!body) return respond_error(api, request, exchange, body.error());
+  const std::string node(request.path_params[0].substr(0, 128)), reason = (*body)["reason"].as_string();
+  const bool is_here = node == api.settings.self.node_id;
+  if (auto allowed = is_here ? Result<void>() : check_may_forward(api); !allowed)
+    return respond_error(api, request, exchange, allowed.error());
+  if (!is_start_recorded(api, request, exchange, acknowledge_action, node)) return;
+  AuditEvent event = make_audit_event(request, acknowledge_action, node);
+  if (is_here)
+    return api.node.audit().acknowledge(std::move(event), reason, audit_responder(api, request, exchange));
+  event.params = Value{{"reason", reason}};
+  api.node.audit().forward_acknowledgement(
+      node, *request.caller, reason,
+      [&api, &exchange, request_copy = copy_request(request), event](Result<Value> done) {
+        respond_when_recorded(api, request_copy, exchange, event, std::move(done));
+      });
+}
+
+/// Needs no record of its start: writing the record is all that it changes.
+void acknowledge_audit_for_peer(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const Result<Value> body = read_acknowledgement(api, request);
+  Result<CallerPtr> by = body ? read_actor((*body)["actor"]) : fail(body.error());
+  if (by && (*by)->role != Role::admin)
+    by = fail(Errc::forbidden, "this needs role admin", Value{{"reason", "role"}});
+  if (!by) return respond_error(api, request, exchange, by.error());
+  api.node.audit().acknowledge(
+      forwarded_audit_event(request, acknowledge_action, api.settings.self.node_id, *std::move(by)),
+      (*body)["reason"].as_string(), audit_responder(api, request, exchange));
+}
+
+}  // namespace
+
+std::vector<Route> audit_check_routes() {
+  return {{"POST", "/admin/nodes/{id}/audit/acknowledge", &acknowledge_audit},
+          {"POST", "/peer/audit", &witness_audit_head},
+          {"POST", "/peer/audit/acknowledge", &acknowledge_audit_for_peer}};
+}
+
+}  // namespace p2p
