@@ -44,6 +44,32 @@ class Audit(NodeCase):
         self.assertEqual((record["decision"], record["outcome"]), ("allow", "ok"))
         self.assertTrue(record["peer"].startswith("127.0.0.1:"))
 
+    def test_an_admin_method_runs_after_its_start_is_in_the_log(self):
+        file = self.node.folders.state / "nodes" / str(self.node.port) / "audit.jsonl"
+        seen = self.node.call("system.execute_command", {"command": f"grep needle-7 {file}"})
+        start = json.loads(seen["stdout"])
+        self.assertEqual((start["action"], start["starts"], start["outcome"]), ("call.start", "rpc", "started"))
+        [shown] = self.node.get("/cluster/audit?q=needle-7").json["audit"]
+        self.assertEqual((shown["action"], shown["call"]), ("rpc", start["call"]))
+
+    def test_the_start_of_an_admin_method_that_a_service_calls_is_recorded(self):
+        trace = self.node.rpc("probe/ask", {"service": "probe", "method": "rule"}).headers["x-trace-id"]
+        self.assertIn(("call.start", trace, f"probe/rule@{self.node.id}"),
+                      [(r["action"], r["trace_id"], r["object"]) for r in self.node.audit(starts=True)])
+
+    def test_a_long_command_is_recorded_in_full_and_a_longer_one_says_what_is_left_out(self):
+        for size, is_cut in (90_000, None), (200_000, True):
+            command = "true " + "x" * size
+            answer = self.node.rpc("system/execute_command", {"command": command})
+            [record] = self.records(trace_id=answer.headers["x-trace-id"])
+            self.assertEqual(record.get("params_cut"), is_cut)
+            self.assertTrue(record["params"]["command"].endswith("more bytes not recorded]" if is_cut else command))
+
+    def test_a_direct_read_of_the_output_of_a_job_is_recorded(self):
+        trace = self.node.rpc("system/read_job", {"job": "k7m2xq-nowhere"}).headers["x-trace-id"]
+        [record] = until(lambda: self.records(trace_id=trace), "the record")
+        self.assertEqual(record["params"], {"job": "k7m2xq-nowhere"})
+
     def token_of(self, **body):
         return self.node.request("POST", "/auth/token", {"node_id": "cli", **body}).json["access_token"]
 
@@ -142,6 +168,7 @@ class Audit(NodeCase):
             answer = self.node.request("POST", "/rpc/probe/rule", {}, token)
             self.assertError(answer, 503, "audit_unavailable", -32013)
             self.assertIn("retry-after", answer.headers)
+            self.assertNotIn(b"the call ran", answer.body)
             self.assertError(self.node.request("POST", "/auth/token", {"node_id": "x"}), 503, "audit_unavailable")
             self.assertEqual(self.node.request("POST", "/rpc/probe/echo", {}, viewer).status, 200)
             self.assertIn(b"[-]state_dir failed", self.node.request("GET", "/readyz?verbose").body)

@@ -75,6 +75,9 @@ ROUTES = [
     ("GET", "/peer/catalog/{catalog}", "node"),
     ("POST", "/peer/catalog", "node"),
     ("POST", "/peer/inventory", "node"),
+    ("POST", "/peer/audit", "node"),
+    ("POST", "/peer/audit/acknowledge", "node"),
+    ("POST", "/admin/nodes/{self}/audit/acknowledge", "admin"),
     ("POST", "/admin/nodes/{self}/drain", "operator"),
     ("POST", "/admin/nodes/{self}/resume", "operator"),
     ("DELETE", "/admin/nodes/nobody", "admin"),
@@ -118,6 +121,7 @@ ROUTES = [
     ("GET", "/openapi.json", "viewer"),
 ]
 BODIES = {
+    "/admin/nodes/{self}/audit/acknowledge": {"reason": "a test"},
     "/admin/broadcast": {"method": "probe/echo", "dry_run": True},
     "/admin/cache/invalidate": {"tag": "nothing"},
     "/rpc/system/execute_command": {"params": {"command": "true"}},

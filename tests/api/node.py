@@ -228,9 +228,11 @@ class Node:
             lambda: text in self.log() or self.ended(), lambda: f"{text!r} in the log:\n{self.log()[-3000:]}", seconds
         )
 
-    def audit(self):
+    def audit(self, starts=False):
+        """The records of its audit log; `starts`: also those that are written before a call runs."""
         file = self.folders.state / "nodes" / str(self.port) / "audit.jsonl"
-        return [json.loads(line) for line in file.read_text().splitlines()]
+        records = [json.loads(line) for line in file.read_text().splitlines()]
+        return [record for record in records if starts or record["action"] != "call.start"]
 
     @property
     def socket(self):

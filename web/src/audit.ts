@@ -2,6 +2,7 @@
 import { commandWords } from './call.ts';
 import type { Json } from './api.ts';
 import type { Account } from './model.ts';
+import { quoted } from './parts/copy.tsx';
 
 export interface AuditEntry {
   seq: number;
@@ -14,6 +15,9 @@ export interface AuditEntry {
   outcome: string;
   decision: string;
   count?: number;
+  /** Of a call without a record of its end: its action, and whether it still runs. */
+  starts?: string;
+  state?: 'running' | 'unknown';
   trace_id: string;
   params?: { [name: string]: Json };
 }
@@ -33,16 +37,21 @@ export function whoDid({ action, actor, params }: AuditEntry): string {
 }
 
 /** A job, or its command on one node. The node that keeps the job has the command in the record of its start. */
-function textOfJob({ command, script }: NonNullable<AuditEntry['params']>, job: string): string {
-  if (typeof command === 'string') return `run -- ${command}`;
-  return typeof script === 'string' ? `run a script: ${script}` : `run, for job ${job}`;
+function textOfJob(params: NonNullable<AuditEntry['params']>, job: string): string {
+  const { command, script } = params;
+  const words = params['args'] ?? params['arguments'];
+  const given = Array.isArray(words) && words.length > 0 ? ` with arguments ${words.map((word) => quoted(String(word))).join(' ')}` : '';
+  if (typeof command === 'string') return `run${given} -- ${command}`;
+  return typeof script === 'string' ? `run a script${given}: ${script}` : `run${given}, for job ${job}`;
 }
 
-export function textOfAct({ action, object, params = {} }: AuditEntry): string {
+export function textOfAct({ starts, action: recorded, object, params = {} }: AuditEntry): string {
+  const action = starts ?? recorded;
   const at = object.lastIndexOf('@');
   const name = at < 0 ? object : object.slice(0, at); // system/ping@web-1, or of a broadcast system/ping@3
   const method = name.replace('/', '.');
   if (action === 'job.start') return textOfJob(params, object);
+  if (action === 'job.read') return `read the output of job ${object}`;
   if (action === 'job.end') {
     const failed = Array.isArray(params['failed']) && params['failed'].length > 0 ? `, failed on ${params['failed'].join(', ')}` : '';
     return `${String(params['ok'])} of ${String(params['nodes'])} ok${failed}: job ${object}`;

@@ -16,11 +16,11 @@ import { clockOrDate } from '../units.ts';
 const t = texts({
   en: {
     title: 'Who did what', role: 'Only administrators see what others did: this needs the role admin.', user: 'User', action: 'Action', node: 'Node', since: 'Since', show: 'Show', when: 'Time', who: 'Who', outcome: 'Outcome', what: 'What',
-    none: 'No record matches.', earlier: 'Show earlier records', denied: 'denied', times: '{n} times', trace: 'trace', records: 'Records', hint: 'User, action and node may have a *: deploy*, system.*, web-*. Since: 2h, 7d or a date.', loading: 'Asking the nodes …',
+    none: 'No record matches.', earlier: 'Show earlier records', denied: 'denied', unknown: 'outcome unknown', times: '{n} times', trace: 'trace', records: 'Records', hint: 'User, action and node may have a *: deploy*, system.*, web-*. Since: 2h, 7d or a date.', loading: 'Asking the nodes …',
   },
   ru: {
     title: 'Кто что делал', role: 'Действия других видят только администраторы: нужна роль admin.', user: 'Пользователь', action: 'Действие', node: 'Узел', since: 'С', show: 'Показать', when: 'Время', who: 'Кто', outcome: 'Итог', what: 'Что',
-    none: 'Нет подходящих записей.', earlier: 'Показать более ранние', denied: 'отказано', times: 'раз: {n}', trace: 'трассировка', records: 'Записи', hint: 'В пользователе, действии и узле можно писать *: deploy*, system.*, web-*. С: 2h, 7d или дата.', loading: 'Спрашиваем узлы …',
+    none: 'Нет подходящих записей.', earlier: 'Показать более ранние', denied: 'отказано', unknown: 'итог неизвестен', times: 'раз: {n}', trace: 'трассировка', records: 'Записи', hint: 'В пользователе, действии и узле можно писать *: deploy*, system.*, web-*. С: 2h, 7d или дата.', loading: 'Спрашиваем узлы …',
   },
 });
 
@@ -62,7 +62,7 @@ function Viewer() {
     return () => stop.abort();
   }, [chosen, times]);
 
-  const outcomeOf = (entry: AuditEntry) => [entry.decision === 'deny' ? `${t('denied')}: ${entry.outcome}` : entry.outcome, entry.count && t('times', { n: entry.count })].filter(Boolean).join(', ');
+  const outcomeOf = (entry: AuditEntry) => [entry.decision === 'deny' ? `${t('denied')}: ${entry.outcome}` : entry.outcome, entry.state === 'unknown' && t('unknown'), entry.count && t('times', { n: entry.count })].filter(Boolean).join(', ');
   const columns: Column<AuditEntry>[] = [
     { id: 'when', title: t('when'), value: (entry) => entry.ts, cell: (entry) => <time dateTime={entry.ts}>{clockOrDate(entry.ts)}</time> },
     { id: 'who', title: t('who'), value: whoDid },
