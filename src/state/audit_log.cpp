@@ -14,6 +14,8 @@ constexpr std::chrono::seconds retry_interval{1};  // between attempts to write
 constexpr std::chrono::hours limits_interval{1};   // for files that have become too old
 // A clock that is set back by more begins a new file, so that readers find the records of each file in the order of time.
 constexpr std::chrono::seconds tolerated_step{2};
+// Calls that end sooner cost one record instead of two. Longer: a crash loses the start of more calls.
+constexpr std::chrono::milliseconds start_delay{1};
 constexpr std::string_view logger = "Audit";
 
 /// "2026-11-22T..." to "20261122".
@@ -71,15 +73,23 @@ AuditLog::Item AuditLog::make_item(const AuditRecord& record, WallTime time) con
 }
 
 void AuditLog::append_start(AuditRecord record) {
-  const WallTime now = clock_.wall();
   const std::uint64_t call = record.call;
+  Start start{.record = std::move(record), .time = clock_.wall(), .due = clock_.now() + start_delay};
   const std::unique_lock held(mutex_);
   if (stopping_ || starts_.size() >= settings_.max_queued_records) {
     failed_.fetch_add(1, std::memory_order_relaxed);
     return;
   }
-  starts_.try_emplace(call, std::move(record), now);
-  wake_.notify_one();
+  starts_.try_emplace(call, std::move(start));
+  has_new_start_ = true;
+  if (!std::exchange(watches_starts_, true)) wake_.notify_one();
+}
+
+std::vector<AuditLog::Start> AuditLog::take_starts(bool all) {
+  std::vector<Start> due;
+  while (!starts_.empty() && (all || starts_.begin()->second.due <= clock_.now()))
+    due.push_back(std::move(starts_.extract(starts_.begin()).mapped()));
+  return due;
 }
 
 bool AuditLog::withdraw_start(std::uint64_t call) {
@@ -172,9 +182,10 @@ void AuditLog::run() {
     auto folded = last ? denials_.flush() : denials_.due(clock_.now());
     std::vector<Item> batch = std::exchange(queue_, {});
     queued_bytes_ = 0;
-    const auto starts = std::exchange(starts_, {});
+    const std::vector<Start> starts = take_starts(last);
+    if (watches_starts_ && batch.empty() && starts.empty() && folded.empty() && !looks && !last) continue;
     held.unlock();
-    for (const auto& [call, start] : starts) batch.push_back(make_item(start.first, start.second));
+    for (const Start& start : starts) batch.push_back(make_item(start.record, start.time));
     for (const AuditRecord& record : folded) batch.push_back(make_item(record, Durability::soon, {}));
     const bool may_write = !batch.empty() || looks || are_limits_due();
     if ((reopen || (may_write && writer_.is_displaced())) && reopen_if_moved())
@@ -189,9 +200,12 @@ void AuditLog::run() {
 
 void AuditLog::wait(std::unique_lock<std::mutex>& held) {
   const auto has_work = [this] {
-    return stopping_ || reopening_ || limits_changed_ || !queue_.empty() || !starts_.empty();
+    return stopping_ || reopening_ || limits_changed_ || !queue_.empty() || has_new_start_;
   };
-  if (!unsynced_.empty()) {
+  watches_starts_ = std::exchange(has_new_start_, false) || !starts_.empty();
+  if (watches_starts_) {
+    wake_.wait_for(held, start_delay, [this] { return stopping_ || reopening_ || !queue_.empty(); });
+  } else if (!unsynced_.empty()) {
     // The rest of the interval by our own clock; the actual wait is never longer than the whole interval.
     const auto left = settings_.sync_interval - (clock_.now() - unsynced_since_);
     wake_.wait_for(

@@ -75,7 +75,7 @@ class AuditLog {
   /// `on_done` is called exactly once, never inside this call; it may be empty.
   void append(AuditRecord record, Durability durability, OnDone on_done = {});
 
-  /// Hands the start record of a call to the writer, without waiting for it. `record.call` identifies it.
+  /// Hands the start record of a call to the writer, which writes it a millisecond later. `record.call` identifies it.
   void append_start(AuditRecord record);
   /// Takes that record back if the writer has not begun to write it: a short call needs only the record of its end.
   [[nodiscard]] bool withdraw_start(std::uint64_t call);
@@ -114,9 +114,16 @@ class AuditLog {
     bool is_own_note = false;  // of the log about itself: written again, not lost
   };
 
+  struct Start {
+    AuditRecord record;
+    WallTime time;
+    Instant due;
+  };
+
   [[nodiscard]] Item make_item(const AuditRecord& record, Durability durability, OnDone on_done) const;
   [[nodiscard]] Item make_item(const AuditRecord& record, WallTime time) const;
-  [[nodiscard]] bool enqueue(Item& item);  // under mutex_
+  [[nodiscard]] bool enqueue(Item& item);                  // under mutex_
+  [[nodiscard]] std::vector<Start> take_starts(bool all);  // likewise
   void run();
   void wait(std::unique_lock<std::mutex>& held);
   void process_by_file(std::vector<Item> batch, bool last);
@@ -144,7 +151,9 @@ class AuditLog {
   std::string problem_;
   std::condition_variable wake_;
   std::vector<Item> queue_;
-  std::map<std::uint64_t, std::pair<AuditRecord, WallTime>> starts_;  // by their call
+  std::map<std::uint64_t, Start> starts_;  // by their call
+  bool has_new_start_ = false;
+  bool watches_starts_ = false;  // the writer looks at them soon, and need not be woken
   AuditLink head_;
   std::size_t queued_bytes_ = 0;
   DenialAggregator denials_;

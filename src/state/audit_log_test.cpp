@@ -127,6 +127,21 @@ TEST_F(AuditLogTest, records_without_callback_are_written_as_well) {
   EXPECT_EQ(actions(file), "quiet ");
 }
 
+TEST_F(AuditLogTest, only_the_start_of_a_call_that_takes_a_while_is_written) {
+  open();
+  for (const std::uint64_t call : {1U, 2U}) {
+    AuditRecord start = record("start" + std::to_string(call));
+    start.call = call;
+    audit->append_start(std::move(start));
+  }
+  EXPECT_TRUE(append("other"));
+  EXPECT_TRUE(audit->withdraw_start(1));
+  clock.advance(1ms);
+  EXPECT_TRUE(append("later"));
+  EXPECT_FALSE(audit->withdraw_start(2));
+  EXPECT_TRUE(actions(file).contains("start2") && !actions(file).contains("start1")) << actions(file);
+}
+
 TEST_F(AuditLogTest, many_records_share_an_fsync) {
   open();
   int done = 0;
