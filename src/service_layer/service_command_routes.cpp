@@ -29,6 +29,7 @@ void run_and_record(ApiContext& api, std::string_view service, ServiceCommand co
                     Done done) {
   if (!api.node.can_record()) return done(fail(cannot_record(api, "the command was not run")));
   const Role by = event.caller->role;
+  event.call = api.node.record_start(event, nullptr);
   api.node.run_service_command(
       service, command, by,
       [&api, event = std::move(event), done = std::move(done)](Result<Value> result) mutable {

@@ -28,6 +28,7 @@ function(p2p_fuzz name library)
     FAIL_REGULAR_EXPRESSION "Is the code instrumented for coverage")   # it would search blindly, and pass
 endfunction()
 
+p2p_fuzz(audit_report p2p_state)
 p2p_fuzz(access_table p2p_auth)
 p2p_fuzz(backup "p2p_cli;p2p_system")
 p2p_fuzz(broadcast_options p2p_bridge)
