@@ -1,7 +1,7 @@
 // AccessControl and AccessSync on a cluster of three nodes, without a network: requests are function calls.
 #include "node/access_control.hpp"
 
-#include "node/access_test_kit.hpp"
+#include "node/access_kit_test.hpp"
 
 namespace p2p {
 namespace {

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "node/access_test_kit.hpp"
+#include "node/access_kit_test.hpp"
 
 namespace p2p {
 namespace {
