@@ -37,6 +37,7 @@ class JobCommands {
     bool is_cancelled = false;
     bool is_end_read = false;  ///< a reader has got all of its output, and its outcome
     std::int64_t started_ns = steady_ns();
+    std::shared_ptr<const void> revocation;  ///< from NodeJobs::when_revoked
 
     ~Running();
     /// Call it once the output has finished.

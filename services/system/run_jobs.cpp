@@ -170,7 +170,11 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
       co_return known;
     }
   }
+  const Context& call = co_await this_call();
   job_commands_.start(job, std::move(request), std::move(file));
+  if (jobs_ != nullptr)
+    job_commands_.find(job)->revocation =
+        jobs_->when_revoked(call, [this, job] { (void)job_commands_.cancel(job); });
   co_return started;
 }
 

@@ -37,7 +37,7 @@ bool has_recorded_removal(const AccessTable& table, const User& user) {
   if (table.has_removed(user)) return true;
   const AccessTable::RevokedSubject* const revoked = table.find_revoked_subject(user.name);
   return user.added == 0 && revoked != nullptr && revoked->was_removed && revoked->epoch.is_from_time() &&
-         user.created <= revoked->issued_until && find_same_user(table, user) == nullptr;
+         user.created < revoked->issued_until && find_same_user(table, user) == nullptr;
 }
 
 /// A removal also ends a user of the same name who was added without knowledge of it.
@@ -183,6 +183,30 @@ void merge_keys(AccessTable& table, const AccessTable& own, const AccessTable& o
     table.gossip_keys = {other.gossip_keys.front(), own.gossip_keys.front()};
 }
 
+/// Whether `table` has the revocations of `other`, as far as it cannot have dropped them since.
+bool has_revocations_of(const AccessTable& table, const AccessTable& other) {
+  const auto has_all = [](const auto& own, const auto& others, const auto& is_known) {
+    return own.size() >= AccessTable::min_kept || std::ranges::all_of(others, is_known);
+  };
+  const auto has_epoch = [](const auto* own, const auto& ended) {
+    return own != nullptr &&
+           (own->epoch.follows(ended.epoch) || own->epoch.earlier.size() == Epoch::max_earlier);
+  };
+  return has_all(table.removed_api_keys, other.removed_api_keys,
+                 [&](const std::string& id) { return has_item(table.removed_api_keys, id); }) &&
+         has_all(table.spent_tokens, other.spent_tokens,
+                 [&](const auto& use) { return has_item(table.spent_tokens, use); }) &&
+         has_all(table.revoked_tokens, other.revoked_tokens,
+                 [&](const auto& token) { return table.is_revoked({{}, token.id}); }) &&
+         has_all(table.revoked_subjects, other.revoked_subjects,
+                 [&](const auto& ended) {
+                   return has_epoch(table.find_revoked_subject(ended.subject), ended);
+                 }) &&
+         std::ranges::all_of(other.removed_nodes, [&](const auto& ended) {
+           return has_epoch(table.find_removed_node(ended.node_id), ended);
+         });
+}
+
 }  // namespace
 
 bool includes(const AccessTable& table, const AccessTable& other) {
@@ -191,7 +215,8 @@ bool includes(const AccessTable& table, const AccessTable& other) {
   const auto is_still_user = [&](const User& user) { return has_recorded_removal(other, user); };
   const auto is_unknown = [&](const auto& node) { return table.node_epoch(node.node_id) == 0; };
   return std::ranges::none_of(table.users, is_still_user) &&
-         std::ranges::none_of(other.removed_nodes, is_unknown);
+         std::ranges::none_of(other.removed_nodes, is_unknown) &&
+         (other.last_writer() == AccessTable::earlier_release || has_revocations_of(table, other));
 }
 
 void add_removals(AccessTable& table, const AccessTable& other) {

@@ -1,8 +1,8 @@
 #include "auth/access_merge.hpp"
 
-#include <gtest/gtest.h>
+#include <functional>
 
-#include "base/json.hpp"
+#include <gtest/gtest.h>
 
 namespace p2p {
 namespace {
@@ -66,6 +66,20 @@ TEST_F(AccessMerge, a_higher_version_does_not_include_a_table_of_another_branch)
   EXPECT_FALSE(includes(backup, lost));
   EXPECT_FALSE(includes(restored, lost));
   EXPECT_FALSE(includes(lost, restored));
+}
+
+TEST_F(AccessMerge, two_copies_of_a_running_coordinator_lose_no_revocation) {
+  const AccessTable ahead = changed(changed(backup, "first", adding("a")), "first", adding("b"));
+  const std::vector<std::function<Result<void>(AccessTable&)>> revocations{
+      [](AccessTable& table) { return table.revoke_token("4fa1c07e", backup_day); },
+      [](AccessTable& table) { return table.revoke_subject("eve", backup_day); },
+      [](AccessTable& table) { return table.spend_token({"join", backup_day}); },
+      [](AccessTable& table) { return table.remove_node("db1", backup_day); }, removing("eve")};
+  for (const auto& revoke : revocations) {
+    const AccessTable of_snapshot = changed(backup, "first", revoke);
+    EXPECT_FALSE(includes(ahead, of_snapshot));
+    (void)merged(of_snapshot, ahead);
+  }
 }
 
 TEST_F(AccessMerge, users_of_both_tables_stay_and_removed_ones_do_not) {

@@ -1,6 +1,8 @@
 #include "auth/access_table.hpp"
 
 #include <algorithm>
+#include <set>
+#include <span>
 #include <utility>
 
 #include <fmt/format.h>
@@ -40,12 +42,19 @@ void keep_newest(std::vector<Item>& items, std::size_t most) {
   if (items.size() > most) items.erase(items.begin(), items.end() - static_cast<std::ptrdiff_t>(most));
 }
 
+/// The records of one `key` stay or go together.
 template <class Item>
-void drop_oldest_expired(std::vector<Item>& items, WallTime now) {
+void drop_oldest_expired(std::vector<Item>& items, std::string Item::* key, WallTime now) {
   if (items.size() <= AccessTable::min_kept) return;
-  const auto kept = items.end() - static_cast<std::ptrdiff_t>(AccessTable::min_kept);
-  items.erase(std::remove_if(items.begin(), kept, [now](const Item& item) { return item.until <= now; }),
-              kept);
+  std::set<std::string> kept;
+  for (const Item& item : std::span(items).last(AccessTable::min_kept)) kept.insert(item.*key);
+  std::erase_if(items, [&](const Item& item) { return item.until <= now && !kept.contains(item.*key); });
+}
+
+/// Whether two different epochs prove a revocation. They do not if a coordinator of an earlier release has rewritten the
+/// table since the credential was issued, and replaced its epochs by times.
+bool is_comparable(const Epoch& current, std::optional<std::uint64_t> of_credential) {
+  return of_credential && (!current.is_from_time() || Epoch{*of_credential}.is_from_time());
 }
 
 /// Tells the changes of all coordinators apart.
@@ -117,7 +126,7 @@ bool AccessTable::is_revoked(const TokenOrigin& token) const noexcept {
   if (is_listed(token.id) || std::ranges::any_of(token.ancestors, is_listed)) return true;
   const RevokedSubject* const revoked = find_revoked_subject(token.subject);
   if (revoked == nullptr || token.epoch == revoked->epoch.current) return false;
-  if (token.epoch && !revoked->epoch.is_from_time()) return true;
+  if (is_comparable(revoked->epoch, token.epoch)) return true;
   return token.issued <= revoked->issued_until ||
          (revoked->was_removed && find_user(token.subject) == nullptr);
 }
@@ -126,7 +135,7 @@ bool AccessTable::is_removed(std::string_view node_id, WallTime issued,
                              std::optional<std::uint64_t> epoch) const noexcept {
   const RemovedNode* const removed = find_removed_node(node_id);
   if (removed == nullptr || epoch == removed->epoch.current) return false;
-  return !removed->epoch.is_from_time() || issued <= removed->at;
+  return is_comparable(removed->epoch, epoch) || !removed->epoch.is_from_time() || issued <= removed->at;
 }
 
 /// Coordinators that did not know of each other have counted down from the same number, so the uses are counted too.
@@ -288,9 +297,9 @@ Result<void> AccessTable::spend_token(SpentToken spent) {
 }
 
 void AccessTable::drop_expired(WallTime now) {
-  drop_oldest_expired(revoked_tokens, now);
-  drop_oldest_expired(revoked_subjects, now);
-  drop_oldest_expired(spent_tokens, now);
+  drop_oldest_expired(revoked_tokens, &RevokedToken::id, now);
+  drop_oldest_expired(revoked_subjects, &RevokedSubject::subject, now);
+  drop_oldest_expired(spent_tokens, &SpentToken::id, now);
   for (RevokedSubject& revoked : revoked_subjects)  // the name is free for tokens without an epoch again
     if (revoked.until <= now) revoked.was_removed = false;
   keep_newest(removed_users, max_remembered);

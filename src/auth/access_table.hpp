@@ -43,7 +43,7 @@ struct User {
   WallTime created{};               ///< in whole seconds; tells users of the same name apart
   std::vector<std::string> keys{};  ///< Ed25519 public keys, 32 bytes each: one for each machine of the user
   std::vector<ApiKey> api_keys{};
-  std::uint64_t added = 0;  ///< as of an ApiKey
+  std::uint64_t added = 0;  ///< see ApiKey::added
 };
 
 struct AccessTable {

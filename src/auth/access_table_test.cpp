@@ -99,6 +99,8 @@ TEST(AccessTable, a_removal_by_an_earlier_release_is_judged_by_its_time) {
   table.removed_nodes = {{"web3", today, Epoch::from_time(today)}};
   EXPECT_TRUE(table.is_removed("web3", today, std::nullopt));
   EXPECT_FALSE(table.is_removed("web3", today + 1s, std::nullopt));
+  EXPECT_TRUE(table.is_removed("web3", today + 1s, 0))
+      << "renewed by a coordinator that had lost the removal";
   EXPECT_FALSE(table.is_removed("web3", today - 24h, table.node_epoch("web3")));
 }
 

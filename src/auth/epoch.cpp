@@ -11,12 +11,6 @@ namespace {
 /// Smaller epochs are times in seconds.
 constexpr std::uint64_t first_derived = std::uint64_t{1} << 52U;
 
-bool follows(const Epoch& later, const Epoch& other) {
-  if (later.is_from_time() && other.is_from_time()) return later.current >= other.current;
-  return other.current == 0 || other.current == later.current ||
-         std::ranges::find(later.earlier, other.current) != later.earlier.end();
-}
-
 }  // namespace
 
 Epoch Epoch::from_time(WallTime revoked) {
@@ -25,6 +19,12 @@ Epoch Epoch::from_time(WallTime revoked) {
 }
 
 bool Epoch::is_from_time() const noexcept { return current < first_derived; }
+
+bool Epoch::follows(const Epoch& other) const noexcept {
+  if (is_from_time() && other.is_from_time()) return current >= other.current;
+  return other.current == 0 || other.current == current ||
+         std::ranges::find(earlier, other.current) != earlier.end();
+}
 
 void Epoch::advance(std::string_view cause) {
   Sha256 sum;
@@ -38,8 +38,8 @@ void Epoch::advance(std::string_view cause) {
 }
 
 void Epoch::merge(const Epoch& other) {
-  if (follows(*this, other)) return;
-  if (follows(other, *this)) {
+  if (follows(other)) return;
+  if (other.follows(*this)) {
     *this = other;
     return;
   }

@@ -27,6 +27,9 @@ struct Epoch {
   [[nodiscard]] static Epoch from_time(WallTime revoked);
   [[nodiscard]] bool is_from_time() const noexcept;
 
+  /// Whether it is known to be `other` or a later one.
+  [[nodiscard]] bool follows(const Epoch& other) const noexcept;
+
   /// Begins a new epoch. `cause` identifies the change: equal causes lead from equal epochs to equal ones.
   void advance(std::string_view cause);
   /// Ends what either has ended. The result does not depend on the order of the two.

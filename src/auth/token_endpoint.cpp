@@ -153,8 +153,9 @@ Result<TokenGrant> grant_for_caller(TokenGrant grant, const TokenRequest& reques
     grant.ancestors = caller.credential->ancestors;
     grant.ancestors.push_back(caller.credential->id);
     if (grant.ancestors.size() > TokenOrigin::max_ancestors)
-      return forbidden("this token ends a chain of " + std::to_string(grant.ancestors.size()) +
-                       " that were obtained from one another; use an earlier one, or log in again");
+      return forbidden(
+          "token: at most " + std::to_string(TokenOrigin::max_ancestors) +
+          " can be obtained one from another; request it with an earlier token, or log in again");
   }
   grant.amr = "token";
   grant.issued_by = caller.subject;

@@ -218,6 +218,11 @@ Value Jobs::cancel(const std::string& job) {
   return run.document(true);
 }
 
+std::shared_ptr<const void> Jobs::when_revoked(const Context& call, std::function<void()> end) {
+  const CallerPtr caller = static_cast<const CallRecord*>(call.owner)->identity();
+  return parts_.rpc.revocations().watch(caller->credential, std::move(end));
+}
+
 void Jobs::add_hooks(const void* instance, system_service::CommandHooks hooks) {
   hooks_.insert_or_assign(instance, std::move(hooks));
 }

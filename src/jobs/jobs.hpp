@@ -64,6 +64,8 @@ class Jobs final : public system_service::NodeJobs {
   [[nodiscard]] std::shared_ptr<system_service::JobRows> read(const std::string& job,
                                                               system_service::JobQuery query) override;
   Value cancel(const std::string& job) override;
+  [[nodiscard]] std::shared_ptr<const void> when_revoked(const Context& call,
+                                                         std::function<void()> end) override;
   void add_hooks(const void* instance, system_service::CommandHooks hooks) override;
   void remove_hooks(const void* instance) override { hooks_.erase(instance); }
 

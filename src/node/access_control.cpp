@@ -217,6 +217,11 @@ void AccessControl::revoke_enrolment_token(const AccessTable::SpentToken& revoca
 
 void AccessControl::claim(const Value& request, Done done) {
   if (parts_.enrolment == nullptr) return done(fail(only_coordinator()));
+  parts_.enrolment->when_known(
+      request, [this, request, done = std::move(done)]() mutable { log_in(request, std::move(done)); });
+}
+
+void AccessControl::log_in(const Value& request, Done done) {
   const auto key = from_base64url(text_of(request["public_key"]));
   std::string name;
   Role role = Role::admin;
@@ -302,6 +307,8 @@ void AccessControl::add_user(const Value& request, const Caller& by, Done done) 
 void AccessControl::add_credential(const std::string& name, Role role, const Value& request, const Caller& by,
                                    Done done) {
   if (parts_.store.table()->find_user(name) == nullptr) return done(removed_meanwhile(name));
+  if (by.credential && parts_.store.table()->is_revoked(*by.credential))
+    return done(fail(Errc::forbidden, "your own token was revoked meanwhile"));
   const Value& ttl = request["ttl_seconds"];
   const auto lifetime = ttl.is_null() ? default_claim_ttl : std::chrono::seconds(ttl.as_int());
   Value result{{"name", name}, {"role", role_name(role)}};
@@ -349,6 +356,21 @@ void AccessControl::remove_user(std::string_view name, bool also_last_admin, Don
          std::move(done));
 }
 
+/// Only access tokens are revoked by the beginning of their id.
+std::string AccessControl::id_that_begins_with(std::string_view part) const {
+  const auto continues = [part](std::string_view id) {
+    return !part.empty() && id.starts_with(part) && id != part;
+  };
+  const AccessTablePtr table = parts_.store.table();
+  for (const User& user : table->users)
+    for (const ApiKey& key : user.api_keys)
+      if (continues(key.id)) return key.id;
+  const Value tokens = parts_.enrolment->tokens();
+  for (const Value& token : tokens.as_array())
+    if (continues(token["id"].as_string())) return token["id"].as_string();
+  return {};
+}
+
 void AccessControl::revoke_tokens(const Value& request, Done done) {
   if (parts_.enrolment == nullptr) return done(fail(only_coordinator()));
   const std::string subject = text_of(request["subject"]), token = text_of(request["token"]);
@@ -361,6 +383,10 @@ void AccessControl::revoke_tokens(const Value& request, Done done) {
   }
   if (subject.empty() == id.empty())
     return done(fail(Errc::invalid_params, "expected one of: token, id, subject"));
+  if (const std::string whole = id_that_begins_with(id); !whole.empty())
+    return done(fail(Errc::invalid_params,
+                     id + " is only the beginning of the id of an API key, join or claim token",
+                     Value{{"hint", "p2p_admin token revoke " + whole}}));
   const WallTime now = parts_.clock.wall();
   revoke(
       [subject, id, now](AccessTable& table) {

@@ -85,6 +85,9 @@ class AccessControl final : public AccessView {
   [[nodiscard]] Result<CallerPtr> authenticate_api_key(std::string_view text, WallTime now) const;
   [[nodiscard]] Result<CallerPtr> authenticate_assertion(std::string_view assertion, WallTime now);
   [[nodiscard]] CallerPtr caller_of(const User& user, std::string amr, WallTime now) const;
+  void log_in(const Value& request, Done done);
+  /// The id of an API key, join or claim token that is longer than `part`; empty: none.
+  [[nodiscard]] std::string id_that_begins_with(std::string_view part) const;
   void change(const AccessStore::Edit& edit, Confirmed done);
   /// A change that ends credentials, and with them the join and claim tokens that depend on them. `done` gets `result`
   /// with the confirmations and `ended_tokens`.

@@ -237,6 +237,12 @@ TEST_F(AccessControlTest, unused_tokens_end_with_the_token_that_requested_them) 
   EXPECT_TRUE(join(of_colleague, "db1"));
 }
 
+TEST_F(AccessControlTest, the_beginning_of_the_id_of_a_key_or_join_token_is_not_reported_as_revoked) {
+  const Value key = add_user({{"name", "ci"}, {"api_key", true}}).value()["api_key"];
+  for (const Value& text : {key, join_token()})
+    EXPECT_EQ(revoke({{"id", text.as_string().substr(6, 8)}}).error().code(), Errc::invalid_params);
+}
+
 TEST_F(AccessControlTest, a_removed_machine_cannot_repeat_its_request_to_join) {
   const Value token = join_token();
   ASSERT_TRUE(join(token, "db1"));

@@ -17,7 +17,7 @@ namespace p2p {
 
 struct AccessSurvey {
   static constexpr std::size_t max_requests = 64;  ///< at a time; each needs a file descriptor
-  /// The coordinator's start waits for a survey: so long for a machine that is off, and so long for all of them.
+  /// The coordinator's start waits for a survey. No further request begins after `total_timeout`.
   static constexpr std::chrono::seconds request_timeout{2}, total_timeout{10};
 
   std::vector<ServerAddress> machines;

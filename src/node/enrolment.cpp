@@ -260,7 +260,28 @@ Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const E
   return Admission{std::move(changed), token_id, std::move(machine), *must_revoke};
 }
 
+void Enrolment::hold_tokens() {
+  for (const EnrolmentEntry& token : tokens_.list())
+    if (token.uses_left > 0) held_tokens_.insert(token.id);
+}
+
+void Enrolment::release_tokens() {
+  held_tokens_.clear();
+  for (Job& request : std::exchange(held_requests_, {})) request();
+}
+
+void Enrolment::when_known(const Value& request, Job use) {
+  if (!held_tokens_.contains(text_value(request["token_id"]))) return use();
+  held_requests_.push_back(std::move(use));
+}
+
 void Enrolment::join(const Value& request, const Endpoint& from, Done done) {
+  when_known(request, [this, request, from, done = std::move(done)]() mutable {
+    join_now(request, from, std::move(done));
+  });
+}
+
+void Enrolment::join_now(const Value& request, const Endpoint& from, Done done) {
   Result<Admission> admission = check_join(request, from);
   if (!admission) return done(fail(std::move(admission.error())));
   if (!admission->must_revoke) return done(admit(*std::move(admission), request, from));

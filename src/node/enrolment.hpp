@@ -11,11 +11,13 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "auth/access_table.hpp"
 #include "base/clock.hpp"
+#include "base/executor.hpp"
 #include "base/random.hpp"
 #include "base/result.hpp"
 #include "node/inventory_sync.hpp"
@@ -66,6 +68,13 @@ class Enrolment final : public EnrolmentView {
   /// After the certificate of the CA was renewed.
   void use_ca(ClusterCa ca) { ca_ = std::move(ca); }
 
+  /// Until `release_tokens`, requests with a token from before this start wait: a machine that has yet to report may know
+  /// that it is spent.
+  void hold_tokens();
+  void release_tokens();
+  /// Runs `use` when the token of the request may be judged, perhaps inside.
+  void when_known(const Value& request, Job use);
+
   /// A claim token, with which `user` logs in; an empty name: the first administrator.
   [[nodiscard]] Result<Secret> issue_claim(const std::string& user, std::chrono::seconds lifetime,
                                            const Caller& by);
@@ -96,6 +105,7 @@ class Enrolment final : public EnrolmentView {
   /// The register, with what the access table knows of this token.
   [[nodiscard]] EnrolmentRegister tokens_for(std::string_view id) const;
   [[nodiscard]] Result<JoinTerms> read_terms(const Value& parameters, std::int64_t uses) const;
+  void join_now(const Value& request, const Endpoint& from, Done done);
   [[nodiscard]] Result<Admission> check_join(const Value& request, const Endpoint& from) const;
   [[nodiscard]] Result<Value> admit(Admission admission, const Value& request, const Endpoint& from);
   [[nodiscard]] Result<std::string> certificate_for(const CertificateIdentity& node, const Value& request,
@@ -106,6 +116,8 @@ class Enrolment final : public EnrolmentView {
   ClusterCa ca_;
   EnrolmentRegister tokens_;
   Parts parts_;
+  std::set<std::string> held_tokens_;
+  std::vector<Job> held_requests_;  // each has a connection, and those are limited
 };
 
 }  // namespace p2p

@@ -1,11 +1,12 @@
 """The coordinator's state directory is lost, and an old backup of it restored."""
 
+import re
 import shutil
 import sys
 import unittest
 
 sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
+from machines import Machines, NetworkCase, cluster
 from wire import until
 
 
@@ -53,6 +54,18 @@ class Restoring(NetworkCase):
                 until(lambda m=machine: "new5" in m.run("user", "ls", "-o", "name"), machine.text, 30)
                 self.assertNotIn("eve", machine.run("user", "ls", "-o", "name"))
             laptop.run("nodes", code=4)
+
+    def test_the_first_claim_token_stays_used_although_the_backup_knows_no_worker(self):
+        with Machines("web1", "web2", "laptop") as net:
+            first, second, laptop = (net[name] for name in ("web1", "web2", "laptop"))
+            first.start("coordinator", "--listen", "0.0.0.0", "--node-id", "web1")
+            claim = re.search(r"p2pc1\S+", (first.state / "first-start.txt").read_text())[0]
+            back_up(first)
+            second.joins(first)
+            laptop.run("login", first.at, "--claim", claim, "--name", "alice")
+            laptop.run("logout")
+            restore(first)
+            self.assertIn("already used", laptop.ran("login", first.at, "--claim", claim, "--name", "stranger").stderr)
 
     def test_what_has_happened_since_the_backup_comes_back_from_the_workers(self):
         with cluster("web1", "web2", "web3") as net:

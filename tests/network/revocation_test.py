@@ -54,7 +54,7 @@ class Revoking(NetworkCase):
         (folder / "main.py").write_text(SERVICE)
         rollout = self.pool.submit(self.laptop.ran, "deploy", folder, "--batch", "1", "--healthy-for", "50s", "--yes")
         until(lambda: any(one.home.joinpath("services/shop").exists() for one in (self.first, self.second)), "deployed", 30)
-        called, ran, begun = (self.second.home / name for name in ("called", "ran", "begun"))
+        called, ran, started, begun = (self.second.home / name for name in ("called", "ran", "started", "begun"))
         loop = "for i in $(seq 500); do echo x >>{}; sleep 0.1; done".format
         others = self.first.run("run", "--node", "web2", "--detach", "--", "for i in $(seq 500); do echo secret; sleep 0.1; done")
         self.addCleanup(self.first.ran, "jobs", "cancel", others.strip())
@@ -63,17 +63,18 @@ class Revoking(NetworkCase):
         call = self.pool.submit(self.laptop.ran, "call", "system.execute_command", f"command={loop(called)}", "--node", "web2",
                                 "--timeout", "55s")
         self.laptop.run("run", "--node", "web2", "--detach", "--", loop(ran))
+        self.laptop.run("call", "system.start_command", "job=own", f"command={loop(started)}", "--node", "web2")
         broadcast = self.pool.submit(self.post, token, "/admin/broadcast", {
             "method": "system/execute_command", "params": {"command": "echo x >>$HOME/begun"}, "include_self": True,
             "batch": 1, "batch_wait_ms": 45_000})
-        until(lambda: lines(called) and lines(ran) and lines(self.first.home / "begun"), "her work has begun", 30)
+        until(lambda: all(map(lines, (called, ran, started, self.first.home / "begun"))), "her work has begun", 30)
 
         self.first.run("user", "rm", "eve", "--yes")
         self.assertIn("access was revoked", stream.result(10))
         self.assertIn("access was revoked", call.result(10).stderr)
         self.assertEqual(json.loads(broadcast.result(10))["stopped_by"], "revoked")
         self.assertFalse(begun.exists())
-        for file in (called, ran):
+        for file in (called, ran, started):
             until(lambda f=file: has_stopped_growing(f), f"the command that writes {file.name} ends", 10)
         self.assertNotEqual(rollout.result(20).returncode, 0)
         until(lambda: not any(one.home.joinpath("services/shop").exists() for one in (self.first, self.second)),

@@ -237,7 +237,7 @@ struct P2PAdminSystem::Parts {
   void forget_machine(std::string id, NodeCommands::Forgotten done);
   [[nodiscard]] Result<void> open_access_table();
   [[nodiscard]] std::vector<ServerAddress> machine_addresses() const;
-  [[nodiscard]] bool survey_access_tables();
+  [[nodiscard]] bool survey_access_tables(std::vector<ServerAddress> machines);
   void make_access(const Config& config);
   void start_access();
   void apply_access_table();

@@ -48,19 +48,19 @@ Result<void> P2PAdminSystem::Parts::open_access_table() {
   return authenticator->use(access_store->table());
 }
 
+/// Without the nodes of this state directory, which a restore sets back too.
 std::vector<ServerAddress> P2PAdminSystem::Parts::machine_addresses() const {
   std::vector<ServerAddress> addresses;
   const ClusterView machines = inventory->inventory().complete({}, clock.now(), clock.wall());
   for (const ClusterMember& machine : machines.members())
-    if (machine.id != settled_id.id) addresses.push_back(tls->address_of(machine.endpoint, machine.id));
+    if (!read_node_certificate(*state, machine.id).value_or(std::nullopt))
+      addresses.push_back(tls->address_of(machine.endpoint, machine.id));
   return addresses;
 }
 
 /// The coordinator may have been restored from a backup, and cannot tell. So it collects the tables of the other machines
-/// on a loop of its own, while connections wait in the listener's queue. False when there are some and none has answered.
-bool P2PAdminSystem::Parts::survey_access_tables() {
-  std::vector<ServerAddress> machines = machine_addresses();
-  if (machines.empty()) return true;
+/// on a loop of its own, while connections wait in the listener's queue. False when none has answered.
+bool P2PAdminSystem::Parts::survey_access_tables(std::vector<ServerAddress> machines) {
   Loop own_loop(clock, nullptr);
   bool has_answer = false;
   const auto take = [&](std::string_view document) {
@@ -101,7 +101,12 @@ void P2PAdminSystem::Parts::make_access(const Config& config) {
               : exchange_with_coordinators(coordinators, std::move(done));
   };
   access_sync.emplace(loop, log, *access_store, std::move(hooks));
-  if (enrolment) access_sync->set_alone(!survey_access_tables());
+  if (enrolment) {
+    const std::vector<ServerAddress> machines = machine_addresses();
+    const bool has_answer = !machines.empty() && survey_access_tables(machines);
+    access_sync->set_alone(!has_answer && !machines.empty());
+    if (!has_answer) enrolment->hold_tokens();
+  }
   access_sync->merge();
   access_control.emplace(AccessControl::Parts{
       .store = *access_store,
@@ -128,6 +133,10 @@ void P2PAdminSystem::Parts::start_access() {
   constexpr std::chrono::seconds until_others_are_known{10};
   if (!access_sync) return;
   access_sync->start();
+  // By then, workers that the inventory lacks, or has under another address, have sent their tables by themselves.
+  constexpr auto until_workers_have_reported = AccessSync::poll_interval + std::chrono::seconds(2);
+  if (enrolment)
+    loop.post_at(clock.now() + until_workers_have_reported, [this] { enrolment->release_tokens(); });
   loop.post_at(clock.now() + until_others_are_known, [this] { access_control->resume(); });
 }
 
