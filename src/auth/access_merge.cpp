@@ -99,6 +99,10 @@ void add_revocations(AccessTable& table, const AccessTable& other) {
   merge_by(table.removed_nodes, other.removed_nodes, &AccessTable::RemovedNode::node_id,
            [](auto& node, const auto& same) {
              node.at = std::max(node.at, same.at);
+             if (node.epoch.current == same.epoch.current)
+               node.is_forgotten = node.is_forgotten && same.is_forgotten;  // else it has joined again
+             else if (!node.epoch.follows(same.epoch))
+               node.is_forgotten = same.is_forgotten;
              node.epoch.merge(same.epoch);
            });
   add_missing(table.spent_tokens, other.spent_tokens);

@@ -280,6 +280,7 @@ void AccessTable::end_certificates_of(const std::string& node_id, WallTime now) 
   RemovedNode removed = known == nullptr ? RemovedNode{node_id, {}} : *known;
   removed.at = std::chrono::floor<std::chrono::seconds>(now);
   removed.epoch.advance(change_name(*this));
+  removed.is_forgotten = false;
   std::erase_if(removed_nodes, [&](const RemovedNode& old) { return old.node_id == node_id; });
   removed_nodes.push_back(std::move(removed));
 }
@@ -292,6 +293,8 @@ Result<void> AccessTable::spend_token(SpentToken spent) {
                 fmt::format("join and claim tokens that have not expired were used {} times, and "
                             "more is not possible; try again when some have expired",
                             max_spent / 2));
+  for (RemovedNode& node : removed_nodes)
+    if (node.node_id == spent.node_id) node.is_forgotten = false;
   spent_tokens.push_back(std::move(spent));
   return {};
 }

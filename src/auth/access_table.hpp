@@ -82,6 +82,7 @@ struct AccessTable {
     std::string node_id;
     WallTime at;
     Epoch epoch{};
+    bool is_forgotten = false;  ///< it is not expected back, and has not joined again
   };
   struct RemovedUser {
     std::string name;

@@ -184,7 +184,9 @@ Secret AccessTable::serialise() const {
                       revoked.epoch);
   };
   const auto node = [](const RemovedNode& removed) {
-    return with_epoch({{"node_id", removed.node_id}, {"at", time_value(removed.at)}}, removed.epoch);
+    return with_epoch(
+        {{"node_id", removed.node_id}, {"at", time_value(removed.at)}, {"forgotten", removed.is_forgotten}},
+        removed.epoch);
   };
   const auto writer = [](const Writer& one) {
     return Value{{"writer", one.id}, {"version", count_value(one.version)}};
@@ -243,7 +245,8 @@ Result<AccessTable> AccessTable::parse(std::string_view json) {
   table.removed_nodes =
       reader.list<RemovedNode>(*document, "removed_nodes", max_removed, [&](const Value& row) {
         const WallTime removed = reader.time(row, "at");
-        return RemovedNode{reader.text(row, "node_id"), removed, read_epoch(reader, row, removed)};
+        return RemovedNode{reader.text(row, "node_id"), removed, read_epoch(reader, row, removed),
+                           row["forgotten"] == Value(true)};
       });
   read_history(reader, *document, table);
   table.token_keys = reader.list<VerificationKey>(*document, "token_keys", 8, [&](const Value& row) {

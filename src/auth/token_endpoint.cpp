@@ -138,7 +138,9 @@ Result<TokenGrant> narrow_grant(TokenGrant grant, const TokenRequest& request, c
   }
   const auto remaining = std::chrono::floor<std::chrono::seconds>(caller.expires - now);
   if (request.lifetime && *request.lifetime > remaining)
-    return forbidden("the new token would outlive the one that requests it");
+    return fail(Errc::forbidden, "the new token would outlive the one that requests it",
+                Value{{"hint", "request at most " + std::to_string(remaining.count()) +
+                                   " s, or no lifetime for the longest possible"}});
   grant.lifetime = std::min(grant.lifetime, remaining);
   if (grant.lifetime.count() < 1)
     return fail(Errc::unauthenticated, "the token of this request is about to expire; use a new one");

@@ -33,6 +33,8 @@ std::string text_of_job_end(const Value& parameters) {
   if (const Value& failed = parameters["failed"]; failed.is_array())
     for (std::size_t at = 0; at < failed.size(); ++at)
       text += (at == 0 ? ", failed on " : ", ") + cell_text(failed.as_array()[at]);
+  if (const Value& unknown = parameters["unknown"]; unknown.is_array() && unknown.size() > 0)
+    text += fmt::format(" (outcome unknown on {})", cell_text(unknown));
   return text + ": ";
 }
 
@@ -111,6 +113,8 @@ std::string text_of_act(const Value& record) {
   const std::string action = cell_text(record[record["starts"].is_string() ? "starts" : "action"]),
                     object = cell_text(record["object"]);
   if (action == "job.read") return "read the output of job " + object;
+  if (action == "token.issue" && record["jti"].is_string())
+    return fmt::format("token.issue {}, id {}", object, cell_text(record["jti"]));
   if (action == "rpc") return text_of_call(record);
   if (action == "job.start") return text_of_job(record["params"], object);
   if (action == "job.end") return text_of_job_end(record["params"]) + "job " + object;

@@ -121,6 +121,9 @@ Result<Value> env_member(const std::vector<std::string>& names) {
     if (name.empty() || name.contains('='))
       return fail(Errc::invalid_params, "--env: expected only a name, because others can read a command line",
                   Value{{"hint", "export NAME=VALUE; p2p_admin run --env NAME -- COMMAND"}});
+    if (name.find_first_of(", ") != name.npos)
+      return fail(Errc::invalid_params, fmt::format("--env {}: expected one name", shown),
+                  Value{{"hint", "repeat the option: --env A --env B"}});
     const char* const value = std::getenv(name.c_str());  // NOLINT(concurrency-mt-unsafe): a client sets none
     if (value == nullptr)
       return fail(

@@ -56,6 +56,7 @@ class JobReader {
   JobOutput output_;
   bool wants_chunks_;
   const bool needs_chunks_;
+  bool is_revoked_ = false;
   Value end_;
   std::optional<Error> keeper_error_;
   std::optional<Instant> lost_since_;
@@ -83,6 +84,7 @@ bool JobReader::fall_back_to_lines(const Error& error) {
 
 bool JobReader::take_row(const ByteRow& stored) {
   const Result<Value> row = parse_response_body(stored.line);
+  is_revoked_ = row && (*row)["end"] == Value("token_revoked");
   if (!row || row->find("end") != nullptr)
     return true;  // of the stream: the node stops, the token has expired
   if (const Value& why = (*row)["error"]; why.is_string() && row->find("node_id") == nullptr) {
@@ -126,6 +128,10 @@ Result<Value> JobReader::follow(NodeSession& session) {
     const Result<void> read = read_stream(client);
     if (!end_.is_null() || cli_.terminal.reader_has_gone()) return end_;
     if (client.cancelled()) return fail(left_by_user());
+    if (is_revoked_)
+      return fail(Errc::unauthenticated,
+                  "your token was revoked, which cancels the jobs that were started with it",
+                  Value{{"hint", "if you still have access: p2p_admin jobs attach " + id_}});
     if (keeper_error_) return fail(lost_error(id_, *keeper_error_));
     if (!read && fall_back_to_lines(read.error())) continue;
     if (!read && !may_pass(read.error())) return fail(read.error());

@@ -387,6 +387,8 @@ void AccessControl::revoke_tokens(const Value& request, Done done) {
     return done(fail(Errc::invalid_params,
                      id + " is only the beginning of the id of an API key, join or claim token",
                      Value{{"hint", "p2p_admin token revoke " + whole}}));
+  Value result{{"revoked", subject.empty() ? id : subject}};
+  if (!subject.empty()) result.set("is_user", parts_.store.table()->find_user(subject) != nullptr);
   const WallTime now = parts_.clock.wall();
   revoke(
       [subject, id, now](AccessTable& table) {
@@ -396,10 +398,12 @@ void AccessControl::revoke_tokens(const Value& request, Done done) {
           return removed;
         constexpr std::size_t api_key_id_length = 12;  // as of join tokens; access tokens have longer ids
         if (id.size() == api_key_id_length)
-          return Result<void>(fail(Errc::not_found, "no token or API key " + id));
+          return Result<void>(fail(
+              Errc::not_found, "no token or API key " + id,
+              Value{{"hint", "for an access token, give the first 8 characters of its id, or all of it"}}));
         return table.revoke_token(id, now + longest_token_life);
       },
-      {{"revoked", subject.empty() ? id : subject}}, std::move(done));
+      std::move(result), std::move(done));
 }
 
 }  // namespace p2p

@@ -40,7 +40,7 @@ class AccessControl final : public AccessView {
     /// From now on signs tokens with this seed.
     std::function<Result<void>(Secret seed)> use_signing_key;
     std::function<void(const std::string& node_id)> forget_node;
-    /// Takes a removed node out of the inventory.
+    /// Takes a removed node out of the inventory, if it is there.
     std::function<Result<void>(const std::string& node_id)> drop_machine;
   };
 
@@ -63,13 +63,15 @@ class AccessControl final : public AccessView {
   [[nodiscard]] Error only_coordinator() const override;
 
   /// As `remove_node`, but the machine stays in the inventory: another one takes its place.
-  void revoke_node(const std::string& node_id, Done done);
+  void revoke_node(const std::string& node_id, Done done) { end_node(node_id, false, std::move(done)); }
   /// Enters the use of a join token. The other nodes are not told one by one, since many machines join at once; they
   /// notice the new version by gossip.
   [[nodiscard]] Result<void> spend_token(const AccessTable::SpentToken& use);
   void revoke_enrolment_token(const AccessTable::SpentToken& revocation, Done done);
   /// Removed nodes disappear from the list of nodes once gossip has found them dead.
   void cluster_changed(const ClusterViewPtr& view);
+  /// The same for nodes that a restore, or a node that has missed their removal, lists again. Called once a second.
+  void forget_removed(const ClusterViewPtr& view);
   /// Replaces keys after a crash has interrupted that, after a merge, and when a restore has brought back a signing key
   /// that was retired. Called after the start, and when the table came from another node.
   void resume();
@@ -85,6 +87,7 @@ class AccessControl final : public AccessView {
   [[nodiscard]] Result<CallerPtr> authenticate_api_key(std::string_view text, WallTime now) const;
   [[nodiscard]] Result<CallerPtr> authenticate_assertion(std::string_view assertion, WallTime now);
   [[nodiscard]] CallerPtr caller_of(const User& user, std::string amr, WallTime now) const;
+  void end_node(const std::string& node_id, bool is_forgotten, Done done);
   void log_in(const Value& request, Done done);
   /// The id of an API key, join or claim token that is longer than `part`; empty: none.
   [[nodiscard]] std::string id_that_begins_with(std::string_view part) const;

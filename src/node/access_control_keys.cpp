@@ -82,7 +82,7 @@ void AccessControl::rotate_gossip_key(AccessStore::Edit first, Confirmed done) {
 }
 
 void AccessControl::remove_node(const std::string& node_id, Done done) {
-  revoke_node(node_id, [this, node_id, done = std::move(done)](Result<Value> revoked) mutable {
+  end_node(node_id, true, [this, node_id, done = std::move(done)](Result<Value> revoked) mutable {
     if (!revoked) return done(std::move(revoked));
     if (auto dropped = parts_.drop_machine(node_id); !dropped)
       return done(
@@ -92,7 +92,7 @@ void AccessControl::remove_node(const std::string& node_id, Done done) {
   });
 }
 
-void AccessControl::revoke_node(const std::string& node_id, Done done) {
+void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done done) {
   if (parts_.enrolment == nullptr) return done(fail(only_coordinator()));
   if (node_id == parts_.self.node_id)
     return done(fail(Errc::conflict, node_id + " is the coordinator, which cannot be removed"));
@@ -101,7 +101,11 @@ void AccessControl::revoke_node(const std::string& node_id, Done done) {
         fail(Errc::node_not_found, "no node " + node_id.substr(0, 64), Value{{"hint", "p2p_admin nodes"}}));
   removed_nodes_.insert(node_id);
   rotate_gossip_key(
-      [node_id, now = parts_.clock.wall()](AccessTable& table) { return table.remove_node(node_id, now); },
+      [node_id, is_forgotten, now = parts_.clock.wall()](AccessTable& table) {
+        Result<void> removed = table.remove_node(node_id, now);
+        if (removed) table.removed_nodes.back().is_forgotten = is_forgotten;
+        return removed;
+      },
       [this, node_id,
        done = std::make_shared<Done>(std::move(done))](Result<AccessSync::Confirmations> confirmations) {
         if (!confirmations) {
@@ -121,6 +125,16 @@ void AccessControl::cluster_changed(const ClusterViewPtr& view) {
     const bool is_gone = member == nullptr || !member->is_living();
     if (is_gone && member != nullptr) parts_.forget_node(*at);
     at = is_gone ? removed_nodes_.erase(at) : std::next(at);
+  }
+}
+
+void AccessControl::forget_removed(const ClusterViewPtr& view) {
+  const AccessTablePtr table = parts_.store.table();
+  for (const AccessTable::RemovedNode& removed : table->removed_nodes) {
+    const ClusterMember* const member = removed.is_forgotten ? view->find(removed.node_id) : nullptr;
+    if (!removed.is_forgotten || (member != nullptr && member->is_living())) continue;
+    if (member != nullptr) parts_.forget_node(removed.node_id);
+    if (parts_.enrolment != nullptr) (void)parts_.drop_machine(removed.node_id);  // the next call tries again
   }
 }
 

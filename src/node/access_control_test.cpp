@@ -129,7 +129,12 @@ TEST_F(AccessControlTest, removing_a_node_changes_the_gossip_key_of_the_others) 
   EXPECT_TRUE(table->is_removed("web3", clock.wall(), 0));
   node("web3").is_reachable = false;
   node("web1").control->cluster_changed(view_of("web1"));
-  EXPECT_EQ(forgotten, std::vector<std::string>{"web3"});
+  EXPECT_EQ(std::exchange(forgotten, {}), std::vector<std::string>{"web3"});
+  node("web2").control->forget_removed(view_of("web2"));
+  EXPECT_EQ(std::exchange(forgotten, {}), std::vector<std::string>{"web3"});
+  ASSERT_TRUE(join(join_token(), "web3"));
+  node("web1").control->forget_removed(view_of("web1"));
+  EXPECT_TRUE(forgotten.empty()) << "it has joined again, so it is missed when it is off";
   EXPECT_EQ(run([&](AccessControl& control, auto done) { control.remove_node("web1", done); }).error().code(),
             Errc::conflict);
 }

@@ -180,17 +180,20 @@ void NodeAudit::service_deployed(const std::string& service, const std::string& 
 
 void NodeAudit::job_ended(const JobRecord& job) {
   const Value document = job.to_value(false);
-  Value failed = Value::array();
-  for (const JobNode& node : job.nodes)
+  Value failed = Value::array(), unknown = Value::array();
+  for (const JobNode& node : job.nodes) {
     if (node.has_failed()) failed.push_back(node.id);
+    if (node.outcome() == "unknown") unknown.push_back(node.id);
+  }
+  Value outcome{
+      {"nodes", job.nodes.size()}, {"ok", document["success_count"]}, {"failed", std::move(failed)}};
+  if (unknown.size() > 0) outcome.set("unknown", std::move(unknown));
   AuditRecord record;
   set_actor(record, job.by);
   record.action = "job.end";
   record.object = job.id;
   record.outcome = document["status"] == Value("done") ? "ok" : document["status"].as_string();
-  record.set_params(
-      Value{{"nodes", job.nodes.size()}, {"ok", document["success_count"]}, {"failed", std::move(failed)}},
-      true);
+  record.set_params(outcome, true);
   log_->append(std::move(record), Durability::soon);
 }
 

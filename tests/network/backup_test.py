@@ -1,5 +1,6 @@
 """`restore` on a coordinator: its access tables are kept, and root finds the state directory of the package."""
 
+import shutil
 import subprocess
 import sys
 import unittest
@@ -27,6 +28,15 @@ class Restoring(NetworkCase):
             first.run("restore", "second.tar.gz")
             self.assertEqual(tables(), [newer, at_backup], "the table in the backup stays, and none is kept twice")
             first.start("coordinator")
+
+    def test_the_backup_of_a_worker_does_not_replace_a_coordinator(self):
+        with cluster("web1", "web2") as net:
+            first, second = net["web1"], net["web2"]
+            second.run("backup", "worker.tar.gz")
+            shutil.chown(shutil.copy(second.home / "worker.tar.gz", first.home), first.user)
+            first.stop()
+            self.assertIn("the archive is not a coordinator's", first.ran("restore", "worker.tar.gz").stderr)
+            self.assertTrue((first.state / "tls/ca.key").exists())
 
     def test_root_restores_to_the_state_directory_of_the_package(self):
         with cluster("web1") as net:

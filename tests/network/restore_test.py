@@ -88,6 +88,7 @@ class Restoring(NetworkCase):
             until(lambda: second.run("nodes", "--token", token), "the signing key is accepted by all", 20)
             third.start("worker")
             until(lambda: "was removed from the cluster" in third.text(), third.text, 30)
+            until(lambda: "web3" not in first.run("nodes"), "the restored inventory drops the removed machine", 30)
 
 
 if __name__ == "__main__":

@@ -62,7 +62,7 @@ class Revoking(NetworkCase):
                                   {"params": {"job": others.strip(), "follow": True}}, "-H", "Accept: application/x-ndjson")
         call = self.pool.submit(self.laptop.ran, "call", "system.execute_command", f"command={loop(called)}", "--node", "web2",
                                 "--timeout", "55s")
-        self.laptop.run("run", "--node", "web2", "--detach", "--", loop(ran))
+        job = self.pool.submit(self.laptop.ran, "run", "--node", "web2", "--", loop(ran))
         self.laptop.run("call", "system.start_command", "job=own", f"command={loop(started)}", "--node", "web2")
         broadcast = self.pool.submit(self.post, token, "/admin/broadcast", {
             "method": "system/execute_command", "params": {"command": "echo x >>$HOME/begun"}, "include_self": True,
@@ -74,6 +74,7 @@ class Revoking(NetworkCase):
         self.assertIn("access was revoked", call.result(10).stderr)
         self.assertEqual(json.loads(broadcast.result(10))["stopped_by"], "revoked")
         self.assertFalse(begun.exists())
+        self.assertIn("your token was revoked", job.result(10).stderr)
         for file in (called, ran, started):
             until(lambda f=file: has_stopped_growing(f), f"the command that writes {file.name} ends", 10)
         self.assertNotEqual(rollout.result(20).returncode, 0)
@@ -93,6 +94,10 @@ class Revoking(NetworkCase):
         self.second.run("nodes", "--token", token)
         refused = self.laptop.ran("worker", "--coord", self.first.at, "--join-token", join["token"])
         self.assertIn("join token: unknown", refused.stderr)
+
+    def test_a_revocation_that_may_be_a_typing_error_warns(self):
+        self.assertIn("there is no user nobody", self.first.ran("token", "revoke", "--user", "nobody").stderr)
+        self.assertIn("was not checked", self.first.ran("token", "revoke", "deadbeef").stderr)
 
     def test_no_token_is_issued_under_another_name_than_the_one_requested(self):
         self.log_in("bob")

@@ -215,6 +215,13 @@ Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, 
   if (auto checked = state ? check_restored_keys(*state, restored) : fail(state.error()); !checked)
     return fail(Errc::invalid_params,
                 "the state in the archive cannot be used: " + checked.error().message());
+  std::error_code ignored;
+  if (!restored.has_ca_key && fs::exists(folder / ca_key_file, ignored))
+    return fail(Errc::conflict,
+                folder.native() + ": belongs to a coordinator, but the archive is not a coordinator's",
+                Value{{"hint",
+                       "check the archive's name; to replace the coordinator anyway, move its state "
+                       "directory away first"}});
   if (auto marked = mark_jobs_as_restored(*state, restored.contents); !marked) return marked;
   const Value old_id =
       json::parse(read_text(folder / "cluster.json", max_pem_bytes)).value_or(Value())["cluster_id"];

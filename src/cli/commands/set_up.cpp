@@ -82,16 +82,17 @@ constexpr Option issue_options[] = {{.names = "--role",
                                     {.names = "--ttl",
                                      .value = "DUR",
                                      .purpose = "how long it is valid, at most auth.token_ttl",
-                                     .default_value = "24h"},
+                                     .default_value = "24h; 1h on a network"},
                                     {.names = "--subject",
                                      .value = "NAME",
-                                     .purpose = "name of its user, shown in the audit log",
+                                     .purpose = "name in the audit log; others only on a node's machine",
                                      .default_value = "your own"},
                                     {.names = "--scope",
                                      .value = "SCOPE",
                                      .purpose = "restrict it, for example to 'rpc:system/*'; repeatable",
                                      .repeatable = true}};
 constexpr std::string_view issue_examples[] = {
+    "p2p_admin token issue --role viewer --ttl 30m",
     "p2p_admin token issue --role viewer --ttl 1h --subject dashboard"};
 constexpr Argument token_argument[] = {
     {.name = "FILE", .purpose = "file with the token; -: standard input", .value_kind = ValueKind::file}};

@@ -105,7 +105,7 @@ Result<BackupResult> write_backup_file(const std::filesystem::path& folder, cons
   if (auto fits = check_backup_path(path, folder, may_overwrite); !fits) return fail(std::move(fits.error()));
   std::string draft = path + ".partial-XXXXXX";
   const UniqueFd file(::mkostemp(draft.data(), O_CLOEXEC));
-  if (!file) return system_failure(path, "open");
+  if (!file) return fail(Errc::invalid_params, system_failure(path, "open").error().message());
   Result<BackupResult> result = write_as_owner(folder, file.get(), path);
   Result<void> done =
       result ? backup::verify_backup(result->written, file.get(), path) : fail(result.error());
@@ -165,6 +165,8 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
   const Result<LocalState> state = find_local_state(args, cli);
   if (!state) return fail(state.error());
   const std::string path = args.text("FILE");
+  if (path.empty())
+    return fail(Errc::invalid_params, "FILE: is empty; name a file, or - for standard output");
   const bool is_piped = path == "-";
   if (is_piped && cli.terminal.info().out_is_terminal)
     return fail(Errc::invalid_params, "standard output is a terminal; name a file, or use a pipe");

@@ -26,8 +26,9 @@ class EventFollower {
       if (!response && response.error().code() == Errc::timeout)
         return fail(Errc::timeout, "stopped after --timeout");
       if (!response && !may_come_back(response.error())) return fail(response.error());
-      if (end_ == "token_expired")
-        return fail(Errc::unauthenticated, "the token has expired",
+      if (end_ == "token_expired" || end_ == "token_revoked")
+        return fail(Errc::unauthenticated,
+                    end_ == "token_expired" ? "the token has expired" : "the token was revoked",
                     Value{{"hint", "run the command again; it gets a new token unless you gave one"}});
       if (!std::exchange(lost_, true))
         cli_.terminal.note("--- " + place() + (end_ == "node_stops" ? " is stopping" : " is not reachable") +

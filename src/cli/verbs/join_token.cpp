@@ -3,6 +3,7 @@
 
 #include "auth/access_table.hpp"
 #include "auth/jwt_parts.hpp"
+#include "base/log_line.hpp"
 #include "base/units.hpp"
 #include "cli/cells.hpp"
 #include "cli/changes.hpp"
@@ -46,6 +47,21 @@ Result<Value> revocation(const Invocation& args) {
   if (!token) return fail(token.error());
   const Result<std::string> id = id_of(token->reveal());
   return id ? Result<Value>(Value{{"id", *id}}) : fail(id.error());
+}
+
+/// Nodes keep no list of access tokens, so a typing error revokes nothing without being an error. Empty when the name or
+/// id is known to be right.
+std::string doubt_about(const Invocation& args, const Value& revoked) {
+  if (revoked["is_user"] == Value(false))
+    return fmt::format(
+        "there is no user {}; check the name with 'p2p_admin user ls', unless it is the --subject of a token",
+        escape_control(args.text("user")));
+  const std::string id = args.text("ID");
+  if (args.has("user") || id == "-" || id.contains('.') || is_join_token_id(id)) return {};
+  return fmt::format(
+      "nodes keep no list of access tokens, so it was not checked that one has the id {}; compare it with "
+      "'p2p_admin audit --action token.issue'",
+      escape_control(id));
 }
 
 /// A coordinator of an earlier release ignores these options and issues an ordinary token.
@@ -119,6 +135,8 @@ Result<int> revoke_token(const Invocation& args, CliContext& cli) {
   }
   const Result<Value> revoked = client.post("/admin/tokens/revoke", *request);
   if (!revoked) return fail(revoked.error());
+  if (const std::string doubt = doubt_about(args, *revoked); !doubt.empty())
+    cli.terminal.err("warning: " + doubt + '\n');
   return report_change(cli, *revoked, what + (args.has("user") ? " are" : " is") + " not accepted any more");
 }
 

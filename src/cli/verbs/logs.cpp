@@ -175,9 +175,11 @@ Result<int> follow_logs(const Invocation& args, CliContext& cli, NodeSession& se
   std::optional<Error> broken;
   const ClientRequest request{.target = query.text(), .headers = "Accept: application/x-ndjson\r\n"};
   LogPrinter printer(cli);
+  bool is_revoked = false;
   const Result<ClientResponse> response =
       session.client().stream(request, "application/x-ndjson", [&](std::string_view text) {
         const Result<Value> row = parse_response_body(text);
+        is_revoked = row && (*row)["end"] == Value("token_revoked");
         if (!row)
           broken = row.error();
         else
@@ -190,6 +192,7 @@ Result<int> follow_logs(const Invocation& args, CliContext& cli, NodeSession& se
   if (!response) return fail(response.error());
   if (response->status >= 400) return fail(parse_response(*response, session.client().address()).error());
   if (broken) return fail(*broken);
+  if (is_revoked) return fail(Errc::unauthenticated, "the token was revoked");
   return fail(Errc::node_unreachable,
               session.client().address() + " ended the stream: it was stopped, or the token has expired");
 }

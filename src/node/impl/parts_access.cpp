@@ -122,7 +122,11 @@ void P2PAdminSystem::Parts::make_access(const Config& config) {
       .use_signing_key = [this](Secret seed) { return use_signing_key(std::move(seed)); },
       .forget_node = [this](const std::string& id) { cluster->forget(id, [](const Result<void>&) {}); },
       .drop_machine =
-          [this](const std::string& id) { return inventory->drop(id, Machine::State::removed); }});
+          [this](const std::string& id) {
+            const Machine* const machine = inventory->inventory().find(id);
+            const bool is_listed = machine != nullptr && machine->state != Machine::State::removed;
+            return is_listed ? inventory->drop(id, Machine::State::removed) : Result<void>();
+          }});
   node->set_access(*access_control,
                    [this](std::string_view id, const TlsPeer& peer) { return is_removed(id, peer); });
   apply_access_table();

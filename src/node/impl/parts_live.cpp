@@ -203,6 +203,7 @@ void P2PAdminSystem::Parts::tick() {
   node->tick();
   live.tick();
   if (inventory) inventory->tick();
+  if (access_control) access_control->forget_removed(cluster->view());
   audit_witnesses->tick();
   if (deployments && !stopping) deployments->tick();
   notify_systemd(live.current().notify_socket, "WATCHDOG=1");
