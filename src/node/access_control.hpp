@@ -71,7 +71,7 @@ class AccessControl final : public AccessView {
   /// Removed nodes disappear from the list of nodes once gossip has found them dead.
   void cluster_changed(const ClusterViewPtr& view);
   /// The same for nodes that a restore, or a node that has missed their removal, lists again. Called once a second.
-  void forget_removed(const ClusterViewPtr& view);
+  void forget_removed(const ClusterViewPtr& view) const;
   /// Replaces keys after a crash has interrupted that, after a merge, and when a restore has brought back a signing key
   /// that was retired. Called after the start, and when the table came from another node.
   void resume();

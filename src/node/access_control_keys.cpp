@@ -128,7 +128,7 @@ void AccessControl::cluster_changed(const ClusterViewPtr& view) {
   }
 }
 
-void AccessControl::forget_removed(const ClusterViewPtr& view) {
+void AccessControl::forget_removed(const ClusterViewPtr& view) const {
   const AccessTablePtr table = parts_.store.table();
   for (const AccessTable::RemovedNode& removed : table->removed_nodes) {
     const ClusterMember* const member = removed.is_forgotten ? view->find(removed.node_id) : nullptr;

@@ -282,8 +282,8 @@ class Cluster {
  private:
   /// As the routes of /peer/access.
   void send(Node& from, PeerHttpRequest request, PeerHttpClient::Done done) {
-    loop.post([this, &from, &to = node(request.node), request = std::move(request),
-               done = std::move(done)]() mutable {
+    Node& to = node(request.node);
+    loop.post([this, &from, &to, request = std::move(request), done = std::move(done)]() mutable {
       if (!from.is_reachable || !to.is_reachable) return done(fail(Errc::node_unreachable, "gone"));
       if (request.json.empty()) {
         on_document(to, from, to.control->document());

@@ -85,6 +85,7 @@ void AccessStore::publish() {
 /// Together with the gossip keys, which the next start needs.
 Result<void> AccessStore::write(const Copy& first) {
   std::vector<Secret> keys;
+  keys.reserve(first.table.gossip_keys.size());
   for (const std::string& key : first.table.gossip_keys) keys.emplace_back(key);
   Result<FileChange> gossip = gossip_keys_file(keys);
   if (!gossip) return fail(std::move(gossip.error()));

@@ -25,6 +25,11 @@ std::uint64_t version_of(const ClusterMember& member) {
   return version;
 }
 
+/// Differs after each restart of the node.
+std::string start_of(const ClusterMember& member) {
+  return fmt::format("{} {}", member.id, member.tag("inst"));
+}
+
 bool is_live_coordinator(const ClusterMember& member) {
   return member.role() == "coordinator" && member.status == MemberStatus::alive;
 }
@@ -146,7 +151,7 @@ const ClusterMember* AccessSync::choose_source(const ClusterView& view) const {
     return std::pair(member.role() == "coordinator", version_of(member));
   };
   for (const ClusterMember& member : view.members()) {
-    if (member.is_self || !member.is_living() || failed_sources_.contains(member.id)) continue;
+    if (member.is_self || !member.is_living() || failed_sources_.contains(start_of(member))) continue;
     const std::string_view tag = member.tag(access_version_tag);
     const bool differs = member.role() == "coordinator" && tag.contains('.') && tag != compared_tag_ &&
                          (tag != access_version_of(store_) || store_.has_diverged());
@@ -188,9 +193,10 @@ void AccessSync::send_missing(const std::string& coordinator, std::string_view i
                 });
 }
 
-/// The node is not asked again for a while unless another one has helped, since its tag may be false.
+/// The node is not asked again for a while unless it restarts or another one has helped, since its tag may be false.
 void AccessSync::try_again(const std::string& node, const Error& error) {
-  failed_sources_.insert(node);
+  const ClusterViewPtr view = hooks_.view();
+  if (const ClusterMember* const member = view->find(node)) failed_sources_.insert(start_of(*member));
   if (retry_timer_ != 0) return;
   const auto pause = names_transient_error(error.message()) ? retry_of_own : retry_of_others;
   retry_timer_ = loop_.post_at(loop_.clock().now() + pause, [this] {

@@ -96,7 +96,7 @@ class AccessSync {
   AccessStore& store_;
   const Hooks hooks_;
   bool is_fetching_ = false, is_polling_ = false, is_alone_ = false;
-  std::set<std::string> failed_sources_;  // nodes with which tables could not be exchanged
+  std::set<std::string> failed_sources_;  // starts of nodes with which tables could not be exchanged
   std::string compared_tag_;  // what the coordinator announced when this node last fetched its table
   std::string merge_report_, merge_error_;
   Instant merged_at_{};

@@ -92,6 +92,7 @@ void AuditChecks::record_acknowledgement(AuditEvent event, const std::string& re
     for (const AuditBreak& fault : verdict->faults) faults.push_back(fault.text());
     const bool has_more = verdict->faults.size() == AuditVerdict::max_faults;
     std::vector<AuditLink> links;
+    links.reserve(testimony.heads.size());
     for (const WitnessedHead& head : testimony.heads) links.push_back(head.link);
     parts_.witnesses.settle(has_more ? verdict->settled : links);
     done(with_testimony(

@@ -62,6 +62,7 @@ class Restoring(NetworkCase):
             claim = re.search(r"p2pc1\S+", (first.state / "first-start.txt").read_text())[0]
             back_up(first)
             second.joins(first)
+            first.wait_nodes("web1", "web2")
             laptop.run("login", first.at, "--claim", claim, "--name", "alice")
             laptop.run("logout")
             restore(first)
