@@ -12,9 +12,9 @@ constexpr std::size_t nowhere = std::string_view::npos;
 constexpr std::string_view white_space = " \t\r\n", quote_marks = "\"'\\";
 constexpr std::size_t min_token_bytes = 8;  // after its prefix; shorter ones are ordinary words
 
-constexpr auto token_prefixes =
-    std::to_array<std::string_view>({"p2pj1.", "p2pc1.", "eyJ", "ghp_", "gho_", "ghs_", "github_pat_",
-                                     "glpat-", "xoxb-", "xoxp-", "sk-", "sk_live_", "hvs.", "tskey-"});
+constexpr auto token_prefixes = std::to_array<std::string_view>(
+    {"p2pj1.", "p2pc1.", "p2pk1.", "eyJ", "ghp_", "gho_", "ghs_", "github_pat_", "glpat-", "xoxb-", "xoxp-",
+     "sk-", "sk_live_", "hvs.", "tskey-"});
 
 struct ShortOption {
   std::string_view program;  ///< the beginning of its name
@@ -132,6 +132,11 @@ std::size_t shell_word_size(std::string_view text) {
   return text.size();
 }
 
+/// The value of a header may have several words; it reaches to the quotation mark that closes the header.
+std::size_t header_value_size(std::string_view text) {
+  return std::min(text.find_first_of("\"'", 1), text.size());
+}
+
 /// Reads the words of one command line in their order, because a word can make the next one a secret.
 class SecretHider {
  public:
@@ -145,9 +150,12 @@ class SecretHider {
       if (text.empty()) break;
       std::size_t size = std::min(text.find_first_of(white_space), text.size());
       const std::string word = hide_url_password(std::string(text.substr(0, size)));
+      const bool is_header_value = is_header_;
       const std::size_t secret = secret_at(word);
       shown += hide_known_tokens(std::string_view(word).substr(0, secret));
       if (secret != nowhere) size = is_first && !is_script ? text.size() : shell_word_size(text);
+      if (secret != nowhere && is_header_value)
+        size = is_script ? std::max(size, header_value_size(text)) : text.size();
       if (secret != nowhere && (secret < word.size() || size > word.size())) shown += hidden_mark;
       text.remove_prefix(size);
     }

@@ -3,7 +3,7 @@
 //   * values of options, variables and headers whose name suggests a secret: --password X, --api-key=X, PGPASSWORD=X,
 //     Authorization: Bearer X
 //   * the password of a URL: redis://user:X@host
-//   * tokens with a well-known beginning, wherever they are: join and claim tokens, JSON Web Tokens, ghp_X
+//   * tokens with a well-known beginning, wherever they are: our tokens and API keys, JSON Web Tokens, ghp_X
 //   * short options of programs in which they always take a password: mysql -pX, sshpass -p X, curl -u user:X
 //
 // When in doubt it hides too much. It cannot recognise a secret that is a plain argument.

@@ -106,7 +106,7 @@ Result<void> P2PAdminSystem::start() {
   p.make_api(config, node_id, cluster->cluster_id);
   if (auto sides = p.make_side_loops(config, *cluster); !sides) return sides;
   if (auto made = p.make_cluster(config, *std::move(cluster), std::move(listen->udp)); !made) return made;
-  if (auto made = p.make_audit_checks(config); !made) return made;
+  if (auto made = p.make_audit_checks(); !made) return made;
   p.make_watchdog();
   p.apply(config);
   p.live.on_change([&p](const std::vector<ConfigChange>& changes) { p.config_changed(changes); });

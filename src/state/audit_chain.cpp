@@ -31,7 +31,7 @@ struct ChainBreak {
   AuditBreak fault;
   std::uint64_t after = 0;  // the number of the last intact record before it
   AuditLink until{};        // the record that the next intact one follows
-  bool is_rotated = false, is_removed = false;
+  bool is_between_files = false, is_rotated = false, is_removed = false;
 
   [[nodiscard]] bool covers(std::uint64_t seq) const { return after < seq && seq <= until.seq; }
 };
@@ -58,8 +58,10 @@ class ChainCheck {
       }
       if (!is_in_damage_ && (seal->link.seq != verdict_.last.seq + 1 || seal->prev != verdict_.last.hash)) {
         add_damage({file.native(), number, reason_of_jump(*seal)}, {});
-        breaks_.back().is_rotated = number == 1 && action_of_audit_line(line) == audit_moved_action &&
-                                    seal->link.seq > verdict_.last.seq + 1 && rotations.explain_gap();
+        ChainBreak& jump = breaks_.back();
+        jump.is_between_files = number == 1 && seal->link.seq > verdict_.last.seq + 1;
+        jump.is_rotated = jump.is_between_files && action_of_audit_line(line) == audit_moved_action &&
+                          rotations.explain_gap();
       }
       add_record(*seal, line);
     }
@@ -110,8 +112,10 @@ class ChainCheck {
     if (const auto removal = AuditRemoval::read(line)) add_removal(*removal);
   }
 
+  /// Files of logrotate outlast the node's own, and with those the records that explain the older gaps between them.
   void add_removal(const AuditRemoval& removal) {
     for (ChainBreak& one : breaks_) {
+      if (one.is_between_files && one.until.seq < removal.last.seq) one.is_removed = true;
       if (one.until != removal.last) continue;
       one.is_removed = true;
       verdict_.removed = removal;

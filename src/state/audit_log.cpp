@@ -188,8 +188,10 @@ void AuditLog::run() {
     for (const Start& start : starts) batch.push_back(make_item(start.record, start.time));
     for (const AuditRecord& record : folded) batch.push_back(make_item(record, Durability::soon, {}));
     const bool may_write = !batch.empty() || looks || are_limits_due();
-    if ((reopen || (may_write && writer_.is_displaced())) && reopen_if_moved())
-      batch.insert(batch.begin(), make_moved_note());
+    if ((reopen || (may_write && writer_.is_displaced())) && reopen_if_moved()) {
+      log_.info(logger, "the audit log continues in a new file");
+      needs_moved_note_ = true;
+    }
     process_by_file(std::move(batch), last);
     const bool has_first_record = in_use_.load(std::memory_order_relaxed) == 0 && writer_.size() > 0;
     if (unrecorded_removal_ && writable()) (void)record_removal(AuditRemoval(*unrecorded_removal_));
@@ -287,6 +289,7 @@ void AuditLog::process_by_file(std::vector<Item> batch, bool last) {
 void AuditLog::process_batch(std::vector<Item> batch, bool last) {
   const bool nothing_new = batch.empty();
   if (!writable()) add_gap_note(batch);
+  if (needs_moved_note_) batch.insert(batch.begin(), make_moved_note());
   if (!batch.empty() && !write(batch)) return;
   if (unsynced_.empty()) return;
   const bool urgent =
@@ -309,6 +312,7 @@ bool AuditLog::write(std::vector<Item>& batch) {
 void AuditLog::sync() {
   std::vector<Item> items = std::exchange(unsynced_, {});
   if (const auto done = writer_.sync(); !done) return fail_items(std::move(items), done.error());
+  needs_moved_note_ = false;
   if (!writable_.exchange(true, std::memory_order_relaxed)) {
     log_.info(logger, "the audit log can be written again; {} records were lost", lost_records_);
     lost_records_ = 0;
@@ -332,11 +336,12 @@ bool AuditLog::reopen_if_moved() {
 
 /// The first record of the new file, so that the chain is found there after a restart.
 AuditLog::Item AuditLog::make_moved_note() const {
-  log_.info(logger, "the audit log continues in a new file");
   AuditRecord record;
   record.actor = "node";
   record.action = audit_moved_action;
-  return make_item(record, Durability::now, {});
+  Item note = make_item(record, Durability::now, {});
+  note.is_own_note = true;
+  return note;
 }
 
 void AuditLog::fail_items(std::vector<Item> items, const Error& error) {

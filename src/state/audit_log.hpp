@@ -168,7 +168,8 @@ class AuditLog {
   Instant unsynced_since_{};
   Instant limits_applied_at_{};  // when the files were compared with the limits
   std::uint64_t seen_rotations_ = 0;
-  bool was_disk_full_ = false;  // at the last failure
+  bool needs_moved_note_ = false;  // the file is a new one, and has no record on disk yet
+  bool was_disk_full_ = false;     // at the last failure
   std::filesystem::path last_recorded_removal_;
   std::optional<AuditRemoval> unrecorded_removal_;  // the disk was full, also after the file had gone
   std::uint64_t lost_records_ = 0;  // records without a callback that were lost since the log last worked

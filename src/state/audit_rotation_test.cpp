@@ -111,6 +111,21 @@ TEST_F(AuditRotationTest, only_the_oldest_files_of_logrotate_may_be_missing) {
   EXPECT_EQ(verdict(), "record 9 found where 1 was expected");
 }
 
+TEST_F(AuditRotationTest, a_later_removal_by_the_limits_explains_the_gap_before_a_file_of_logrotate) {
+  write(5);
+  const std::string lines = content(file);
+  audit.reset();
+  put(file, lines.substr(lines.find('\n') +
+                         1));  // as if the node had removed a file with the first record long ago
+  restart();
+  std::filesystem::rename(file, folder / "audit.jsonl.1");
+  write(1);
+  ASSERT_EQ(verdict(), "record 2 found where 1 was expected");
+  append(AuditRemoval{.file = "audit-later.jsonl", .last = audit->head(), .limit = "audit.max_age = 30d"}
+             .record());
+  EXPECT_THAT(verdict(), testing::StartsWith("sound"));
+}
+
 TEST_F(AuditRotationTest, a_log_that_is_emptied_while_in_use_has_a_gap) {
   write(3);
   std::filesystem::resize_file(file, 0);

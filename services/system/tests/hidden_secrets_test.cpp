@@ -22,6 +22,13 @@ Arguments split_at_blanks(const std::string& line) {
   return words;
 }
 
+TEST(HiddenSecrets, api_keys_and_all_words_of_a_secret_header_are_hidden) {
+  EXPECT_EQ(hide_secret_arguments({"./deploy", "p2pk1.0123456789ab.secret.hash", "-H",
+                                   "Authorization: ApiKey abc", "-H", "Cookie: a=1; session=xyz", "db"}),
+            (Arguments{"./deploy", "***", "-H", "Authorization: ***", "-H", "Cookie: ***", "db"}));
+  EXPECT_EQ(hide_secrets("curl -H 'Authorization: ApiKey abc' db"), "curl -H 'Authorization: ***' db");
+}
+
 TEST(HiddenSecrets, hides_secrets_in_arguments_and_in_lines_alike) {
   const std::vector<std::pair<std::string, std::string>> cases{
       {"p2p_admin worker --join-token abc --port 1", "p2p_admin worker --join-token *** --port 1"},

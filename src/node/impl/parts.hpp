@@ -204,7 +204,7 @@ struct P2PAdminSystem::Parts {
   [[nodiscard]] ApiSettings api_settings(const Config& config);
   [[nodiscard]] Result<void> make_cluster(const Config& config, ClusterKeys keys,
                                           std::unique_ptr<UdpSocket> udp);
-  [[nodiscard]] Result<void> make_audit_checks(const Config& config);
+  [[nodiscard]] Result<void> make_audit_checks();
   void make_catalogue();
   void make_service_pages(const Config& config);
   [[nodiscard]] Result<void> make_packages(const Config& config);

@@ -9,9 +9,9 @@ namespace {
 /// What tells this installation from an earlier one with the same name. Deleting files must not change it: a worker gets
 /// another key only by joining again, and the coordinator is the same as long as the cluster is. In local mode a log
 /// belongs to a port.
-Result<std::string> installation_in_network(const StateDir& state, const std::string& node_id,
-                                            const std::string& role) {
-  if (role == "coordinator") return role;
+Result<std::string> installation_in_network(const StateDir& state, const CertificateIdentity& self) {
+  const std::string& node_id = self.node_id;
+  if (self.role == "coordinator") return "coordinator " + self.cluster_id.substr(0, 16);
   const auto saved = read_node_certificate(state, node_id);
   if (!saved) return fail(saved.error());
   if (!*saved) return fail(Errc::unavailable, "the certificate of " + node_id + " is missing; join again");
@@ -22,9 +22,9 @@ Result<std::string> installation_in_network(const StateDir& state, const std::st
 
 }  // namespace
 
-Result<void> P2PAdminSystem::Parts::make_audit_checks(const Config& config) {
+Result<void> P2PAdminSystem::Parts::make_audit_checks() {
   const std::string& node_id = settled_id.id;
-  Result<std::string> installation = tls ? installation_in_network(*state, node_id, config.role)
+  Result<std::string> installation = tls ? installation_in_network(*state, tls->self())
                                          : Result<std::string>("port " + std::to_string(listen.port));
   if (!installation) return fail(std::move(installation.error()));
   const auto send = [this](PeerHttpRequest request, PeerHttpClient::Done done) {
