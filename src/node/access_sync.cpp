@@ -25,6 +25,11 @@ std::uint64_t version_of(const ClusterMember& member) {
   return version;
 }
 
+std::string merge_report(const std::vector<std::string>& notes) {
+  return fmt::format("the access tables had diverged, as after a restore, and were merged{}{}",
+                     notes.empty() ? "" : ": ", fmt::join(notes, "; "));
+}
+
 /// Differs after each restart of the node.
 std::string start_of(const ClusterMember& member) {
   return fmt::format("{} {}", member.id, member.tag("inst"));
@@ -101,12 +106,17 @@ void AccessSync::merge() {
       merge_error_ = notes.error().message();
       return log_.error("Access", "diverged access tables could not be merged: {}", merge_error_);
     }
+    if (!has_recent_merge()) merge_notes_.clear();
     merged_at_ = loop_.clock().now();
-    merge_report_ = fmt::format("the access tables had diverged, as after a restore, and were merged{}{}",
-                                notes->empty() ? "" : ": ", fmt::join(*notes, "; "));
-    log_.warn("Access", "{}", merge_report_);
-    hooks_.merged(merge_report_);
+    for (const std::string& note : *notes)
+      if (std::ranges::find(merge_notes_, note) == merge_notes_.end()) merge_notes_.push_back(note);
+    log_.warn("Access", "{}", merge_report(*notes));
+    hooks_.merged(merge_report(*notes));
   }
+}
+
+bool AccessSync::has_recent_merge() const {
+  return merged_at_ && loop_.clock().now() - *merged_at_ < merge_shown_for;
 }
 
 std::vector<std::string> AccessSync::problems() const {
@@ -120,8 +130,7 @@ std::vector<std::string> AccessSync::problems() const {
     all.push_back("the access tables have diverged, and the removals of each are enforced; " +
                   (merge_error_.empty() ? "a coordinator of this release merges them"
                                         : "they could not be merged: " + merge_error_));
-  if (!merge_report_.empty() && loop_.clock().now() - merged_at_ < merge_shown_for)
-    all.push_back(merge_report_);
+  if (has_recent_merge()) all.push_back(merge_report(merge_notes_));
   if (!store_.save_error().empty())
     all.push_back("the access table is enforced from memory, and a restart would lose its last changes: " +
                   store_.save_error());

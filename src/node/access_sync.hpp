@@ -15,6 +15,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -87,6 +88,7 @@ class AccessSync {
                        const Result<std::string>& response);
   void finish_one(const std::shared_ptr<Push>& push);
   void poll();
+  [[nodiscard]] bool has_recent_merge() const;
   [[nodiscard]] const ClusterMember* choose_source(const ClusterView& view) const;
   void send_missing(const std::string& coordinator, std::string_view its_document);
   void try_again(const std::string& node, const Error& error);
@@ -98,8 +100,9 @@ class AccessSync {
   bool is_fetching_ = false, is_polling_ = false, is_alone_ = false;
   std::set<std::string> failed_sources_;  // starts of nodes with which tables could not be exchanged
   std::string compared_tag_;  // what the coordinator announced when this node last fetched its table
-  std::string merge_report_, merge_error_;
-  Instant merged_at_{};
+  std::string merge_error_;
+  std::vector<std::string> merge_notes_;  // of the merges that are shown; each worker may cause one
+  std::optional<Instant> merged_at_;
   std::uint64_t requests_ = 0;
   Executor::TimerId poll_timer_ = 0, retry_timer_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
