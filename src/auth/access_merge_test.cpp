@@ -114,11 +114,11 @@ TEST_F(AccessMerge, what_a_spent_token_has_granted_after_a_restore_is_ended) {
     };
   };
   const AccessTable table =
-      merged(changed(backup, "second", log_in("stranger")), changed(backup, "first", log_in("alice"))).table;
+      merged(changed(backup, "second", log_in("intruder")), changed(backup, "first", log_in("alice"))).table;
   EXPECT_EQ(user_names(table), "eve alice ");
-  EXPECT_TRUE(table.is_removed("stranger", backup_day + 24h, 0));
+  EXPECT_TRUE(table.is_removed("intruder", backup_day + 24h, 0));
   EXPECT_FALSE(table.is_removed("alice", backup_day, 0));
-  EXPECT_EQ(table.gossip_keys.size(), 2U) << "so the coordinator replaces the key that the stranger knows";
+  EXPECT_EQ(table.gossip_keys.size(), 2U) << "two keys make the coordinator replace them";
 }
 
 TEST_F(AccessMerge, the_uses_of_a_token_in_both_tables_add_up) {

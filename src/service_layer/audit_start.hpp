@@ -15,8 +15,9 @@
 
 namespace p2p {
 
-/// Responds with audit_unavailable when the log cannot be written. Other callers than administrators get true at once:
-/// strangers must not fill the disk, and get their certificate or key only after the record of the outcome.
+/// Responds with audit_unavailable when the log cannot be written. For callers who are not administrators it returns true
+/// at once, without a start record, so that unauthenticated requests cannot fill the disk. A join or login still gets its
+/// response only after its outcome is recorded.
 [[nodiscard]] bool is_start_recorded(ApiContext& api, const Request& request, HttpExchange& exchange,
                                      std::string action, std::string object);
 

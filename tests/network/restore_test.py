@@ -66,7 +66,7 @@ class Restoring(NetworkCase):
             laptop.run("login", first.at, "--claim", claim, "--name", "alice")
             laptop.run("logout")
             restore(first)
-            self.assertIn("already used", laptop.ran("login", first.at, "--claim", claim, "--name", "stranger").stderr)
+            self.assertIn("already used", laptop.ran("login", first.at, "--claim", claim, "--name", "intruder").stderr)
 
     def test_what_has_happened_since_the_backup_comes_back_from_the_workers(self):
         with cluster("web1", "web2", "web3") as net:
