@@ -2,7 +2,7 @@
 #
 # Gives <target> files as a browser gets them, compressed, as
 #
-#     namespace p2p { extern const EmbeddedFile <symbol>[]; }     // see src/service_layer/page_files.hpp
+#     namespace p2p { extern const EmbeddedFile <symbol>[]; }     // see src/service_layer/pages/page_files.hpp
 #
 # in the order of FILES; the last row is empty. The assembler includes the bytes (.incbin), so the compiler reads none.
 # A changed file is compressed anew.
@@ -30,7 +30,7 @@ function(p2p_embed_assets target symbol)
     string(APPEND names "extern \"C\" const char ${label}[], ${label}_end[];\n")
     string(APPEND rows "    {\"${name}\", \"\\\"${digest}\\\"\", ${label}, ${label}_end},\n")
   endforeach()
-  string(CONCAT table "#include \"service_layer/page_files.hpp\"\n\n${names}\nnamespace p2p {\n"
+  string(CONCAT table "#include \"service_layer/pages/page_files.hpp\"\n\n${names}\nnamespace p2p {\n"
                       "extern const EmbeddedFile ${symbol}[];\n"
                       "const EmbeddedFile ${symbol}[] = {\n${rows}    {},\n};\n}  // namespace p2p\n")
   file(CONFIGURE OUTPUT ${folder}.S CONTENT "@bytes@" @ONLY)

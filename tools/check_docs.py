@@ -6,8 +6,8 @@
  * docs/adr/README.md lists every decision of its folder, and they are numbered without a gap
  * a page or decision that a comment in C++, Python, JavaScript, a shell script or CMake cites is in the repository; a
    section that is named with it by its number is a heading there
- * the table of routes in docs/guide/http-api.md has those of src/service_layer/*_routes.cpp (their roles and scopes are
-   compared by the unit test of src/auth/policy.cpp)
+ * the table of routes in docs/guide/http-api.md has those of the *_routes.cpp in src (their roles and scopes are
+   compared by src/node/route_roles_test.cpp)
 """
 import pathlib
 import re
@@ -34,7 +34,7 @@ COMMENTS = {
 LANGUAGES = {".cpp": "c", ".hpp": "c", ".js": "c", ".py": "python", ".sh": "shell", ".cmake": "shell", ".txt": "shell"}
 SOURCES = ("*.cpp", "*.hpp", "*.js", "*.py", "*.sh", "*.cmake", "*CMakeLists.txt", "*run")
 CITED = re.compile(r"(?P<page>[\w.][\w./-]*\.md)\b(?:, sections? (?P<section>\d+))?|\b(?:ADR|decision) (?P<decision>\d{4})\b")
-ROUTE = re.compile(r'\{"(GET|POST|PUT|PATCH|DELETE)",\s*"(/[^"]*)",\s*&')
+ROUTE = re.compile(r'\.verb = "(GET|POST|PUT|PATCH|DELETE)",\s*\.pattern = "(/[^"]*)"')
 ROW = re.compile(r"^\| `?(GET|POST|PUT|PATCH|DELETE)`? \| `(/[^`]*)` \|", re.M)
 
 
@@ -87,7 +87,7 @@ def findings():
     yield from decision_findings(ROOT / "docs/adr")
     for source in files(*SOURCES):
         yield from citation_findings(source)
-    yield from route_findings(ROOT / "docs/guide/http-api.md", ROOT / "src/service_layer")
+    yield from route_findings(ROOT / "docs/guide/http-api.md", ROOT / "src")
 
 
 def decision_findings(folder):
@@ -126,11 +126,11 @@ def citation_fault(source, cited):
 
 def route_findings(page, folder):
     rows = set(ROW.findall(page.read_text(encoding="utf-8")))
-    routes = {route for source in folder.glob("*_routes.cpp") for route in ROUTE.findall(source.read_text(encoding="utf-8"))}
+    routes = {route for source in folder.rglob("*_routes.cpp") for route in ROUTE.findall(source.read_text(encoding="utf-8"))}
     for verb, path in sorted(routes - rows):
         yield f"{page.relative_to(ROOT)}: the table of routes lacks {verb} {path}"
     for verb, path in sorted(rows - routes):
-        yield f"{page.relative_to(ROOT)}: the table of routes has {verb} {path}, which src/service_layer does not serve"
+        yield f"{page.relative_to(ROOT)}: the table of routes has {verb} {path}, which no *_routes.cpp declares"
 
 
 if __name__ == "__main__":

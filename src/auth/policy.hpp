@@ -1,10 +1,9 @@
-// Policy: which role and scope each HTTP route requires, as a table. The router checks it before it runs a
-// handler; a route without an entry keeps the node from starting.
+// RoutePolicy: which role and scope an HTTP route requires. Each route declares one, and the router checks it
+// before it runs the handler.
 //
 // Methods declare their own permissions; routes that call a method are `by_method` here.
 #pragma once
 
-#include <span>
 #include <string_view>
 
 #include <p2p/context.hpp>
@@ -24,8 +23,6 @@ enum class Access {
 };
 
 struct RoutePolicy {
-  std::string_view verb;     ///< HTTP method; "GET" also covers HEAD
-  std::string_view pattern;  ///< "/rpc/{service}/{method}"
   Access access = Access::role;
   Role min_role = Role::admin;
   bool allows_nodes = false;  ///< whether role `node` has access; it is outside the order of roles
@@ -36,10 +33,34 @@ struct RoutePolicy {
   bool runs_commands = false;
 };
 
-[[nodiscard]] std::span<const RoutePolicy> route_policies() noexcept;
+/// The policies that several routes share.
+namespace policies {
 
-/// The entry of a route; null is a programming error.
-[[nodiscard]] const RoutePolicy* find_route_policy(std::string_view verb, std::string_view pattern) noexcept;
+inline constexpr RoutePolicy everyone{.access = Access::open, .min_role = Role::none, .allows_nodes = true};
+inline constexpr RoutePolicy credential{
+    .access = Access::credential, .min_role = Role::none, .allows_nodes = true};
+inline constexpr RoutePolicy read_cluster{
+    .min_role = Role::viewer, .allows_nodes = true, .scope = "read:cluster"};
+inline constexpr RoutePolicy read_logs{.min_role = Role::operator_, .scope = "read:cluster"};
+/// A node that calls for a user does so over the link between nodes, never over HTTP with its own token.
+inline constexpr RoutePolicy call{.access = Access::by_method, .min_role = Role::viewer};
+inline constexpr RoutePolicy broadcast{.min_role = Role::operator_, .scope = "admin:broadcast"};
+inline constexpr RoutePolicy control_services{.min_role = Role::operator_, .scope = "admin:services"};
+inline constexpr RoutePolicy deploy{.min_role = Role::admin, .scope = "admin:services"};
+inline constexpr RoutePolicy manage_access{.min_role = Role::admin, .scope = "admin:access"};
+inline constexpr RoutePolicy manage_nodes{.min_role = Role::admin, .scope = "admin:nodes"};
+inline constexpr RoutePolicy run_jobs{
+    .min_role = Role::admin, .scope = "admin:broadcast", .runs_commands = true};
+
+/// Between nodes only; users have no access, whatever their role.
+constexpr RoutePolicy peer_with_scope(std::string_view scope) {
+  return {.access = Access::peer, .min_role = Role::node, .allows_nodes = true, .scope = scope};
+}
+inline constexpr RoutePolicy peer = peer_with_scope({});
+inline constexpr RoutePolicy returning_peer{
+    .access = Access::peer, .min_role = Role::node, .allows_nodes = true, .accepts_returning = true};
+
+}  // namespace policies
 
 /// Whether the route needs no token on such a node; a token that is sent anyway is ignored, even if invalid.
 [[nodiscard]] bool needs_no_token(const RoutePolicy& route, bool loopback_node) noexcept;

@@ -23,7 +23,7 @@ p2p_folder(node
     audit_witnesses_test.cpp node_audit_test.cpp node_cluster_test.cpp node_events_test.cpp own_catalogue_test.cpp own_records_test.cpp machine_usage_test.cpp peer_usage_test.cpp
     invalidation_sender_test.cpp quiet_point_test.cpp used_tokens_test.cpp certificate_files_test.cpp reachability_test.cpp enrolment_test.cpp
     node_tls_test.cpp token_keys_test.cpp written_path_test.cpp stop_signals_test.cpp otlp_document_test.cpp otlp_settings_test.cpp
-    trace_exporter_test.cpp page_fetches_test.cpp inventory_test.cpp)
+    trace_exporter_test.cpp page_fetches_test.cpp inventory_test.cpp route_roles_test.cpp)
 target_include_directories(p2p_node PUBLIC ${PROJECT_SOURCE_DIR}/services)   # <system/node_records.hpp>
 set(P2P_COMMIT "" CACHE STRING "The commit that is built, for p2p_build_info")
 if(P2P_COMMIT)
@@ -32,4 +32,5 @@ endif()
 if(BUILD_TESTING)
   target_link_libraries(p2p_node_test PRIVATE p2p_system)
   target_compile_definitions(p2p_node_test PRIVATE P2P_GUIDE="${PROJECT_SOURCE_DIR}/docs/guide/configuration.md")   # its table of keys is compared with ours
+  target_compile_definitions(p2p_node_test PRIVATE P2P_API_GUIDE="${PROJECT_SOURCE_DIR}/docs/guide/http-api.md")   # likewise its table of routes
 endif()

@@ -14,8 +14,9 @@
 #include "node/node_state.hpp"
 #include "node/trace_exporter.hpp"
 #include "node/version.hpp"
-#include "service_layer/broadcasts.hpp"
-#include "service_layer/event_follow.hpp"
+#include "service_layer/cluster_follow.hpp"
+#include "service_layer/commands/broadcasts.hpp"
+#include "service_layer/events/event_follow.hpp"
 #include "service_layer/log_follow.hpp"
 #include "service_layer/log_query.hpp"
 #include "telemetry/metrics_text.hpp"
@@ -255,17 +256,20 @@ void add_http_limits(MetricsText& text, const HttpCounters& http,
   hits("calls_in_flight", refused_for_room);
   hits("batch", limits.batch);
   hits("result", limits.result);
-  hits("log_streams", limits.log_streams);
-  hits("event_streams", limits.event_streams);
+  const auto refused = [&](const StreamKind& kind) {  // side loops forward requests for streams
+    return layers.empty() ? 0 : layers.front()->streams().counts(kind).refused;
+  };
+  hits("log_streams", refused(log_streams) + refused(cluster_log_streams));
+  hits("event_streams", refused(event_streams) + refused(event_log_streams));
   hits("idempotency_keys", limits.idempotency_keys);
   hits("rate_per_user", limits.rate_per_user);
   text.counter("p2p_log_dropped_total", "Lines that could not be written to stderr or the file",
                static_cast<double>(log.dropped()));
   if (layers.empty()) return;
-  const LogFollowers& followers = layers.front()->log_followers();  // side loops forward these requests
-  text.gauge("p2p_log_followers", "Open log streams", static_cast<double>(followers.size()));
+  const FollowedStreams& streams = layers.front()->streams();
+  text.gauge("p2p_log_followers", "Open log streams", static_cast<double>(streams.open(log_streams).size()));
   text.gauge("p2p_event_followers", "Open event streams",
-             static_cast<double>(layers.front()->event_followers().size()));
+             static_cast<double>(streams.open(event_streams).size()));
   const Broadcasts& broadcasts = layers.front()->broadcasts();
   for (const auto& [end, count] : broadcasts.counts_by_stop_reason())
     text.counter("p2p_broadcasts_total", "Broadcasts that ended, by what stopped them early",
@@ -274,7 +278,7 @@ void add_http_limits(MetricsText& text, const HttpCounters& http,
     text.counter("p2p_broadcast_rows_total", "Nodes called by broadcasts, by outcome",
                  static_cast<double>(count), {{"outcome", outcome}});
   text.counter("p2p_log_missed_total", "Log lines that slow clients of log streams missed",
-               static_cast<double>(followers.missed_lines()));
+               static_cast<double>(streams.counts(log_streams).missed));
 }
 
 void add_cells(MetricsText& text, const ServiceMetrics& cells) {

@@ -28,7 +28,7 @@
 #include "node/used_tokens.hpp"
 #include "node/watchdog.hpp"
 #include "peer/peer_links.hpp"
-#include "service_layer/live_events.hpp"
+#include "service_layer/events/live_events.hpp"
 #include "service_layer/node_view.hpp"
 #include "service_layer/p2p_service_layer.hpp"
 #include "telemetry/call_activity.hpp"

@@ -13,7 +13,7 @@
 #include "node/log_reading.hpp"
 #include "service_layer/audit_match.hpp"
 #include "service_layer/cluster_cursor.hpp"
-#include "service_layer/list_query.hpp"
+#include "service_layer/lists/list_query.hpp"
 #include "service_layer/log_query.hpp"
 #include "service_layer/trace_rows.hpp"
 

@@ -15,7 +15,7 @@
 #include "node/loop_pulse.hpp"
 #include "node/node_audit.hpp"
 #include "registry/rpc_methods.hpp"
-#include "service_layer/side_loop_handler.hpp"
+#include "service_layer/http/side_loop_handler.hpp"
 
 namespace p2p {
 

@@ -1,29 +1,32 @@
 p2p_folder(service_layer
-  HEADERS access_view.hpp change_outcome.hpp login_guard.hpp broadcasts.hpp catalogue_query.hpp cross_origin.hpp response_format.hpp api_context.hpp enrolment_view.hpp
-    envelope.hpp event_follow.hpp event_query.hpp followed_stream.hpp gzip.hpp idempotency.hpp list_query.hpp live_events.hpp log_follow.hpp log_query.hpp
-    node_filter.hpp node_view.hpp page_files.hpp offered_rows.hpp p2p_service_layer.hpp forwarded_command.hpp problem.hpp query.hpp request.hpp
-    request_rate.hpp route.hpp rpc_exchange.hpp side_loop_handler.hpp trace_rows.hpp load_samples.hpp local_rows.hpp openapi_document.hpp
-    openapi_documents.hpp openapi_method.hpp openapi_route.hpp schema_example.hpp mcp_call.hpp mcp_reply.hpp mcp_tools.hpp token_issue.hpp
-    cluster_follow.hpp cluster_log.hpp cluster_page.hpp merged_rows.hpp call_events.hpp packages_view.hpp deployment_follow.hpp deployment_view.hpp
-    audit_match.hpp audit_start.hpp audit_view.hpp audit_readers.hpp job_follow.hpp cluster_cursor.hpp row_order.hpp cluster_problems.hpp
-  SOURCES access_routes.cpp login_guard.cpp audit_routes.cpp broadcast_routes.cpp broadcasts.cpp cache_routes.cpp catalogue_query.cpp
-    catalogue_routes.cpp cross_origin.cpp response_format.cpp api_context.cpp envelope.cpp event_follow.cpp event_query.cpp event_routes.cpp
-    followed_stream.cpp gzip.cpp idempotency.cpp json_rpc_routes.cpp list_query.cpp live_events.cpp log_follow.cpp log_query.cpp log_routes.cpp
-    status_routes.cpp node_filter.cpp node_command_routes.cpp offered_rows.cpp p2p_service_layer.cpp page_files.cpp page_routes.cpp forwarded_command.cpp
-    enrolment_routes.cpp peer_routes.cpp problem.cpp query.cpp request.cpp request_rate.cpp route.cpp rpc_exchange.cpp rpc_exchange_pieces.cpp
-    rpc_routes.cpp service_command_routes.cpp side_loop_handler.cpp token_routes.cpp trace_routes.cpp load_samples.cpp local_rows.cpp openapi_document.cpp
-    openapi_method.cpp openapi_route.cpp openapi_routes.cpp schema_example.cpp mcp_call.cpp mcp_reply.cpp mcp_routes.cpp mcp_tools.cpp session_routes.cpp
-    token_issue.cpp cluster_follow.cpp cluster_log.cpp cluster_page.cpp merged_rows.cpp call_events.cpp service_page_routes.cpp package_routes.cpp
-    deployment_follow.cpp deployment_routes.cpp audit_match.cpp audit_start.cpp audit_check_routes.cpp
-    job_follow.cpp job_routes.cpp cluster_cursor.cpp row_order.cpp cluster_problems.cpp
-    problem_routes.cpp
-  TESTS cross_origin_test.cpp response_format_test.cpp envelope_test.cpp event_follow_test.cpp gzip_test.cpp idempotency_test.cpp list_query_test.cpp
-    log_follow_test.cpp log_query_test.cpp offered_rows_test.cpp problem_test.cpp query_test.cpp route_test.cpp request_test.cpp openapi_document_test.cpp
-    schema_example_test.cpp mcp_tools_test.cpp merged_rows_test.cpp audit_match_test.cpp audit_readers_test.cpp cluster_cursor_test.cpp
-    cluster_problems_test.cpp)
+  HEADERS access_view.hpp api_context.hpp audit_match.hpp audit_readers.hpp audit_start.hpp audit_view.hpp change_outcome.hpp cluster_cursor.hpp
+    cluster_follow.hpp cluster_log.hpp cluster_page.hpp deployment_follow.hpp deployment_view.hpp enrolment_view.hpp job_follow.hpp log_follow.hpp log_query.hpp
+    login_guard.hpp node_view.hpp p2p_service_layer.hpp packages_view.hpp problem.hpp request.hpp route.hpp token_issue.hpp trace_rows.hpp
+    catalogue/catalogue_query.hpp catalogue/local_rows.hpp catalogue/offered_rows.hpp commands/broadcasts.hpp commands/forwarded_command.hpp
+    events/call_events.hpp events/event_follow.hpp events/event_query.hpp events/live_events.hpp events/load_samples.hpp http/cross_origin.hpp
+    http/followed_stream.hpp http/gzip.hpp http/idempotency.hpp http/query.hpp http/request_rate.hpp http/side_loop_handler.hpp lists/list_query.hpp
+    lists/merged_rows.hpp lists/node_filter.hpp lists/row_order.hpp mcp/mcp_call.hpp mcp/mcp_reply.hpp mcp/mcp_tools.hpp openapi/openapi_document.hpp
+    openapi/openapi_documents.hpp openapi/openapi_method.hpp openapi/openapi_route.hpp openapi/schema_example.hpp pages/page_files.hpp rpc/envelope.hpp
+    rpc/response_format.hpp rpc/rpc_exchange.hpp status/cluster_problems.hpp
+  SOURCES access_routes.cpp api_context.cpp audit_check_routes.cpp audit_match.cpp audit_routes.cpp audit_start.cpp cluster_cursor.cpp cluster_follow.cpp
+    cluster_log.cpp cluster_page.cpp deployment_follow.cpp deployment_routes.cpp enrolment_routes.cpp job_follow.cpp job_routes.cpp log_follow.cpp log_query.cpp
+    log_routes.cpp login_guard.cpp p2p_service_layer.cpp package_routes.cpp problem.cpp request.cpp route.cpp session_routes.cpp token_issue.cpp
+    token_routes.cpp trace_routes.cpp catalogue/catalogue_query.cpp catalogue/catalogue_routes.cpp catalogue/local_rows.cpp catalogue/offered_rows.cpp
+    commands/broadcast_routes.cpp commands/broadcasts.cpp commands/cache_routes.cpp commands/forwarded_command.cpp commands/node_command_routes.cpp
+    commands/service_command_routes.cpp events/call_events.cpp events/event_follow.cpp events/event_query.cpp events/event_routes.cpp events/live_events.cpp
+    events/load_samples.cpp http/cross_origin.cpp http/followed_stream.cpp http/gzip.cpp http/idempotency.cpp http/query.cpp http/request_rate.cpp
+    http/side_loop_handler.cpp lists/list_query.cpp lists/merged_rows.cpp lists/node_filter.cpp lists/row_order.cpp mcp/mcp_call.cpp mcp/mcp_reply.cpp
+    mcp/mcp_routes.cpp mcp/mcp_tools.cpp openapi/openapi_document.cpp openapi/openapi_method.cpp openapi/openapi_route.cpp openapi/openapi_routes.cpp
+    openapi/schema_example.cpp pages/page_files.cpp pages/page_routes.cpp pages/service_page_routes.cpp rpc/envelope.cpp rpc/json_rpc_routes.cpp
+    rpc/peer_routes.cpp rpc/response_format.cpp rpc/rpc_exchange.cpp rpc/rpc_exchange_pieces.cpp rpc/rpc_routes.cpp status/cluster_problems.cpp
+    status/problem_routes.cpp status/status_routes.cpp
+  TESTS audit_match_test.cpp audit_readers_test.cpp cluster_cursor_test.cpp log_follow_test.cpp log_query_test.cpp problem_test.cpp request_test.cpp
+    route_test.cpp catalogue/offered_rows_test.cpp events/event_follow_test.cpp http/cross_origin_test.cpp http/gzip_test.cpp http/idempotency_test.cpp
+    http/query_test.cpp lists/list_query_test.cpp lists/merged_rows_test.cpp mcp/mcp_tools_test.cpp openapi/openapi_document_test.cpp
+    openapi/schema_example_test.cpp rpc/envelope_test.cpp rpc/response_format_test.cpp status/cluster_problems_test.cpp)
 file(GLOB page CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/web/dist/*)
 p2p_embed_assets(p2p_service_layer embedded_page ${page} ${PROJECT_SOURCE_DIR}/web/p2p.js ${PROJECT_SOURCE_DIR}/web/p2p.d.ts)
-p2p_embed_text(p2p_service_layer openapi_files ${CMAKE_CURRENT_SOURCE_DIR}/openapi/routes.json
+p2p_embed_text(p2p_service_layer openapi_files ${CMAKE_CURRENT_SOURCE_DIR}/openapi/tags.json
   ${CMAKE_CURRENT_SOURCE_DIR}/openapi/parameters.json ${CMAKE_CURRENT_SOURCE_DIR}/openapi/schemas.json)
 find_package(ZLIB REQUIRED)
 target_link_libraries(p2p_service_layer PRIVATE ZLIB::ZLIB fmt::fmt)

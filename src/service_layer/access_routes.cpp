@@ -135,15 +135,64 @@ void notice_version(ApiContext& api, const Request& request, HttpExchange& excha
 }  // namespace
 
 std::vector<Route> access_routes() {
-  return {{"POST", "/auth/claim", &claim},
-          {"GET", "/admin/users", &list_users},
-          {"POST", "/admin/users", &add_user},
-          {"DELETE", "/admin/users/{name}", &remove_user},
-          {"POST", "/admin/tokens/revoke", &revoke_tokens},
-          {"POST", "/admin/nodes/{id}/remove", &remove_node},
-          {"POST", "/admin/keys/rotate", &rotate_key},
-          {"GET", "/peer/access", &send_table},
-          {"POST", "/peer/access", &notice_version}};
+  // clang-format off
+  return {
+      {.verb = "POST", .pattern = "/auth/claim", .handler = &claim, .policy = policies::credential,
+       .doc = {.id = "claimUser", .tag = "Access", .summary = "First login of a user, with a claim token",
+               .description = "`p2p_admin login` sends this request.",
+               .body = R"({"type": "object", "required": ["token_id", "secret", "public_key"], "properties": {
+                 "token_id": {"type": "string"}, "secret": {"type": "string"},
+                 "public_key": {"type": "string"}, "name": {"type": "string"}}})",
+               .response = R"({"type": "object", "required": ["user", "role", "cluster_id", "ca_certificate"],
+                 "properties": {"user": {"type": "string"}, "role": {"$ref": "#/components/schemas/Role"},
+                 "cluster_id": {"type": "string"}, "ca_certificate": {"type": "string"}}})",
+               .errors = {Errc::unauthenticated, Errc::conflict, Errc::invalid_params, Errc::rate_limited,
+                          Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "GET", .pattern = "/admin/users", .handler = &list_users, .policy = policies::manage_access,
+       .doc = {.id = "listUsers", .tag = "Access", .summary = "Users",
+               .response = R"({"type": "object", "required": ["users"], "properties": {
+                 "users": {"type": "array", "items": {"$ref": "#/components/schemas/User"}}}})",
+               .errors = {Errc::unavailable}}},
+      {.verb = "POST", .pattern = "/admin/users", .handler = &add_user, .policy = policies::manage_access,
+       .accepts_idempotency_key = true,
+       .doc = {.id = "createUser", .tag = "Access", .summary = "A new user, a claim token or an API key",
+               .description = "The claim token or API key is in this response only.", .body = "UserRequest",
+               .example = R"({"name": "alice", "role": "operator"})", .response = "UserCredential",
+               .errors = {Errc::invalid_params, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "DELETE", .pattern = "/admin/users/{name}", .handler = &remove_user,
+       .policy = policies::manage_access,
+       .doc = {.id = "deleteUser", .tag = "Access",
+               .summary = "Remove a user, whose tokens all nodes then refuse",
+               .parameters = {{"name", "user_name"}}, .response = "AccessChange",
+               .errors = {Errc::not_found, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/admin/tokens/revoke", .handler = &revoke_tokens,
+       .policy = policies::manage_access, .accepts_idempotency_key = true,
+       .doc = {.id = "revokeTokens", .tag = "Access",
+               .summary = "Make a token, or all of a user, invalid on all nodes",
+               .description = "Takes one of the three members.",
+               .body = R"({"type": "object", "properties": {"token": {"type": "string"},
+                 "id": {"type": "string", "description": "`jti` of a token, or id of an API key"},
+                 "subject": {"type": "string"}}})",
+               .example = R"({"subject": "alice"})", .response = "AccessChange",
+               .errors = {Errc::invalid_params, Errc::not_found, Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/admin/nodes/{id}/remove", .handler = &remove_node,
+       .policy = policies::manage_nodes, .accepts_idempotency_key = true,
+       .doc = {.id = "removeNode", .tag = "Access", .summary = "End the certificate of a node",
+               .description = "It can return only with a new join token.", .response = "AccessChange",
+               .errors = {Errc::node_not_found, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/admin/keys/rotate", .handler = &rotate_key,
+       .policy = policies::manage_access, .accepts_idempotency_key = true,
+       .doc = {.id = "rotateKey", .tag = "Access", .summary = "Replace the key of tokens or of gossip",
+               .body = R"({"type": "object", "required": ["key"],
+                 "properties": {"key": {"type": "string", "enum": ["jwt", "gossip"]}}})",
+               .example = R"({"key": "jwt"})", .response = "AccessChange",
+               .errors = {Errc::invalid_params, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "GET", .pattern = "/peer/access", .handler = &send_table, .policy = policies::returning_peer,
+       .max_bytes_from_nodes = 2 * AccessTable::max_bytes},
+      {.verb = "POST", .pattern = "/peer/access", .handler = &notice_version,
+       .policy = policies::returning_peer, .max_bytes_from_nodes = 2 * AccessTable::max_bytes},
+  };
+  // clang-format on
 }
 
 }  // namespace p2p

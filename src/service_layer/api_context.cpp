@@ -2,16 +2,11 @@
 
 #include "base/empty_buffer.hpp"
 #include "model/error_table.hpp"
-#include "service_layer/broadcasts.hpp"
-#include "service_layer/cluster_follow.hpp"
-#include "service_layer/deployment_follow.hpp"
-#include "service_layer/event_follow.hpp"
-#include "service_layer/gzip.hpp"
-#include "service_layer/job_follow.hpp"
-#include "service_layer/log_follow.hpp"
-#include "service_layer/openapi_documents.hpp"
+#include "service_layer/commands/broadcasts.hpp"
+#include "service_layer/http/gzip.hpp"
+#include "service_layer/openapi/openapi_documents.hpp"
 #include "service_layer/problem.hpp"
-#include "service_layer/rpc_exchange.hpp"
+#include "service_layer/rpc/rpc_exchange.hpp"
 
 namespace p2p {
 
@@ -26,15 +21,7 @@ ApiContext::ApiContext(ApiSettings api_settings, RPCMethods& rpc_methods, CallRu
       log(node_log),
       clock(node_clock),
       exchanges(std::make_unique<RpcExchanges>(*this)),
-      log_followers(std::make_unique<LogFollowers>(log.ring(), runner.executor(), runner.revocations(),
-                                                   settings.self.node_id)),
-      cluster_followers(std::make_unique<ClusterFollowers>(*this)),
-      deployment_followers(std::make_unique<DeploymentFollowers>(*this)),
-      event_followers(std::make_unique<EventFollowers>(
-          node.events(), runner.executor(), runner.revocations(),
-          EventFollowers::Sources{settings.self.node_id, [&view] { return view.node_loads(); },
-                                  [&view] { return view.follow_traces(); }})),
-      job_followers(std::make_unique<JobFollowers>(*this)),
+      streams(runner.executor(), runner.revocations()),
       broadcasts(std::make_unique<Broadcasts>(*this)),
       openapi(std::make_unique<OpenApiDocuments>()),
       ran_here_headers("X-P2P-Node: " + settings.self.node_id + "\r\nX-P2P-Path: local\r\n"),
@@ -142,7 +129,7 @@ std::string_view kind_of(const Request& request, const Error& error) {
     return reason == Value("scope") ? "scope" : "role";
   }
   if (error.detail()["token_given"].kind() == Value::Kind::boolean) return "bad_token";
-  const bool is_login = request.route != nullptr && request.route->policy->access == Access::credential;
+  const bool is_login = request.route != nullptr && request.route->policy.access == Access::credential;
   return is_login ? "credential" : "no_token";
 }
 

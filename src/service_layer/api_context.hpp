@@ -23,11 +23,12 @@
 #include "net/http_server.hpp"
 #include "registry/rpc_methods.hpp"
 #include "service_layer/audit_readers.hpp"
-#include "service_layer/cross_origin.hpp"
-#include "service_layer/idempotency.hpp"
-#include "service_layer/list_query.hpp"
+#include "service_layer/http/cross_origin.hpp"
+#include "service_layer/http/followed_stream.hpp"
+#include "service_layer/http/idempotency.hpp"
+#include "service_layer/http/query.hpp"
+#include "service_layer/lists/list_query.hpp"
 #include "service_layer/node_view.hpp"
-#include "service_layer/query.hpp"
 #include "service_layer/request.hpp"
 #include "service_layer/route.hpp"
 #include "telemetry/trace_sampler.hpp"
@@ -52,17 +53,16 @@ struct ApiSettings {
   std::size_t batch_limit = RequestRates::min_at_once;  ///< requests in one batch
   RequestRates* request_rates = nullptr;                ///< shared by all loops; outlives them
   TraceSampler trace_sampler;
+  std::vector<Route> routes;  ///< of features outside this folder; each loop gets a copy
 };
 
 /// How often each limit of the API was reached.
 struct LimitHits {
-  Tally batch, result, log_streams, event_streams, idempotency_keys, rate_per_user;
+  Tally batch, result, idempotency_keys, rate_per_user;
 
   LimitHits& operator+=(const LimitHits& other) noexcept {
     batch += other.batch;
     result += other.result;
-    log_streams += other.log_streams;
-    event_streams += other.event_streams;
     idempotency_keys += other.idempotency_keys;
     rate_per_user += other.rate_per_user;
     return *this;
@@ -70,11 +70,6 @@ struct LimitHits {
 };
 
 class Broadcasts;
-class ClusterFollowers;
-class DeploymentFollowers;
-class EventFollowers;
-class JobFollowers;
-class LogFollowers;
 class OpenApiDocuments;
 class RpcExchanges;
 
@@ -92,11 +87,7 @@ struct ApiContext {
   Log& log;
   const Clock& clock;
   std::unique_ptr<RpcExchanges> exchanges;
-  std::unique_ptr<LogFollowers> log_followers;
-  std::unique_ptr<ClusterFollowers> cluster_followers;
-  std::unique_ptr<DeploymentFollowers> deployment_followers;
-  std::unique_ptr<EventFollowers> event_followers;
-  std::unique_ptr<JobFollowers> job_followers;
+  FollowedStreams streams;
   AuditReaders audit_readers;
   std::unique_ptr<Broadcasts> broadcasts;
   std::unique_ptr<OpenApiDocuments> openapi;
@@ -172,32 +163,33 @@ void audit_refusal(ApiContext& api, const Request& request, std::string_view kin
 void respond_reachability(ApiContext& api, const Request& request, HttpExchange& exchange,
                           std::string_view node_id);
 
-[[nodiscard]] std::vector<Route> all_routes();
+/// The routes of this folder, followed by `additional`.
+[[nodiscard]] std::vector<Route> all_routes(std::span<const Route> additional = {});
 // By source file.
-[[nodiscard]] std::vector<Route> status_routes();     // status_routes.cpp
-[[nodiscard]] std::vector<Route> catalogue_routes();  // catalogue_routes.cpp
-[[nodiscard]] std::vector<Route> log_routes();        // log_routes.cpp
-[[nodiscard]] std::vector<Route> event_routes();      // event_routes.cpp
-[[nodiscard]] std::vector<Route> audit_routes();      // audit_routes.cpp
+[[nodiscard]] std::vector<Route> status_routes();
+[[nodiscard]] std::vector<Route> catalogue_routes();
+[[nodiscard]] std::vector<Route> log_routes();
+[[nodiscard]] std::vector<Route> event_routes();
+[[nodiscard]] std::vector<Route> audit_routes();
 [[nodiscard]] std::vector<Route> service_command_routes();
-[[nodiscard]] std::vector<Route> node_command_routes();  // node_command_routes.cpp
-[[nodiscard]] std::vector<Route> deployment_routes();    // deployment_routes.cpp
-[[nodiscard]] std::vector<Route> enrolment_routes();     // enrolment_routes.cpp
-[[nodiscard]] std::vector<Route> access_routes();        // access_routes.cpp
-[[nodiscard]] std::vector<Route> peer_routes();          // peer_routes.cpp
-[[nodiscard]] std::vector<Route> broadcast_routes();     // broadcast_routes.cpp
-[[nodiscard]] std::vector<Route> job_routes();           // job_routes.cpp
-[[nodiscard]] std::vector<Route> cache_routes();         // cache_routes.cpp
-[[nodiscard]] std::vector<Route> trace_routes();         // trace_routes.cpp
-[[nodiscard]] std::vector<Route> problem_routes();       // problem_routes.cpp
-[[nodiscard]] std::vector<Route> token_routes();         // token_routes.cpp
-[[nodiscard]] std::vector<Route> session_routes();       // session_routes.cpp
-[[nodiscard]] std::vector<Route> page_routes();          // page_routes.cpp
-[[nodiscard]] std::vector<Route> service_page_routes();  // service_page_routes.cpp
-[[nodiscard]] std::vector<Route> package_routes();       // package_routes.cpp
-[[nodiscard]] std::vector<Route> rpc_routes();           // rpc_routes.cpp
-[[nodiscard]] std::vector<Route> json_rpc_routes();      // json_rpc_routes.cpp
-[[nodiscard]] std::vector<Route> openapi_routes();       // openapi_routes.cpp
-[[nodiscard]] std::vector<Route> mcp_routes();           // mcp_routes.cpp
+[[nodiscard]] std::vector<Route> node_command_routes();
+[[nodiscard]] std::vector<Route> deployment_routes();
+[[nodiscard]] std::vector<Route> enrolment_routes();
+[[nodiscard]] std::vector<Route> access_routes();
+[[nodiscard]] std::vector<Route> peer_routes();
+[[nodiscard]] std::vector<Route> broadcast_routes();
+[[nodiscard]] std::vector<Route> job_routes();
+[[nodiscard]] std::vector<Route> cache_routes();
+[[nodiscard]] std::vector<Route> trace_routes();
+[[nodiscard]] std::vector<Route> problem_routes();
+[[nodiscard]] std::vector<Route> token_routes();
+[[nodiscard]] std::vector<Route> session_routes();
+[[nodiscard]] std::vector<Route> page_routes();
+[[nodiscard]] std::vector<Route> service_page_routes();
+[[nodiscard]] std::vector<Route> package_routes();
+[[nodiscard]] std::vector<Route> rpc_routes();
+[[nodiscard]] std::vector<Route> json_rpc_routes();
+[[nodiscard]] std::vector<Route> openapi_routes();
+[[nodiscard]] std::vector<Route> mcp_routes();
 
 }  // namespace p2p

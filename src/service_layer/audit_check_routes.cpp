@@ -3,7 +3,7 @@
 // through POST /peer/audit/acknowledge.
 #include "service_layer/audit_start.hpp"
 #include "service_layer/audit_view.hpp"
-#include "service_layer/forwarded_command.hpp"
+#include "service_layer/commands/forwarded_command.hpp"
 
 namespace p2p {
 namespace {
@@ -68,9 +68,30 @@ void acknowledge_audit_for_peer(ApiContext& api, const Request& request, HttpExc
 }  // namespace
 
 std::vector<Route> audit_check_routes() {
-  return {{"POST", "/admin/nodes/{id}/audit/acknowledge", &acknowledge_audit},
-          {"POST", "/peer/audit", &witness_audit_head},
-          {"POST", "/peer/audit/acknowledge", &acknowledge_audit_for_peer}};
+  // clang-format off
+  return {
+      {.verb = "POST", .pattern = "/admin/nodes/{id}/audit/acknowledge", .handler = &acknowledge_audit,
+       .policy = policies::manage_nodes, .accepts_idempotency_key = true,
+       .doc = {.id = "acknowledgeAuditGap", .tag = "Administration",
+               .summary = "Accept the faults of a node's audit log",
+               .description = "Records the reason and the faults in that log, so that system.verify_audit "
+                              "passes again.",
+               .body = R"({"type": "object", "required": ["reason"],
+                 "properties": {"reason": {"type": "string", "minLength": 1, "maxLength": 500}}})",
+               .example = R"({"reason": "restored from a backup"})",
+               .response = R"({"type": "object",
+                 "required": ["node_id", "acknowledged", "has_more", "witnesses"], "properties": {
+                 "node_id": {"type": "string"},
+                 "acknowledged": {"type": "array", "items": {"type": "string"}},
+                 "has_more": {"type": "boolean"}, "witnesses": {"type": "array", "items": {"type": "string"}},
+                 "unchecked": {"type": "string"}}})",
+               .errors = {Errc::node_not_found, Errc::node_unreachable, Errc::unavailable,
+                          Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/peer/audit", .handler = &witness_audit_head, .policy = policies::peer},
+      {.verb = "POST", .pattern = "/peer/audit/acknowledge", .handler = &acknowledge_audit_for_peer,
+       .policy = policies::peer_with_scope("admin:nodes")},
+  };
+  // clang-format on
 }
 
 }  // namespace p2p

@@ -4,16 +4,13 @@
 #include "service_layer/audit_match.hpp"
 #include "service_layer/audit_view.hpp"
 #include "service_layer/cluster_page.hpp"
-#include "service_layer/list_query.hpp"
+#include "service_layer/lists/list_query.hpp"
+#include "service_layer/lists/node_filter.hpp"
 #include "service_layer/log_query.hpp"
-#include "service_layer/node_filter.hpp"
 #include "service_layer/problem.hpp"
 
 namespace p2p {
 namespace {
-
-constexpr std::string_view audit_query[] = {"limit", "cursor", "fields", "q",   "user",    "action",
-                                            "since", "node",   "role",   "tag", "service", "status"};
 
 /// Whether the node filters match this node. On a mistake it sends the error and returns none.
 std::optional<bool> includes_this_node(ApiContext& api, const Request& request, HttpExchange& exchange,
@@ -120,9 +117,28 @@ void cluster_audit(ApiContext& api, const Request& request, HttpExchange& exchan
 }  // namespace
 
 std::vector<Route> audit_routes() {
+  const std::vector<std::string_view> audit_query{"limit", "cursor", "fields", "q",   "user",    "action",
+                                                  "since", "node",   "role",   "tag", "service", "status"};
+  // clang-format off
+  const std::vector<Route> reading{
+      {.verb = "GET", .pattern = "/audit", .handler = &audit,
+       .policy = {.min_role = Role::admin, .scope = "read:audit"}, .query = audit_query,
+       .doc = {.id = "listAudit", .tag = "Observation",
+               .summary = "Who did what with an operator's or admin's rights",
+               .response = R"({"type": "object", "required": ["audit", "next_cursor"], "properties": {
+                 "audit": {"type": "array", "items": {"type": "object"}},
+                 "total": {"type": ["integer", "null"]}, "next_cursor": {"type": ["string", "null"]}}})"}},
+      {.verb = "GET", .pattern = "/cluster/audit", .handler = &cluster_audit,
+       .policy = {.min_role = Role::admin, .scope = "read:audit"}, .query = audit_query,
+       .doc = {.id = "listClusterAudit", .tag = "Observation", .summary = "The audit logs of all nodes",
+               .response = R"({"type": "object", "required": ["audit", "nodes", "next_cursor"],
+                 "properties": {"audit": {"type": "array", "items": {"type": "object"}},
+                 "nodes": {"$ref": "#/components/schemas/ReadNodes"},
+                 "next_cursor": {"type": ["string", "null"]}}})"}},
+  };
+  // clang-format on
   std::vector<Route> routes = audit_check_routes();
-  routes.push_back({"GET", "/audit", &audit, audit_query});
-  routes.push_back({"GET", "/cluster/audit", &cluster_audit, audit_query});
+  routes.insert(routes.end(), reading.begin(), reading.end());
   return routes;
 }
 

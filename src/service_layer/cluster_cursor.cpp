@@ -2,7 +2,7 @@
 
 #include "base/digest.hpp"
 #include "base/json.hpp"
-#include "service_layer/list_query.hpp"
+#include "service_layer/lists/list_query.hpp"
 
 namespace p2p {
 namespace {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "service_layer/row_order.hpp"
+#include "service_layer/lists/row_order.hpp"
 
 namespace p2p {
 

@@ -6,8 +6,8 @@
 
 #include <gmock/gmock.h>
 
-#include "service_layer/list_query.hpp"
-#include "service_layer/merged_rows.hpp"
+#include "service_layer/lists/list_query.hpp"
+#include "service_layer/lists/merged_rows.hpp"
 
 namespace p2p {
 namespace {

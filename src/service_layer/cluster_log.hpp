@@ -20,7 +20,7 @@
 #include <string>
 
 #include "service_layer/api_context.hpp"
-#include "service_layer/node_filter.hpp"
+#include "service_layer/lists/node_filter.hpp"
 
 namespace p2p {
 

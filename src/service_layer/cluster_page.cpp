@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "bridge/broadcast.hpp"
-#include "service_layer/merged_rows.hpp"
+#include "service_layer/lists/merged_rows.hpp"
 
 namespace p2p {
 namespace {

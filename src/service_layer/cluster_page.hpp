@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "service_layer/api_context.hpp"
-#include "service_layer/node_filter.hpp"
-#include "service_layer/row_order.hpp"
+#include "service_layer/lists/node_filter.hpp"
+#include "service_layer/lists/row_order.hpp"
 
 namespace p2p {
 

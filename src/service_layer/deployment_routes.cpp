@@ -8,8 +8,6 @@
 namespace p2p {
 namespace {
 
-constexpr std::string_view follow_query[] = {"follow"};
-
 DeploymentView::Done responder(ApiContext& api, const Request& request, HttpExchange& exchange) {
   return [&api, &exchange, request_copy = copy_request(request)](const Result<Value>& done) {
     done ? respond_json(api, **request_copy, exchange, *done)
@@ -54,10 +52,8 @@ void show_deployment(ApiContext& api, const Request& request, HttpExchange& exch
   const std::string service(request.path_params[0].substr(0, 64));
   if (!query->has("follow") || query->get("follow") == "0")
     return api.node.deployments()->read(service, responder(api, request, exchange));
-  if (api.deployment_followers->full())
-    return respond_error(api, request, exchange,
-                         Error(Errc::overloaded, "too many deployments are being followed; try again later",
-                               Value{{"retry_after", 10}}));
+  if (const auto admitted = api.streams.admit(deployment_streams); !admitted)
+    return respond_error(api, request, exchange, admitted.error());
   api.node.deployments()->read(service, [&api, &exchange, service,
                                          request_copy = copy_request(request)](const Result<Value>& known) {
     if (!known) return respond_error(api, **request_copy, exchange, known.error());
@@ -65,7 +61,7 @@ void show_deployment(ApiContext& api, const Request& request, HttpExchange& exch
     begin_stream(api, **request_copy, exchange, events ? "text/event-stream" : "application/x-ndjson");
     if ((**request_copy).http.method == "HEAD") return exchange.end();
     const auto format = events ? FollowedStream::Format::event_stream : FollowedStream::Format::ndjson;
-    api.deployment_followers->follow(exchange, service, format, *(**request_copy).caller);
+    follow_deployment(api, exchange, service, format, *(**request_copy).caller);
   });
 }
 
@@ -122,13 +118,52 @@ void report_services(ApiContext& api, const Request& request, HttpExchange& exch
 }  // namespace
 
 std::vector<Route> deployment_routes() {
-  return {{"GET", "/deployments", &list_deployments},
-          {"POST", "/deployments", &deploy},
-          {"GET", "/deployments/{service}", &show_deployment, follow_query},
-          {"POST", "/deployments/{service}/rollback", &roll_back_deployment},
-          {"DELETE", "/deployments/{service}", &remove_deployment},
-          {"GET", "/peer/deployments", &send_deployments},
-          {"POST", "/peer/deployments", &report_services}};
+  // clang-format off
+  return {
+      {.verb = "GET", .pattern = "/deployments", .handler = &list_deployments,
+       .policy = {.min_role = Role::operator_, .scope = "read:cluster"},
+       .doc = {.id = "listDeployments", .tag = "Administration",
+               .summary = "Which version of a service is to run where, and what runs",
+               .response = R"({"type": "object", "required": ["deployments", "total"], "properties": {
+                 "deployments": {"type": "array", "items": {"$ref": "#/components/schemas/Deployment"}},
+                 "total": {"type": "integer"}}})"}},
+      {.verb = "POST", .pattern = "/deployments", .handler = &deploy, .policy = policies::deploy,
+       .doc = {.id = "deployService", .tag = "Administration",
+               .summary = "Bring a service to many nodes, in steps",
+               .description = "The package must have been uploaded. Nodes that are off or join later get "
+                              "it too.",
+               .body = "DeploymentRequest",
+               .example = R"({"service": "web_check",
+                 "package": "7f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c0",
+                 "select": {"role": "worker"}, "batch": "25%"})",
+               .response = "Deployment",
+               .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict,
+                          Errc::audit_unavailable}}},
+      {.verb = "GET", .pattern = "/deployments/{service}", .handler = &show_deployment,
+       .policy = {.min_role = Role::operator_, .scope = "read:cluster"}, .query = {"follow"},
+       .doc = {.id = "getDeployment", .tag = "Administration", .summary = "One deployment with its nodes",
+               .parameters = {{"service", "deployed_service"}, {"follow", "followed_rollout"}},
+               .response = "Deployment", .streams = true, .errors = {Errc::not_found}}},
+      {.verb = "POST", .pattern = "/deployments/{service}/rollback", .handler = &roll_back_deployment,
+       .policy = policies::deploy,
+       .doc = {.id = "rollBackDeployment", .tag = "Administration",
+               .summary = "Undo an unfinished rollout, the canaries, or the last deployment with its "
+                          "selection",
+               .description = "With the body `{\"dry_run\": true}` it responds with the plan and changes "
+                              "nothing.",
+               .parameters = {{"service", "deployed_service"}}, .response = "Deployment",
+               .errors = {Errc::not_found, Errc::conflict, Errc::audit_unavailable}}},
+      {.verb = "DELETE", .pattern = "/deployments/{service}", .handler = &remove_deployment,
+       .policy = policies::deploy,
+       .doc = {.id = "removeDeployment", .tag = "Administration",
+               .summary = "Remove a service from all nodes", .parameters = {{"service", "deployed_service"}},
+               .response = "Deployment", .errors = {Errc::not_found, Errc::audit_unavailable}}},
+      {.verb = "GET", .pattern = "/peer/deployments", .handler = &send_deployments,
+       .policy = policies::peer},
+      {.verb = "POST", .pattern = "/peer/deployments", .handler = &report_services,
+       .policy = policies::peer},
+  };
+  // clang-format on
 }
 
 }  // namespace p2p

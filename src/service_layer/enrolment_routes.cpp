@@ -104,12 +104,52 @@ void list_tokens(ApiContext& api, const Request& request, HttpExchange& exchange
 }  // namespace
 
 std::vector<Route> enrolment_routes() {
-  return {{"POST", "/auth/join", &join},
-          {"GET", "/admin/join-tokens", &list_tokens},
-          {"POST", "/admin/join-tokens", &issue_token},
-          {"DELETE", "/admin/join-tokens/{id}", &revoke_token},
-          {"POST", "/peer/certificate", &renew},
-          {"POST", "/peer/inventory", &exchange_inventory}};
+  // clang-format off
+  return {
+      {.verb = "POST", .pattern = "/auth/join", .handler = &join, .policy = policies::credential,
+       .doc = {.id = "joinCluster", .tag = "Access", .summary = "A machine joins with a join token",
+               .description = "`p2p_admin worker --join` sends this request.",
+               .body = R"({"type": "object"})", .response = R"({"type": "object"})",
+               .errors = {Errc::unauthenticated, Errc::conflict, Errc::invalid_params, Errc::rate_limited,
+                          Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "GET", .pattern = "/admin/join-tokens", .handler = &list_tokens,
+       .policy = policies::manage_nodes,
+       .doc = {.id = "listJoinTokens", .tag = "Access", .summary = "Join tokens, without their secrets",
+               .response = R"({"type": "object", "required": ["tokens"], "properties": {
+                 "tokens": {"type": "array", "items": {"type": "object",
+                 "required": ["id", "uses_left", "expires"], "properties": {"id": {"type": "string"},
+                 "purpose": {"type": "string"}, "uses_left": {"type": "integer"},
+                 "expires": {"type": "string", "format": "date-time"}, "ephemeral": {"type": "boolean"},
+                 "replace": {"type": "string"}}}}}})"}},
+      {.verb = "POST", .pattern = "/admin/join-tokens", .handler = &issue_token,
+       .policy = policies::manage_nodes, .accepts_idempotency_key = true,
+       .doc = {.id = "createJoinToken", .tag = "Access", .summary = "A token with which machines join",
+               .body = R"({"type": "object", "properties": {"uses": {"type": "integer", "minimum": 1,
+                 "maximum": 10000, "default": 1}, "ttl_seconds": {"type": "integer", "minimum": 1,
+                 "maximum": 2592000, "default": 3600}, "ephemeral": {"type": "boolean", "default": false,
+                 "description": "Its machines leave the inventory by themselves."},
+                 "replace": {"type": "string",
+                 "description": "The name of the machine that the joining one replaces."}}})",
+               .example = R"({"uses": 40, "ttl_seconds": 86400})",
+               .response = R"({"type": "object", "required": ["token", "id", "uses", "expires_in"],
+                 "properties": {"token": {"type": "string"}, "id": {"type": "string"},
+                 "uses": {"type": "integer"}, "expires_in": {"type": "integer"},
+                 "ephemeral": {"type": "boolean"}, "replace": {"type": "string"}}})",
+               .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::unavailable,
+                          Errc::audit_unavailable}}},
+      {.verb = "DELETE", .pattern = "/admin/join-tokens/{id}", .handler = &revoke_token,
+       .policy = policies::manage_nodes,
+       .doc = {.id = "deleteJoinToken", .tag = "Access", .summary = "Make a join token invalid",
+               .parameters = {{"id", "join_token_id"}},
+               .response = R"({"type": "object", "required": ["revoked"],
+                 "properties": {"revoked": {"type": "string"}}})",
+               .errors = {Errc::not_found, Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/peer/certificate", .handler = &renew,
+       .policy = policies::returning_peer},
+      {.verb = "POST", .pattern = "/peer/inventory", .handler = &exchange_inventory,
+       .policy = policies::peer},
+  };
+  // clang-format on
 }
 
 }  // namespace p2p

@@ -1,7 +1,5 @@
 #include "service_layer/job_follow.hpp"
 
-#include <algorithm>
-
 #include <p2p/detail/attachment.hpp>
 
 #include "model/byte_rows.hpp"
@@ -12,26 +10,26 @@ namespace {
 constexpr std::chrono::seconds pause_before_retry{1};
 constexpr int max_job_retries = 60;  // one after another: a node that restarts is back by then
 
-}  // namespace
-
 /// The call and the stream that it feeds. `stream` is null once the client has gone.
-class JobFollowers::Follower final : public FollowedStream, private RpcCall {
+class JobStream final : public FollowedStream, private RpcCall {
  public:
-  Follower(JobFollowers& all, HttpExchange& exchange, Query query, Format format)
-      : FollowedStream(all.api_.runner.executor(), exchange, format),
-        all_(all),
+  JobStream(ApiContext& api, HttpExchange& exchange, FollowedJob query, Format format)
+      : FollowedStream(api.streams, job_streams, exchange, format),
+        api_(api),
         query_(std::move(query)),
-        self_(std::make_shared<Follower*>(this)) {
+        self_(std::make_shared<JobStream*>(this)) {
     wants_items = true;
   }
-  ~Follower() {
+  ~JobStream() override {
     *self_ = nullptr;
     loop().cancel(timer_);
     is_closed_ = true;
     while (is_running_)
-      all_.api_.rpc.cancel(*this);  // the second time it does not wait for the audit record either
+      api_.rpc.cancel(*this);  // the second time it does not wait for the audit record either
   }
 
+ private:
+  void on_added() override { start(); }
   void start() {
     CallRequest request;
     request.path = {"system", "read_job"};
@@ -40,15 +38,14 @@ class JobFollowers::Follower final : public FollowedStream, private RpcCall {
     request.caller = query_.caller;
     request.options = query_.options;
     is_running_ = true;
-    all_.api_.rpc.call(std::move(request), *this);
+    api_.rpc.call(std::move(request), *this);
   }
 
- private:
-  [[nodiscard]] Executor& loop() const { return all_.api_.runner.executor(); }
+  [[nodiscard]] Executor& loop() const { return api_.runner.executor(); }
 
   Next next(std::string& text) override {
     Value row;
-    if (!is_running_ || !all_.api_.rpc.take_item(*this, row)) return Next::nothing;
+    if (!is_running_ || !api_.rpc.take_item(*this, row)) return Next::nothing;
     retries_ = 0;
     if (const Value& position = row["position"]; !position.is_null()) query_.params.set("after", position);
     if (const std::string* bytes = detail::attachment_of(row)) {
@@ -61,21 +58,21 @@ class JobFollowers::Follower final : public FollowedStream, private RpcCall {
     return Next::piece;
   }
 
-  void items_ready() override { later(&Follower::send_pending_rows); }
+  void items_ready() override { later(&JobStream::send_pending_rows); }
   void send_pending_rows() { send_pending(); }
 
   void on_result(Result<Value> result) override {
     is_running_ = false;
     if (is_closed_) return;
-    if (has_ended_) return later(&Follower::end_job);
+    if (has_ended_) return later(&JobStream::end_job);
     const bool is_time_over = result || result.error().code() == Errc::timeout;  // of the method
-    if (is_time_over) return later(&Follower::start);
+    if (is_time_over) return later(&JobStream::start);
     error_ = result.error().message();
     const Errc code = result.error().code();
     const bool is_final =
         code == Errc::not_found || code == Errc::forbidden || code == Errc::method_not_found;
-    if (is_final || ++retries_ > max_job_retries) return later(&Follower::end_with_error);
-    timer_ = loop().post_at(all_.api_.clock.now() + pause_before_retry, [this] {
+    if (is_final || ++retries_ > max_job_retries) return later(&JobStream::end_with_error);
+    timer_ = loop().post_at(api_.clock.now() + pause_before_retry, [this] {
       timer_ = 0;
       start();
     });
@@ -83,7 +80,7 @@ class JobFollowers::Follower final : public FollowedStream, private RpcCall {
   [[nodiscard]] std::string peer() const override { return query_.peer; }
 
   /// Never inside a function of the call or of the stream, which would then use a destroyed object.
-  void later(void (Follower::*step)()) {
+  void later(void (JobStream::*step)()) {
     loop().post([self = self_, step] {
       if (*self != nullptr) (*self->*step)();
     });
@@ -96,42 +93,21 @@ class JobFollowers::Follower final : public FollowedStream, private RpcCall {
     finish_stream();
   }
   void finish_stream() { on_client_disconnected(); }  // ends the response, and destroys this object
-  void on_ended() override { all_.remove(*this); }
 
-  JobFollowers& all_;
-  Query query_;
+  ApiContext& api_;
+  FollowedJob query_;
   bool is_running_ = false, is_closed_ = false, has_ended_ = false;
   int retries_ = 0;
   std::string error_;
   Executor::TimerId timer_ = 0;
-  const std::shared_ptr<Follower*> self_;
+  const std::shared_ptr<JobStream*> self_;
 };
 
-JobFollowers::JobFollowers(ApiContext& api) : api_(api) {}
+}  // namespace
 
-JobFollowers::~JobFollowers() { api_.runner.executor().cancel(keepalive_timer_); }
-
-void JobFollowers::follow(HttpExchange& exchange, Query query, FollowedStream::Format format,
-                          const Caller& caller) {
-  followers_.push_back(std::make_unique<Follower>(*this, exchange, std::move(query), format));
-  if (followers_.size() == 1) schedule_keepalives();
-  Follower& follower = *followers_.back();
-  follower.end_with_token(caller, api_.runner.revocations());
-  follower.start();
-  exchange.set_listener(&follower);  // may destroy the follower
-}
-
-void JobFollowers::remove(const Follower& follower) {
-  std::erase_if(followers_, [&](const auto& each) { return each.get() == &follower; });
-  if (followers_.empty()) api_.runner.executor().cancel(std::exchange(keepalive_timer_, 0));
-}
-
-void JobFollowers::schedule_keepalives() {
-  keepalive_timer_ =
-      api_.runner.executor().post_at(api_.clock.now() + FollowedStream::keepalive_interval, [this] {
-        for (const auto& follower : followers_) follower->send_keepalive();
-        schedule_keepalives();
-      });
+void follow_job(ApiContext& api, HttpExchange& exchange, FollowedJob query, FollowedStream::Format format,
+                const Caller& caller) {
+  api.streams.add(std::make_unique<JobStream>(api, exchange, std::move(query), format), caller);
 }
 
 }  // namespace p2p

@@ -6,15 +6,11 @@
 #include "bridge/broadcast.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/cluster_page.hpp"
-#include "service_layer/forwarded_command.hpp"
+#include "service_layer/commands/forwarded_command.hpp"
 #include "service_layer/job_follow.hpp"
 
 namespace p2p {
 namespace {
-
-constexpr std::string_view list_query[] = {"limit"};
-constexpr std::string_view output_query[] = {"after", "node", "follow", "format", "reader"};
-constexpr std::string_view job_query[] = {"request"};
 
 std::string_view keeper_of(std::string_view job) {
   const auto mark = job.find('-');
@@ -223,27 +219,22 @@ Value output_document(Value result) {
 
 void follow_output(ApiContext& api, const Request& request, HttpExchange& exchange, const std::string& job,
                    Value params, bool events) {
-  if (api.job_followers->full())
-    return respond_error(api, request, exchange,
-                         Error(Errc::overloaded,
-                               std::to_string(JobFollowers::max_streams) +
-                                   " jobs are already followed at this node; try again later",
-                               Value{{"retry_after", 10}}));
+  if (const auto admitted = api.streams.admit(job_streams); !admitted)
+    return respond_error(api, request, exchange, admitted.error());
   const bool has_bytes = params["format"] == Value("bytes");
   events = events && !has_bytes;
   const char* const text_type = events ? "text/event-stream" : "application/x-ndjson";
   begin_stream(api, request, exchange, has_bytes ? "application/octet-stream" : text_type);
   if (request.http.method == "HEAD") return exchange.end();
   params.set("job", job).set("follow", true);
-  api.job_followers->follow(exchange,
-                            {.job = job,
-                             .keeper = std::string(keeper_of(job)),
-                             .params = std::move(params),
-                             .caller = cluster_reader(request, "read_job"),
-                             .peer = request.http.client_name().text(),
-                             .options = cluster_read_options(request)},
-                            events ? FollowedStream::Format::event_stream : FollowedStream::Format::ndjson,
-                            *request.caller);
+  follow_job(api, exchange,
+             {.job = job,
+              .keeper = std::string(keeper_of(job)),
+              .params = std::move(params),
+              .caller = cluster_reader(request, "read_job"),
+              .peer = request.http.client_name().text(),
+              .options = cluster_read_options(request)},
+             events ? FollowedStream::Format::event_stream : FollowedStream::Format::ndjson, *request.caller);
 }
 
 /// Before the stream begins, so that an unknown job is an error with its status.
@@ -312,11 +303,37 @@ void job_output(ApiContext& api, const Request& request, HttpExchange& exchange)
 }  // namespace
 
 std::vector<Route> job_routes() {
-  return {{"POST", "/jobs", &start_job},
-          {"GET", "/jobs", &list_jobs, list_query},
-          {"GET", "/jobs/{id}", &show_job, job_query},
-          {"GET", "/jobs/{id}/output", &job_output, output_query},
-          {"DELETE", "/jobs/{id}", &cancel_job}};
+  // clang-format off
+  return {
+      {.verb = "POST", .pattern = "/jobs", .handler = &start_job, .policy = policies::run_jobs,
+       .doc = {.id = "startJob", .tag = "Administration", .summary = "A shell command on many nodes",
+               .description = "The job is on disk before the response, and continues without the client.",
+               .body = "JobRequest", .example = R"({"command": "uptime"})", .response = "Job",
+               .errors = {Errc::invalid_params, Errc::node_not_found, Errc::overloaded, Errc::unavailable,
+                          Errc::audit_unavailable}}},
+      {.verb = "GET", .pattern = "/jobs", .handler = &list_jobs, .policy = policies::run_jobs,
+       .query = {"limit"},
+       .doc = {.id = "listJobs", .tag = "Administration", .summary = "The jobs of all nodes, newest first",
+               .response = R"({"type": "object", "required": ["jobs", "total", "nodes"], "properties": {
+                 "jobs": {"type": "array", "items": {"$ref": "#/components/schemas/Job"}},
+                 "total": {"type": "integer"}, "nodes": {"$ref": "#/components/schemas/ReadNodes"}}})"}},
+      {.verb = "GET", .pattern = "/jobs/{id}", .handler = &show_job, .policy = policies::run_jobs,
+       .query = {"request"},
+       .doc = {.id = "getJob", .tag = "Administration", .summary = "A job, and how far each node is",
+               .parameters = {{"id", "job_id"}, {"request", "job_request"}}, .response = "Job",
+               .errors = {Errc::not_found, Errc::node_not_found}}},
+      {.verb = "GET", .pattern = "/jobs/{id}/output", .handler = &job_output, .policy = policies::run_jobs,
+       .query = {"after", "node", "follow", "format", "reader"},
+       .doc = {.id = "getJobOutput", .tag = "Administration", .summary = "What a job has printed",
+               .parameters = {{"id", "job_id"}, {"node", "job_node"}, {"format", "job_format"},
+                              {"reader", "job_reader"}},
+               .response = "JobOutput", .streams = true, .errors = {Errc::not_found, Errc::node_not_found}}},
+      {.verb = "DELETE", .pattern = "/jobs/{id}", .handler = &cancel_job, .policy = policies::run_jobs,
+       .doc = {.id = "cancelJob", .tag = "Administration", .summary = "Cancel a job on all nodes",
+               .parameters = {{"id", "job_id"}}, .response = "Job",
+               .errors = {Errc::not_found, Errc::node_not_found}}},
+  };
+  // clang-format on
 }
 
 }  // namespace p2p

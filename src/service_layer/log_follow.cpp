@@ -6,13 +6,14 @@
 
 namespace p2p {
 
-class LogFollowers::Follower final : public FollowedStream {
+class LogFeed::Follower final : public FollowedStream {
  public:
-  Follower(LogFollowers& all, HttpExchange& exchange, LogQuery query, Format format)
-      : FollowedStream(all.executor_, exchange, format), all_(all), query_(std::move(query)) {}
+  Follower(LogFeed& all, HttpExchange& exchange, LogQuery query, Format format)
+      : FollowedStream(all.streams_, log_streams, exchange, format), all_(all), query_(std::move(query)) {}
 
+ private:
   /// Finds the last `tail` matching lines; the stream starts there and continues with new lines.
-  void begin() {
+  void on_added() override {
     last_seen_ = all_.ring_.newest();
     std::vector<LogRing::Line> found;
     for (auto before = last_seen_ + 1; found.size() < query_.tail;) {
@@ -28,7 +29,6 @@ class LogFollowers::Follower final : public FollowedStream {
     send_pending();
   }
 
- private:
   /// Appends the lines since the last call.
   Next next(std::string& text) override {
     const auto lines = all_.ring_.read_after(last_seen_);
@@ -37,7 +37,7 @@ class LogFollowers::Follower final : public FollowedStream {
   }
   void add(const LogLine& line, std::string& text) {
     if (const auto gap = line.sequence - last_seen_ - 1; gap > 0) {
-      all_.missed_lines_ += gap;
+      all_.streams_.count_missed(log_streams, gap);
       add_object("dropped", fmt::format("{{\"dropped\":{}}}", gap), {}, text);
     }
     last_seen_ = line.sequence;
@@ -47,51 +47,40 @@ class LogFollowers::Follower final : public FollowedStream {
     add_object("log", object_, format() == Format::ndjson ? std::string() : std::to_string(line.sequence),
                text);
   }
-  void on_ended() override { all_.remove(*this); }
+  void on_removed() override { all_.stop_if_unused(); }
 
-  LogFollowers& all_;
+  LogFeed& all_;
   const LogQuery query_;
   std::uint64_t last_seen_ = 0;
   std::string object_;
 };
 
-LogFollowers::LogFollowers(LogRing& ring, Executor& executor, Revocations& revocations, std::string node)
-    : ring_(ring),
-      executor_(executor),
-      revocations_(revocations),
+LogFeed::LogFeed(FollowedStreams& streams, LogRing& ring, std::string node)
+    : streams_(streams),
+      ring_(ring),
+      executor_(streams.executor()),
       node_(std::move(node)),
-      self_(std::make_shared<LogFollowers*>(this)) {}
+      self_(std::make_shared<LogFeed*>(this)) {}
 
-LogFollowers::~LogFollowers() {
+LogFeed::~LogFeed() {
   ring_.notify_after(this, 0, {});
   executor_.cancel(poll_timer_);
-  executor_.cancel(keepalive_timer_);
   *self_ = nullptr;
 }
 
-void LogFollowers::follow(HttpExchange& exchange, LogQuery query, Format format, const Caller& caller) {
-  followers_.push_back(std::make_unique<Follower>(*this, exchange, std::move(query), format));
-  Follower& follower = *followers_.back();
-  if (followers_.size() == 1) {
-    wait_for_line_after(ring_.newest());
-    keepalive_timer_ =
-        executor_.post_at(executor_.clock().now() + keepalive_interval, [this] { send_keepalives(); });
-  }
-  follower.end_with_token(caller, revocations_);
-  follower.begin();
-  exchange.set_listener(&follower);  // may destroy the follower
+void LogFeed::follow(HttpExchange& exchange, LogQuery query, Format format, const Caller& caller) {
+  if (streams_.open(log_streams).empty()) wait_for_line_after(ring_.newest());
+  streams_.add(std::make_unique<Follower>(*this, exchange, std::move(query), format), caller);
 }
 
-void LogFollowers::remove(const Follower& follower) {
-  std::erase_if(followers_, [&](const auto& each) { return each.get() == &follower; });
-  if (!followers_.empty()) return;
+void LogFeed::stop_if_unused() {
+  if (!streams_.open(log_streams).empty()) return;
   ring_.notify_after(this, 0, {});
   executor_.cancel(std::exchange(poll_timer_, 0));
-  executor_.cancel(std::exchange(keepalive_timer_, 0));
 }
 
 /// Calls send_new_lines when there is a line after number `after`.
-void LogFollowers::wait_for_line_after(std::uint64_t after) {
+void LogFeed::wait_for_line_after(std::uint64_t after) {
   ring_.notify_after(this, after, [&executor = executor_, self = self_] {
     executor.post([self] {
       if (*self != nullptr) (*self)->send_new_lines();
@@ -99,19 +88,14 @@ void LogFollowers::wait_for_line_after(std::uint64_t after) {
   });
 }
 
-void LogFollowers::send_new_lines() {
-  if (followers_.empty()) return;
+void LogFeed::send_new_lines() {
+  const auto followers = streams_.open(log_streams);
+  if (followers.empty()) return;
   const auto newest = ring_.newest();  // read first: later lines are found by the next call
-  for (const auto& follower : followers_) follower->send_pending();
+  for (FollowedStream* follower : followers) follower->send_pending();
   executor_.cancel(poll_timer_);
   poll_timer_ = executor_.post_at(executor_.clock().now() + min_poll_interval,
                                   [this, newest] { wait_for_line_after(newest); });
-}
-
-void LogFollowers::send_keepalives() {
-  for (const auto& follower : followers_) follower->send_keepalive();
-  keepalive_timer_ =
-      executor_.post_at(executor_.clock().now() + keepalive_interval, [this] { send_keepalives(); });
 }
 
 }  // namespace p2p

@@ -44,8 +44,8 @@ class LogClient final : public HttpExchange {
 
 class LogFollow : public testing::Test {
  protected:
-  void follow(LogClient& client, std::string_view text,
-              LogFollowers::Format format = LogFollowers::Format::ndjson, std::chrono::seconds life = 1h) {
+  void follow(LogClient& client, std::string_view text, LogFeed::Format format = LogFeed::Format::ndjson,
+              std::chrono::seconds life = 1h) {
     const auto query = Query::parse(text, LogQuery::parameters);
     Caller caller;
     caller.expires = clock.wall() + life;
@@ -59,7 +59,7 @@ class LogFollow : public testing::Test {
     line.message = std::move(message);
     ring.add(std::move(line));
   }
-  void turn() { executor.advance(LogFollowers::min_poll_interval); }
+  void turn() { executor.advance(LogFeed::min_poll_interval); }
   /// The messages that were sent, and anything that is not a log line.
   static std::string texts(const LogClient& client) {
     std::string all;
@@ -82,7 +82,8 @@ class LogFollow : public testing::Test {
   ManualExecutor executor{clock, 4};
   LogRing ring{100};
   Revocations revocations;
-  LogFollowers followers{ring, executor, revocations, "web-1"};
+  FollowedStreams streams{executor, revocations};
+  LogFeed followers{streams, ring, "web-1"};
 };
 
 TEST_F(LogFollow, sends_the_tail_and_continues_without_a_gap) {
@@ -97,7 +98,7 @@ TEST_F(LogFollow, sends_the_tail_and_continues_without_a_gap) {
   EXPECT_NE(client.sent.find("\"node\":\"web-1\""), std::string::npos);
   client.abort->on_client_disconnected();
   EXPECT_TRUE(client.ended);
-  EXPECT_EQ(followers.size(), 0u);
+  EXPECT_EQ(streams.open(log_streams).size(), 0u);
   log_line("nobody is left");
   turn();
 }
@@ -116,13 +117,13 @@ TEST_F(LogFollow, sends_only_matching_lines) {
 
 TEST_F(LogFollow, as_event_stream_each_line_is_an_event_with_its_number) {
   LogClient client;
-  follow(client, "follow=1", LogFollowers::Format::event_stream);
+  follow(client, "follow=1", LogFeed::Format::event_stream);
   log_line("hello");
   turn();
   EXPECT_TRUE(client.sent.starts_with("id: 1\nevent: log\ndata: {\"timestamp\"")) << client.sent;
   EXPECT_TRUE(client.sent.ends_with("}\n\n"));
   client.sent.clear();
-  executor.advance(LogFollowers::keepalive_interval);
+  executor.advance(FollowedStreams::keepalive_interval);
   EXPECT_EQ(client.sent, ": ping\n\n");
   client.abort->on_client_disconnected();
 }
@@ -146,7 +147,7 @@ TEST_F(LogFollow, a_slow_client_has_a_limited_buffer_and_gets_the_number_of_miss
   const auto lines = std::count(client.sent.begin(), client.sent.end(), '\n') - 1;
   const auto dropped = std::stoll(rest.substr(11));
   EXPECT_EQ(lines + dropped, 1000);
-  EXPECT_EQ(followers.missed_lines(), static_cast<std::uint64_t>(dropped));
+  EXPECT_EQ(streams.counts(log_streams).missed, static_cast<std::uint64_t>(dropped));
   EXPECT_EQ(std::count(quick.sent.begin(), quick.sent.end(), '\n'), 1000) << "others are not held up";
   log_line("on");
   turn();
@@ -171,7 +172,7 @@ TEST_F(LogFollow, new_lines_are_sent_in_batches) {
 
 TEST_F(LogFollow, ends_when_the_token_expires_or_the_node_stops) {
   LogClient client, other;
-  follow(client, "follow=1", LogFollowers::Format::ndjson, 60s);
+  follow(client, "follow=1", LogFeed::Format::ndjson, 60s);
   follow(other, "follow=1");
   executor.advance(59s);
   EXPECT_FALSE(client.ended);
@@ -184,17 +185,22 @@ TEST_F(LogFollow, ends_when_the_token_expires_or_the_node_stops) {
 }
 
 TEST_F(LogFollow, the_number_of_followers_is_limited) {
-  std::vector<LogClient> clients(LogFollowers::max_streams);
+  std::vector<LogClient> clients(log_streams.max_streams);
   for (auto& client : clients) {
-    EXPECT_FALSE(followers.full());
+    EXPECT_TRUE(streams.admit(log_streams));
     follow(client, "follow=1&tail=0");
   }
-  EXPECT_TRUE(followers.full());
+  EXPECT_EQ(streams.admit(log_streams).error().message(),
+            "256 log streams are already open; try again later");
+  EXPECT_EQ(streams.counts(log_streams).refused, 1U);
+  const StreamKind other{1, "other"}, part{1, "part", &log_streams};
+  EXPECT_TRUE(streams.admit(other));
+  EXPECT_FALSE(streams.admit(part));
   log_line("for all");
   turn();
   for (auto& client : clients) EXPECT_EQ(texts(client), "for all ");
   clients[7].abort->on_client_disconnected();
-  EXPECT_FALSE(followers.full());
+  EXPECT_TRUE(streams.admit(log_streams));
   for (auto& client : clients)
     if (!client.ended) client.abort->on_client_disconnected();
 }

@@ -7,8 +7,8 @@
 #include "base/json.hpp"
 #include "base/lower_case.hpp"
 #include "base/units.hpp"
-#include "service_layer/list_query.hpp"
-#include "service_layer/node_filter.hpp"
+#include "service_layer/lists/list_query.hpp"
+#include "service_layer/lists/node_filter.hpp"
 
 namespace p2p {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "base/log_line.hpp"
 #include "base/result.hpp"
-#include "service_layer/query.hpp"
+#include "service_layer/http/query.hpp"
 
 namespace p2p {
 

@@ -6,10 +6,10 @@
 #include "service_layer/api_context.hpp"
 #include "service_layer/cluster_follow.hpp"
 #include "service_layer/cluster_page.hpp"
-#include "service_layer/list_query.hpp"
+#include "service_layer/lists/list_query.hpp"
+#include "service_layer/lists/node_filter.hpp"
 #include "service_layer/log_follow.hpp"
 #include "service_layer/log_query.hpp"
-#include "service_layer/node_filter.hpp"
 
 namespace p2p {
 namespace {
@@ -114,14 +114,9 @@ void list_lines(ApiContext& api, const Request& request, HttpExchange& exchange,
 
 /// Begins the response. None: it has been sent already, with an error when there are too many streams.
 std::optional<FollowedStream::Format> begin_log_stream(ApiContext& api, const Request& request,
-                                                       HttpExchange& exchange, bool is_full,
-                                                       std::size_t max_streams) {
-  if (is_full) {
-    ++api.limit_hits.log_streams;
-    respond_error(api, request, exchange,
-                  Error(Errc::overloaded,
-                        std::to_string(max_streams) + " log streams are already open; try again later",
-                        Value{{"retry_after", 10}}));
+                                                       HttpExchange& exchange, const StreamKind& kind) {
+  if (const auto admitted = api.streams.admit(kind); !admitted) {
+    respond_error(api, request, exchange, admitted.error());
     return std::nullopt;
   }
   const bool events = request.headers.accept.find("text/event-stream") != std::string_view::npos;
@@ -138,10 +133,10 @@ void follow(ApiContext& api, const Request& request, HttpExchange& exchange, Log
     return respond_error(
         api, request, exchange,
         Error(Errc::node_not_found, "no node matches these filters; a node streams only its own log"));
-  const auto format =
-      begin_log_stream(api, request, exchange, api.log_followers->full(), LogFollowers::max_streams);
+  const auto format = begin_log_stream(api, request, exchange, log_streams);
   if (!format) return;
-  api.log_followers->follow(exchange, std::move(query), *format, *request.caller);
+  api.streams.feed<LogFeed>(log_streams, api.log.ring(), api.settings.self.node_id)
+      .follow(exchange, std::move(query), *format, *request.caller);
 }
 
 void logs(ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -178,9 +173,7 @@ Value filters_of(const Query& query, const LogQuery& read) {
 
 void follow_cluster(ApiContext& api, const Request& request, HttpExchange& exchange, NodeFilter nodes,
                     Value filters, std::size_t tail) {
-  ClusterFollowers& followers = *api.cluster_followers;
-  const auto format =
-      begin_log_stream(api, request, exchange, followers.full(), ClusterFollowers::max_streams);
+  const auto format = begin_log_stream(api, request, exchange, cluster_log_streams);
   if (!format) return;
   ClusterLog::Query query{.caller = cluster_reader(request, "read_log"),
                           .peer = request.http.client_name().text(),
@@ -188,7 +181,7 @@ void follow_cluster(ApiContext& api, const Request& request, HttpExchange& excha
                           .tail = tail,
                           .nodes = std::move(nodes),
                           .options = cluster_read_options(request)};
-  followers.follow(exchange, std::move(query), *format, *request.caller);
+  follow_cluster_log(api, exchange, std::move(query), *format, *request.caller);
 }
 
 void cluster_logs(ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -216,8 +209,20 @@ void cluster_logs(ApiContext& api, const Request& request, HttpExchange& exchang
 }  // namespace
 
 std::vector<Route> log_routes() {
-  return {{"GET", "/logs", &logs, LogQuery::parameters},
-          {"GET", "/cluster/logs", &cluster_logs, LogQuery::parameters}};
+  // clang-format off
+  return {
+      {.verb = "GET", .pattern = "/logs", .handler = &logs, .policy = policies::read_logs,
+       .query = {LogQuery::parameters.begin(), LogQuery::parameters.end()},
+       .doc = {.id = "listLogs", .tag = "Observation", .summary = "The log of this node",
+               .parameters = {{"service", "logging_service"}}, .response = "LogPage", .streams = true}},
+      {.verb = "GET", .pattern = "/cluster/logs", .handler = &cluster_logs, .policy = policies::read_logs,
+       .query = {LogQuery::parameters.begin(), LogQuery::parameters.end()},
+       .doc = {.id = "listClusterLogs", .tag = "Observation",
+               .summary = "The logs of all nodes, merged by time",
+               .parameters = {{"service", "logging_service"}}, .response = "ClusterLogPage",
+               .streams = true}},
+  };
+  // clang-format on
 }
 
 }  // namespace p2p

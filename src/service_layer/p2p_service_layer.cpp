@@ -6,14 +6,14 @@
 #include "auth/host_check.hpp"
 #include "model/error_table.hpp"
 #include "model/may_have_run.hpp"
-#include "service_layer/gzip.hpp"
+#include "service_layer/http/gzip.hpp"
+#include "service_layer/http/request_rate.hpp"
 #include "service_layer/problem.hpp"
-#include "service_layer/request_rate.hpp"
 #include "service_layer/token_issue.hpp"
 
 namespace p2p {
 
-std::vector<Route> all_routes() {
+std::vector<Route> all_routes(std::span<const Route> additional) {
   std::vector<Route> all = rpc_routes();  // first, since they are used most
   for (auto more : {json_rpc_routes(),
                     status_routes(),
@@ -40,6 +40,7 @@ std::vector<Route> all_routes() {
                     job_routes(),
                     problem_routes()})
     all.insert(all.end(), more.begin(), more.end());
+  all.insert(all.end(), additional.begin(), additional.end());
   return all;
 }
 
@@ -73,7 +74,7 @@ P2PServiceLayer::P2PServiceLayer(ApiSettings settings, RPCMethods& rpc, CallRunn
                                  Authenticator& authenticator, NodeView& node, Log& log, const Clock& clock,
                                  Random& random)
     : api_(std::move(settings), rpc, runner, authenticator, node, log, clock),
-      routes_(all_routes()),
+      routes_(all_routes(api_.settings.routes)),
       trace_ids_({random.next(), random.next()}) {
   api_.routes = routes_.all();
 }
@@ -140,7 +141,7 @@ bool P2PServiceLayer::respond_options(const Request& request, HttpExchange& exch
 }
 
 void P2PServiceLayer::run_idempotent(const Request& request, HttpExchange& exchange) {
-  if (!accepts_idempotency_key(*request.route)) return request.route->handler(api_, request, exchange);
+  if (!request.route->accepts_idempotency_key) return request.route->handler(api_, request, exchange);
   const std::string_view key = request.headers.idempotency_key;
   if (request.headers.idempotency_key_repeated)
     return respond_error(api_, request, exchange,
@@ -213,9 +214,9 @@ bool P2PServiceLayer::query_is_safe(const Request& request, HttpExchange& exchan
 }
 
 Result<CallerPtr> P2PServiceLayer::authenticate(const Request& request) {
-  const bool by_peer = request.route->policy->access == Access::peer;
+  const bool by_peer = request.route->policy.access == Access::peer;
   if (by_peer && request.http.tls != nullptr)
-    return api_.node.identify_peer(*request.http.tls, request.route->policy->accepts_returning);
+    return api_.node.identify_peer(*request.http.tls, request.route->policy.accepts_returning);
   const auto with_token = [](Error error) { return fail(std::move(error).with("token_given", true)); };
   if (request.headers.authorization.empty()) {
     auto session = by_peer ? std::nullopt : authenticate_session(api_, request);
@@ -249,7 +250,7 @@ Result<CallerPtr> P2PServiceLayer::authenticate_peer(const Request& request, std
 }
 
 bool P2PServiceLayer::authorize(Request& request, HttpExchange& exchange) {
-  const RoutePolicy& policy = *request.route->policy;
+  const RoutePolicy& policy = request.route->policy;
   if (needs_no_token(policy, api_.settings.loopback)) {
     const bool has_credential = !request.headers.authorization.empty() || !request.headers.cookie.empty();
     if (policy.access == Access::open && !api_.settings.loopback && has_credential)
@@ -304,11 +305,12 @@ void P2PServiceLayer::reject(const HttpRequest& http, HttpExchange& exchange, co
 
 std::size_t P2PServiceLayer::body_limit(const HttpRequest& head) {
   const std::size_t default_limit = api_.settings.body_limit;
-  const bool is_node = head.tls != nullptr && !head.tls->uri.empty();
-  if (is_node && head.path == "/peer/access") return std::max(default_limit, 2 * AccessTable::max_bytes);
   const RouteMatch match = routes_.match(head.method, head.path);
-  if (match.route != nullptr && match.route->max_bytes > 0) return match.route->max_bytes;
-  if (match.route == nullptr || match.path_params[1].empty()) return default_limit;
+  if (match.route == nullptr) return default_limit;
+  if (match.route->max_bytes > 0) return match.route->max_bytes;
+  const bool is_node = head.tls != nullptr && !head.tls->uri.empty();
+  if (is_node && match.route->max_bytes_from_nodes > default_limit) return match.route->max_bytes_from_nodes;
+  if (match.path_params[1].empty()) return default_limit;
   const MethodEntry* method = api_.rpc.find_public({match.path_params[0], match.path_params[1]});
   return method == nullptr || method->max_body == 0 ? default_limit
                                                     : static_cast<std::size_t>(method->max_body);

@@ -39,8 +39,7 @@ class P2PServiceLayer final : public HttpHandler {
   }
   [[nodiscard]] const LimitHits& limit_hits() const noexcept { return api_.limit_hits; }
   [[nodiscard]] const Broadcasts& broadcasts() const noexcept { return *api_.broadcasts; }
-  [[nodiscard]] const LogFollowers& log_followers() const noexcept { return *api_.log_followers; }
-  [[nodiscard]] const EventFollowers& event_followers() const noexcept { return *api_.event_followers; }
+  [[nodiscard]] const FollowedStreams& streams() const noexcept { return api_.streams; }
 
  private:
   [[nodiscard]] bool respond_preflight(const Request& request, HttpExchange& exchange);

@@ -13,7 +13,6 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t max_piece = 4 * 1024 * 1024;  // bytes of a body, which is in memory
-constexpr std::array<std::string_view, 2> piece_query{"offset", "size"};
 
 std::optional<std::uint64_t> read_number(std::string_view text) {
   std::uint64_t number = 0;
@@ -67,9 +66,27 @@ void send_piece(ApiContext& api, const Request& request, HttpExchange& exchange)
 }  // namespace
 
 std::vector<Route> package_routes() {
-  return {{"GET", "/packages/{hash}", &describe_package},
-          {"PUT", "/packages/{hash}", &add_to_package, piece_query, nullptr, max_piece},
-          {"GET", "/peer/packages/{hash}/{offset}", &send_piece}};
+  // clang-format off
+  return {
+      {.verb = "GET", .pattern = "/packages/{hash}", .handler = &describe_package,
+       .policy = {.min_role = Role::operator_, .scope = "admin:services"},
+       .doc = {.id = "getPackage", .tag = "Administration",
+               .summary = "How much of a service's package this node has", .response = "Package",
+               .errors = {Errc::not_found}}},
+      {.verb = "PUT", .pattern = "/packages/{hash}", .handler = &add_to_package, .policy = policies::deploy,
+       .query = {"offset", "size"}, .max_bytes = max_piece,
+       .doc = {.id = "putPackage", .tag = "Administration",
+               .summary = "Upload a service's package, or a piece of it",
+               .description = "A tar archive of the service's folder, not compressed. `received` of the "
+                              "response says where to go on.",
+               .body = R"({"type": "string", "format": "binary", "maxLength": 4194304})",
+               .body_media = "application/octet-stream", .response = "Package",
+               .errors = {Errc::conflict, Errc::too_large, Errc::overloaded, Errc::unavailable,
+                          Errc::audit_unavailable}}},
+      {.verb = "GET", .pattern = "/peer/packages/{hash}/{offset}", .handler = &send_piece,
+       .policy = policies::peer},
+  };
+  // clang-format on
 }
 
 }  // namespace p2p

@@ -1,8 +1,6 @@
 #include "service_layer/route.hpp"
 
 #include <algorithm>
-#include <stdexcept>
-#include <string>
 
 namespace p2p {
 namespace {
@@ -37,15 +35,6 @@ void StatusCounts::count_other(std::uint64_t status) noexcept {
   if (place == others_.end()) return;
   ++place->count;
   place->status.set(status);
-}
-
-RouteTable::RouteTable(std::vector<Route> routes) : routes_(std::move(routes)) {
-  for (Route& route : routes_) {
-    route.policy = find_route_policy(route.verb, route.pattern);
-    if (route.policy == nullptr)
-      throw std::logic_error("route " + std::string(route.verb) + ' ' + std::string(route.pattern) +
-                             " has no policy");
-  }
 }
 
 RouteMatch RouteTable::match(std::string_view verb, std::string_view path) const {

@@ -1,11 +1,13 @@
-// Route: one route of the HTTP API: method, path, handler and access policy. The source files *_routes.cpp
-// list the routes; RouteTable adds the policy of each from auth/policy.
+// Route: one route of the HTTP API, declared once beside its handler: verb, path, access policy, query parameters
+// and its description in /openapi.json. RouteTable finds the route of a request.
 #pragma once
 
 #include <array>
 #include <cstddef>
+#include <functional>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "auth/policy.hpp"
@@ -17,7 +19,7 @@ struct ApiContext;
 struct Request;
 class HttpExchange;
 
-using RouteHandler = void (*)(ApiContext&, const Request&, HttpExchange&);
+using RouteHandler = std::function<void(ApiContext&, const Request&, HttpExchange&)>;
 
 /// How often a route responded with each HTTP status. Counting writes at most two numbers and takes no lock.
 /// One thread counts, any may read.
@@ -50,22 +52,40 @@ class StatusCounts {
   std::array<Other, max_statuses> others_{};
 };
 
+/// What /openapi.json says about a route, besides what follows from its path, query parameters and policy.
+/// A schema is either a name from openapi/schemas.json or JSON text.
+struct RouteDoc {
+  std::string_view id{};   ///< the operationId; empty: the route is left out
+  std::string_view tag{};  ///< from openapi/tags.json
+  std::string_view summary{}, description{};
+  /// Parameters that are described by another entry of openapi/parameters.json than the one with their name.
+  std::vector<std::pair<std::string_view, std::string_view>> parameters{};
+  std::string_view body{};  ///< a schema
+  std::string_view body_media = "application/json";
+  std::string_view example{};   ///< of the body, as JSON text
+  std::string_view response{};  ///< a schema; empty: the status is 204
+  std::string_view media = "application/json";
+  bool streams = false;  ///< can also respond with NDJSON or server-sent events
+  bool is_call = false;  ///< responds with the errors of calls instead of `errors`
+  std::vector<std::pair<int, std::string_view>> other_statuses{};  ///< with their meaning
+  std::vector<Errc> errors{};                                      ///< besides those that all routes have
+};
+
 struct Route {
-  std::string_view verb;
+  std::string_view verb;     ///< "GET" also covers HEAD
   std::string_view pattern;  ///< "/methods/{service}/{method}"
-  RouteHandler handler = nullptr;
-  std::span<const std::string_view> query{};  ///< the query parameters that it accepts
-  const RoutePolicy* policy = nullptr;
-  std::size_t max_bytes = 0;  ///< of a body that is no JSON; 0: the route takes none
+  RouteHandler handler;
+  RoutePolicy policy;
+  std::vector<std::string_view> query{};  ///< the query parameters that it accepts and documents
+  std::size_t max_bytes = 0;              ///< of a body that is no JSON; 0: the route takes none
+  std::size_t max_bytes_from_nodes =
+      0;  ///< raises the limit of a JSON body for clients with a node's certificate
+  bool accepts_idempotency_key = false;  ///< for single calls and commands; other routes ignore the key
+  bool runs_on_side_loops = false;       ///< a GET route that must respond while the main loop is busy
+  RouteDoc doc{};
 
   mutable StatusCounts status_counts{};  ///< written by the loop that owns the table; any thread may read
 };
-
-/// Single calls and commands. All other routes ignore the key, also POST /rpc and /local/call, which run
-/// methods as well.
-[[nodiscard]] inline bool accepts_idempotency_key(const Route& route) {
-  return route.verb == "POST" && (route.pattern.starts_with("/admin/") || route.pattern.starts_with("/rpc/"));
-}
 
 struct RouteMatch {
   const Route* route = nullptr;
@@ -76,8 +96,7 @@ struct RouteMatch {
 
 class RouteTable {
  public:
-  /// Throws when a route has no policy: a mistake in this program that must be noticed at once.
-  explicit RouteTable(std::vector<Route> routes);
+  explicit RouteTable(std::vector<Route> routes) : routes_(std::move(routes)) {}
 
   /// HEAD matches GET. The path is unknown when there is neither a route nor other verbs.
   [[nodiscard]] RouteMatch match(std::string_view verb, std::string_view path) const;

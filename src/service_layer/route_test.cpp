@@ -1,7 +1,5 @@
 #include "service_layer/route.hpp"
 
-#include <stdexcept>
-
 #include <gtest/gtest.h>
 
 #include "service_layer/api_context.hpp"
@@ -9,13 +7,14 @@
 namespace p2p {
 namespace {
 
+Route route_of(std::string_view verb, std::string_view pattern) {
+  return {.verb = verb, .pattern = pattern, .handler = {}, .policy = {}};
+}
+
 RouteTable table() {
-  return RouteTable({{"POST", "/rpc/{service}/{method}", nullptr},
-                     {"POST", "/rpc/{service.method}", nullptr},
-                     {"POST", "/rpc", nullptr},
-                     {"GET", "/", nullptr},
-                     {"GET", "/health", nullptr},
-                     {"GET", "/cluster/nodes/{id}", nullptr}});
+  return RouteTable({route_of("POST", "/rpc/{service}/{method}"), route_of("POST", "/rpc/{service.method}"),
+                     route_of("POST", "/rpc"), route_of("GET", "/"), route_of("GET", "/health"),
+                     route_of("GET", "/cluster/nodes/{id}")});
 }
 
 std::string_view pattern(const RouteTable& routes, std::string_view verb, std::string_view path) {
@@ -54,9 +53,8 @@ TEST(RouteTable, a_parameter_is_never_empty_and_extra_path_segments_do_not_match
 }
 
 TEST(RouteTable, a_last_parameter_may_take_the_rest_of_the_path) {
-  const RouteTable routes({{"GET", "/ui/{file}", nullptr},
-                           {"GET", "/ui/services/{name}", nullptr},
-                           {"GET", "/ui/services/{name}/{path...}", nullptr}});
+  const RouteTable routes({route_of("GET", "/ui/{file}"), route_of("GET", "/ui/services/{name}"),
+                           route_of("GET", "/ui/services/{name}/{path...}")});
   EXPECT_EQ(pattern(routes, "GET", "/ui/services/hello"), "/ui/services/{name}");
   for (const char* rest : {"", "a", "a/", "a/b/c"}) {
     const std::string path = std::string("/ui/services/hello/") + rest;
@@ -83,27 +81,10 @@ TEST(RouteTable, a_known_path_with_another_method_lists_the_allowed_ones) {
   }
 }
 
-TEST(RouteTable, a_route_without_a_policy_cannot_be_made) {
-  EXPECT_THROW(RouteTable({{"GET", "/backdoor", nullptr}}), std::logic_error);
-  EXPECT_THROW(RouteTable({{"POST", "/health", nullptr}}), std::logic_error)
-      << "the verb belongs to the policy";
-}
-
-TEST(Routes, every_route_has_a_policy_and_a_handler) {
-  const RouteTable routes(all_routes());
-  for (const Route& route : routes.all()) {
-    EXPECT_NE(route.policy, nullptr) << route.pattern;
-    EXPECT_NE(route.handler, nullptr) << route.pattern;
-  }
-}
-
-TEST(Routes, every_policy_has_a_route) {
-  const RouteTable routes(all_routes());
-  for (const RoutePolicy& policy : route_policies()) {
-    bool found = false;
-    for (const Route& route : routes.all()) found = found || route.policy == &policy;
-    EXPECT_TRUE(found) << policy.verb << ' ' << policy.pattern;
-  }
+TEST(Routes, additional_routes_follow_those_of_this_folder) {
+  const RouteTable routes(all_routes(std::vector{route_of("GET", "/feature/{id}")}));
+  EXPECT_EQ(pattern(routes, "GET", "/feature/1"), "/feature/{id}");
+  EXPECT_EQ(routes.all().size(), all_routes().size() + 1);
 }
 
 }  // namespace

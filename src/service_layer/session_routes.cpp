@@ -102,9 +102,24 @@ void log_out(ApiContext& api, const Request& request, HttpExchange& exchange) {
 }  // namespace
 
 std::vector<Route> session_routes() {
-  return {{"POST", "/auth/session", &log_in},
-          {"GET", "/auth/session", &show},
-          {"DELETE", "/auth/session", &log_out}};
+  // clang-format off
+  return {
+      {.verb = "POST", .pattern = "/auth/session", .handler = &log_in,
+       .policy = {.access = Access::credential, .min_role = Role::none},
+       .doc = {.id = "login", .tag = "Access", .summary = "Log in from a browser",
+               .description = "Turns a token, or the right of the node's own user, into a cookie. Requests"
+                              " that change something then also need the header `X-P2P-CSRF: 1`.",
+               .body = "SessionRequest", .example = R"({})", .response = "Session",
+               .errors = {Errc::unauthenticated, Errc::forbidden, Errc::invalid_params, Errc::rate_limited,
+                          Errc::audit_unavailable}}},
+      {.verb = "GET", .pattern = "/auth/session", .handler = &show,
+       .policy = {.min_role = Role::viewer, .allows_nodes = true},
+       .doc = {.id = "getSession", .tag = "Access", .summary = "Who is logged in", .response = "Session"}},
+      {.verb = "DELETE", .pattern = "/auth/session", .handler = &log_out,
+       .policy = {.access = Access::credential, .min_role = Role::none},
+       .doc = {.id = "logout", .tag = "Access", .summary = "Log out"}},
+  };
+  // clang-format on
 }
 
 }  // namespace p2p

@@ -38,6 +38,19 @@ void token(ApiContext& api, const Request& request, HttpExchange& exchange) {
 
 }  // namespace
 
-std::vector<Route> token_routes() { return {{"POST", "/auth/token", &token}}; }
+std::vector<Route> token_routes() {
+  // clang-format off
+  return {
+      {.verb = "POST", .pattern = "/auth/token", .handler = &token, .policy = policies::credential,
+       .doc = {.id = "createToken", .tag = "Access", .summary = "Get a token",
+               .description = "On the node's own machine its own user needs no secret. Others send an API "
+                              "key, or a token, as `Authorization: Bearer`.",
+               .body = "TokenRequest", .example = R"({"node_id": "my-dashboard", "role": "viewer"})",
+               .response = "Token",
+               .errors = {Errc::unauthenticated, Errc::forbidden, Errc::invalid_params, Errc::rate_limited,
+                          Errc::audit_unavailable}}},
+  };
+  // clang-format on
+}
 
 }  // namespace p2p

@@ -16,11 +16,6 @@ constexpr std::string_view trace_columns[] = {"trace_id", "span_id",     "parent
                                               "outcome",  "duration_ms", "started_at"};
 constexpr std::string_view trace_searched_columns[] = {"method", "caller", "trace_id"};
 constexpr ListShape traces_shape{"traces", "span_id", trace_columns, trace_searched_columns};
-constexpr std::string_view trace_query[] = {"limit", "cursor", "sort",   "fields",
-                                            "q",     "method", "errors", "slow"};
-constexpr std::string_view cluster_trace_query[] = {"limit",  "cursor",  "sort",  "fields", "q",
-                                                    "method", "errors",  "slow",  "node",   "role",
-                                                    "tag",    "service", "status"};
 
 Value hex_text(std::uint64_t number) {
   return number == 0 ? Value() : Value(trace_text({0, number}).substr(16));
@@ -128,10 +123,32 @@ Value trace_row(const TracedCall& call, std::string_view node) {
 }
 
 std::vector<Route> trace_routes() {
-  return {{"GET", "/traces", &list_traces, trace_query},
-          {"GET", "/cluster/traces", &cluster_traces, cluster_trace_query},
-          {"GET", "/traces/{trace_id}", &show_trace},
-          {"GET", "/peer/traces/{trace_id}", &show_trace_to_peer}};
+  // clang-format off
+  return {
+      {.verb = "GET", .pattern = "/traces", .handler = &list_traces, .policy = policies::read_cluster,
+       .query = {"limit", "cursor", "sort", "fields", "q", "method", "errors", "slow"},
+       .doc = {.id = "listTraces", .tag = "Observation", .summary = "The last calls that came to this node",
+               .response = "TraceList"}},
+      {.verb = "GET", .pattern = "/cluster/traces", .handler = &cluster_traces,
+       .policy = policies::read_cluster,
+       .query = {"limit", "cursor", "sort", "fields", "q", "method", "errors", "slow", "node", "role", "tag",
+                 "service", "status"},
+       .doc = {.id = "listClusterTraces", .tag = "Observation", .summary = "The last calls on all nodes",
+               .response = R"({"type": "object", "required": ["traces", "nodes", "next_cursor"],
+                 "properties": {"traces": {"type": "array", "items": {"$ref": "#/components/schemas/Span"}},
+                 "nodes": {"$ref": "#/components/schemas/ReadNodes"},
+                 "next_cursor": {"type": ["string", "null"]}}})"}},
+      {.verb = "GET", .pattern = "/traces/{trace_id}", .handler = &show_trace,
+       .policy = policies::read_cluster,
+       .doc = {.id = "getTrace", .tag = "Observation", .summary = "One call on all its nodes",
+               .response = R"({"type": "object", "required": ["trace_id", "spans"], "properties": {
+                 "trace_id": {"type": "string"}, "spans": {"type": "array",
+                 "items": {"$ref": "#/components/schemas/Span"}}}})",
+               .errors = {Errc::not_found}}},
+      {.verb = "GET", .pattern = "/peer/traces/{trace_id}", .handler = &show_trace_to_peer,
+       .policy = policies::peer},
+  };
+  // clang-format on
 }
 
 }  // namespace p2p

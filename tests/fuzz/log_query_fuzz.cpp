@@ -8,9 +8,9 @@
 
 #include <p2p/convert.hpp>
 
-#include "service_layer/list_query.hpp"
+#include "service_layer/lists/list_query.hpp"
+#include "service_layer/lists/node_filter.hpp"
 #include "service_layer/log_query.hpp"
-#include "service_layer/node_filter.hpp"
 
 namespace {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "service_layer/envelope.hpp"
+#include "service_layer/rpc/envelope.hpp"
 
 namespace {
 

@@ -1,0 +1,246 @@
+// What holds for all routes of a node: their roles, their rows in the guide and their descriptions.
+#include <fstream>
+#include <iterator>
+#include <set>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "base/json.hpp"
+#include "service_layer/api_context.hpp"
+#include "service_layer/openapi/openapi_route.hpp"
+
+namespace p2p {
+namespace {
+
+const RouteTable node_routes{all_routes()};
+
+/// A pattern matches itself.
+const Route* route_at(std::string_view verb, std::string_view pattern) {
+  return node_routes.match(verb, pattern).route;
+}
+
+Caller route_caller(Role role, std::vector<Scope> scopes = {}) {
+  Caller caller;
+  caller.subject = "client";
+  caller.role = role;
+  caller.scopes = std::move(scopes);
+  return caller;
+}
+
+/// One letter for each kind of client: no token on loopback, no token on a network, viewer, operator, admin,
+/// node. y: allowed.
+std::string role_letters(const RoutePolicy& route) {
+  std::string out;
+  for (const bool loopback : {true, false}) {
+    out += needs_no_token(route, loopback) && route.access != Access::credential ? 'y' : '-';
+  }
+  for (const Role role : {Role::viewer, Role::operator_, Role::admin, Role::node}) {
+    out += check_access(route, route_caller(role)) ? 'y' : '-';
+  }
+  return out;
+}
+
+struct RoleRow {
+  std::string_view verb, pattern, access;
+};
+
+// The table of permissions, written a second time on purpose, so that a change must be made twice.
+constexpr RoleRow role_table[] = {
+    {"GET", "/", "yyyyyy"},
+    {"GET", "/ui", "yyyyyy"},
+    {"GET", "/ui/", "yyyyyy"},
+    {"GET", "/ui/{file}", "yyyyyy"},
+    {"GET", "/docs", "yyyyyy"},
+    {"GET", "/ui/services/{name}", "yyyyyy"},
+    {"GET", "/ui/services/{name}/{path...}", "yyyyyy"},
+    {"GET", "/peer/pages/{name}/{path...}", "-----y"},
+    {"POST", "/auth/session", "--yyy-"},
+    {"GET", "/auth/session", "--yyyy"},
+    {"DELETE", "/auth/session", "--yyy-"},
+    {"GET", "/health", "yyyyyy"},
+    {"GET", "/livez", "yyyyyy"},
+    {"GET", "/readyz", "yyyyyy"},
+    {"GET", "/errors/{name}", "yyyyyy"},
+    {"POST", "/auth/token", "--yyyy"},
+    {"GET", "/metrics", "y-yyy-"},
+    {"POST", "/rpc", "--yyy-"},
+    {"POST", "/rpc/{service}/{method}", "--yyy-"},
+    {"POST", "/rpc/{service.method}", "--yyy-"},
+    {"POST", "/local/call/{service}/{method}", "--yyy-"},
+    {"POST", "/mcp", "--yyy-"},
+    {"GET", "/local/services", "--yyyy"},
+    {"GET", "/local/services/{name}", "--yyyy"},
+    {"GET", "/services", "--yyyy"},
+    {"GET", "/methods", "--yyyy"},
+    {"GET", "/methods/{service}/{method}", "--yyyy"},
+    {"GET", "/openapi.json", "--yyyy"},
+    {"GET", "/methods/{service}/{method}/explain", "--yyyy"},
+    {"GET", "/cluster/status", "--yyyy"},
+    {"GET", "/cluster/nodes", "--yyyy"},
+    {"GET", "/cluster/nodes/{id}", "--yyyy"},
+    {"GET", "/cluster/reachability", "--yyyy"},
+    {"GET", "/peer/catalog/{hash}", "-----y"},
+    {"POST", "/peer/catalog", "-----y"},
+    {"GET", "/peer/reachability", "-----y"},
+    {"GET", "/config", "----y-"},
+    {"GET", "/debug/registry", "---yy-"},
+    {"GET", "/logs", "---yy-"},
+    {"GET", "/audit", "----y-"},
+    {"POST", "/admin/nodes/{id}/audit/acknowledge", "----y-"},
+    {"POST", "/peer/audit", "-----y"},
+    {"POST", "/peer/audit/acknowledge", "-----y"},
+    {"GET", "/cluster/logs", "---yy-"},
+    {"GET", "/cluster/audit", "----y-"},
+    {"GET", "/cluster/traces", "--yyyy"},
+    {"GET", "/cluster/problems", "--yyyy"},
+    {"GET", "/events", "--yyyy"},
+    {"POST", "/admin/nodes/{id}/drain", "---yy-"},
+    {"POST", "/admin/nodes/{id}/resume", "---yy-"},
+    {"DELETE", "/admin/nodes/{id}", "----y-"},
+    {"POST", "/auth/join", "--yyyy"},
+    {"POST", "/auth/claim", "--yyyy"},
+    {"GET", "/admin/users", "----y-"},
+    {"POST", "/admin/users", "----y-"},
+    {"DELETE", "/admin/users/{name}", "----y-"},
+    {"POST", "/admin/tokens/revoke", "----y-"},
+    {"POST", "/admin/keys/rotate", "----y-"},
+    {"POST", "/admin/nodes/{id}/remove", "----y-"},
+    {"GET", "/peer/access", "-----y"},
+    {"POST", "/peer/access", "-----y"},
+    {"GET", "/admin/join-tokens", "----y-"},
+    {"POST", "/admin/join-tokens", "----y-"},
+    {"DELETE", "/admin/join-tokens/{id}", "----y-"},
+    {"POST", "/peer/certificate", "-----y"},
+    {"POST", "/peer/drain", "-----y"},
+    {"POST", "/peer/service", "-----y"},
+    {"GET", "/peer", "-----y"},
+    {"GET", "/traces", "--yyyy"},
+    {"GET", "/traces/{trace_id}", "--yyyy"},
+    {"GET", "/peer/traces/{trace_id}", "-----y"},
+    {"POST", "/admin/cache/invalidate", "---yy-"},
+    {"POST", "/admin/broadcast", "---yy-"},
+    {"GET", "/admin/broadcast/{id}", "---yy-"},
+    {"DELETE", "/admin/broadcast/{id}", "---yy-"},
+    {"GET", "/jobs", "----y-"},
+    {"POST", "/jobs", "----y-"},
+    {"GET", "/jobs/{id}", "----y-"},
+    {"GET", "/jobs/{id}/output", "----y-"},
+    {"DELETE", "/jobs/{id}", "----y-"},
+    {"GET", "/packages/{hash}", "---yy-"},
+    {"PUT", "/packages/{hash}", "----y-"},
+    {"GET", "/peer/packages/{hash}/{offset}", "-----y"},
+    {"GET", "/deployments", "---yy-"},
+    {"POST", "/deployments", "----y-"},
+    {"GET", "/deployments/{service}", "---yy-"},
+    {"POST", "/deployments/{service}/rollback", "----y-"},
+    {"DELETE", "/deployments/{service}", "----y-"},
+    {"POST", "/peer/inventory", "-----y"},
+    {"GET", "/peer/deployments", "-----y"},
+    {"POST", "/peer/deployments", "-----y"},
+    {"POST", "/admin/services/{name}/reload", "---yy-"},
+    {"POST", "/admin/services/{name}/restart", "---yy-"},
+    {"POST", "/admin/services/{name}/enable", "---yy-"},
+    {"POST", "/admin/services/{name}/disable", "---yy-"},
+};
+
+TEST(Policy, each_route_has_the_expected_role) {
+  for (const RoleRow& want : role_table) {
+    const Route* route = route_at(want.verb, want.pattern);
+    ASSERT_NE(route, nullptr) << want.pattern;
+    EXPECT_EQ(route->pattern, want.pattern);
+    EXPECT_NE(route->handler, nullptr) << want.pattern;
+    EXPECT_EQ(role_letters(route->policy), want.access) << want.pattern;
+  }
+  EXPECT_EQ(node_routes.all().size(), std::size(role_table)) << "a route that the table here does not have";
+}
+
+/// The first cells of the route's row in docs/guide/http-api.md.
+std::string documented_row(const Route& route) {
+  std::string role(role_name(route.policy.min_role)), scope;
+  if (!route.policy.scope.empty()) scope = '`' + std::string(route.policy.scope) + '`';
+  switch (route.policy.access) {
+    case Access::open:
+    case Access::credential: role = "none"; break;
+    case Access::local: role = "none on loopback, else " + role; break;
+    case Access::by_method:
+      role = "the method's";
+      scope = "`rpc:SERVICE/METHOD`";
+      break;
+    case Access::role:
+    case Access::peer: break;
+  }
+  return "| " + std::string(route.verb) + " | `" + std::string(route.pattern) + "` | " + role + " | " +
+         scope + (scope.empty() ? "| " : " | ");
+}
+
+TEST(Policy, the_guide_lists_each_route_with_its_role) {
+  std::ifstream file(P2P_API_GUIDE);
+  const std::string guide{std::istreambuf_iterator<char>(file), {}};
+  ASSERT_FALSE(guide.empty()) << P2P_API_GUIDE;
+  for (const Route& route : node_routes.all()) {
+    EXPECT_TRUE(guide.contains('\n' + documented_row(route)))
+        << route.verb << ' ' << route.pattern << ": the table of routes in " << P2P_API_GUIDE
+        << " has no row that begins with\n"
+        << documented_row(route);
+  }
+}
+
+TEST(Policy, a_caller_with_role_none_is_refused_everywhere) {
+  for (const Route& route : node_routes.all()) {
+    if (route.policy.access == Access::role || route.policy.access == Access::by_method) {
+      EXPECT_FALSE(check_access(route.policy, route_caller(Role::none))) << route.pattern;
+    }
+  }
+}
+
+TEST(Policy, no_route_is_listed_twice) {
+  std::set<std::string> seen;
+  for (const Route& route : node_routes.all()) {
+    EXPECT_TRUE(seen.insert(std::string(route.verb) + " " + std::string(route.pattern)).second)
+        << route.pattern;
+  }
+}
+
+TEST(Policy, head_has_the_policy_of_get_and_unlisted_verbs_have_none) {
+  EXPECT_EQ(route_at("HEAD", "/health"), route_at("GET", "/health"));
+  EXPECT_EQ(route_at("GET", "/rpc"), nullptr);
+  EXPECT_EQ(route_at("HEAD", "/rpc"), nullptr);
+  EXPECT_EQ(route_at("DELETE", "/health"), nullptr);
+}
+
+TEST(Policy, scopes_restrict_which_routes_can_be_read) {
+  const Route* nodes = route_at("GET", "/cluster/nodes");
+  const Route* rpc = route_at("POST", "/rpc");
+  EXPECT_TRUE(check_access(nodes->policy, route_caller(Role::viewer, {{"read:cluster"}})));
+  EXPECT_TRUE(check_access(rpc->policy, route_caller(Role::viewer, {{"rpc:system/*"}})))
+      << "the method's scope is checked later";
+  const auto refused = check_access(nodes->policy, route_caller(Role::admin, {{"rpc:system/*"}}));
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code(), Errc::forbidden);
+  EXPECT_EQ(refused.error().message(), "the token lacks the scope read:cluster");
+}
+
+TEST(Policy, a_refusal_names_the_role_that_is_needed) {
+  const auto refused = check_access(route_at("GET", "/debug/registry")->policy, route_caller(Role::viewer));
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().message(), "this needs role operator, the token has viewer");
+}
+
+TEST(OpenApi, each_route_for_users_is_described) {
+  const ApiTexts texts = ApiTexts::read();
+  for (const Route& route : node_routes.all()) {
+    SCOPED_TRACE(std::string(route.verb) + ' ' + std::string(route.pattern));
+    const bool is_page = route.pattern.starts_with("/ui") || route.pattern == "/docs";
+    ASSERT_EQ(route.doc.id.empty(), route.policy.access == Access::peer || is_page);
+    if (route.doc.id.empty()) continue;
+    const auto operation = describe_route(route, texts, true);
+    ASSERT_TRUE(operation) << operation.error().message();
+    EXPECT_FALSE(route.doc.summary.empty());
+    for (const std::string_view text : {route.doc.body, route.doc.example, route.doc.response})
+      EXPECT_TRUE(text.empty() || texts.schemas.find(text) != nullptr || json::parse(text)) << text;
+  }
+}
+
+}  // namespace
+}  // namespace p2p

@@ -1,0 +1,59 @@
+#include "service_layer/lists/node_filter.hpp"
+
+#include <algorithm>
+
+#include "bridge/broadcast.hpp"
+#include "service_layer/node_view.hpp"
+
+namespace p2p {
+namespace {
+
+/// No id has a comma, so `a,b` means two nodes. In a glob such as `web-[1,2]` it separates nothing. Without any
+/// name no node is chosen, not all.
+std::vector<std::string> node_names_in(const Query& query) {
+  std::vector<std::string> names;
+  for (const std::string& value : query.all("node")) {
+    bool in_brackets = false;
+    names.emplace_back();
+    for (const char c : value) {
+      if (c == '[' || c == ']') in_brackets = c == '[';
+      if (c == ',' && !in_brackets)
+        names.emplace_back();
+      else
+        names.back() += c;
+    }
+  }
+  if (std::ranges::any_of(names, [](const std::string& name) { return !name.empty(); }))
+    std::erase(names, "");
+  return names;
+}
+
+}  // namespace
+
+Result<NodeFilter> NodeFilter::read(const Query& query, const std::vector<std::string>& status,
+                                    ServiceParameter service) {
+  NodeFilter filter;
+  NodeSelector& selector = filter.selector_;
+  selector.nodes = node_names_in(query);
+  selector.roles = query.all("role");
+  selector.tags = query.all("tag");
+  selector.status = status;
+  if (service == ServiceParameter::filters_nodes) selector.services = query.all("service");
+  if (auto valid = selector.check(); !valid) return fail(std::move(valid.error()));
+  return filter;
+}
+
+NodeFilter& NodeFilter::resolve(const NodeView& node) {
+  if (!selector_.nodes.empty()) selector_ = selector_.resolved(node.known_nodes());
+  return *this;
+}
+
+std::vector<std::string> NodeFilter::choose(const Value& rows) const {
+  BroadcastOptions options;
+  options.select = selector_;
+  options.include_left = true;
+  if (selector_.empty()) options.include_self = true;
+  return choose_nodes(options, rows, {}).ids;
+}
+
+}  // namespace p2p

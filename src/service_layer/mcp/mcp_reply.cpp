@@ -1,0 +1,93 @@
+#include "service_layer/mcp/mcp_reply.hpp"
+
+#include "base/empty_buffer.hpp"
+#include "service_layer/http/gzip.hpp"
+#include "service_layer/problem.hpp"
+#include "service_layer/rpc/response_format.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr ResponseFormat events = ResponseFormat::event_stream;
+
+std::string text_content(std::string_view text) {
+  std::string content = R"("content":[{"type":"text","text":)";
+  json::write_string(text, content);
+  return content += "}]";
+}
+
+}  // namespace
+
+McpReply::McpReply(ApiContext& api, const Request& request, HttpExchange& exchange, EnvelopeId id)
+    : api_(api),
+      exchange_(exchange),
+      route_(request.route),
+      trace_(request.trace),
+      started_(request.started),
+      gzip_(accepts_gzip(request.headers.accept_encoding)),
+      id_(id.text.empty() ? json::dump(id.value) : std::move(id.text)) {}
+
+void McpReply::send_result(const Value& result, std::string_view headers) {
+  send("result", json::dump(result), 200, headers);
+}
+
+void McpReply::send_protocol_error(const Error& error, int status) {
+  send("error", json::dump(error_object(error, "/mcp", trace_)), status, {});
+}
+
+void McpReply::send_tool_result(Content kind, std::string_view text, std::string_view headers,
+                                bool is_failure) {
+  if (text.size() > api_.settings.result_limit) {
+    ++api_.limit_hits.result;
+    return send_tool_failure("the result is larger than " +
+                             std::to_string(api_.settings.result_limit / (1024 * 1024)) + " MiB");
+  }
+  std::string result = "{" + text_content(text);
+  if (kind == Content::object) result.append(R"(,"structuredContent":)").append(text);
+  if (is_failure) result += R"(,"isError":true)";
+  send("result", result += '}', 200, headers);
+}
+
+void McpReply::send_tool_failure(const Error& error) {
+  log_internal_error(api_, "/mcp", error, trace_);
+  const Value object = error_object(error, "/mcp", trace_);
+  std::string text = object["message"].as_string();
+  if (const Value& hint = error.detail()["hint"]; hint.is_string()) text += "\n" + hint.as_string();
+  send_tool_failure(text);
+}
+
+void McpReply::send_tool_failure(std::string_view message) {
+  send("result", "{" + text_content(message) + R"(,"isError":true})", 200, {});
+}
+
+void McpReply::notify(std::string_view method, const Value& params, std::string_view headers) {
+  std::string piece;
+  begin_piece(events, "message", piece);
+  json::write(Value{{"jsonrpc", "2.0"}, {"method", method}, {"params", params}}, piece);
+  end_piece(events, piece);
+  if (begun_) return exchange_.send(piece);
+  begun_ = true;
+  api_.response_headers.assign(headers).append("X-Accel-Buffering: no\r\n");
+  append_trace_header(trace_, api_.response_headers);
+  exchange_.begin({.content_type = content_type_of(events), .headers = api_.response_headers, .body = piece});
+}
+
+void McpReply::send(std::string_view member, std::string_view json, int status, std::string_view headers) {
+  std::string& body = api_.response_body;
+  body.clear();
+  if (begun_) begin_piece(events, "message", body);
+  body.append(R"({"jsonrpc":"2.0","id":)").append(id_).append(",\"").append(member).append("\":");
+  body.append(json).append("}");
+  record_response(api_, route_, status, trace_, "POST /mcp", started_);
+  if (begun_) {
+    end_piece(events, body);
+    exchange_.send(body);
+    empty_buffer(body);
+    return exchange_.end();
+  }
+  api_.response_headers.assign(headers);
+  append_trace_header(trace_, api_.response_headers);
+  send_response(api_, exchange_, gzip_, {.status = status, .body = body});
+}
+
+}  // namespace p2p

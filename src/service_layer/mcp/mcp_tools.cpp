@@ -1,0 +1,121 @@
+#include "service_layer/mcp/mcp_tools.hpp"
+
+#include <algorithm>
+
+#include "auth/policy.hpp"
+#include "base/json.hpp"
+
+namespace p2p::mcp {
+namespace {
+
+Value text_schema(std::string_view description) {
+  return Value{{"type", "string"}, {"description", description}};
+}
+
+Value texts_schema(std::string_view description) {
+  return Value{{"type", "array"}, {"items", Value{{"type", "string"}}}, {"description", description}};
+}
+
+Value describe_list_nodes() {
+  return Value{{"name", list_nodes_tool},
+               {"description", "The nodes (machines) of the cluster: id, role, state, tags, services, load"},
+               {"inputSchema", Value{{"type", "object"}, {"additionalProperties", false}}},
+               {"outputSchema", Value{{"type", "object"}}},
+               {"annotations", Value{{"readOnlyHint", true}, {"destructiveHint", false}}}};
+}
+
+Value describe_broadcast() {
+  return Value{
+      {"name", broadcast_tool},
+      {"description", "Runs another tool on many nodes at once, by default on all; a result for each node"},
+      {"inputSchema",
+       Value{{"type", "object"},
+             {"properties", Value{{"tool", text_schema("name of the tool to run, such as system-ping")},
+                                  {"arguments", Value{{"type", "object"}, {"description", "its arguments"}}},
+                                  {"nodes", texts_schema("ids or patterns: [\"web-*\", \"!web-3\"]")},
+                                  {"tags", texts_schema("only nodes with all these tags: [\"zone=a\"]")}}},
+             {"required", Value::array({"tool"})},
+             {"additionalProperties", false}}},
+      {"outputSchema", Value{{"type", "object"}}}};
+}
+
+/// The schema of the parameters with `_node` besides. Services in other languages may give any JSON as a schema.
+Value input_schema(const OfferedMethod& method) {
+  Value schema = json::parse(method.params).value_or(Value::object());
+  if (!schema.is_object()) schema = Value::object();
+  schema.set("type", "object");
+  if (has_node_parameter(method)) return schema;
+  Value properties = schema["properties"].is_object() ? schema["properties"] : Value::object();
+  properties.set(std::string(node_argument), text_schema("id of the node to run it on; default: any"));
+  schema.set("properties", std::move(properties));
+  return schema;
+}
+
+/// What the policy proves. Unless a tool is said to be harmless, clients take it for destructive.
+Value annotations(const MethodPolicy& policy) {
+  const bool only_reads = policy.cache_ttl_ms > 0 || (policy.role == Role::viewer && policy.idempotent);
+  if (only_reads) return Value{{"readOnlyHint", true}, {"destructiveHint", false}, {"idempotentHint", true}};
+  return Value{{"readOnlyHint", false}, {"idempotentHint", policy.idempotent}};
+}
+
+bool may_call(const Caller& caller, const CatalogueView& view, const OfferedMethod& method) {
+  const MethodPath path{method.service, method.name};
+  return covers(caller.role, method.policy.role) &&
+         std::ranges::any_of(view.nodes_offering(method.path), [&](const CatalogueView::Node* node) {
+           return caller.may_call(path, node->id);
+         });
+}
+
+}  // namespace
+
+std::string tool_name(const MethodPath& path) {
+  return std::string(path.service).append("-").append(path.method);
+}
+
+std::optional<MethodPath> method_of_tool(std::string_view name) {
+  const auto hyphen = name.rfind('-');
+  if (hyphen == name.npos) return std::nullopt;
+  const MethodPath path{name.substr(0, hyphen), name.substr(hyphen + 1)};
+  if (!is_service_name(path.service) || !is_method_name(path.method)) return std::nullopt;
+  return path;
+}
+
+bool has_node_parameter(const OfferedMethod& method) {
+  return std::ranges::find(method.parameters, node_argument) != method.parameters.end();
+}
+
+Value describe_tool(const OfferedMethod& method, bool has_one_result_schema) {
+  Value tool{{"name", tool_name({method.service, method.name})},
+             {"description", method.description.empty() ? method.path : method.description},
+             {"inputSchema", input_schema(method)}};
+  Value result = json::parse(method.result).value_or(Value());
+  if (has_one_result_schema && result["type"] == Value("object")) tool.set("outputSchema", std::move(result));
+  tool.set("annotations", annotations(method.policy));
+  return tool;
+}
+
+Result<Value> list_tools(const CatalogueView& view, const Caller& caller, std::string_view cursor) {
+  Value tools = Value::array();
+  auto next = view.methods().begin();
+  if (cursor.empty()) {
+    if (check_access(policies::read_cluster, caller)) tools.push_back(describe_list_nodes());
+    if (check_access(policies::broadcast, caller)) tools.push_back(describe_broadcast());
+  } else {
+    const auto last = method_of_tool(cursor);
+    if (!last) return fail(Errc::invalid_params, "cursor: not one of this list; start without it");
+    next = view.methods().upper_bound(last->text());
+  }
+  std::string last_name;
+  for (; next != view.methods().end(); ++next) {
+    const OfferedMethod& method = *view.describe(next->first);
+    if (!may_call(caller, view, method)) continue;
+    if (tools.size() >= page_size) return Value{{"tools", std::move(tools)}, {"nextCursor", last_name}};
+    last_name = tool_name({method.service, method.name});
+    tools.push_back(describe_tool(method, std::ranges::all_of(next->second, [&](const auto& offer) {
+                                    return offer.definition->result == method.result;
+                                  })));
+  }
+  return Value{{"tools", std::move(tools)}};
+}
+
+}  // namespace p2p::mcp

@@ -1,0 +1,125 @@
+#include "service_layer/mcp/mcp_tools.hpp"
+
+#include <gtest/gtest.h>
+
+#include "base/json.hpp"
+
+namespace p2p {
+namespace {
+
+OfferedMethod offered_method(std::string service, std::string name, MethodPolicy policy = {}) {
+  OfferedMethod made;
+  made.path = service + '/' + name;
+  made.service = std::move(service);
+  made.name = std::move(name);
+  made.description = "Does it";
+  made.params = R"({"type":"object","properties":{"a":{"type":"integer"}},"additionalProperties":false})";
+  made.result = R"({"type":"object"})";
+  made.policy = std::move(policy);
+  return made;
+}
+
+CatalogueView::Node node_with(std::string id, std::vector<OfferedMethod> methods) {
+  auto document = std::make_shared<CatalogueDocument>();
+  document->hash = id;
+  document->services.push_back(
+      {.name = methods.front().service, .version = "1", .methods = std::move(methods)});
+  return {.id = std::move(id), .at = {}, .hash = document->hash, .document = document};
+}
+
+std::string tool_names(const Value& page) {
+  std::string text;
+  for (const Value& tool : page["tools"].as_array()) text += tool["name"].as_string() + ' ';
+  return text;
+}
+
+Caller caller_with(Role role) {
+  Caller caller;
+  caller.subject = "assistant";
+  caller.role = role;
+  return caller;
+}
+const Caller viewing = caller_with(Role::viewer), operating = caller_with(Role::operator_);
+
+TEST(McpTools, a_name_leads_back_to_its_method_even_with_hyphens_and_underscores) {
+  const MethodPath path{"my-web_shop", "get_all"};
+  EXPECT_EQ(mcp::tool_name(path), "my-web_shop-get_all");
+  EXPECT_EQ(mcp::method_of_tool("my-web_shop-get_all"), path);
+  for (const char* name :
+       {"", "-", "ping", "system-", "-ping", "System-ping", "system.ping", "system-get all"})
+    EXPECT_FALSE(mcp::method_of_tool(name)) << name;
+}
+
+TEST(McpTools, a_caller_sees_the_tools_that_its_role_and_scopes_permit) {
+  const CatalogueView view(
+      {node_with("a", {offered_method("shop", "get", {.role = Role::viewer}), offered_method("shop", "put"),
+                       offered_method("shop", "wipe", {.role = Role::admin})})});
+  EXPECT_EQ(tool_names(*mcp::list_tools(view, viewing, "")), "list_nodes shop-get ");
+  EXPECT_EQ(tool_names(*mcp::list_tools(view, operating, "")), "list_nodes broadcast shop-get shop-put ");
+  Caller narrow = operating;
+  narrow.scopes = {{"rpc:shop/put"}};
+  EXPECT_EQ(tool_names(*mcp::list_tools(view, narrow, "")), "shop-put ");
+}
+
+TEST(McpTools, a_tool_has_the_schemas_of_its_method_and_an_argument_for_the_node) {
+  const Value tool = mcp::describe_tool(offered_method("shop", "get"), true);
+  EXPECT_EQ(tool["inputSchema"]["properties"]["a"]["type"], Value("integer"));
+  EXPECT_EQ(tool["inputSchema"]["properties"]["_node"]["type"], Value("string"));
+  EXPECT_EQ(tool["inputSchema"]["additionalProperties"], Value(false));
+  EXPECT_EQ(tool["outputSchema"], (Value{{"type", "object"}}));
+
+  OfferedMethod odd = offered_method("shop", "odd");
+  odd.params = "{}";
+  odd.result = R"({"type":["object","null"]})";
+  const Value loose = mcp::describe_tool(odd, true);
+  EXPECT_EQ(loose["inputSchema"]["type"], Value("object"));
+  EXPECT_EQ(loose.find("outputSchema"), nullptr) << "structured content is always an object";
+}
+
+TEST(McpTools, a_parameter_of_the_method_named_as_the_node_argument_keeps_its_meaning) {
+  OfferedMethod own = offered_method("shop", "own");
+  own.parameters = {"_node"};
+  own.params = R"({"type":"object","properties":{"_node":{"type":"integer"}}})";
+  EXPECT_EQ(mcp::describe_tool(own, true)["inputSchema"]["properties"]["_node"]["type"], Value("integer"));
+}
+
+TEST(McpTools, only_what_the_policy_proves_is_said_to_be_harmless) {
+  const auto reads = [](MethodPolicy policy) {
+    return mcp::describe_tool(offered_method("shop", "x", std::move(policy)),
+                              true)["annotations"]["readOnlyHint"];
+  };
+  EXPECT_EQ(reads({.role = Role::viewer, .idempotent = true}), Value(true));
+  EXPECT_EQ(reads({.role = Role::operator_, .cache_ttl_ms = 1000}), Value(true));
+  EXPECT_EQ(reads({.role = Role::viewer}), Value(false)) << "it may count its callers";
+  EXPECT_EQ(reads({.role = Role::operator_, .idempotent = true}), Value(false));
+}
+
+TEST(McpTools, nodes_that_return_different_things_promise_no_result_schema) {
+  OfferedMethod newer = offered_method("shop", "get");
+  newer.result = R"({"type":"object","required":["b"]})";
+  const CatalogueView view({node_with("a", {offered_method("shop", "get")}), node_with("b", {newer})});
+  const Value page = *mcp::list_tools(view, operating, "");
+  EXPECT_EQ(page["tools"][2]["name"], Value("shop-get"));
+  EXPECT_EQ(page["tools"][2].find("outputSchema"), nullptr);
+}
+
+TEST(McpTools, pages_have_each_tool_once) {
+  std::vector<OfferedMethod> methods;
+  for (std::size_t i = 0; i < 2 * mcp::page_size; ++i)
+    methods.push_back(offered_method("shop", "m" + std::to_string(i)));
+  const CatalogueView view({node_with("a", std::move(methods))});
+  std::size_t tools = 0, pages = 0;
+  std::string cursor;
+  do {
+    const Result<Value> page = mcp::list_tools(view, operating, cursor);
+    ASSERT_TRUE(page);
+    EXPECT_LE((*page)["tools"].size(), mcp::page_size);
+    tools += (*page)["tools"].size();
+    cursor = (*page)["nextCursor"].is_string() ? (*page)["nextCursor"].as_string() : "";
+  } while (!cursor.empty() && ++pages < 10);
+  EXPECT_EQ(tools, 2 * mcp::page_size + 2) << "with list_nodes and broadcast";
+  EXPECT_FALSE(mcp::list_tools(view, operating, "page 2"));
+}
+
+}  // namespace
+}  // namespace p2p

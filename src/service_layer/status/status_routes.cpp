@@ -1,0 +1,196 @@
+// The read-only routes about this node and the cluster: health, readiness, nodes, services, settings,
+// metrics, errors.
+#include "model/error_table.hpp"
+#include "service_layer/api_context.hpp"
+#include "service_layer/lists/list_query.hpp"
+#include "service_layer/lists/node_filter.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::string_view node_columns[] = {
+    "node_id",       "address",     "port",         "role",           "capabilities", "last_seen",
+    "metadata",      "status",      "state",        "self",           "tags",         "services",
+    "rtt_ms",        "incarnation", "cpu_percent",  "memory_percent", "facts_age_ms", "catalog",
+    "catalog_known", "hostname",    "in_inventory", "ephemeral"};
+constexpr std::string_view node_texts[] = {"node_id", "address", "services"};
+constexpr std::string_view node_fleeting[] = {"last_seen", "rtt_ms", "facts_age_ms", "cpu_percent",
+                                              "memory_percent"};
+constexpr ListShape nodes_shape{"nodes",      "node_id", node_columns, node_texts, ListQuery::max_limit,
+                                node_fleeting};
+
+void health(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const Value health = api.node.health();
+  respond_json(api, request, exchange,
+               is_known_client(api, request) ? health : Value{{"status", health["status"]}});
+}
+
+/// One line per check. Without `verbose` only when one fails.
+void probe(ApiContext& api, const Request& request, HttpExchange& exchange, std::vector<ReadyCheck> checks,
+           const std::string& name) {
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  if (const auto word = query->get("verbose"); !word.empty() && word != "1" && word != "true")
+    return respond_error(api, request, exchange, Error(Errc::invalid_request, "verbose: expected 1 or true"));
+  bool ready = true;
+  std::string lines;
+  for (const ReadyCheck& check : checks) {
+    if (check.name == query->get("exclude")) continue;
+    ready = ready && check.ok;
+    lines += (check.ok ? "[+]" : "[-]") + check.name + (check.ok ? " ok" : " failed") +
+             (check.text.empty() || !is_known_client(api, request) ? "" : ": " + check.text) + '\n';
+  }
+  if (ready && !query->has("verbose"))
+    return respond_text(api, request, exchange, "ok\n", "text/plain; charset=utf-8");
+  lines += name + (ready ? " check passed\n" : " check failed\n");
+  respond_text(api, request, exchange, lines, "text/plain; charset=utf-8", ready ? 200 : 503);
+}
+
+void livez(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  probe(api, request, exchange, api.node.live_checks(), "livez");
+}
+void readyz(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  probe(api, request, exchange, api.node.ready_checks(), "readyz");
+}
+
+void cluster_status(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  respond_json(api, request, exchange, api.node.cluster_status());
+}
+
+void cluster_nodes(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  const Result<ListQuery> list = ListQuery::read(*query, nodes_shape);
+  if (!list) return respond_error(api, request, exchange, list.error());
+  Result<NodeFilter> filter = NodeFilter::read(*query, query->all("status"));
+  if (!filter) return respond_error(api, request, exchange, filter.error());
+  filter->resolve(api.node);
+  const Value all = api.node.cluster_nodes();
+  Value chosen = Value::array();
+  for (const Value& node : all["nodes"].as_array())
+    if (filter->matches(node)) chosen.push_back(node);
+  Result<Value> page = list->page(std::move(chosen));
+  if (page)
+    for (const char* count : {"coordinators", "workers"}) page->set(count, all[count]);
+  respond_list(api, request, exchange, page, nodes_shape);
+}
+
+void cluster_node(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  Value node = api.node.node_detail(request.path_params[0]);
+  if (!node.is_null()) return respond_json(api, request, exchange, node);
+  respond_error(api, request, exchange,
+                Error(Errc::node_not_found, "no node " + std::string(request.path_params[0].substr(0, 64))));
+}
+
+void cluster_reachability(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  respond_reachability(api, request, exchange, {});
+}
+
+void local_services(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  respond_json(api, request, exchange, api.node.local_services());
+}
+
+void local_service(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  Value service = api.node.local_service(request.path_params[0]);
+  if (!service.is_null()) return respond_json(api, request, exchange, service);
+  respond_error(api, request, exchange, no_such_service(api.runner.snapshot(), request.path_params[0]));
+}
+
+void config(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  respond_json(api, request, exchange, api.node.config());
+}
+
+void metrics(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  if (!api.settings.metrics)
+    return respond_error(api, request, exchange,
+                         Error(Errc::not_found, "metrics are turned off on this node",
+                               Value{{"hint", "set metrics.enabled = true"}}));
+  const bool open = request.headers.accept.find("application/openmetrics-text") != std::string_view::npos;
+  respond_text(api, request, exchange,
+               api.node.metrics(open ? MetricsFormat::open_metrics : MetricsFormat::prometheus),
+               open ? "application/openmetrics-text; version=1.0.0; charset=utf-8"
+                    : "text/plain; version=0.0.4; charset=utf-8");
+}
+
+void error_page(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const auto code = errc_of_name(request.path_params[0]);
+  if (!code)
+    return respond_error(
+        api, request, exchange,
+        Error(Errc::not_found, "unknown error " + std::string(request.path_params[0].substr(0, 64))));
+  const ErrorEntry& entry = error_entry(*code);
+  Value page{{"code", entry.name},          {"title", entry.title},         {"status", entry.http_status},
+             {"retry", entry.is_retryable}, {"exit_code", entry.exit_code}, {"meaning", entry.meaning},
+             {"repair", entry.repair}};
+  if (entry.rpc_code != 0) page.set("rpc_code", entry.rpc_code);
+  respond_json(api, request, exchange, page);
+}
+
+}  // namespace
+
+std::vector<Route> status_routes() {
+  // clang-format off
+  return {
+      {.verb = "GET", .pattern = "/health", .handler = &health, .policy = policies::everyone,
+       .runs_on_side_loops = true,
+       .doc = {.id = "getHealth", .tag = "Health", .summary = "Health of this node", .response = "Health"}},
+      {.verb = "GET", .pattern = "/livez", .handler = &livez, .policy = policies::everyone,
+       .query = {"verbose", "exclude"}, .runs_on_side_loops = true,
+       .doc = {.id = "getLivez", .tag = "Health", .summary = "200 while the process responds",
+               .response = R"({"type": "string"})", .media = "text/plain",
+               .other_statuses = {{503, "An event loop does not respond"}}}},
+      {.verb = "GET", .pattern = "/readyz", .handler = &readyz, .policy = policies::everyone,
+       .query = {"verbose", "exclude"},
+       .doc = {.id = "getReadyz", .tag = "Health", .summary = "200 when the node can be given work, else 503",
+               .response = R"({"type": "string"})", .media = "text/plain",
+               .other_statuses = {{503, "A line for each check; some fail"}}}},
+      {.verb = "GET", .pattern = "/cluster/status", .handler = &cluster_status,
+       .policy = policies::read_cluster,
+       .doc = {.id = "getClusterStatus", .tag = "Cluster", .summary = "The cluster in numbers",
+               .response = "ClusterStatus"}},
+      {.verb = "GET", .pattern = "/cluster/nodes", .handler = &cluster_nodes,
+       .policy = policies::read_cluster,
+       .query = {"limit", "cursor", "sort", "fields", "q", "node", "role", "tag", "service", "status"},
+       .doc = {.id = "listNodes", .tag = "Cluster", .summary = "All nodes", .response = "NodeList"}},
+      {.verb = "GET", .pattern = "/cluster/nodes/{id}", .handler = &cluster_node,
+       .policy = policies::read_cluster,
+       .doc = {.id = "getNode", .tag = "Cluster", .summary = "One node with its services and checks",
+               .response = "Node", .errors = {Errc::node_not_found}}},
+      {.verb = "GET", .pattern = "/cluster/reachability", .handler = &cluster_reachability,
+       .policy = policies::read_cluster,
+       .doc = {.id = "checkReachability", .tag = "Cluster",
+               .summary = "Whether this node and the others reach each other",
+               .description = "Takes a few seconds.",
+               .response = R"({"type": "object", "required": ["node_id", "address", "nodes"], "properties": {
+                 "node_id": {"type": "string"}, "address": {"type": "string"},
+                 "nodes": {"type": "array", "items": {"type": "object"}},
+                 "omitted": {"type": "integer"}}})"}},
+      {.verb = "GET", .pattern = "/local/services", .handler = &local_services,
+       .policy = policies::read_cluster,
+       .doc = {.id = "listLocalServices", .tag = "Services",
+               .summary = "Services of this node, with the reason when one does not run",
+               .response = "LocalServices"}},
+      {.verb = "GET", .pattern = "/local/services/{name}", .handler = &local_service,
+       .policy = policies::read_cluster,
+       .doc = {.id = "getLocalService", .tag = "Services", .summary = "One service of this node",
+               .response = "LocalService", .errors = {Errc::service_not_found}}},
+      {.verb = "GET", .pattern = "/config", .handler = &config,
+       .policy = {.min_role = Role::admin, .scope = "read:cluster"},
+       .doc = {.id = "getConfig", .tag = "Cluster", .summary = "All settings of this node with their origin",
+               .response = R"({"type": "object", "required": ["keys"], "properties": {
+                 "keys": {"type": "array", "items": {"type": "object", "required": ["key", "origin"],
+                 "properties": {"key": {"type": "string"}, "value": {}, "origin": {"type": "string"},
+                 "default": {}, "reload": {"type": "boolean"}}}}}})"}},
+      {.verb = "GET", .pattern = "/errors/{name}", .handler = &error_page, .policy = policies::everyone,
+       .doc = {.id = "getError", .tag = "Health", .summary = "What an error means, and what to do",
+               .parameters = {{"name", "error_name"}}, .response = "ErrorMeaning",
+               .errors = {Errc::not_found}}},
+      {.verb = "GET", .pattern = "/metrics", .handler = &metrics,
+       .policy = {.access = Access::local, .min_role = Role::viewer, .scope = "read:cluster"},
+       .doc = {.id = "getMetrics", .tag = "Health", .summary = "Figures for Prometheus",
+               .response = R"({"type": "string"})", .media = "text/plain", .errors = {Errc::not_found}}},
+  };
+  // clang-format on
+}
+
+}  // namespace p2p
