@@ -15,10 +15,10 @@ DeploymentView::Done responder(ApiContext& api, const Request& request, HttpExch
   };
 }
 
-using Start = std::function<void(DeploymentView&, DeploymentView::Done)>;
+using StartDeploymentChange = std::function<void(DeploymentView&, DeploymentView::Done)>;
 
 void change_deployment(ApiContext& api, const Request& request, HttpExchange& exchange, const char* action,
-                       std::string object, const Start& start) {
+                       std::string object, const StartDeploymentChange& start) {
   if (!is_start_recorded(api, request, exchange, action, object)) return;
   AuditEvent event = make_audit_event(request, action, std::move(object));
   event.outcome = "started";  // the record deploy.end says how it ended

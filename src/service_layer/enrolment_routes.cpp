@@ -71,7 +71,7 @@ void renew(ApiContext& api, const Request& request, HttpExchange& exchange) {
       });
 }
 
-void issue_token(ApiContext& api, const Request& request, HttpExchange& exchange) {
+void issue_join_token(ApiContext& api, const Request& request, HttpExchange& exchange) {
   run_enrolment(api, request, exchange, "join_token.issue", {},
                 [](EnrolmentView& enrolment, const Request& issuing, const Value& body,
                    EnrolmentView::Done done) { done(enrolment.issue_join_token(body, *issuing.caller)); });
@@ -121,7 +121,7 @@ std::vector<Route> enrolment_routes() {
                  "purpose": {"type": "string"}, "uses_left": {"type": "integer"},
                  "expires": {"type": "string", "format": "date-time"}, "ephemeral": {"type": "boolean"},
                  "replace": {"type": "string"}}}}}})"}},
-      {.verb = "POST", .pattern = "/admin/join-tokens", .handler = &issue_token,
+      {.verb = "POST", .pattern = "/admin/join-tokens", .handler = &issue_join_token,
        .policy = policies::manage_nodes, .accepts_idempotency_key = true,
        .doc = {.id = "createJoinToken", .tag = "Access", .summary = "A token with which machines join",
                .body = R"({"type": "object", "properties": {"uses": {"type": "integer", "minimum": 1,

@@ -6,7 +6,7 @@
 namespace p2p {
 namespace {
 
-void events(ApiContext& api, const Request& request, HttpExchange& exchange) {
+void follow_events(ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
   Result<EventQuery> event_query = EventQuery::read(*query, api.clock.wall());
@@ -40,7 +40,7 @@ void events(ApiContext& api, const Request& request, HttpExchange& exchange) {
 std::vector<Route> event_routes() {
   // clang-format off
   return {
-      {.verb = "GET", .pattern = "/events", .handler = &events, .policy = policies::read_cluster,
+      {.verb = "GET", .pattern = "/events", .handler = &follow_events, .policy = policies::read_cluster,
        .query = {EventQuery::parameters.begin(), EventQuery::parameters.end()},
        .doc = {.id = "followEvents", .tag = "Observation", .summary = "What happens in the cluster, live",
                .description = "A stream until the token expires or the node stops. A client that "
