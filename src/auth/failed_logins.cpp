@@ -1,6 +1,6 @@
 #include "auth/failed_logins.hpp"
 
-#include <algorithm>
+#include "base/backoff.hpp"
 
 namespace p2p {
 
@@ -20,9 +20,8 @@ void FailedLogins::add(const std::string& address, Instant now) {
   Failures& failures = failures_[address];
   const int beyond = ++failures.count - free_attempts;
   if (beyond < 0) return;
-  constexpr int most_doublings = 10;  // 2^10 s is more than the longest wait
-  const auto wait = std::chrono::seconds(1 << std::min(beyond, most_doublings));
-  failures.wait_until = now + std::min<std::chrono::seconds>(wait, longest_wait);
+  constexpr Backoff<std::chrono::seconds> waits{std::chrono::seconds(1), longest_wait};
+  failures.wait_until = now + waits.pause(static_cast<unsigned>(beyond));
 }
 
 }  // namespace p2p

@@ -6,6 +6,7 @@
 
 #include <hiredis/hiredis.h>
 
+#include "base/backoff.hpp"
 #include "base/read_text.hpp"
 #include "net/connect.hpp"
 #include "net/host_port.hpp"
@@ -353,8 +354,7 @@ void RedisConnection::disconnect(RedisTrouble failure) {
   if (was_up()) ++lost_;
   failure_ = std::move(failure);
   state_ = State::down;
-  retry_delay_ =
-      std::min<std::chrono::milliseconds>(std::max(2 * retry_delay_, first_retry_delay), max_retry_delay);
+  retry_delay_ = Backoff<std::chrono::milliseconds>{first_retry_delay, max_retry_delay}.after(retry_delay_);
   if (retry_timer_ == 0)
     retry_timer_ = loop_.post_at(loop_.clock().now() + retry_delay_, [this] { connect(); });
   fail_commands();

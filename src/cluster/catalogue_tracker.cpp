@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.hpp"
 #include "cluster/catalogue_document.hpp"
 
 namespace p2p {
@@ -9,11 +10,8 @@ namespace {
 
 using std::chrono::nanoseconds;
 
-/// 1, 2, 4, ... seconds.
-nanoseconds retry_pause(std::uint32_t failures) {
-  const nanoseconds pause = std::chrono::seconds(1) * (std::int64_t{1} << std::min(failures - 1, 6U));
-  return std::min<nanoseconds>(pause, CatalogueTracker::max_retry_pause);
-}
+constexpr Backoff fetch_retries{std::chrono::seconds(1), CatalogueTracker::max_retry_pause};
+constexpr Backoff request_pauses{CatalogueTracker::first_pause, CatalogueTracker::longest_pause};
 
 /// What a node offered before its last change: the best guess until the new index is here.
 CatalogueDocumentPtr outdated(const CatalogueView::Node* node) {
@@ -129,7 +127,7 @@ std::vector<CatalogueTracker::FetchRequest> CatalogueTracker::due_fetches(Instan
     requests.push_back(std::move(request));
   }
   if (requests.empty()) return requests;
-  pause_ = now - last_request_ > quiet_time + pause_ ? first_pause : std::min(2 * pause_, longest_pause);
+  pause_ = now - last_request_ > quiet_time + pause_ ? first_pause : request_pauses.after(pause_);
   last_request_ = now;
   return requests;
 }
@@ -190,7 +188,7 @@ void CatalogueTracker::on_not_received(const FetchRequest& request, const std::s
   const bool has_other_holders = missing.failed_holders.size() < holders.size();
   missing.failures = std::min(missing.failures + 1, 16U);
   const nanoseconds pause =
-      has_other_holders && missing.failures < 3 ? nanoseconds(0) : retry_pause(missing.failures);
+      has_other_holders && missing.failures < 3 ? nanoseconds(0) : fetch_retries.pause(missing.failures - 1);
   schedule(hash, missing, now + pause - random_part(pause / 5));
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.hpp"
+
 namespace p2p {
 namespace {
 
@@ -11,12 +13,7 @@ using gossip::TimePoint;
 
 constexpr TimePoint max_round_pause = 15 * seconds_us;
 constexpr TimePoint saved_members_delay = 2 * seconds_us;
-
-/// 1, 2, 4, 8, then 15 s.
-TimePoint pause_after_round(std::uint32_t rounds) {
-  return rounds >= 5 ? max_round_pause
-                     : std::min(max_round_pause, (TimePoint{1} << (rounds - 1)) * seconds_us);
-}
+constexpr Backoff<TimePoint> round_pauses{seconds_us, max_round_pause};
 
 }  // namespace
 
@@ -32,7 +29,7 @@ Joiner::Joiner(std::vector<std::string> seeds, std::vector<std::string> saved_me
 /// The pause is shortened by up to 20% at random, so that nodes started together spread their attempts.
 void Joiner::begin_round(TimePoint now) {
   ++rounds_;
-  const TimePoint pause = joined_ ? max_round_pause : pause_after_round(rounds_);
+  const TimePoint pause = joined_ ? max_round_pause : round_pauses.pause(rounds_ - 1);
   next_round_ = now + pause - static_cast<TimePoint>(random_.fraction() * 0.2 * static_cast<double>(pause));
   if (!joined_ && !saved_members_.empty() && next_saved_members_ == gossip::never)
     next_saved_members_ = now + saved_members_delay;

@@ -6,6 +6,7 @@
 
 #include <p2p/detail/nearest.hpp>
 
+#include "base/backoff.hpp"
 #include "model/maintenance.hpp"
 #include "model/may_have_run.hpp"
 #include "model/record_methods.hpp"
@@ -84,7 +85,7 @@ void LoadBalancer::CircuitBreaker::record_failure(Instant now, unsigned failure_
                                                   std::chrono::nanoseconds max_open_time) {
   if (is_open(now)) return;
   if (++failures < failure_limit) return;
-  open_time = open_time.count() == 0 ? first_open_time : std::min(2 * open_time, max_open_time);
+  open_time = Backoff<std::chrono::nanoseconds>{first_open_time, max_open_time}.after(open_time);
   open_until = now + open_time;
 }
 

@@ -5,6 +5,7 @@
 // its state, new calls wait, and if the successor fails it is started again.
 #include <algorithm>
 
+#include "base/backoff.hpp"
 #include "base/transient_error.hpp"
 #include "framework/service_registry.hpp"
 
@@ -14,12 +15,8 @@ namespace {
 constexpr std::chrono::seconds long_dependency_wait{
     30};  // for a dependency: then a warning is logged, and the node counts as ready
 constexpr std::chrono::milliseconds slow_hand_over{100};  // it blocks the main loop
-
-/// `longest`: in seconds.
-std::chrono::seconds back_off(std::size_t failures, std::int64_t longest = 30) {
-  return std::chrono::seconds(
-      std::min<std::int64_t>(longest, std::int64_t{1} << std::min<std::size_t>(failures, 6)));
-}
+constexpr Backoff transient_retries{std::chrono::seconds(1), std::chrono::seconds(60)};
+constexpr Backoff restart_pauses{std::chrono::seconds(1), std::chrono::seconds(30)};
 
 }  // namespace
 
@@ -424,7 +421,7 @@ void ServiceRegistry::reject(Slot& at, FailureReason reason) {
     if (hooks_.loaded) hooks_.loaded(at.service, {}, false);
   }
   at.transient_failures = passes ? at.transient_failures + 1 : 0;
-  if (passes) try_again(at, back_off(at.transient_failures - 1, 60));
+  if (passes) try_again(at, transient_retries.pause(at.transient_failures - 1));
   notify_changed(at);
   if (at.running != nullptr || rests) {
     if (at.candidate == nullptr && !rests) at.step.clear();
@@ -465,7 +462,7 @@ void ServiceRegistry::schedule_restart(Slot& at, FailureReason reason) {
         "; given up after " + std::to_string(most_failures) + " tries: fix the service, then reload it";
     return reject(at, std::move(reason));
   }
-  const auto pause = back_off(at.failures.size() - 1);
+  const auto pause = restart_pauses.pause(at.failures.size() - 1);
   log_.error("Hosting", "{}: {}; next try in {} s", at.service, reason.text(), pause.count());
   at.reason = std::move(reason);
   try_again(at, pause);

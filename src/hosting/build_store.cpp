@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/read_text.hpp"
+#include "base/staged_file.hpp"
 #include "hosting/compile_command.hpp"
 
 namespace p2p {
@@ -23,13 +24,10 @@ namespace fs = std::filesystem;
 constexpr std::size_t name_length = 32;  // digits of a key (of 64) that are used in file names
 constexpr std::size_t max_logs = 6;
 
-/// Writes a temporary file and renames it, so that readers see the whole file or none.
-void write_atomically(const std::string& path, const std::string& text) {
-  const std::string temporary = path + '.' + std::to_string(::getpid());
-  std::error_code error;
-  fs::remove(temporary, error);
-  if (write_private(temporary, text)) return fs::rename(temporary, path, error);
-  fs::remove(temporary, error);  // a part of it, on a full disk
+/// For lists of dependencies and logs. Without its list a library is built again at the next start, and the reason of a
+/// failed build is reported without its log too.
+void write_if_possible(const std::string& path, const std::string& text) {
+  (void)write_atomically(path, text, {.is_durable = false});
 }
 
 std::vector<std::string> lines_of(const std::string& text) {
@@ -168,7 +166,7 @@ HostingResult<BuildStore::Built> BuildStore::store_library(const std::string& se
   if (error) return state_dir_error(error);
   std::string list;
   for (const std::string& name : built.dependencies) list += name + '\n';
-  write_atomically(place + ".d", list);
+  write_if_possible(place + ".d", list);
   remove_old(service);
   return built;
 }
@@ -176,7 +174,7 @@ HostingResult<BuildStore::Built> BuildStore::store_library(const std::string& se
 std::string BuildStore::write_log(const std::string& service, const std::string& key,
                                   const std::string& text) const {
   const std::string name = key.substr(0, name_length) + ".log";
-  write_atomically(folder(service) + '/' + name, text);
+  write_if_possible(folder(service) + '/' + name, text);
   const auto logs = newest_first(folder(service), ".log");
   std::error_code error;
   for (std::size_t i = max_logs; i < logs.size(); ++i) fs::remove(logs[i], error);

@@ -7,11 +7,10 @@
 #include <functional>
 #include <optional>
 
-#include <fcntl.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/read_text.hpp"
+#include "base/staged_file.hpp"
 
 namespace p2p {
 namespace {
@@ -29,20 +28,6 @@ std::optional<std::string> size_and_time(const std::string& path) {
   if (::stat(path.c_str(), &facts) != 0 || !S_ISREG(facts.st_mode)) return std::nullopt;
   return std::to_string(facts.st_size) + ' ' + std::to_string(facts.st_mtim.tv_sec) + '.' +
          std::to_string(facts.st_mtim.tv_nsec);
-}
-
-/// A temporary file is renamed, so that other nodes see the whole file or none.
-bool put_whole_file(const std::string& path, std::string_view text, const timespec* time = nullptr) {
-  const std::string temporary = path + '.' + std::to_string(::getpid());
-  std::error_code error;
-  fs::remove(temporary, error);
-  if (!write_private(temporary, text)) return false;
-  if (time != nullptr) {
-    const timespec both[2] = {*time, *time};
-    if (::utimensat(AT_FDCWD, temporary.c_str(), both, 0) != 0) return false;
-  }
-  fs::rename(temporary, path, error);
-  return !error;
 }
 
 /// Reads in pieces: threads of the pool keep the memory that they have used.
@@ -166,7 +151,8 @@ HostingResult<std::string> write_sdk_header_source(const BuildStore& store, cons
   static constexpr timespec always{1'000'000'000, 0};
   std::string path = place_of(store) + '/' + key + ".hpp";
   if (read_text(path) == source_text && size_and_time(path)->ends_with(" 1000000000.0")) return path;
-  if (!put_whole_file(path, source_text, &always)) return failed_step("compile", path + " cannot be written");
+  if (!write_atomically(path, source_text, {.is_durable = false, .modified = always}))
+    return failed_step("compile", path + " cannot be written");
   return path;
 }
 
@@ -183,7 +169,7 @@ std::shared_ptr<const SdkHeader> keep_sdk_header(const BuildStore& store, const 
   const std::string place = place_of(store) + '/';
   std::error_code error;
   fs::rename(made, place + digest.substr(0, 32) + ".pch", error);
-  if (error || !put_whole_file(place + key + ".d", list)) return nullptr;
+  if (error || !write_atomically(place + key + ".d", list, {.is_durable = false})) return nullptr;
   remove_old_headers(place);
   return find_sdk_header(store, key);
 }

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.hpp"
+
 namespace p2p {
 
-void RenewalSchedule::Backoff::take(std::chrono::seconds longest, Instant now) {
+void RenewalSchedule::Wait::take(std::chrono::seconds longest, Instant now) {
   until = now + pause;
-  pause = std::min(2 * pause, longest);
+  pause = Backoff{first_retry, longest}.after(pause);
 }
 
 bool RenewalSchedule::begin_check(Situation situation, std::size_t node_count, Instant now) {

@@ -45,7 +45,7 @@ class RenewalSchedule {
 
  private:
   /// A pause that doubles each time it is taken.
-  struct Backoff {
+  struct Wait {
     std::chrono::seconds pause;
     Instant until{};
     void take(std::chrono::seconds longest, Instant now);
@@ -56,7 +56,7 @@ class RenewalSchedule {
   std::chrono::seconds interval_ = check_interval;
   bool is_checking_ = false;
   bool was_due_ = false;  // at the last `decide`
-  Backoff checks_{first_retry}, for_dates_{first_date_pause}, for_hosts_{first_host_pause};
+  Wait checks_{first_retry}, for_dates_{first_date_pause}, for_hosts_{first_host_pause};
   Instant next_warning_{};
 };
 

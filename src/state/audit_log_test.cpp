@@ -12,10 +12,10 @@
 #include <signal.h>
 #include <sys/resource.h>
 
+#include "base/file_io.hpp"
 #include "base/json.hpp"
 #include "base/unique_fd.hpp"
 #include "state/audit_chain.hpp"
-#include "state/file_io.hpp"
 #include "state/state_test_kit.hpp"
 
 namespace p2p {

@@ -8,11 +8,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file_io.hpp"
 #include "base/lower_case.hpp"
 #include "base/unique_fd.hpp"
 #include "state/audit_files.hpp"
 #include "state/audit_record.hpp"
-#include "state/file_io.hpp"
 
 namespace p2p {
 namespace {

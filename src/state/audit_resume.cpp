@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "base/digest.hpp"
+#include "base/file_io.hpp"
 #include "base/unique_fd.hpp"
 #include "state/audit_store.hpp"
-#include "state/file_io.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "state/file_io.hpp"
+#include "base/file_io.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {

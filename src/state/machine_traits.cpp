@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file_io.hpp"
 #include "base/json.hpp"
 #include "base/trimmed.hpp"
-#include "state/file_io.hpp"
 
 namespace p2p {
 namespace {

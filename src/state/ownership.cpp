@@ -11,9 +11,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/file_io.hpp"
 #include "base/unique_fd.hpp"
 #include "base/user_name.hpp"
-#include "state/file_io.hpp"
 
 namespace p2p {
 namespace {

@@ -7,9 +7,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "state/file_io.hpp"
+#include "base/file_io.hpp"
+#include "base/staged_file.hpp"
 #include "state/ownership.hpp"
-#include "state/staged_file.hpp"
 
 namespace p2p {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "base/digest.hpp"
 #include "base/json.hpp"
-#include "state/staged_file.hpp"
+#include "base/staged_file.hpp"
 
 namespace p2p {
 namespace {

@@ -1,4 +1,4 @@
-#include "state/file_io.hpp"
+#include "base/file_io.hpp"
 
 #include <cerrno>
 #include <system_error>
