@@ -312,7 +312,7 @@ class Mixed(unittest.TestCase):
             self.assertFalse(names & one.seeing(), one.id)
         for one in self.strangers:
             self.assertEqual(one.seeing(), {one.id})
-        warned = re.findall(r"^.*\| WARN +\| Gossip +\|.*not sealed with a key.*$", self.nodes[0].log(), re.M)
+        warned = re.findall(r"^.*\| WARN +\| Gossip +\|.*not encrypted with a key.*$", self.nodes[0].log(), re.M)
         minutes = (time.monotonic() - self.nodes[0].begun) / 60
         self.assertGreaterEqual(len(warned), 1, self.nodes[0].log()[-3000:])
         self.assertLessEqual(len(warned), 1 + minutes, "one for a source and a minute")
