@@ -63,7 +63,9 @@ void check_target(std::string_view text) {
     case Target::Kind::local: must(here && (text.empty() || text == "auto" || text == "local")); break;
     case Target::Kind::node: must(here == (text == "node-1") && target->name == text); break;
     case Target::Kind::role: must(here == text.ends_with("worker")); break;
-    case Target::Kind::tag: must(!here && text.starts_with("tag:") && !target->name.empty()); break;
+    case Target::Kind::tag:
+      must(!here && (text.starts_with("tag:") || text.contains('=')) && !target->name.empty());
+      break;
   }
 }
 

@@ -35,6 +35,7 @@ struct Store : BaseService {
 struct Output final : LinkOutput {
   std::string& output() override { return bytes; }
   [[nodiscard]] std::size_t queued() const noexcept override { return 0; }
+  void warn(const std::string& /*text*/) override {}
   std::string bytes;
 };
 
@@ -72,7 +73,7 @@ void check_served(std::string_view bytes) {
   FakeService<Store> store(node.registry, node.runner, node.log, "store");
   Output out;
   std::map<std::uint32_t, int> owed;  // responses
-  std::optional<IncomingCalls> calls(std::in_place, "node-2", node.rpc, node.executor,
+  std::optional<IncomingCalls> calls(std::in_place, "node-2", Role::admin, node.rpc, node.executor,
                                      static_cast<LinkOutput&>(out));
   (void)calls->handle_frame({FrameType::caller, 0, R"({"subject":"ann","role":"viewer"})", 0});
   each_frame(bytes, [&](const Frame& frame) {

@@ -29,8 +29,8 @@ struct Counted final : Random {
   unsigned count = 0;
 };
 
-struct IssuedToken {
-  IssuedToken()
+struct GoodToken {
+  GoodToken()
       : authenticator(std::move(*KeyRing::from_secret(Secret("fuzz-0-kX7vQ2mZ9tLw4RbN8sYc3HdJ6gFp1Ua5"))),
                       "c1", random) {
     const auto token = authenticator.issue(
@@ -46,7 +46,7 @@ struct IssuedToken {
 
 /// Authenticates twice: the second time, an accepted token comes from the cache. The caller must be the
 /// issued one.
-bool accepted(IssuedToken& issued, std::string_view token, WallTime at) {
+bool accepted(GoodToken& issued, std::string_view token, WallTime at) {
   const auto first = issued.authenticator.authenticate(token, at);
   const auto second = issued.authenticator.authenticate(token, at);
   must(first.has_value() == second.has_value());
@@ -63,7 +63,7 @@ bool accepted(IssuedToken& issued, std::string_view token, WallTime at) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  static IssuedToken issued;
+  static GoodToken issued;
   if (size == 0) return 0;
   const std::string_view rest(reinterpret_cast<const char*>(data) + 1, size - 1);
   if (data[0] != 'C') {
