@@ -14,6 +14,7 @@ import unittest
 
 from cluster_kit import ClusterCase
 from counted import COUNTED
+from node import SANITIZED
 from redis_case import HASTY, RedisCase
 from wire import LOOP, free_ports, until
 
@@ -293,7 +294,8 @@ class Liars(ClusterCase):
                 until(lambda seen=seen: seen, "it was asked")
                 trouble = lambda node=node: node.get("/cluster/status").json["cache"]["redis"]["trouble"]
                 until(lambda: re.search(why, trouble() or ""), lambda: f"{why}: {trouble()}")
-                self.assertLess(node.status_kb("VmRSS"), 400_000)
+                if not SANITIZED:
+                    self.assertLess(node.status_kb("VmRSS"), 400_000)
                 node.close()
 
 

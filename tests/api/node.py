@@ -14,6 +14,7 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -41,6 +42,14 @@ COMPILER = {"P2P_SERVICES_COMPILER": str(pathlib.Path(__file__).with_name("quick
 COMPILER = COMPILER if (PROGRAM.parent / "sdk").is_dir() else {}
 # AddressSanitizer keeps freed memory back for a while: then nothing can be said of how much a node needs.
 SANITIZED = PROGRAM.exists() and b"__asan_init" in PROGRAM.read_bytes()
+
+
+def sanitizer_report(log):
+    """What a sanitizer has written into this log of a node; else empty. Memory errors of service hosts do not count, since
+    tests crash them on purpose: the node logs their output with a prefix."""
+    own = r"^==\d+==ERROR: (Address|Leak)Sanitizer|^[^\s\"]+:\d+:\d+: runtime error: "
+    found = re.search("WARNING: ThreadSanitizer" + (f"|{own}" if SANITIZED else ""), log, re.MULTILINE)
+    return log[found.start():][:10000] if found else ""
 
 
 class Folders:
@@ -213,10 +222,10 @@ class Node:
         if self.process.poll() is None:
             self.process.kill()
             self.wait()
-        _, race, report = self.log().partition("WARNING: ThreadSanitizer")
+        report = sanitizer_report(self.log())
         if self.own_folders:
             self.folders.close()
-        assert not race, race + report[:10000]
+        assert not report, report
 
     # ---- what it says
 

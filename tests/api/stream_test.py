@@ -359,7 +359,8 @@ class SlowReaders(StreamCase):
         until(still, lambda: f"the method waits: {last}")
         # 64 items of 64 KiB wait in each method, some hundred KiB in the node's buffer and the kernel's two
         self.assertIn(made(), range(64, 64 + 128))
-        self.assertLess(self.node.status_kb("VmRSS") - before, 64 << 10)
+        if not harness.SANITIZED:
+            self.assertLess(self.node.status_kb("VmRSS") - before, 64 << 10)
         self.assertEqual(self.node.request("GET", "/livez").status, 200)
         for reading in readings:
             lines = reading.lines()

@@ -22,13 +22,14 @@ import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "api")]
-from node import COMPILER, PROGRAM, as_files, kept_builds
+from node import COMPILER, PROGRAM, as_files, kept_builds, sanitizer_report
 from wire import until
 
 PATH = os.environ.get("PATH", "") + ":/usr/sbin:/sbin"
 IP, SETPRIV, NFT = (shutil.which(name, path=PATH) for name in ("ip", "setpriv", "nft"))
 FIRST_USER = 64000  # users without a name
 QUICK = {"P2P_GOSSIP_PROBE_INTERVAL": "200ms", "P2P_GOSSIP_PROBE_TIMEOUT": "100ms", "P2P_GOSSIP_INTERVAL": "5s"}
+SANITIZER_OPTIONS = {name: os.environ[name] for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS") if name in os.environ}
 
 
 def done(*words):
@@ -59,7 +60,8 @@ class Machine:
         for path in (self.home, self.home / "services"):
             os.chown(path, self.user, self.user)
         self.state = self.home / ".local/state/p2p_admin"
-        self.env = {"PATH": PATH, "HOME": str(self.home), "REDIS_URL": "", **QUICK, **COMPILER}
+        self.env = {"PATH": PATH, "HOME": str(self.home), "REDIS_URL": "", **QUICK, **COMPILER, **SANITIZER_OPTIONS}
+        self.program = PROGRAM
         self.node, self.others, self.log = None, [], self.home / "log"
 
     @property
@@ -67,11 +69,11 @@ class Machine:
         """Where its node is reached."""
         return f"[{self.address}]:8001" if ":" in self.address else f"{self.address}:8001"
 
-    def words(self, *args, program=PROGRAM):
+    def words(self, *args, program=None):
         """The command line that runs a program here, as this machine's user; the machine has its own host name."""
         return [IP, "netns", "exec", self.space, "unshare", "--uts", "sh", "-c",
                 'echo "$0" > /proc/sys/kernel/hostname && exec "$@"', self.name, SETPRIV, f"--reuid={self.user}",
-                f"--regid={self.user}", "--clear-groups", "--inh-caps=-all", "--", str(program), *map(str, args)]
+                f"--regid={self.user}", "--clear-groups", "--inh-caps=-all", "--", str(program or self.program), *map(str, args)]
 
     def serve(self, name, files):
         """Puts a service into its folder; it is not compiled if it once was."""
@@ -250,13 +252,16 @@ class Machines:
         self.close()
 
     def close(self):
+        reports = ""
         for machine in self.all.values():
             with contextlib.suppress(OSError):
                 machine.stop()
                 machine.stop_others()
+                reports += sanitizer_report(machine.text())
         for space in reversed(self.spaces):
             subprocess.run([IP, "netns", "del", space], capture_output=True, timeout=60, check=False)
         shutil.rmtree(self.folder, ignore_errors=True)
+        assert not reports, reports
 
 
 @contextlib.contextmanager
