@@ -8,7 +8,7 @@
 #   share/                   man pages and completions, made from the program's own texts
 #   share/p2p_admin/monitoring/  a dashboard for Grafana, alerts for Prometheus
 #
-# src/cli/environment.cpp finds these places from the program's own.
+# src/cli/settings/environment.cpp finds these places from the program's own.
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   return()
 endif()

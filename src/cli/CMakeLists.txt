@@ -2,43 +2,81 @@ find_package(CLI11 REQUIRED)
 find_package(LibArchive REQUIRED)
 find_package(ZLIB REQUIRED)
 p2p_folder(cli
-  HEADERS changes.hpp claim_access.hpp confirmation.hpp coordinator_address.hpp credential.hpp saved_tokens.hpp user_login.hpp broadcast_results.hpp
-    broadcast_body.hpp call_parameters.hpp call_target.hpp cells.hpp cheat_sheet.hpp client_environment.hpp command.hpp commands.hpp commands/groups.hpp
-    error_output.hpp completion.hpp config_reader.hpp config_sources.hpp console.hpp contexts.hpp join_cluster.hpp network_start.hpp details.hpp direct_logs.hpp
-    environment.hpp event_lines.hpp help.hpp invocation.hpp lists.hpp live_names.hpp local_config.hpp log_lines.hpp method_hint.hpp method_page.hpp
-    node_config.hpp node_session.hpp node_rows.hpp not_found_hints.hpp output.hpp parameters.hpp parser.hpp problem_texts.hpp process_1.hpp program.hpp secret_file.hpp
-    status_page.hpp suggestions.hpp table.hpp terminal.hpp top_page.hpp tour.hpp trace_rows.hpp transport.hpp waiting.hpp watch.hpp cli_context.hpp
-    doctor/cluster.hpp doctor/machine.hpp doctor/node.hpp doctor/programs.hpp doctor/report.hpp self_test/checks.hpp self_test/cluster.hpp
-    self_test/environment.hpp self_test/node.hpp self_test/report.hpp verbs/verbs.hpp doctor/network.hpp unnamed_parameters.hpp loading_service.hpp
-    result_printer.hpp unquoted_command.hpp deployment_lines.hpp deployment_marks.hpp package_upload.hpp audit_lines.hpp verbs/show_broadcast.hpp job_following.hpp job_output.hpp quit_key.hpp
-    node_selection.hpp job_body.hpp job_groups.hpp job_lookup.hpp job_printer.hpp job_summary.hpp job_text.hpp rollout_view.hpp
-    backup/archive_reader.hpp backup/contents.hpp backup/layout.hpp backup/restore_state.hpp backup/snapshot.hpp backup/state_owner.hpp
-    backup/write_backup.hpp verbs/backup.hpp
-  SOURCES changes.cpp claim_access.cpp confirmation.cpp coordinator_address.cpp credential.cpp saved_tokens.cpp user_login.cpp broadcast_results.cpp
-    broadcast_body.cpp call_parameters.cpp call_target.cpp cells.cpp cheat_sheet.cpp client_environment.cpp commands.cpp commands/act.cpp
-    commands/jobs.cpp commands/deploy.cpp commands/unit.cpp commands/develop.cpp commands/look.cpp commands/run.cpp commands/set_up.cpp error_output.cpp completion.cpp config_reader.cpp
-    config_reader_environment.cpp config_sources.cpp console.cpp contexts.cpp join_cluster.cpp network_start.cpp details.cpp direct_logs.cpp environment.cpp
-    event_lines.cpp help.cpp invocation.cpp lists.cpp live_names.cpp local_config.cpp log_lines.cpp method_hint.cpp method_page.cpp node_config.cpp
-    node_session.cpp node_rows.cpp not_found_hints.cpp output.cpp parameters.cpp parser.cpp problem_texts.cpp process_1.cpp program.cpp secret_file.cpp status_page.cpp
-    suggestions.cpp table.cpp terminal.cpp top_page.cpp tour.cpp trace_rows.cpp transport.cpp waiting.cpp watch.cpp doctor/cluster.cpp doctor/machine.cpp
-    doctor/node.cpp doctor/programs.cpp doctor/report.cpp self_test/api_checks.cpp self_test/broadcast_checks.cpp self_test/cache_checks.cpp
-    self_test/call_checks.cpp self_test/checks.cpp self_test/cluster.cpp self_test/failure_checks.cpp self_test/environment.cpp self_test/node.cpp
-    self_test/report.cpp verbs/bench.cpp verbs/broadcast.cpp verbs/cache.cpp verbs/explain.cpp verbs/call.cpp verbs/capabilities.cpp verbs/cheat.cpp
-    verbs/client.cpp verbs/completions.cpp verbs/config.cpp verbs/context.cpp verbs/develop.cpp verbs/doctor.cpp verbs/events.cpp verbs/health.cpp
-    verbs/help.cpp verbs/logs.cpp verbs/mcp.cpp verbs/methods.cpp verbs/join_token.cpp verbs/keys.cpp verbs/login.cpp verbs/node_acts.cpp verbs/nodes.cpp
-    verbs/run_node.cpp verbs/service.cpp verbs/status.cpp verbs/test.cpp verbs/token.cpp verbs/top.cpp verbs/trace.cpp verbs/user.cpp doctor/network.cpp
-    unnamed_parameters.cpp loading_service.cpp result_printer.cpp unquoted_command.cpp deployment_lines.cpp deployment_marks.cpp package_upload.cpp
-    verbs/deploy.cpp audit_lines.cpp verbs/audit.cpp verbs/unit.cpp job_following.cpp job_output.cpp
-    verbs/jobs.cpp verbs/run_job.cpp quit_key.cpp
-    node_selection.cpp job_body.cpp job_groups.cpp job_lookup.cpp job_printer.cpp job_summary.cpp job_text.cpp rollout_view.cpp
-    backup/archive_reader.cpp backup/contents.cpp backup/layout.cpp backup/restore_state.cpp backup/snapshot.cpp backup/state_owner.cpp
-    backup/write_backup.cpp verbs/backup.cpp
-  TESTS problem_texts_test.cpp changes_test.cpp credential_test.cpp transport_test.cpp saved_tokens_test.cpp user_login_test.cpp broadcast_results_test.cpp
-    broadcast_body_test.cpp cells_test.cpp error_output_test.cpp completion_test.cpp config_reader_test.cpp console_test.cpp contexts_test.cpp
-    doctor/cluster_test.cpp doctor/machine_test.cpp event_lines_test.cpp help_test.cpp output_test.cpp pages_test.cpp parameters_test.cpp parser_test.cpp
-    process_1_test.cpp table_test.cpp terminal_test.cpp top_page_test.cpp trace_rows_test.cpp self_test/report_test.cpp doctor/node_test.cpp
-    doctor/programs_test.cpp doctor/network_test.cpp unnamed_parameters_test.cpp result_printer_test.cpp deployment_lines_test.cpp audit_lines_test.cpp job_output_test.cpp
-    job_body_test.cpp)
+  HEADERS
+    cli_context.hpp process_1.hpp program.hpp
+    command_line/command.hpp command_line/completion.hpp command_line/confirmation.hpp command_line/help.hpp command_line/invocation.hpp
+    command_line/parser.hpp command_line/suggestions.hpp command_line/unquoted_command.hpp
+    commands/backup/archive_reader.hpp commands/backup/contents.hpp commands/backup/layout.hpp commands/backup/restore_state.hpp
+    commands/backup/snapshot.hpp commands/backup/state_owner.hpp commands/backup/write_backup.hpp
+    commands/calls/broadcast.hpp commands/calls/broadcast_results.hpp commands/calls/call.hpp commands/calls/call_arguments.hpp
+    commands/calls/methods.hpp commands/calls/parameters.hpp commands/calls/unnamed_parameters.hpp
+    commands/client/console.hpp
+    commands/cluster/status.hpp commands/cluster/top.hpp
+    commands/deploy/deployment_lines.hpp commands/deploy/deployment_marks.hpp commands/deploy/rollout_view.hpp
+    commands/doctor/cluster.hpp commands/doctor/machine.hpp commands/doctor/network.hpp commands/doctor/node.hpp commands/doctor/programs.hpp
+    commands/doctor/report.hpp
+    commands/help/cheat.hpp
+    commands/jobs/job_following.hpp commands/jobs/job_groups.hpp commands/jobs/job_output.hpp commands/jobs/job_summary.hpp commands/jobs/job_text.hpp
+    commands/jobs/run.hpp
+    commands/node/join_cluster.hpp commands/node/network_start.hpp commands/node/run_node.hpp
+    commands/records/audit_lines.hpp commands/records/events.hpp commands/records/trace.hpp
+    commands/self_test/checks.hpp commands/self_test/cluster.hpp commands/self_test/environment.hpp commands/self_test/node.hpp
+    commands/self_test/report.hpp
+    commands/services/develop.hpp
+    connection/contexts.hpp connection/credential.hpp connection/hints.hpp connection/node_selection.hpp connection/node_session.hpp
+    connection/saved_tokens.hpp connection/secret_file.hpp connection/transport.hpp connection/user_login.hpp
+    output/cells.hpp output/changes.hpp output/details.hpp output/errors.hpp output/formats.hpp output/lists.hpp output/log_lines.hpp
+    output/problem_texts.hpp output/table.hpp output/terminal.hpp output/watch.hpp
+    settings/config_reader.hpp settings/config_sources.hpp settings/environment.hpp
+  SOURCES
+    cli_context.cpp process_1.cpp program.cpp
+    command_line/command.cpp command_line/completion.cpp command_line/confirmation.cpp command_line/help.cpp command_line/invocation.cpp
+    command_line/parser.cpp command_line/suggestions.cpp command_line/unquoted_command.cpp
+    commands/table.cpp
+    commands/access/context.cpp commands/access/keys.cpp commands/access/login.cpp commands/access/token.cpp commands/access/user.cpp
+    commands/backup/archive_reader.cpp commands/backup/backup.cpp commands/backup/contents.cpp commands/backup/layout.cpp
+    commands/backup/restore_state.cpp commands/backup/snapshot.cpp commands/backup/state_owner.cpp commands/backup/write_backup.cpp
+    commands/calls/bench.cpp commands/calls/broadcast.cpp commands/calls/broadcast_results.cpp commands/calls/cache.cpp commands/calls/call.cpp
+    commands/calls/call_arguments.cpp commands/calls/explain.cpp commands/calls/mcp.cpp commands/calls/methods.cpp commands/calls/parameters.cpp
+    commands/calls/unnamed_parameters.cpp
+    commands/client/client.cpp commands/client/console.cpp
+    commands/cluster/drain.cpp commands/cluster/health.cpp commands/cluster/nodes.cpp commands/cluster/status.cpp commands/cluster/top.cpp
+    commands/cluster/unit.cpp
+    commands/deploy/deploy.cpp commands/deploy/deployment_lines.cpp commands/deploy/deployment_marks.cpp commands/deploy/rollout_view.cpp
+    commands/doctor/cluster.cpp commands/doctor/doctor.cpp commands/doctor/machine.cpp commands/doctor/network.cpp commands/doctor/node.cpp
+    commands/doctor/programs.cpp commands/doctor/report.cpp
+    commands/help/capabilities.cpp commands/help/cheat.cpp commands/help/completions.cpp commands/help/help.cpp
+    commands/jobs/job_following.cpp commands/jobs/job_groups.cpp commands/jobs/job_output.cpp commands/jobs/job_summary.cpp commands/jobs/job_text.cpp
+    commands/jobs/jobs.cpp commands/jobs/run.cpp
+    commands/node/config.cpp commands/node/join_cluster.cpp commands/node/network_start.cpp commands/node/run_node.cpp
+    commands/records/audit.cpp commands/records/audit_lines.cpp commands/records/events.cpp commands/records/logs.cpp commands/records/trace.cpp
+    commands/self_test/api_checks.cpp commands/self_test/broadcast_checks.cpp commands/self_test/cache_checks.cpp commands/self_test/call_checks.cpp
+    commands/self_test/checks.cpp commands/self_test/cluster.cpp commands/self_test/environment.cpp commands/self_test/failure_checks.cpp
+    commands/self_test/node.cpp commands/self_test/report.cpp commands/self_test/test.cpp
+    commands/services/develop.cpp commands/services/service.cpp
+    connection/contexts.cpp connection/credential.cpp connection/hints.cpp connection/node_selection.cpp connection/node_session.cpp
+    connection/saved_tokens.cpp connection/secret_file.cpp connection/transport.cpp connection/user_login.cpp
+    output/cells.cpp output/changes.cpp output/details.cpp output/errors.cpp output/formats.cpp output/lists.cpp output/log_lines.cpp
+    output/problem_texts.cpp output/table.cpp output/terminal.cpp output/watch.cpp
+    settings/config_reader.cpp settings/config_reader_environment.cpp settings/config_sources.cpp settings/environment.cpp
+  TESTS
+    process_1_test.cpp
+    command_line/completion_test.cpp command_line/help_test.cpp command_line/parser_test.cpp
+    commands/calls/broadcast_results_test.cpp commands/calls/broadcast_test.cpp commands/calls/call_test.cpp commands/calls/parameters_test.cpp
+    commands/calls/unnamed_parameters_test.cpp
+    commands/client/console_test.cpp
+    commands/cluster/top_test.cpp
+    commands/deploy/deployment_lines_test.cpp
+    commands/doctor/cluster_test.cpp commands/doctor/machine_test.cpp commands/doctor/network_test.cpp commands/doctor/node_test.cpp
+    commands/doctor/programs_test.cpp
+    commands/jobs/job_output_test.cpp commands/jobs/run_test.cpp
+    commands/records/audit_lines_test.cpp commands/records/events_test.cpp commands/records/trace_test.cpp
+    commands/self_test/report_test.cpp
+    connection/contexts_test.cpp connection/credential_test.cpp connection/saved_tokens_test.cpp connection/transport_test.cpp
+    connection/user_login_test.cpp
+    output/cells_test.cpp output/changes_test.cpp output/errors_test.cpp output/formats_test.cpp output/pages_test.cpp output/problem_texts_test.cpp
+    output/table_test.cpp output/terminal_test.cpp
+    settings/config_reader_test.cpp)
 target_link_libraries(p2p_cli PRIVATE CLI11::CLI11 fmt::fmt LibArchive::LibArchive ZLIB::ZLIB)
 if(BUILD_TESTING)
   target_link_libraries(p2p_cli_test PRIVATE p2p_system fmt::fmt)

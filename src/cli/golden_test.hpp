@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "base/json.hpp"
-#include "cli/cells.hpp"
-#include "cli/terminal.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/terminal.hpp"
 
 namespace p2p::test {
 

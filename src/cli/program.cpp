@@ -5,12 +5,13 @@
 
 #include <fmt/format.h>
 
-#include "cli/commands.hpp"
-#include "cli/error_output.hpp"
-#include "cli/help.hpp"
-#include "cli/live_names.hpp"
-#include "cli/parser.hpp"
-#include "cli/verbs/verbs.hpp"
+#include "cli/command_line/command.hpp"
+#include "cli/command_line/completion.hpp"
+#include "cli/command_line/help.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/command_line/parser.hpp"
+#include "cli/commands/services/develop.hpp"
+#include "cli/output/errors.hpp"
 
 namespace p2p {
 namespace {
@@ -58,11 +59,11 @@ void note_unused_options(const Invocation& args, CliContext& cli) {
       cli.terminal.note(fmt::format("--{} has no effect with {}\n", key, full_name(*args.command)));
 }
 
-Result<int> run_command(const Invocation& args, CliContext& cli) {
+Result<int> dispatch(const Invocation& args, CliContext& cli) {
   if (args.version && args.command == nullptr) {
     Invocation version;
     version.command = find_command("version");
-    return show_version(version, cli);
+    return version.command->run(version, cli);
   }
   if (args.help || args.command == nullptr || args.command->run == nullptr) {
     const std::string text = args.command == nullptr ? top_help() : command_help(*args.command);
@@ -72,17 +73,6 @@ Result<int> run_command(const Invocation& args, CliContext& cli) {
   cli.terminal.set_quiet(has_option(args, "quiet"));
   note_unused_options(args, cli);
   return args.command->run(args, cli);
-}
-
-/// `__complete SHELL -- WORDS`: called by the shell scripts of `completions`. Prints no errors.
-int run_completion(const std::vector<std::string>& words, CliContext& cli) {
-  if (words.size() < 4 || words[2] != "--") return exit_usage;
-  const std::vector<std::string> line(words.begin() + 3, words.end());
-  for (const Candidate& candidate : complete(line, live_names(line, cli))) {
-    const bool described = words[1] == "fish" && !candidate.purpose.empty();
-    cli.terminal.out(candidate.text + (described ? '\t' + std::string(candidate.purpose) : "") + '\n');
-  }
-  return 0;
 }
 
 }  // namespace
@@ -95,7 +85,7 @@ int run_program(const std::vector<std::string>& words, CliContext& cli) {
     result.error = prepared.error();
   if (result.error) return print_error(cli.terminal, cli.output, *result.error);
   cli.terminal.err(result.warning);
-  const Result<int> code = run_command(result.invocation, cli);
+  const Result<int> code = dispatch(result.invocation, cli);
   // `| head` interrupts a command without being an error, but hides no failure.
   const bool is_interrupted = code ? *code == exit_interrupted : code.error().code() == Errc::cancelled;
   if (cli.terminal.reader_has_gone() && is_interrupted) return 0;

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/unique_fd.hpp"
-#include "cli/backup/contents.hpp"
-#include "cli/backup/layout.hpp"
+#include "cli/commands/backup/contents.hpp"
+#include "cli/commands/backup/layout.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace p2p::backup;

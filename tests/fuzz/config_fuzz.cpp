@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/toml.hpp"
-#include "cli/config_reader.hpp"
+#include "cli/settings/config_reader.hpp"
 #include "node/config_text.hpp"
 
 namespace {

@@ -5,7 +5,7 @@
 #include <p2p/detail/base64.hpp>
 
 #include "base/log_line.hpp"
-#include "cli/job_text.hpp"
+#include "cli/commands/jobs/job_text.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);

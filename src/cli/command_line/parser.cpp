@@ -1,0 +1,363 @@
+#include "cli/command_line/parser.hpp"
+
+#include <deque>
+#include <optional>
+
+#include <CLI/CLI.hpp>
+#include <fmt/format.h>
+
+#include "cli/command_line/command.hpp"
+#include "cli/command_line/suggestions.hpp"
+#include "cli/command_line/unquoted_command.hpp"
+#include "cli/output/cells.hpp"
+#include "state/ownership.hpp"
+
+namespace p2p {
+namespace {
+
+/// One command as a CLI11 app, with its options and arguments.
+struct CommandApp {
+  CLI::App* app = nullptr;
+  const Command* command = nullptr;  ///< null: the program itself
+  std::vector<std::pair<const Option*, CLI::Option*>> options;
+  std::vector<std::pair<const Argument*, CLI::Option*>> arguments;
+};
+
+const CLI::callback_t accept_any = [](const CLI::results_t&) { return true; };
+
+void define_options(CommandApp& level, const std::vector<const Option*>& options) {
+  for (const Option* option : options) {
+    const std::string names(option->names);
+    CLI::Option* made =
+        option->is_flag() ? level.app->add_flag(names) : level.app->add_option(names, accept_any);
+    made->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+    if (option->list) made->delimiter(',');
+    level.options.emplace_back(option, made);
+  }
+}
+
+/// Whether any name of the option is taken at this level: --coord of workers is another option.
+bool has_name_of(const CommandApp& level, const Option& option) {
+  return std::ranges::any_of(split_text(option.names, ','), [&](std::string_view name) {
+    return level.app->get_option_no_throw(std::string(name)) != nullptr;
+  });
+}
+
+/// Commands such as `context add` and `login` have some of these themselves, and a --token of theirs would mean more.
+bool has_own_connection(const Command& command) {
+  return std::ranges::any_of(command.options, [](const Option& option) {
+    return option.key() == "coord" || option.key() == "context" || option.key() == "claim";
+  });
+}
+
+/// Options for all commands are accepted also where they have no effect, so that scripts can add them to each command.
+/// Not for nodes, where --coord would be another thing.
+void accept_common_options(CommandApp& level) {
+  const Command& command = *level.command;
+  if ((command.option_sets & message_options) == 0) return;
+  const OptionSets common = output_options | message_options | confirmation_options |
+                            (has_own_connection(command) ? 0 : connection_options);
+  std::vector<const Option*> unused;
+  for (const SharedOption& entry : shared_options())
+    if ((entry.option_set & common) != 0 && !has_name_of(level, entry.option))
+      unused.push_back(&entry.option);
+  define_options(level, unused);
+}
+
+void add_arguments(CommandApp& level) {
+  for (const Argument& argument : level.command->arguments) {
+    // Not its own name, which nobody sees here: newer versions of CLI11 refuse "key=value".
+    CLI::Option* made =
+        level.app->add_option("argument" + std::to_string(level.arguments.size()), accept_any);
+    if (argument.takes_rest) made->allow_extra_args();
+    made->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+    level.arguments.emplace_back(&argument, made);
+  }
+}
+
+/// Builds the CLI11 apps from the table of commands and reads the command line with them.
+class CommandLineParser {
+ public:
+  CommandLineParser();
+  ParsedCommandLine parse(std::vector<std::string> words);
+
+ private:
+  void add(CLI::App& parent, const Command& command);
+  [[nodiscard]] CommandApp* parsed(CLI::App& parent);
+  Result<void> collect_values(Invocation& args, const CommandApp& level) const;
+  [[nodiscard]] Error unknown_word(const CommandApp& at, const std::string& extra) const;
+  [[nodiscard]] Error unknown_option(const CommandApp& at, const std::string& word) const;
+
+  CLI::App app_;
+  std::deque<CommandApp> levels_;
+  CommandApp* root_;
+};
+
+CommandLineParser::CommandLineParser() {
+  app_.set_help_flag();
+  app_.require_subcommand(0, 1);
+  root_ = &levels_.emplace_back(CommandApp{&app_, nullptr, {}, {}});
+  std::vector<const Option*> shared;
+  for (const SharedOption& entry : shared_options()) shared.push_back(&entry.option);
+  define_options(*root_, shared);
+  app_.add_flag("--version");
+  for (const Command& command : commands()) add(app_, command);
+}
+
+void CommandLineParser::add(CLI::App& parent, const Command& command) {
+  CommandApp& level =
+      levels_.emplace_back(CommandApp{parent.add_subcommand(std::string(command.name)), &command, {}, {}});
+  level.app->set_help_flag();
+  level.app->require_subcommand(0, command.subcommands.empty() ? 0 : 1);
+  define_options(level, options_of(command));
+  accept_common_options(level);
+  add_arguments(level);
+  for (const Command& verb : command.subcommands) add(*level.app, verb);
+}
+
+CommandApp* CommandLineParser::parsed(CLI::App& parent) {
+  for (CommandApp& level : levels_)
+    if (level.app->get_parent() == &parent && level.app->parsed()) return &level;
+  return nullptr;
+}
+
+Result<void> check_choice(std::string_view name, std::string_view choices, const std::string& value) {
+  if (choices.empty()) return {};
+  std::vector<std::string> known;
+  std::string listed;
+  while (!choices.empty()) {
+    known.emplace_back(choices.substr(0, choices.find('|')));
+    choices.remove_prefix(std::min(choices.size(), known.back().size() + 1));
+    if (known.back() == value || (known.back() == "warn" && value == "warning")) return {};
+    listed += (listed.empty() ? "" : ", ") + known.back();
+  }
+  return fail(Errc::invalid_params, fmt::format("{}: '{}' is not one of {}", name, value, listed),
+              Value{{"hint", suggest(value, known, "use one of them")}});
+}
+
+/// `--node web-1,web-2`, as other tools have it. No id of a node has a comma. A list without names is kept as it is: it
+/// must match nothing, not everything.
+void add_names(std::vector<std::string>& names, const std::string& list) {
+  const std::size_t before = names.size();
+  for (std::size_t begin = 0; begin < list.size();) {
+    std::size_t end = begin;
+    for (bool in_range = false; end < list.size() && (in_range || list[end] != ','); ++end)
+      if (list[end] == '[' || list[end] == ']') in_range = list[end] == '[';  // web-[1,3] is one pattern
+    if (end > begin) names.push_back(list.substr(begin, end - begin));
+    begin = end + 1;
+  }
+  if (names.size() == before) names.push_back(list);
+}
+
+Result<void> CommandLineParser::collect_values(Invocation& args, const CommandApp& level) const {
+  for (const auto& [option, made] : level.options) {
+    if (made->count() == 0) continue;
+    const std::string key(option->key());
+    if (key == "help") args.help = true;
+    if (option->is_flag()) {
+      args.set_values(key, {"true"});
+      continue;
+    }
+    for (const std::string& value : made->results())
+      if (auto checked = check_choice("--" + key, option->choices, value); !checked) return checked;
+    std::vector<std::string> values = option->repeatable ? args.values_of(key) : std::vector<std::string>();
+    for (const std::string& value : made->results())
+      if (key == "node")
+        add_names(values, value);
+      else
+        values.push_back(value);
+    args.set_values(key, std::move(values));
+  }
+  for (const auto& [argument, made] : level.arguments) {
+    if (made->count() == 0) continue;
+    for (const std::string& value : made->results())
+      if (auto checked = check_choice(argument->name, argument->choices, value); !checked) return checked;
+    args.set_values(argument->name, made->results());
+  }
+  return {};
+}
+
+std::string help_command(const CommandApp& at) {
+  return at.command == nullptr ? "p2p_admin help" : "p2p_admin help " + full_name(*at.command);
+}
+
+Error CommandLineParser::unknown_option(const CommandApp& at, const std::string& word) const {
+  const std::string name = word.substr(0, word.find('='));
+  std::vector<std::string> known;
+  for (const auto& [option, made] : at.options)
+    for (const std::string& each : made->get_lnames()) known.push_back("--" + each);
+  std::string hint = suggest(name, known, help_command(at));
+  const bool takes_parameters = at.command != nullptr && !at.command->arguments.empty() &&
+                                at.command->arguments.back().value_kind == ValueKind::parameter;
+  const bool can_be_parameter =
+      word.starts_with("--") && (word.contains('=') || !name.substr(2).contains('-'));
+  if (takes_parameters && name.starts_with("--all") && close_words(name, known).empty()) {
+    hint = "p2p_admin broadcast calls a method on all nodes";
+  } else if (takes_parameters && can_be_parameter) {
+    const std::string parameter = "write " + word.substr(2) + (word.contains('=') ? "" : "=VALUE");
+    hint = close_words(name, known).empty() ? parameter : hint + "; a parameter of the method: " + parameter;
+  }
+  return Error(Errc::invalid_params, "unknown option " + name, Value{{"hint", std::move(hint)}});
+}
+
+/// Other tools have such words for lists: `get nodes`, `service ls`.
+bool is_listing_verb(std::string_view word) {
+  return word == "get" || word == "list" || word == "ls" || word == "show" || word == "describe";
+}
+
+/// What may be meant by `unit nginx restart` and `logs web-2`.
+std::string corrected_line(const CommandApp& at, const std::string& word) {
+  const auto is_missing = [](const auto& argument) {
+    return argument.first->required && argument.second->count() == 0;
+  };
+  const std::string line = "p2p_admin " + full_name(*at.command);
+  if (std::ranges::any_of(at.arguments, is_missing)) return line + ' ' + shell_quote(word);
+  const bool chooses_nodes =
+      std::ranges::any_of(at.options, [](const auto& option) { return option.first->key() == "node"; });
+  if (at.arguments.empty() && chooses_nodes) return line + " --node " + shell_quote(word);
+  return help_command(at);
+}
+
+Error CommandLineParser::unknown_word(const CommandApp& at, const std::string& extra) const {
+  const std::span<const Command> available =
+      at.command == nullptr ? commands() : std::span(at.command->subcommands);
+  if (available.empty())
+    return Error(Errc::invalid_params, "unexpected argument " + extra,
+                 Value{{"hint", corrected_line(at, extra)}});
+  // In `deploy rolback web` the first word was taken as the folder that `deploy` expects.
+  const bool has_argument = !at.arguments.empty() && at.arguments.front().second->count() > 0;
+  const std::string word = has_argument ? at.arguments.front().second->results().front() : extra;
+  const std::string family = at.command == nullptr ? "" : full_name(*at.command) + ' ';
+  if (is_listing_verb(word) && at.command != nullptr && find_command(full_name(*at.command) + 's') != nullptr)
+    return Error(Errc::invalid_params, "unknown command " + family + word,
+                 Value{{"hint", "p2p_admin " + full_name(*at.command) + 's'}});
+  std::vector<std::string> known;
+  for (const Command& command : available) known.push_back(family + std::string(command.name));
+  return Error(Errc::invalid_params, "unknown command " + family + word,
+               Value{{"hint", suggest(family + word, known, help_command(at))}});
+}
+
+/// Replaces CLI11's message "--port: 1 required TEXT missing".
+std::string missing_value_text(const CLI::ParseError& error) {
+  const std::string_view text = error.what();
+  return std::string(text.substr(0, text.find(':'))) + " needs a value";
+}
+
+/// An error for an option that was given before a command which does not have it.
+std::optional<Error> misplaced_option(const CommandApp& root, const CommandApp& at) {
+  for (const auto& [option, made] : root.options) {
+    if (made->count() == 0 || at.command == nullptr) continue;
+    const auto has = [&](const auto& entry) { return entry.first->key() == option->key(); };
+    if (std::ranges::none_of(at.options, has))
+      return Error(Errc::invalid_params,
+                   fmt::format("{} has no option --{}", full_name(*at.command), option->key()),
+                   Value{{"hint", help_command(at)}});
+  }
+  return std::nullopt;
+}
+
+ParsedCommandLine CommandLineParser::parse(std::vector<std::string> words) {
+  ParsedCommandLine result;
+  std::ranges::reverse(words);  // CLI11 expects them reversed
+  std::optional<std::string> syntax_error;
+  try {
+    app_.parse(words);
+  } catch (const CLI::ExtrasError&) {
+  } catch (const CLI::ArgumentMismatch& error) {
+    syntax_error = missing_value_text(error);
+  } catch (const CLI::ParseError& error) {
+    syntax_error = error.what();
+  }
+  std::vector<const CommandApp*> path{root_};
+  for (CommandApp* next = parsed(app_); next != nullptr; next = parsed(*next->app)) path.push_back(next);
+  const CommandApp& at = *path.back();
+  Invocation& args = result.invocation;
+  args.command = at.command;
+  args.version = app_.count("--version") > 0;
+  for (const CommandApp* level : path)
+    if (auto collected = collect_values(args, *level); !collected && !result.error)
+      result.error = collected.error();
+  const std::vector<std::string> extras = app_.remaining(true);
+  if (!extras.empty())
+    result.error = extras.front().starts_with('-') ? unknown_option(at, extras.front())
+                                                   : unknown_word(at, extras.front());
+  else if (syntax_error)
+    result.error = Error(Errc::invalid_params, *syntax_error, Value{{"hint", help_command(at)}});
+  else if (const auto misplaced = misplaced_option(*root_, at); misplaced && !result.error)
+    result.error = misplaced;
+  return result;
+}
+
+/// `get nodes`, `list services` and `describe node web-1` as `nodes`, `services` and `nodes web-1`. Only for commands
+/// that look; others keep their error.
+std::optional<std::vector<std::string>> without_verb(std::vector<std::string> words) {
+  const auto verb = std::ranges::find_if(words, is_listing_verb);
+  if (verb == words.end() || verb + 1 == words.end()) return std::nullopt;
+  const bool is_first = std::none_of(words.begin(), verb,
+                                     [](const std::string& word) { return find_command(word) != nullptr; });
+  std::string& noun = *(verb + 1);
+  for (const std::string& name : {noun + 's', noun})
+    if (const Command* command = find_command(name);
+        is_first && command != nullptr && command->group == Group::look) {
+      noun = name;
+      words.erase(verb);
+      return words;
+    }
+  return std::nullopt;
+}
+
+/// Adds an error when a required argument is missing.
+void check_required_arguments(ParsedCommandLine& result) {
+  const Invocation& args = result.invocation;
+  if (result.error || args.command == nullptr || args.help) return;
+  for (const Argument& argument : args.command->arguments)
+    if (argument.required && !args.has(argument.name))
+      result.error = Error(
+          Errc::invalid_params, fmt::format("{}: {} is missing", full_name(*args.command), argument.name),
+          Value{{"hint", args.command->examples.empty() ? "p2p_admin help " + full_name(*args.command)
+                                                        : std::string(args.command->examples.front())}});
+}
+
+/// `run [options] -- COMMAND`: nothing behind the dashes is ours. None for all other lines.
+std::optional<ParsedCommandLine> parse_run(const std::vector<std::string>& typed) {
+  const auto dashes = std::ranges::find(typed, "--");
+  if (dashes == typed.end() || std::find(typed.begin(), dashes, "run") == dashes) return std::nullopt;
+  ParsedCommandLine result = CommandLineParser().parse({typed.begin(), dashes});
+  Invocation& args = result.invocation;
+  if (args.command == nullptr || args.command->name != "run") return std::nullopt;
+  std::vector<std::string> command = args.values_of("COMMAND");
+  command.insert(command.end(), dashes + 1, typed.end());
+  args.set_values("COMMAND", std::move(command));
+  find_options_in_command(typed, result);
+  return result;
+}
+
+}  // namespace
+
+ParsedCommandLine parse_command_line(const std::vector<std::string>& typed) {
+  if (std::optional<ParsedCommandLine> run = parse_run(typed)) return *std::move(run);
+  std::vector<std::string> words = typed;
+  ParsedCommandLine result = CommandLineParser().parse(words);
+  if (takes_parameters(result.invocation.command)) {
+    words = join_after_dashes(typed);
+    if (words != typed) result = CommandLineParser().parse(words);
+  }
+  if (result.error)
+    if (const auto plain = without_verb(words)) {
+      ParsedCommandLine understood = CommandLineParser().parse(*plain);
+      if (!understood.error) result = std::move(understood);
+    }
+  if (result.error && result.invocation.command == nullptr) {
+    std::string line = line_with_run(typed);
+    if (line.empty()) line = line_with_family(typed);
+    if (line.empty()) line = line_with_call(words);
+    if (!line.empty()) result.error->with("hint", line);
+  }
+  find_unquoted_command(words, result);
+  find_undivided_command(typed, result);
+  find_options_in_command(typed, result);
+  check_required_arguments(result);
+  return result;
+}
+
+}  // namespace p2p

@@ -1,0 +1,104 @@
+// keys rotate: replaces a key of the cluster while it runs. ca: prints the certificate of its CA.
+#include "cli/command_line/confirmation.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/connection/node_session.hpp"
+#include "cli/connection/secret_file.hpp"
+#include "cli/connection/transport.hpp"
+#include "cli/connection/user_login.hpp"
+#include "cli/output/changes.hpp"
+#include "node/node_tls.hpp"
+
+namespace p2p {
+namespace {
+
+bool is_outdated_ca(const std::string& certificate, WallTime now) {
+  const Result<CaValidity> validity = read_ca_validity(certificate);
+  return validity && validity->is_renewal_due(now);
+}
+
+/// The certificate of the same CA that the node sends in its TLS handshake.
+Result<std::string> fetch_current_ca(const std::string& address, const std::string& stored,
+                                     const Clock& clock) {
+  std::string sent;
+  const Result<TlsClientPtr> tls =
+      TlsClient::make({.server_name = node_server_name,
+                       .ca = stored,
+                       .checks_name = false,
+                       .on_sent_ca = [&sent](std::string certificate) { sent = std::move(certificate); }});
+  if (!tls) return fail(tls.error());
+  Loop loop(clock, nullptr);
+  const auto client =
+      P2PClient::make(loop, {.address = address, .tls = *tls, .timeout = std::chrono::seconds(5)});
+  const Result<ClientResponse> response =
+      client ? (*client)->send({.target = "/livez", .without_token = true}) : fail(client.error());
+  if (!response) return fail(response.error());
+  if (is_same_ca(stored, sent) && !is_outdated_ca(sent, clock.wall())) return sent;
+  return fail(Errc::unavailable, address + " has no newer one; compare the clocks with: p2p_admin doctor");
+}
+
+/// The coordinator signs the CA's certificate again when its dates are wrong, which outdates the copy of a login.
+std::string refreshed_ca(const NodeTarget& target, const std::string& stored, CliContext& cli) {
+  const Result<std::string> current = fetch_current_ca(target.coord, stored, cli.clock);
+  if (!current) {
+    cli.terminal.err("warning: this copy of the certificate is not valid now, or ends soon: " +
+                     current.error().message() + '\n');
+    return stored;
+  }
+  if (target.login == nullptr || target.context.empty()) return *current;
+  const std::string file = login_certificate(cli.environment.config_dir, target.context);
+  if (auto saved = write_secret_file(file, *current); !saved)
+    cli.terminal.err("warning: " + saved.error().message() + '\n');
+  return *current;
+}
+
+Result<int> show_ca(const Invocation& args, CliContext& cli) {
+  const Result<NodeTarget> target = resolve_node(args, cli.environment);
+  if (!target) return fail(target.error());
+  const std::string authority = target->ca.empty() ? local_authority(cli.environment) : target->ca;
+  if (authority.empty())
+    return fail(Errc::not_found, "this machine knows no cluster with a CA",
+                Value{{"hint", "log in first: p2p_admin login HOST:PORT --claim TOKEN"}});
+  cli.terminal.out(is_outdated_ca(authority, cli.clock.wall()) ? refreshed_ca(*target, authority, cli)
+                                                               : authority);
+  return 0;
+}
+
+Result<int> rotate_key(const Invocation& args, CliContext& cli, NodeSession& session) {
+  const std::string key = args.text("KEY");
+  if (auto agreed = confirm(args, cli, session, "keys rotate " + key); !agreed) return fail(agreed.error());
+  const Result<Value> rotated = session.client().post("/admin/keys/rotate", Value{{"key", key}});
+  if (!rotated) return fail(rotated.error());
+  return report_change(
+      cli, *rotated,
+      key == "jwt" ? "access tokens are signed with a new key" : "gossip is encrypted with a new key");
+}
+
+}  // namespace
+
+Command keys_command() {
+  const Command rotate{.name = "rotate",
+                       .purpose = "replace a key of the cluster; no call fails",
+                       .run = &connected<rotate_key>,
+                       .arguments = {{.name = "KEY",
+                                      .purpose = "jwt: signs access tokens; gossip: encrypts gossip messages",
+                                      .required = true,
+                                      .choices = "jwt|gossip"}},
+                       .option_sets = request_options | confirmation_options,
+                       .examples = {"p2p_admin keys rotate jwt"},
+                       .description = "Exit 7 when a node was out of reach; it will know when it returns.\n"};
+  return {.name = "keys", .purpose = "rotate: replace a key of the cluster", .subcommands = {rotate}};
+}
+
+Command ca_command() {
+  return {.name = "ca",
+          .purpose = "print the cluster's CA certificate, for curl and browsers",
+          .run = &show_ca,
+          .option_sets = message_options | connection_options,
+          .examples = {"p2p_admin ca > ca.pem", "p2p_admin ca --context prod"},
+          .description =
+              "It is read from this machine: from your login, or from the node's state directory. If "
+              "that copy is\n"
+              "not valid now or ends within 30 days, the current one is fetched from the node.\n"};
+}
+
+}  // namespace p2p

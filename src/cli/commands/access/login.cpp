@@ -1,0 +1,429 @@
+// login, logout, whoami: the user's access to a cluster.
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "auth/access_table.hpp"
+#include "auth/jwt_parts.hpp"
+#include "base/json.hpp"
+#include "base/result.hpp"
+#include "cli/cli_context.hpp"
+#include "cli/command_line/command.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/connection/node_session.hpp"
+#include "cli/connection/secret_file.hpp"
+#include "cli/connection/transport.hpp"
+#include "cli/connection/user_login.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/details.hpp"
+#include "client/p2p_client.hpp"
+#include "client/response_error.hpp"
+#include "net/host_port.hpp"
+#include "node/node_tls.hpp"
+#include "pki/certificate.hpp"
+#include "pki/enrolment_token.hpp"
+
+namespace p2p {
+namespace {
+
+// Claiming access to a cluster: `login HOST:PORT --claim p2pc1...`. The token says which cluster it is for (a hash of the
+// CA's public key) and is sent to that cluster's coordinator only.
+
+struct ClaimOrder {
+  std::string address;  ///< HOST:PORT; a worker names the coordinator
+  Secret token;
+  std::string user_name;  ///< of the first administrator; others have one already
+  std::chrono::milliseconds timeout{30'000};
+};
+
+struct ClaimedAccess {
+  std::string address;  ///< HOST:PORT of the coordinator
+  UserLogin login;
+  std::string role;
+  std::string ca_certificate;  ///< PEM
+};
+
+/// The cluster's nodes, as seen by somebody who has nothing but a claim token.
+class Claim {
+ public:
+  Claim(const ClaimOrder& order, TlsClientPtr tls, const Clock& clock)
+      : order_(order), tls_(std::move(tls)), loop_(clock, nullptr) {}
+
+  /// The response of the coordinator at `address`. When a worker is there, `is_worker` becomes true and nothing is sent.
+  Result<Value> send(const std::string& address, const Value& body, bool& is_worker) {
+    return post(address, body, [&is_worker, address](const TlsPeer& peer) -> Result<void> {
+      const Result<CertificateIdentity> node = CertificateIdentity::parse(peer.uri);
+      if (node && node->role == "coordinator") return {};
+      is_worker = node.has_value();
+      return fail(Errc::unavailable, address + " is a worker, and users log in at the coordinator",
+                  Value{{"hint", "use the address of the coordinator"}});
+    });
+  }
+
+  /// Where the coordinator is, according to the worker at `address`; empty when it does not know. Sends no secret.
+  std::string find_coordinator(const std::string& address) {
+    const Result<Value> refusal = post(address, Value::object(), [](const TlsPeer& peer) -> Result<void> {
+      const Result<CertificateIdentity> node = CertificateIdentity::parse(peer.uri);
+      return node ? Result<void>() : fail(node.error());
+    });
+    return refusal ? std::string() : string_or_empty(refusal.error().detail()["coordinator"]);
+  }
+
+ private:
+  Result<Value> post(const std::string& address, const Value& body,
+                     std::function<Result<void>(const TlsPeer&)> check_server) {
+    P2PClient::Settings settings{.address = address, .tls = tls_, .timeout = order_.timeout};
+    settings.check_server = std::move(check_server);
+    settings.unreachable_hint = "check the address, and whether a firewall blocks this TCP port";
+    const auto client = P2PClient::make(loop_, std::move(settings));
+    if (!client) return fail(client.error());
+    const Result<ClientResponse> response = (*client)->send(
+        {.method = "POST", .target = "/auth/claim", .body = json::dump(body), .without_token = true});
+    if (response) return parse_response(*response, address);
+    if (response.error().code() != Errc::unauthenticated) return fail(response.error());
+    return fail(Error(response.error())
+                    .with("hint", "check the address; the claim token is for the cluster that made it"));
+  }
+
+  const ClaimOrder& order_;
+  const TlsClientPtr tls_;
+  Loop loop_;
+};
+
+Result<EnrolmentToken> parse_claim(const Secret& text) {
+  Result<EnrolmentToken> token = EnrolmentToken::parse(text.reveal());
+  if (!token || token->purpose == EnrolmentToken::Purpose::claim) return token;
+  return fail(Errc::invalid_params, "this token is for a machine that joins, not for a user",
+              Value{{"hint", "an administrator makes one for you: p2p_admin user add NAME"}});
+}
+
+Result<ClaimedAccess> read_access(const Value& response, const EnrolmentToken& token, std::string address,
+                                  UserLogin login) {
+  login.user = string_or_empty(response["user"]);
+  login.cluster_id = string_or_empty(response["cluster_id"]);
+  ClaimedAccess access{std::move(address), std::move(login), string_or_empty(response["role"]),
+                       string_or_empty(response["ca_certificate"])};
+  const bool is_same_ca = public_key_hash(access.ca_certificate).value_or("") == token.ca_key_hash;
+  if (is_same_ca && !access.login.user.empty() && !access.login.cluster_id.empty()) return access;
+  return fail(Errc::unavailable,
+              access.address + " sent an invalid response; the claim token may be used up");
+}
+
+/// Makes a key and exchanges the token for access with it. The errors say what to do.
+Result<ClaimedAccess> claim_access(const ClaimOrder& order, CliContext& cli) {
+  const Result<EnrolmentToken> token = parse_claim(order.token);
+  if (!token) return fail(token.error());
+  Result<TlsClientPtr> tls = TlsClient::make(
+      {.server_name = node_server_name, .ca_key_hash = token->ca_key_hash, .checks_name = false});
+  if (!tls) return fail(std::move(tls.error()));
+  SystemRandom random;
+  UserLogin login = UserLogin::make(random);
+  const Result<std::string> public_key = login.public_key();
+  if (!public_key) return fail(public_key.error());
+  const Value request{{"token_id", token->id},
+                      {"secret", std::string(token->secret.reveal())},
+                      {"public_key", *public_key},
+                      {"name", order.user_name}};
+  Claim claim(order, *std::move(tls), cli.clock);
+  std::string address = order.address;
+  bool is_worker = false;
+  Result<Value> response = claim.send(address, request, is_worker);
+  if (is_worker)
+    if (const std::string coordinator = claim.find_coordinator(address); !coordinator.empty()) {
+      cli.terminal.note(
+          fmt::format("{} is a worker; logging in at the coordinator, {}\n", address, coordinator));
+      address = coordinator;
+      response = claim.send(address, request, is_worker);
+    }
+  if (!response) return fail(response.error());
+  return read_access(*response, *token, std::move(address), std::move(login));
+}
+
+/// --claim, --claim-file, P2P_CLAIM, P2P_CLAIM_FILE; empty when there is none.
+Result<Secret> read_claim(const Invocation& args, const ClientEnvironment& environment) {
+  if (args.has("claim")) return without_white_space(args.text("claim"));
+  if (args.has("claim-file")) return read_token_file(args.text("claim-file"));
+  if (!environment.claim.empty()) return without_white_space(environment.claim);
+  if (!environment.claim_file.empty()) return read_token_file(environment.claim_file);
+  return Secret();
+}
+
+/// The name of the first administrator: --name, else that of the user of this machine.
+std::string user_name(const Invocation& args, const ClientEnvironment& environment) {
+  const std::string name = args.text("name", environment.user);
+  return args.has("name") || is_user_name(name) ? name : "admin";
+}
+
+/// With its port, so that one address is always written in one way.
+Result<std::string> full_address(const std::string& text) {
+  const Result<HostPort> place = split_host_port(text, default_port);
+  if (!place) return fail(place.error());
+  const bool is_v6 = place->host.contains(':');
+  return fmt::format("{}{}{}:{}", is_v6 ? "[" : "", place->host, is_v6 ? "]" : "", place->port);
+}
+
+/// HOST:PORT, or the address of --context, or P2P_COORD.
+Result<std::string> login_address(const Invocation& args, const ClientEnvironment& environment,
+                                  const Contexts& contexts) {
+  if (args.has("HOST:PORT")) return full_address(args.text("HOST:PORT"));
+  if (const auto saved = contexts.find(args.text("context")); saved) return (*saved)->coord;
+  if (!environment.coord.empty()) return full_address(environment.coord);
+  return fail(Errc::invalid_params, "login: HOST:PORT of the coordinator is missing",
+              Value{{"hint", "p2p_admin login HOST:PORT --claim TOKEN"}});
+}
+
+/// An existing context gets a login only for its own address: it may have been made for another cluster.
+Result<void> check_context_option(const Invocation& args, const Contexts& contexts,
+                                  const std::string& address) {
+  if (!args.has("context")) return {};
+  const std::string name = args.text("context");
+  if (!is_context_name(name))
+    return fail(Errc::invalid_params, "'" + name + "' is not a valid name for a context",
+                Value{{"hint", "use letters, digits, -, _ and ., at most 64 characters"}});
+  const auto saved = contexts.find(name);
+  if (!saved || (*saved)->coord == address) return {};
+  return fail(Errc::conflict, fmt::format("context '{}' is for {}", name, (*saved)->coord),
+              Value{{"hint", "choose another name, or remove it first: p2p_admin context rm " + name}});
+}
+
+/// Writes key, certificate and context, and makes the context current.
+Result<void> save_access(CliContext& cli, Contexts contexts, const std::string& name,
+                         const ClaimedAccess& access) {
+  if (auto old = delete_login(cli.environment, name); !old) return fail(old.error());
+  const std::string& folder = cli.environment.config_dir;
+  Result<std::string> ca = write_login(folder, name, access.login, access.ca_certificate);
+  if (!ca) return fail(ca.error());
+  auto context = std::ranges::find(contexts.all, name, &SavedContext::name);
+  if (context == contexts.all.end()) {
+    context = contexts.all.emplace(context);
+    context->name = name;
+  }
+  context->coord = access.address;
+  context->ca = *std::move(ca);
+  context->token = Secret();  // it would be used instead of the key
+  context->token_file.clear();
+  contexts.current = name;
+  return write_contexts(folder, contexts);
+}
+
+/// Who the user of this session is, from the token that the node has just accepted.
+Result<Value> identify(NodeSession& session) {
+  P2PClient& client = session.client();
+  const Result<Value> status = client.get("/cluster/status");
+  if (!status) return fail(status.error());
+  const Result<std::string> line = client.authorization();
+  if (!line) return fail(line.error());
+  std::string_view token = *line;
+  token.remove_prefix(std::min(token.size(), token.rfind(' ') + 1));
+  while (!token.empty() && (token.back() == '\n' || token.back() == '\r')) token.remove_suffix(1);
+  const Result<TokenParts> parts = split_token(token);
+  const Result<RawClaims> claims = parts ? read_token_claims(parts->claims) : fail(parts.error());
+  if (!claims) return fail(claims.error());
+  constexpr std::string_view scheme = "p2p://";
+  Value who{{"user", claims->sub},
+            {"role", claims->role},
+            {"cluster", claims->iss.starts_with(scheme) ? claims->iss.substr(scheme.size()) : claims->iss},
+            {"node", (*status)["self_node_id"]},
+            {"address", session.address()}};
+  if (!session.context().empty()) who.set("context", session.context());
+  return who;
+}
+
+void print_identity(CliContext& cli, const Value& who) {
+  if (is_machine_readable(cli.output))
+    print_document(cli.terminal, cli.output, who);
+  else if (cli.output == OutputFormat::name)
+    cli.terminal.out(cell_text(who["user"]) + '\n');
+  else
+    cli.terminal.out(details_text(who, cli.clock.wall(), cli.terminal));
+}
+
+Result<int> print_session(const Result<std::unique_ptr<NodeSession>>& session, CliContext& cli) {
+  if (!session) return fail(session.error());
+  const Result<Value> who = identify(**session);
+  if (!who) return fail(who.error());
+  print_identity(cli, *who);
+  return 0;
+}
+
+/// Somebody who repeats the command has a used token, but is logged in.
+Error with_own_login(Error error, const ClientEnvironment& environment, const Contexts& contexts,
+                     const std::string& address) {
+  const SavedContext* const same = find_by_address(contexts, address, contexts.current);
+  if (error.code() != Errc::unauthenticated || same == nullptr) return error;
+  const auto login = read_login(environment.config_dir, same->name);
+  if (!login || !*login) return error;
+  return std::move(
+      error.with("hint", fmt::format("you are logged in there as {}: p2p_admin whoami --context {}",
+                                     (*login)->user, same->name)));
+}
+
+/// Runs `whoami` for an address or a context; empty: not given.
+Result<int> run_whoami(const Invocation& args, CliContext& cli, const std::string& address,
+                       const std::string& context) {
+  Invocation whoami;
+  whoami.command = find_command("whoami");
+  for (const char* option : {"timeout", "verbose"}) whoami.set_values(option, args.all(option));
+  if (!address.empty()) whoami.set_values("coord", {address});
+  if (!context.empty()) whoami.set_values("context", {context});
+  return whoami.command->run(whoami, cli);
+}
+
+/// After the node at `address` has accepted a login: its context gets this address. The coordinator may have moved.
+Result<void> follow_node(const Invocation& args, CliContext& cli, const std::string& address) {
+  Invocation named;
+  named.command = find_command("whoami");
+  named.set_values("coord", {address});
+  named.set_values("context", args.all("context"));
+  const Result<NodeTarget> target = resolve_node(named, cli.environment);
+  if (!target || target->login == nullptr || !target->token.empty()) return {};
+  Result<Contexts> contexts = read_contexts(cli.environment.config_dir);
+  if (!contexts) return fail(contexts.error());
+  const auto context = std::ranges::find(contexts->all, target->context, &SavedContext::name);
+  if (context == contexts->all.end() || context->coord == address) return {};
+  const std::string old = std::exchange(context->coord, address);
+  if (auto written = write_contexts(cli.environment.config_dir, *contexts); !written) return written;
+  cli.terminal.note(fmt::format("context '{}' now uses {} instead of {}\n", target->context, address, old));
+  return {};
+}
+
+/// `login` without a claim token shows who one is. A context follows its login to another address.
+Result<int> check_login(const Invocation& args, CliContext& cli) {
+  if (!args.has("HOST:PORT")) return run_whoami(args, cli, {}, args.text("context"));
+  const Result<std::string> address = full_address(args.text("HOST:PORT"));
+  if (!address) return fail(address.error());
+  const Result<int> shown = run_whoami(args, cli, *address, args.text("context"));
+  if (!shown) return shown;
+  if (auto followed = follow_node(args, cli, *address); !followed) return fail(followed.error());
+  return shown;
+}
+
+Result<int> log_in(const Invocation& args, CliContext& cli) {
+  Result<Contexts> contexts = read_contexts(cli.environment.config_dir);
+  if (!contexts) return fail(contexts.error());
+  Result<Secret> claim = read_claim(args, cli.environment);
+  if (!claim) return fail(claim.error());
+  if (claim->empty()) return check_login(args, cli);
+  const Result<std::string> address = login_address(args, cli.environment, *contexts);
+  if (!address) return fail(address.error());
+  const auto timeout = args.duration("timeout", std::chrono::seconds(30));
+  if (!timeout) return fail(timeout.error());
+  if (auto fits = check_context_option(args, *contexts, *address); !fits) return fail(fits.error());
+  // Before the token is used up: whether the result can be saved.
+  if (auto writable = write_contexts(cli.environment.config_dir, *contexts); !writable)
+    return fail(writable.error());
+  const Result<ClaimedAccess> access =
+      claim_access({*address, *std::move(claim), user_name(args, cli.environment), *timeout}, cli);
+  if (!access) return fail(with_own_login(access.error(), cli.environment, *contexts, *address));
+  const std::string name =
+      args.has("context") ? args.text("context") : context_name_for(*contexts, access->address);
+  if (auto saved = save_access(cli, *std::move(contexts), name, *access); !saved) return fail(saved.error());
+  cli.terminal.note(fmt::format("logged in as {}, role {}; context '{}' is saved and used by default\n",
+                                access->login.user, access->role, name));
+  if (!cli.environment.coord.empty())
+    cli.terminal.note("P2P_COORD is set and takes precedence over the context\n");
+  return run_whoami(args, cli, {}, name);
+}
+
+Result<int> log_out(const Invocation& args, CliContext& cli) {
+  Result<Contexts> contexts = read_contexts(cli.environment.config_dir);
+  if (!contexts) return fail(contexts.error());
+  std::string name = args.text("context", cli.environment.context);
+  if (name.empty()) name = contexts->current;
+  if (name.empty()) {
+    cli.terminal.note("nobody is logged in\n");
+    return 0;
+  }
+  const auto context = contexts->find(name);
+  if (!context) return fail(context.error());
+  const std::string certificate = login_certificate(cli.environment.config_dir, name);
+  const bool was_made_by_login = (*context)->ca == certificate;
+  const Result<bool> removed = delete_login(cli.environment, name);
+  if (!removed) return fail(removed.error());
+  if (was_made_by_login) {
+    contexts->remove(name);
+    if (auto written = write_contexts(cli.environment.config_dir, *contexts); !written)
+      return fail(written.error());
+    std::error_code ignored;
+    std::filesystem::remove(certificate, ignored);
+  }
+  cli.terminal.note(*removed
+                        ? fmt::format("logged out of '{}': the key was deleted; to log in again you need a "
+                                      "new claim token\n",
+                                      name)
+                        : fmt::format("nobody is logged in with context '{}'\n", name));
+  if (was_made_by_login && !local_authority(cli.environment).empty())
+    cli.terminal.note("commands use the node of this machine again\n");
+  else if (was_made_by_login && !contexts->all.empty())
+    cli.terminal.note("another context: p2p_admin context use " + contexts->all.front().name + '\n');
+  return 0;
+}
+
+Result<int> show_user(const Invocation& args, CliContext& cli) {
+  const Result<NodeTarget> target = resolve_node(args, cli.environment);
+  if (!target) return fail(target.error());
+  Result<int> shown = print_session(NodeSession::open(args, cli), cli);
+  const bool is_default = target->context.empty() && !args.has("coord") && cli.environment.coord.empty();
+  if (!shown && shown.error().code() == Errc::node_unreachable && is_default)
+    return fail(Errc::unauthenticated, "you are not logged in, and no node runs on this machine",
+                Value{{"hint",
+                       "p2p_admin login HOST:PORT --claim TOKEN; an administrator makes the token: p2p_admin "
+                       "user add NAME"}});
+  return shown;
+}
+
+}  // namespace
+
+Command login_command() {
+  return {
+      .name = "login",
+      .purpose = "use a cluster from this machine",
+      .run = &log_in,
+      .arguments = {{.name = "HOST:PORT", .purpose = "address of the coordinator"}},
+      .options = {{"--claim", "TOKEN", "claim token; safer: --claim-file or env P2P_CLAIM"},
+                  {.names = "--claim-file",
+                   .value = "FILE",
+                   .purpose = "read the claim token from a file; -: standard input",
+                   .value_kind = ValueKind::file},
+                  {"--name", "USER", "your name, as first administrator of a cluster (env USER)"},
+                  {.names = "--context",
+                   .value = "NAME",
+                   .purpose = "name under which the address is saved",
+                   .default_value = "default",
+                   .value_kind = ValueKind::context},
+                  {"--timeout", "DUR", "time limit", "30s"}},
+      .option_sets = message_options | output_options,
+      .examples = {"p2p_admin login 10.0.0.5:8001 --claim-file claim.txt --context prod", "p2p_admin login"},
+      .description =
+          "Makes a key on this machine and exchanges the claim token for access with it. Commands then use "
+          "this\n"
+          "cluster by default. Administrators make claim tokens with 'user add'. Without a token, login "
+          "shows\n"
+          "who you are; when you name another address of your cluster, commands use that from then on.\n"};
+}
+
+Command logout_command() {
+  return {.name = "logout",
+          .purpose = "delete your key and its context on this machine",
+          .run = &log_out,
+          .options = {{.names = "--context",
+                       .value = "NAME",
+                       .purpose = "another context than the current one",
+                       .value_kind = ValueKind::context}},
+          .examples = {"p2p_admin logout --context prod"}};
+}
+
+Command whoami_command() {
+  return {.name = "whoami",
+          .purpose = "show your name and role, and the node",
+          .run = &show_user,
+          .option_sets = request_options,
+          .examples = {"p2p_admin whoami"},
+          .any_node = true};
+}
+
+}  // namespace p2p

@@ -1,0 +1,322 @@
+// token issue | show: access tokens. token join | ls: tokens with which other machines join. token revoke: both kinds.
+#include <fmt/format.h>
+
+#include "auth/access_table.hpp"
+#include "auth/jwt_parts.hpp"
+#include "base/digest.hpp"
+#include "base/json.hpp"
+#include "base/log_line.hpp"
+#include "base/units.hpp"
+#include "cli/command_line/confirmation.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/connection/hints.hpp"
+#include "cli/connection/node_session.hpp"
+#include "cli/connection/secret_file.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/changes.hpp"
+#include "cli/output/details.hpp"
+#include "cli/output/formats.hpp"
+#include "cli/output/lists.hpp"
+#include "cli/output/table.hpp"
+#include "pki/enrolment_token.hpp"
+
+namespace p2p {
+namespace {
+
+bool is_join_token_id(std::string_view text) {
+  return text.size() == 12 && text.find_first_not_of("0123456789abcdef") == text.npos;
+}
+
+/// The id of a whole token or API key, or the text itself. Only the id is sent: the node may be a worker.
+Result<std::string> id_of(std::string_view text) {
+  if (!text.contains('.')) return std::string(text);
+  if (const auto key = ApiKeyText::parse(text)) return key->id;
+  if (const auto token = EnrolmentToken::parse(text)) return token->id;
+  const Result<TokenParts> parts = split_token(text);
+  const Result<RawClaims> claims = parts ? read_token_claims(parts->claims) : fail(parts.error());
+  if (claims) return claims->jti;
+  return fail(Errc::invalid_params, "not a valid token: " + claims.error().message(),
+              Value{{"hint", "copy all of it again, or use its id"}});
+}
+
+/// What to revoke: --user NAME, a whole token or API key (from stdin for "-"), or the id of one.
+Result<Value> revocation(const Invocation& args) {
+  if (args.has("user") == args.has("ID"))
+    return fail(
+        Errc::invalid_params, "token revoke: needs either an ID, a TOKEN or --user NAME",
+        Value{{"hint", "'p2p_admin token ls' shows the ids of join tokens, the audit log those of others"}});
+  if (args.has("user")) return Value{{"subject", args.text("user")}};
+  const std::string text = args.text("ID");
+  const Result<Secret> token = text == "-" ? read_token_file(text) : without_white_space(text);
+  if (!token) return fail(token.error());
+  const Result<std::string> id = id_of(token->reveal());
+  return id ? Result<Value>(Value{{"id", *id}}) : fail(id.error());
+}
+
+/// Nodes keep no list of access tokens, so a typing error revokes nothing without being an error. Empty when the name or
+/// id is known to be right.
+std::string doubt_about(const Invocation& args, const Value& revoked) {
+  if (revoked["is_user"] == Value(false))
+    return fmt::format(
+        "there is no user {}; check the name with 'p2p_admin user ls', unless it is the --subject of a token",
+        escape_control(args.text("user")));
+  const std::string id = args.text("ID");
+  if (args.has("user") || id == "-" || id.contains('.') || is_join_token_id(id)) return {};
+  return fmt::format(
+      "nodes keep no list of access tokens, so it was not checked that one has the id {}; compare it with "
+      "'p2p_admin audit --action token.issue'",
+      escape_control(id));
+}
+
+/// A coordinator of an earlier release ignores these options and issues an ordinary token.
+Result<void> check_terms(P2PClient& client, const Value& request, const Value& issued) {
+  for (const char* option : {"ephemeral", "replace"}) {
+    if (request[option] == issued[option]) continue;
+    (void)client.remove("/admin/join-tokens/" + cell_text(issued["id"]));  // nobody has seen its secret
+    return fail(Errc::unavailable,
+                fmt::format("--{}: the coordinator does not support it; upgrade it first", option));
+  }
+  return {};
+}
+
+/// Converts the time claims from seconds since 1970 to readable times.
+Value with_times(Value claims) {
+  for (const char* name : {"iat", "nbf", "exp"}) {
+    const Value& time = claims[name];
+    if (time.kind() != Value::Kind::integer && time.kind() != Value::Kind::real) continue;
+    const double at = time.as_double();
+    if (at < 0 || at > 32'503'680'000) continue;  // the year 3000
+    claims.set(
+        name,
+        rfc3339(WallTime(std::chrono::duration_cast<WallTime::duration>(std::chrono::duration<double>(at)))));
+  }
+  return claims;
+}
+
+Result<Value> read_part(std::string_view encoded, const char* which) {
+  const auto text = from_base64url(encoded);
+  Result<Value> part = text ? json::parse(*text) : fail(Errc::invalid_params, "");
+  if (part && part->is_object()) return part;
+  return fail(Errc::invalid_params, fmt::format("not a valid token: its {} cannot be read", which));
+}
+
+std::string expiry(const Value& claims, WallTime now) {
+  const auto end = claims["exp"].is_string() ? parse_wall_time(claims["exp"].as_string()) : std::nullopt;
+  if (!end) return "does not expire";
+  const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(*end - now);
+  return left.count() > 0 ? "valid for " + text_of_duration(left)
+                          : "expired " + text_of_duration(-left) + " ago";
+}
+
+/// Between machines a node issues tokens only in the caller's own name, whatever `node_id` says. That name is read from
+/// the token, since nodes of earlier releases do not report it.
+Result<void> check_subject(const std::string& wanted, const Value& response) {
+  const std::string token = response["access_token"].is_string() ? response["access_token"].as_string() : "";
+  const Result<TokenParts> parts = split_token(token);
+  const Result<RawClaims> claims = parts ? read_token_claims(parts->claims) : fail(parts.error());
+  if (!claims) return fail(claims.error());
+  if (claims->sub == wanted) return {};
+  return fail(
+      Errc::forbidden,
+      fmt::format("--subject {}: the node issues tokens for you only under the name {}", wanted, claims->sub),
+      Value{{"hint", fmt::format("leave out --subject, or give {0} a key: p2p_admin user add {0} --api-key",
+                                 wanted)}});
+}
+
+/// The token from the given file or stdin, otherwise the one that a call would use.
+Result<Secret> selected_token(const Invocation& args, const ClientEnvironment& environment) {
+  if (args.has("FILE"))
+    return args.text("FILE") == "-" ? read_secret_file("-") : read_secret_file(args.text("FILE"));
+  Result<NodeTarget> target = resolve_node(args, environment);
+  if (!target) return fail(target.error());
+  if (!target->token.empty()) return std::move(target->token);
+  return fail(Errc::invalid_params, "no token is configured",
+              Value{{"hint", "name a file: p2p_admin token show FILE, or - for standard input"}});
+}
+
+Result<int> issue_token(const Invocation& args, CliContext& cli) {
+  Value request{{"node_id", args.text("subject", "cli")}};
+  request.set("role", args.text("role", "viewer"));
+  if (args.has("ttl")) {
+    const auto ttl = args.duration("ttl", {});
+    if (!ttl) return fail(ttl.error());
+    request.set("ttl_seconds", std::max<std::int64_t>(1, ttl->count() / 1000));
+  }
+  if (args.has("scope")) {
+    Value scopes = Value::array();
+    for (const std::string& scope : args.all("scope")) scopes.push_back(scope);
+    request.set("scopes", std::move(scopes));
+  }
+  Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
+  if (!session) return fail(session.error());
+  const Result<Value> response = (*session)->client().issue_token(request);
+  if (!response) return fail(response.error());
+  if (auto named = args.has("subject") ? check_subject(args.text("subject"), *response) : Result<void>();
+      !named)
+    return fail(named.error());
+  if (is_machine_readable(cli.output)) {
+    print_document(cli.terminal, cli.output, *response);
+    return 0;
+  }
+  cli.terminal.out((*response)["access_token"].as_string() + '\n');
+  cli.terminal.note(
+      fmt::format("role {}, valid {}\n", cell_text((*response)["role"]),
+                  rounded_text(std::chrono::seconds(
+                      (*response)["expires_in"].is_null() ? 0 : (*response)["expires_in"].as_int()))));
+  return 0;
+}
+
+Result<int> show_token(const Invocation& args, CliContext& cli) {
+  const Result<Secret> token = selected_token(args, cli.environment);
+  if (!token) return fail(token.error());
+  const Result<TokenParts> parts = split_token(token->reveal());
+  if (!parts) return fail(Errc::invalid_params, "not a valid token: " + parts.error().message());
+  const Result<Value> header = read_part(parts->header, "header"),
+                      claims = read_part(parts->claims, "claims");
+  if (!header) return fail(header.error());
+  if (!claims) return fail(claims.error());
+  const Value shown{{"header", *header}, {"claims", with_times(*claims)}};
+  if (is_machine_readable(cli.output)) {
+    print_document(cli.terminal, cli.output, shown);
+    return 0;
+  }
+  cli.terminal.out(details_text(shown["claims"], cli.clock.wall(), cli.terminal));
+  cli.terminal.note(fmt::format("{}, {}; the signature was not checked\n", cell_text((*header)["alg"]),
+                                expiry(shown["claims"], cli.clock.wall())));
+  return 0;
+}
+
+Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
+  const auto uses = args.number("uses", 1, 1, 10'000);
+  if (!uses) return fail(uses.error());
+  const auto ttl = args.duration("ttl", std::chrono::hours(1));
+  if (!ttl) return fail(ttl.error());
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
+  if (!session) return fail(session.error());
+  P2PClient& client = (*session)->client();
+  Value request{{"uses", *uses}, {"ttl_seconds", std::max<std::int64_t>(1, ttl->count() / 1000)}};
+  if (args.has("ephemeral")) request.set("ephemeral", true);
+  if (args.has("replace")) request.set("replace", args.text("replace"));
+  const Result<Value> issued = client.post("/admin/join-tokens", request);
+  if (!issued) return fail(issued.error());
+  if (auto understood = check_terms(client, request, *issued); !understood) return fail(understood.error());
+  if (is_machine_readable(cli.output)) {
+    print_document(cli.terminal, cli.output, *issued);
+    return 0;
+  }
+  cli.terminal.out((*issued)["token"].as_string() + '\n');
+  cli.terminal.note(
+      fmt::format("for {} machine{}, within {}:  p2p_admin worker --coord {} --join-token TOKEN{}\n", *uses,
+                  *uses == 1 ? "" : "s", rounded_text(*ttl), coordinator_address(client),
+                  args.has("replace") ? " --node-id " + args.text("replace") : ""));
+  return 0;
+}
+
+Result<int> list_join_tokens(const Invocation&, CliContext& cli, NodeSession& session) {
+  const Result<Value> document = fetch_list(session.client(), QueryBuilder("/admin/join-tokens"), token_list);
+  if (!document) return fail(document.error());
+  print_list(cli, token_list, *document);
+  return 0;
+}
+
+Result<int> revoke_token(const Invocation& args, CliContext& cli) {
+  const Result<Value> request = revocation(args);
+  if (!request) return fail(request.error());
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
+  if (!session) return fail(session.error());
+  P2PClient& client = (*session)->client();
+  const std::string what = args.has("user") ? "the tokens of " + args.text("user") : "the token";
+  if (auto agreed = confirm(args, cli, **session, "revoke " + what); !agreed) return fail(agreed.error());
+  if (const Value& id = (*request)["id"]; id.is_string() && is_join_token_id(id.as_string())) {
+    const Result<Value> revoked = client.remove("/admin/join-tokens/" + id.as_string());
+    if (revoked && is_machine_readable(cli.output)) print_document(cli.terminal, cli.output, *revoked);
+    // Only the coordinator takes such tokens, so a machine that is off does not make this a partial success.
+    if (revoked && !is_machine_readable(cli.output)) {
+      const std::string text = "nobody can use it any more, but machines and users that have used it stay" +
+                               confirmation_text(*revoked) + '\n';
+      (*revoked)["unreachable"].size() > 0 ? cli.terminal.err(text) : cli.terminal.note(text);
+    }
+    if (revoked) return 0;
+    if (revoked.error().code() != Errc::not_found) return fail(revoked.error());
+  }
+  const Result<Value> revoked = client.post("/admin/tokens/revoke", *request);
+  if (!revoked) return fail(revoked.error());
+  if (const std::string doubt = doubt_about(args, *revoked); !doubt.empty())
+    cli.terminal.err("warning: " + doubt + '\n');
+  return report_change(cli, *revoked, what + (args.has("user") ? " are" : " is") + " not accepted any more");
+}
+
+}  // namespace
+
+Command token_command() {
+  const Command join{
+      .name = "join",
+      .purpose = "print a token with which other machines join the cluster",
+      .run = &issue_join_token,
+      .options = {{"--uses", "N", "how many machines may join with it", "1"},
+                  {"--ttl", "DUR", "how long it is valid", "1h"},
+                  {.names = "--ephemeral",
+                   .purpose = "for autoscaled machines: they leave the inventory by themselves"},
+                  {.names = "--replace",
+                   .value = "NODE",
+                   .purpose = "the machine takes this name and revokes its old certificate",
+                   .value_kind = ValueKind::node}},
+      .option_sets = request_options,
+      .examples = {"p2p_admin token join", "p2p_admin token join --uses 40 --ttl 24h",
+                   "p2p_admin token join --ephemeral --uses 500 --ttl 720h",
+                   "p2p_admin token join --replace web-1"}};
+  const Command ls{.name = "ls",
+                   .purpose = "list the join tokens and claim tokens, without their secrets",
+                   .run = &connected<list_join_tokens>,
+                   .option_sets = request_options};
+  const Command revoke{
+      .name = "revoke",
+      .purpose = "make a join token, access token or API key invalid",
+      .run = &revoke_token,
+      .arguments = {{.name = "ID",
+                     .purpose = "id of a join token, access token or API key, or all of its text; -: stdin",
+                     .value_kind = ValueKind::token}},
+      .options = {{.names = "--user",
+                   .value = "NAME",
+                   .purpose = "all access tokens that this user has now",
+                   .value_kind = ValueKind::user}},
+      .option_sets = request_options | confirmation_options,
+      .examples = {"p2p_admin token revoke 4e1d07c2a9b8", "p2p_admin token revoke - < token",
+                   "p2p_admin token revoke --user eve"},
+      .description =
+          "Exit 7 when a node was out of reach; it will know when it returns. A user can get new tokens "
+          "until\n"
+          "'user rm'.\n"};
+  const Command issue{
+      .name = "issue",
+      .purpose = "print a new access token",
+      .run = &issue_token,
+      .options = {{.names = "--role",
+                   .value = "ROLE",
+                   .purpose = "viewer, operator or admin; not above your own role",
+                   .default_value = "viewer",
+                   .choices = "viewer|operator|admin"},
+                  {"--ttl", "DUR", "how long it is valid, at most auth.token_ttl", "24h; 1h on a network"},
+                  {"--subject", "NAME", "name in the audit log; others only on a node's machine", "your own"},
+                  {.names = "--scope",
+                   .value = "SCOPE",
+                   .purpose = "restrict it, for example to 'rpc:system/*'; repeatable",
+                   .repeatable = true}},
+      .option_sets = request_options,
+      .examples = {"p2p_admin token issue --role viewer --ttl 30m",
+                   "p2p_admin token issue --role viewer --ttl 1h --subject dashboard"}};
+  const Command show{.name = "show",
+                     .purpose = "print the contents of a token, without its signature",
+                     .run = &show_token,
+                     .arguments = {{.name = "FILE",
+                                    .purpose = "file with the token; -: standard input",
+                                    .value_kind = ValueKind::file}},
+                     .option_sets = request_options,
+                     .examples = {"p2p_admin token show ~/.prod-token",
+                                  "p2p_admin token issue -q | p2p_admin token show -"}};
+  return {.name = "token",
+          .purpose = "issue | show | revoke: access tokens; join | ls: for machines",
+          .subcommands = {join, ls, revoke, issue, show}};
+}
+
+}  // namespace p2p

@@ -1,0 +1,263 @@
+// backup and restore: the state directory of this machine, to and from an archive.
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file_io.hpp"
+#include "base/staged_file.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/commands/backup/restore_state.hpp"
+#include "cli/commands/backup/state_owner.hpp"
+#include "cli/commands/backup/write_backup.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/settings/config_sources.hpp"
+#include "node/written_path.hpp"
+#include "state/audit_store.hpp"
+#include "state/ownership.hpp"
+
+namespace p2p {
+namespace {
+
+struct LocalState {
+  std::filesystem::path folder;
+  std::string audit_file;  ///< empty: in the folder
+};
+
+Result<LocalState> find_local_state(const Invocation& args, const CliContext& cli) {
+  const Result<Config> config = local_config();
+  if (!config && !args.has("state-dir")) return fail(config.error());
+  const std::string named = args.has("state-dir") ? args.text("state-dir") : config->state_dir;
+  if (named.empty()) return fail(Errc::invalid_params, "--state-dir: is empty; name the state directory");
+  const bool is_default = !args.has("state-dir") && !config->origins.contains("node.state_dir");
+  return LocalState{
+      backup::find_state_dir(written_path(named, cli.environment.home).value_or(named), is_default),
+      config ? config->audit_file : ""};
+}
+
+/// Warns of each name, and returns them for the JSON output.
+template <class Names>
+Value warn_of_each(CliContext& cli, const Names& names, std::string_view what) {
+  Value list = Value::array();
+  for (const std::string& name : names) {
+    list.push_back(backup::shown_name(name));
+    cli.terminal.err(fmt::format("warning: {}: {}\n", backup::shown_name(name), what));
+  }
+  return list;
+}
+
+constexpr std::string_view skipped_file_text =
+    "left out: it is a special file, or a link that leads out of its folder";
+
+struct BackupResult {
+  backup::Written written;
+  std::vector<std::string> skipped_files;
+};
+
+Result<BackupResult> write_as_owner(const std::filesystem::path& folder, int file, const std::string& path) {
+  const backup::ActingAsOwner owner(folder);
+  if (!owner.status()) return fail(owner.status().error());
+  Result<backup::Snapshot> snapshot = backup::take_snapshot(folder);
+  if (!snapshot) return fail(std::move(snapshot.error()));
+  Result<backup::Written> written = backup::write_backup(*snapshot, file, path);
+  if (!written) return fail(std::move(written.error()));
+  return BackupResult{*std::move(written), std::move(snapshot->skipped_files)};
+}
+
+std::unexpected<Error> backup_exists(const std::string& path) {
+  return fail(Errc::conflict, path + ": exists already",
+              Value{{"hint", "choose another name, or add --force"}});
+}
+
+Result<void> check_backup_path(const std::string& path, const std::filesystem::path& folder,
+                               bool may_overwrite) {
+  std::error_code ignored;
+  const std::string whole =
+      std::filesystem::weakly_canonical(std::filesystem::absolute(path, ignored), ignored);
+  if (whole.starts_with(std::filesystem::weakly_canonical(folder, ignored).native() + '/'))
+    return fail(Errc::invalid_params, path + ": is inside the state directory; choose another place");
+  struct stat facts{};
+  if (::lstat(path.c_str(), &facts) != 0) return {};
+  if (!S_ISREG(facts.st_mode))
+    return fail(Errc::invalid_params,
+                path + ": is not a regular file; name a file, or - for standard output");
+  return may_overwrite ? Result<void>() : backup_exists(path);
+}
+
+/// The file gets its name only after it was verified.
+Result<BackupResult> write_backup_file(const std::filesystem::path& folder, const std::string& path,
+                                       bool may_overwrite) {
+  if (auto fits = check_backup_path(path, folder, may_overwrite); !fits) return fail(std::move(fits.error()));
+  Result<StagedFile> file = StagedFile::create(path, {.may_replace = may_overwrite});
+  if (!file) return fail(Errc::invalid_params, file.error().message());
+  Result<BackupResult> result = write_as_owner(folder, file->descriptor(), path);
+  if (!result) return result;
+  Result<void> done = backup::verify_backup(result->written, file->descriptor(), path);
+  if (done) done = file->publish();
+  if (done) return result;
+  return done.error().code() == Errc::conflict ? backup_exists(path) : fail(std::move(done.error()));
+}
+
+Result<UniqueFd> open_archive(const std::string& path, const CliContext& cli) {
+  if (path == "-" && cli.terminal.info().in_is_terminal)
+    return fail(Errc::invalid_params, "standard input is a terminal; name a file, or use a pipe");
+  UniqueFd file(path == "-" ? ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
+                            : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file) return fail(Errc::invalid_params, system_failure(path, "open").error().message());
+  return file;
+}
+
+Value report_contents(CliContext& cli, const backup::Contents& contents) {
+  return {{"files", contents.files},
+          {"bytes", contents.bytes},
+          {"skipped", warn_of_each(cli, contents.skipped_files, skipped_file_text)},
+          {"outside", warn_of_each(cli, contents.outside,
+                                   "not restored: it is outside the state directory; unpack it with tar")}};
+}
+
+std::string steps_after_restore(const backup::Restored& restored, const std::filesystem::path& folder,
+                                bool is_named) {
+  const std::string role = restored.is_networked && !restored.has_ca_key ? "worker" : "coordinator";
+  std::string text = "next: " +
+                     (folder == packaged_state_dir
+                          ? "systemctl start p2p-admin@" + role
+                          : "p2p_admin " + role + (is_named ? " --state-dir " + shell_quote(folder) : "")) +
+                     '\n';
+  if (restored.has_ca_key)
+    text +=
+        "      Do not start the old coordinator again. Check 'p2p_admin status' until the workers are back.\n"
+        "      At a new address, start each worker once with: p2p_admin worker --coord NEW:8001\n";
+  return text;
+}
+
+Result<int> check_archive_only(int archive, const std::string& path, CliContext& cli) {
+  const Result<backup::Contents> contents = backup::read_contents(archive);
+  if (!contents) return fail(contents.error());
+  Value document = report_contents(cli, *contents);
+  if (is_machine_readable(cli.output))
+    print_document(cli.terminal, cli.output, document.set("dry_run", true));
+  else
+    cli.terminal.note(fmt::format("{}: complete, with {} ({}); nothing was restored\n", path,
+                                  quantity(contents->files, "file"),
+                                  text_of_bytes(static_cast<double>(contents->bytes))));
+  return 0;
+}
+
+Result<int> back_up_state(const Invocation& args, CliContext& cli) {
+  const Result<LocalState> state = find_local_state(args, cli);
+  if (!state) return fail(state.error());
+  const std::string path = args.text("FILE");
+  if (path.empty())
+    return fail(Errc::invalid_params, "FILE: is empty; name a file, or - for standard output");
+  const bool is_piped = path == "-";
+  if (is_piped && cli.terminal.info().out_is_terminal)
+    return fail(Errc::invalid_params, "standard output is a terminal; name a file, or use a pipe");
+  const Result<BackupResult> result = is_piped
+                                          ? write_as_owner(state->folder, STDOUT_FILENO, "standard output")
+                                          : write_backup_file(state->folder, path, args.has("force"));
+  if (!result) return fail(result.error());
+  const backup::Written& written = result->written;
+  const Value document{
+      {"file", path},
+      {"state_dir", state->folder.native()},
+      {"files", written.files},
+      {"bytes", written.bytes},
+      {"skipped", warn_of_each(cli, result->skipped_files, skipped_file_text)},
+      {"changed", warn_of_each(cli, written.changed_files,
+                               "changed while it was copied; stop its service for an exact copy")}};
+  if (!state->audit_file.empty() && !state->audit_file.starts_with(state->folder.native() + '/'))
+    cli.terminal.err("warning: " + state->audit_file +
+                     ": left out: audit.file is outside the state directory\n");
+  if (is_machine_readable(cli.output) && !is_piped) {
+    print_document(cli.terminal, cli.output, document);
+    return 0;
+  }
+  cli.terminal.note(fmt::format(
+      "backed up {} to {}: {} ({}), {}\n"
+      "left out: compiled services, virtual environments, sockets and locks, which are made again, and "
+      "replaced states\n"
+      "The archive holds all keys. Copy the services folder and the configuration file separately.\n",
+      state->folder.native(), is_piped ? "standard output" : path, quantity(written.files, "file"),
+      text_of_bytes(static_cast<double>(written.bytes)),
+      is_piped ? "check the copy with 'restore --dry-run'" : "verified"));
+  return 0;
+}
+
+Result<int> restore_backup(const Invocation& args, CliContext& cli) {
+  const std::string path = args.text("FILE");
+  const Result<UniqueFd> archive = open_archive(path, cli);
+  if (!archive) return fail(archive.error());
+  if (args.has("dry-run")) return check_archive_only(archive->get(), path, cli);
+  const Result<LocalState> state = find_local_state(args, cli);
+  if (!state) return fail(state.error());
+  if (auto prepared = backup::prepare_packaged_state_dir(state->folder); !prepared)
+    return fail(prepared.error());
+  const backup::ActingAsOwner owner(state->folder);
+  if (!owner.status()) return fail(owner.status().error());
+  ::umask(077);  // a stricter one would give folders that the node refuses
+  const Result<backup::Restored> restored =
+      backup::restore_state(archive->get(), state->folder, cli.clock.wall());
+  if (!restored) return fail(restored.error());
+  Value document = report_contents(cli, restored->contents);
+  for (const std::string& warning : restored->warnings) cli.terminal.err("warning: " + warning + '\n');
+  if (is_machine_readable(cli.output)) {
+    document.set("state_dir", state->folder.native()).set("cluster_id", restored->cluster_id);
+    document.set("replaced", restored->replaced.empty() ? Value() : Value(restored->replaced.native()));
+    print_document(cli.terminal, cli.output, document);
+    return 0;
+  }
+  cli.terminal.note(fmt::format("restored {} of the cluster {} to {}\n",
+                                quantity(restored->contents.files, "file"), restored->cluster_id.substr(0, 8),
+                                state->folder.native()));
+  if (!restored->replaced.empty())
+    cli.terminal.note("The replaced state, with its keys and audit log, is kept in " +
+                      restored->replaced.native() + '\n');
+  cli.terminal.note(steps_after_restore(*restored, state->folder, args.has("state-dir")));
+  return 0;
+}
+
+}  // namespace
+
+Command backup_command() {
+  return {
+      .name = "backup",
+      .purpose = "write this machine's state directory to an archive",
+      .run = &back_up_state,
+      .arguments = {{.name = "FILE",
+                     .purpose = "the archive to write (.tar.gz); -: standard output",
+                     .required = true,
+                     .value_kind = ValueKind::file}},
+      .options = {{.names = "--force", .purpose = "overwrite an existing file"}},
+      .option_sets = message_options | output_options | state_dir_options,
+      .examples = {"p2p_admin backup p2p_admin.tar.gz",
+                   "sudo p2p_admin backup - | gpg --symmetric > backup.gpg"},
+      .description =
+          "Run it on the machine of the node, which can keep running. The archive holds all keys of the "
+          "state\n"
+          "directory and gets mode 0600. Copy the services folder and the configuration file yourself.\n"};
+}
+
+Command restore_command() {
+  return {
+      .name = "restore",
+      .purpose = "replace this machine's state directory with a backup",
+      .run = &restore_backup,
+      .arguments = {{.name = "FILE",
+                     .purpose = "an archive from 'backup' or tar; -: standard input",
+                     .required = true,
+                     .value_kind = ValueKind::file}},
+      .options = {{.names = "--dry-run",
+                   .purpose = "only check that the archive is complete and safe to unpack"}},
+      .option_sets = message_options | output_options | state_dir_options,
+      .examples = {"p2p_admin restore p2p_admin.tar.gz", "p2p_admin restore --dry-run p2p_admin.tar.gz"},
+      .description =
+          "Stop the nodes of this machine first. The archive is checked before anything changes, and the\n"
+          "replaced state is kept in the folder 'replaced' of the state directory.\n"};
+}
+
+}  // namespace p2p

@@ -1,0 +1,158 @@
+#include "cli/commands/backup/contents.hpp"
+
+#include <algorithm>
+#include <array>
+#include <ranges>
+#include <vector>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file_io.hpp"
+#include "base/unique_fd.hpp"
+#include "cli/commands/backup/layout.hpp"
+
+namespace p2p::backup {
+namespace {
+
+using Type = Entry::Type;
+
+/// The folder of the archive that is the state directory.
+Result<std::string> state_prefix(const std::vector<Entry>& all) {
+  constexpr std::string_view sign = "cluster.json";
+  std::set<std::string> prefixes;
+  for (const Entry& entry : all)
+    if (entry.name == sign || entry.name.ends_with('/' + std::string(sign)))
+      prefixes.insert(entry.name.substr(0, entry.name.size() - sign.size()));
+  if (prefixes.empty())
+    return fail(Errc::invalid_params,
+                "the archive holds no state directory of p2p_admin: it has no cluster.json");
+  // Services and their settings may have a file of that name too, and `earlier` has the keys of other clusters.
+  const auto has_key = [&all](const std::string& prefix) {
+    return std::ranges::find(all, prefix + "cluster.key", &Entry::name) != all.end();
+  };
+  constexpr std::size_t max_candidates = 1000;
+  std::string found;
+  bool is_found = false;
+  for (const std::string& prefix : prefixes | std::views::take(max_candidates)) {
+    if ((is_found && prefix.starts_with(found)) || ('/' + prefix).contains("/earlier/") || !has_key(prefix))
+      continue;
+    if (is_found) return bad_entry(prefix, "is a second state directory; unpack the right one with tar");
+    found = prefix;
+    is_found = true;
+  }
+  if (!is_found) return fail(Errc::invalid_params, "the archive is incomplete: it has no cluster.key");
+  return found;
+}
+
+/// Adds the entry and its folders. No entry lies below a file or a link, so unpacking never follows one.
+Result<void> add_entry(Contents& contents, const std::string& name, Entry entry) {
+  for (auto slash = name.find('/'); slash != name.npos; slash = name.find('/', slash + 1)) {
+    const auto folder =
+        contents.entries.try_emplace(name.substr(0, slash), Entry{.name = {}, .type = Type::folder});
+    if (folder.first->second.type != Type::folder)
+      return bad_entry(entry.name, "lies below a file or a link");
+  }
+  if (contents.entries.size() > max_entries) return bad_entry(entry.name, "is one of too many entries");
+  const auto [known, is_new] = contents.entries.try_emplace(name, entry);
+  if (!is_new && (known->second.type != Type::folder || entry.type != Type::folder))
+    return bad_entry(entry.name, "is in it twice");
+  if (entry.type != Type::folder) ++contents.files;
+  contents.bytes += entry.size;
+  return {};
+}
+
+Result<void> take_entry(Contents& contents, Entry entry) {
+  const std::string name = entry.name.substr(contents.prefix.size());
+  const Part part = part_of(name);
+  if (name.empty() || part == Part::left_out) return {};
+  if (entry.type == Type::file || entry.type == Type::folder)
+    return add_entry(contents, name, std::move(entry));
+  if (part != Part::service_data) return bad_entry(entry.name, "is a link or a special file");
+  if (entry.type == Type::hard_link) {
+    entry.target =
+        entry.target.starts_with(contents.prefix) ? entry.target.substr(contents.prefix.size()) : "";
+    const auto original = contents.entries.find(entry.target);
+    if (original == contents.entries.end() || original->second.type != Type::file ||
+        part_of(entry.target) != Part::service_data)
+      return bad_entry(entry.name, "is a hard link to something other than a file of a service");
+  } else if (entry.type == Type::special || !is_link_within_service(name, entry.target)) {
+    contents.skipped_files.insert(name);
+    return {};
+  }
+  return add_entry(contents, name, std::move(entry));
+}
+
+Result<void> unpack_file(const Entry& entry, const std::string& path, const CopyContent& copy, bool may_run) {
+  const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
+  if (!file) return system_failure(path, "open");
+  if (auto copied = copy(file.get(), path); !copied) return copied;
+  const timespec modified{entry.modified, 0};
+  const std::array<timespec, 2> times{modified, modified};
+  if (::fchmod(file.get(), may_run && (entry.mode & S_IXUSR) != 0 ? 0700 : 0600) != 0 ||
+      ::futimens(file.get(), times.data()) != 0)
+    return system_failure(path, "chmod");
+  return {};
+}
+
+Result<void> unpack_links(const Contents& contents, const std::filesystem::path& folder) {
+  for (const auto& [name, entry] : contents.entries) {
+    const std::string path = folder / name;
+    if ((entry.type == Type::symbolic_link && ::symlink(entry.target.c_str(), path.c_str()) != 0) ||
+        (entry.type == Type::hard_link && ::link((folder / entry.target).c_str(), path.c_str()) != 0))
+      return system_failure(path, "link");
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Contents> read_contents(int archive) {
+  std::vector<Entry> all;
+  const Result<void> read = read_archive(archive, [&all](const Entry& entry, const CopyContent&) {
+    all.push_back(entry);
+    return Result<void>();
+  });
+  if (!read) return fail(read.error());
+  Result<std::string> prefix = state_prefix(all);
+  if (!prefix) return fail(std::move(prefix.error()));
+  Contents contents;
+  contents.prefix = *std::move(prefix);
+  for (Entry& entry : all) {
+    if (entry.name.starts_with(contents.prefix)) {
+      if (auto taken = take_entry(contents, std::move(entry)); !taken) return fail(std::move(taken.error()));
+    } else if (entry.type != Type::folder) {
+      if (contents.prefix.starts_with(entry.name + '/')) return bad_entry(entry.name, "is not a folder");
+      contents.outside.insert(entry.name.substr(0, entry.name.find('/', entry.name.find('/') + 1)));
+    }
+  }
+  for (const std::string& name : contents.skipped_files)
+    if (contents.entries.contains(name))
+      return bad_entry(name, "is a link or a special file with entries below it");
+  return contents;
+}
+
+Result<void> unpack_contents(int archive, const Contents& contents, const std::filesystem::path& folder) {
+  std::size_t missing = 0;
+  for (const auto& [name, entry] : contents.entries) {  // sorted, so each folder comes before its entries
+    if (entry.type == Type::file) ++missing;
+    if (entry.type == Type::folder && ::mkdir((folder / name).c_str(), 0700) != 0)
+      return system_failure((folder / name).native(), "mkdir");
+  }
+  const Result<void> read =
+      read_archive(archive, [&](const Entry& entry, const CopyContent& copy) -> Result<void> {
+        if (entry.type != Type::file || !entry.name.starts_with(contents.prefix)) return {};
+        const auto known = contents.entries.find(entry.name.substr(contents.prefix.size()));
+        if (known == contents.entries.end() || known->second.type != Type::file ||
+            known->second.size != entry.size)
+          return {};
+        --missing;
+        return unpack_file(entry, folder / known->first, copy, part_of(known->first) == Part::service_data);
+      });
+  if (!read) return read;
+  if (missing != 0) return fail(Errc::invalid_params, "the archive has changed while it was read");
+  return unpack_links(contents, folder);
+}
+
+}  // namespace p2p::backup

@@ -1,0 +1,45 @@
+#include "cli/commands/backup/layout.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <ranges>
+#include <vector>
+
+namespace p2p::backup {
+namespace {
+
+constexpr std::size_t service_folder_depth = 4;  // nodes/PORT/data/SERVICE
+
+std::vector<std::string_view> path_parts(std::string_view path) {
+  std::vector<std::string_view> parts;
+  for (const auto part : std::views::split(path, '/')) parts.emplace_back(part.begin(), part.end());
+  return parts;
+}
+
+}  // namespace
+
+Part part_of(std::string_view name) {
+  const std::vector<std::string_view> parts = path_parts(name);
+  if (parts.empty()) return Part::state;
+  const std::string_view top = parts.front();
+  const std::string_view of_node = top == "nodes" && parts.size() > 2 ? parts[2] : "";
+  if (of_node == "data" && parts.size() >= service_folder_depth) return Part::service_data;
+  const bool is_lock_or_temporary =
+      std::ranges::any_of(parts, [](std::string_view part) { return part.starts_with('.'); }) ||
+      (top == "packages" && (name.ends_with(".part") || name == "packages/lock"));
+  const bool is_left_out = is_lock_or_temporary || of_node == "run" || top == "build" || top == "venv" ||
+                           top == "lost+found" || top == replaced_folder;
+  return is_left_out ? Part::left_out : Part::state;
+}
+
+/// ".." is allowed only at the beginning: after another link it could lead anywhere.
+bool is_link_within_service(std::string_view name, std::string_view target) {
+  if (part_of(name) != Part::service_data || target.empty() || target.starts_with('/')) return false;
+  const std::vector<std::string_view> steps = path_parts(target);
+  const auto down = std::ranges::find_if(steps, [](std::string_view step) { return step != ".."; });
+  const auto up = static_cast<std::size_t>(down - steps.begin());
+  return path_parts(name).size() > service_folder_depth + up &&
+         std::find(down, steps.end(), "..") == steps.end();
+}
+
+}  // namespace p2p::backup

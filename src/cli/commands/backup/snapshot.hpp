@@ -1,0 +1,35 @@
+// Snapshot: the files of a state directory as they were at one moment, although its nodes keep running.
+//
+// Nodes replace their files by renaming, under the directory's lock, and append to their logs. So it is enough to open all
+// files and note their sizes under that lock, which takes milliseconds. Services write as they like, so their data is only
+// listed here and read later.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+#include "base/unique_fd.hpp"
+#include "cli/commands/backup/archive_reader.hpp"
+
+namespace p2p::backup {
+
+struct SnapshotFile {
+  Entry entry;  ///< its name is relative to the state directory
+  /// A file of the node has one of these two; one of a service has neither.
+  std::optional<std::string> bytes{};
+  UniqueFd file{};
+};
+
+struct Snapshot {
+  std::filesystem::path folder;
+  std::vector<SnapshotFile> files;         ///< each folder before its entries
+  std::vector<std::string> skipped_files;  ///< special files, and links that a restore would not accept
+};
+
+/// not_found when no node has run in `folder`.
+[[nodiscard]] Result<Snapshot> take_snapshot(const std::filesystem::path& folder);
+
+}  // namespace p2p::backup

@@ -1,0 +1,75 @@
+#include "cli/commands/backup/state_owner.hpp"
+
+#include <array>
+#include <cerrno>
+#include <cstdlib>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+#include <grp.h>
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file_io.hpp"
+#include "base/user_name.hpp"
+#include "cli/settings/config_sources.hpp"
+
+namespace p2p::backup {
+namespace {
+
+/// The user of the package's systemd unit, if this process is root and the package is installed.
+std::optional<std::pair<uid_t, gid_t>> packaged_user() {
+  passwd user{};
+  passwd* found = nullptr;
+  std::array<char, 4096> texts{};
+  if (::geteuid() != 0 || ::getpwnam_r("p2p_admin", &user, texts.data(), texts.size(), &found) != 0 ||
+      found == nullptr)
+    return std::nullopt;
+  return std::pair(user.pw_uid, user.pw_gid);
+}
+
+}  // namespace
+
+std::filesystem::path find_state_dir(const std::string& configured, bool is_default) {
+  std::filesystem::path folder = is_default ? state_dir_in_use(configured) : configured;
+  std::error_code ignored;
+  if (is_default && !std::filesystem::exists(folder / "nodes", ignored) && packaged_user())
+    folder = packaged_state_dir;
+  folder = std::filesystem::absolute(folder, ignored).lexically_normal();
+  return folder.has_filename() ? folder : folder.parent_path();
+}
+
+Result<void> prepare_packaged_state_dir(const std::filesystem::path& folder) {
+  const auto user = packaged_user();
+  if (!user || folder != packaged_state_dir) return {};
+  if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) return system_failure(folder.native(), "mkdir");
+  std::error_code ignored;
+  if (std::filesystem::exists(folder / "cluster.json", ignored)) return {};
+  if (::lchown(folder.c_str(), user->first, user->second) != 0)
+    return system_failure(folder.native(), "chown");
+  return {};
+}
+
+ActingAsOwner::ActingAsOwner(const std::filesystem::path& folder)
+    : was_root_(::geteuid() == 0), group_(::getegid()) {
+  std::filesystem::path nearest = folder;
+  struct stat facts{};
+  while (::lstat(nearest.c_str(), &facts) != 0 && nearest.has_relative_path())
+    nearest = nearest.parent_path();
+  if (facts.st_uid == ::geteuid()) return;
+  if (was_root_) {
+    if (::setgroups(0, nullptr) != 0 || ::setegid(facts.st_gid) != 0 || ::seteuid(facts.st_uid) != 0)
+      status_ = system_failure(folder.native(), "acting as its owner");
+  } else if (nearest == folder) {
+    status_ = fail(Errc::forbidden, folder.native() + ": belongs to " + user_in_words(facts.st_uid),
+                   Value{{"hint", "run this command as that user or as root"}});
+  }
+}
+
+ActingAsOwner::~ActingAsOwner() {
+  if (was_root_ && (::seteuid(0) != 0 || ::setegid(group_) != 0)) std::abort();
+}
+
+}  // namespace p2p::backup

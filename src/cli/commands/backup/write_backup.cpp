@@ -1,0 +1,175 @@
+#include "cli/commands/backup/write_backup.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <memory>
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file_io.hpp"
+#include "base/user_name.hpp"
+#include "cli/commands/backup/contents.hpp"
+#include "cli/commands/backup/layout.hpp"
+
+namespace p2p::backup {
+namespace {
+
+constexpr std::uint64_t copy_piece_bytes = std::uint64_t{1} << 20;
+/// A file of a service up to this size is read into memory, and read again if it changes meanwhile.
+constexpr std::uint64_t max_reread_bytes = 16 * copy_piece_bytes;
+constexpr int max_reads = 5;
+
+bool has_changed(int file, const struct stat& before) {
+  struct stat now{};
+  return ::fstat(file, &now) != 0 || now.st_size != before.st_size ||
+         now.st_mtim.tv_sec != before.st_mtim.tv_sec || now.st_mtim.tv_nsec != before.st_mtim.tv_nsec;
+}
+
+class TarWriter {
+ public:
+  TarWriter(int file, std::string path)
+      : file_(file), path_(std::move(path)), archive_(::archive_write_new(), &::archive_write_free) {}
+
+  Result<Written> write(const Snapshot& snapshot) {
+    const Result<void> done = write_all_entries(snapshot);
+    if (done) return written_;
+    is_abandoned_ = true;  // freeing the archive would append its end
+    return fail(done.error());
+  }
+
+ private:
+  static la_ssize_t write_for(archive* /*writer*/, void* self, const void* bytes, std::size_t size) {
+    auto& writer = *static_cast<TarWriter*>(self);
+    if (writer.is_abandoned_ || !writer.output_) return -1;
+    writer.output_ = write_all(writer.file_, {static_cast<const char*>(bytes), size}, writer.path_);
+    return writer.output_ ? static_cast<la_ssize_t>(size) : -1;
+  }
+
+  Result<void> write_all_entries(const Snapshot& snapshot) {
+    // This format takes names as bytes, whatever the locale is.
+    if (::archive_write_set_format_gnutar(archive_.get()) != ARCHIVE_OK ||
+        ::archive_write_add_filter_gzip(archive_.get()) != ARCHIVE_OK ||
+        ::archive_write_set_bytes_in_last_block(archive_.get(), 1) != ARCHIVE_OK ||
+        ::archive_write_open(archive_.get(), this, nullptr, &write_for, nullptr) != ARCHIVE_OK)
+      return failure();
+    const std::int64_t modified = snapshot.files.empty() ? 0 : snapshot.files.front().entry.modified;
+    if (auto top = header({.name = {}, .type = Entry::Type::folder, .mode = 0700, .modified = modified});
+        !top)
+      return top;
+    for (const SnapshotFile& each : snapshot.files)
+      if (auto added = add(each, snapshot.folder / each.entry.name); !added) return added;
+    if (::archive_write_close(archive_.get()) != ARCHIVE_OK) return failure();
+    return output_;
+  }
+
+  Result<void> add(const SnapshotFile& each, const std::string& source) {
+    if (each.entry.type != Entry::Type::file) return header(each.entry);
+    if (each.bytes) return add_bytes(each.entry, *each.bytes);
+    if (each.file) return add_stream(each.entry, each.file.get(), source);
+    return add_file_of_service(each.entry, source);
+  }
+
+  Result<void> add_file_of_service(Entry entry, const std::string& source) {
+    const UniqueFd file(::open(source.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    if (!file && errno == ENOENT) return {};  // the service has deleted it meanwhile
+    for (int reads = 1;; ++reads) {
+      struct stat facts{};
+      if (!file || ::fstat(file.get(), &facts) != 0) return system_failure(source, "open");
+      entry.size = static_cast<std::uint64_t>(facts.st_size);
+      if (entry.size > max_reread_bytes) {
+        const Result<void> added = add_stream(entry, file.get(), source);
+        if (has_changed(file.get(), facts)) written_.changed_files.push_back(entry.name);
+        return added;
+      }
+      const Result<std::string> bytes = read_at(file.get(), 0, entry.size, source);
+      if (!bytes) return fail(bytes.error());
+      const bool is_torn = has_changed(file.get(), facts);
+      if (is_torn && reads < max_reads) continue;
+      if (is_torn) written_.changed_files.push_back(entry.name);
+      return add_bytes(entry, *bytes);
+    }
+  }
+
+  Result<void> add_bytes(Entry entry, const std::string& bytes) {
+    entry.size = bytes.size();
+    if (auto begun = header(entry); !begun) return begun;
+    return data(bytes);
+  }
+
+  Result<void> add_stream(const Entry& entry, int file, const std::string& source) {
+    if (auto begun = header(entry); !begun) return begun;
+    for (std::uint64_t at = 0; at < entry.size;) {
+      const Result<std::string> piece =
+          read_at(file, at, std::min(copy_piece_bytes, entry.size - at), source);
+      if (!piece) return fail(piece.error());
+      if (piece->empty())
+        return fail(Errc::unavailable, source + ": was shortened while it was copied; try again");
+      if (auto added = data(*piece); !added) return added;
+      at += piece->size();
+    }
+    return {};
+  }
+
+  Result<void> header(const Entry& entry) {
+    const std::unique_ptr<archive_entry, void (*)(archive_entry*)> made(::archive_entry_new(),
+                                                                        &::archive_entry_free);
+    const bool is_folder = entry.type == Entry::Type::folder,
+               is_link = entry.type == Entry::Type::symbolic_link;
+    ::archive_entry_set_pathname(made.get(), (std::string(archive_folder) + '/' + entry.name).c_str());
+    ::archive_entry_set_filetype(made.get(), is_folder ? AE_IFDIR : is_link ? AE_IFLNK : AE_IFREG);
+    if (is_link) ::archive_entry_set_symlink(made.get(), entry.target.c_str());
+    ::archive_entry_set_perm(made.get(), entry.mode);
+    ::archive_entry_set_size(made.get(), static_cast<la_int64_t>(entry.size));
+    ::archive_entry_set_mtime(made.get(), entry.modified, 0);
+    ::archive_entry_set_uid(made.get(), ::geteuid());
+    ::archive_entry_set_gid(made.get(), ::getegid());
+    ::archive_entry_set_uname(made.get(), owner_.c_str());
+    if (::archive_write_header(archive_.get(), made.get()) != ARCHIVE_OK) return failure();
+    if (!is_folder) ++written_.files;
+    written_.bytes += entry.size;
+    return {};
+  }
+
+  Result<void> data(const std::string& bytes) {
+    if (bytes.empty() ||
+        ::archive_write_data(archive_.get(), bytes.data(), bytes.size()) == std::ssize(bytes))
+      return {};
+    return failure();
+  }
+
+  [[nodiscard]] std::unexpected<Error> failure() const {
+    if (!output_) return fail(output_.error());
+    const char* const text = ::archive_error_string(archive_.get());
+    return fail(Errc::unavailable, path_ + ": " + (text == nullptr ? "cannot be written" : text));
+  }
+
+  const int file_;
+  const std::string path_;
+  const std::string owner_ = name_of_uid(::geteuid());
+  Result<void> output_;
+  bool is_abandoned_ = false;
+  Written written_;
+  std::unique_ptr<archive, int (*)(archive*)> archive_;  // last: freeing it calls `write_for`
+};
+
+}  // namespace
+
+Result<Written> write_backup(const Snapshot& snapshot, int file, const std::string& path) {
+  return TarWriter(file, path).write(snapshot);
+}
+
+Result<void> verify_backup(const Written& written, int file, const std::string& path) {
+  if (auto synced = sync_file(file, path); !synced) return synced;
+  (void)::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);  // so that it is read from the disk
+  if (::lseek(file, 0, SEEK_SET) != 0) return system_failure(path, "seek");
+  const Result<Contents> found = read_contents(file);
+  if (found && found->files == written.files && found->bytes == written.bytes) return {};
+  return fail(Errc::unavailable, path + ": failed its verification and was discarded: " +
+                                     (found ? "files are missing" : found.error().message()));
+}
+
+}  // namespace p2p::backup

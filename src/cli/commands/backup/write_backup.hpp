@@ -1,0 +1,26 @@
+// Writes a Snapshot as a tar archive, compressed with gzip, and reads it back.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+#include "cli/commands/backup/snapshot.hpp"
+
+namespace p2p::backup {
+
+struct Written {
+  std::size_t files = 0;
+  std::uint64_t bytes = 0;                 ///< before compression
+  std::vector<std::string> changed_files;  ///< of services: written to while they were copied
+};
+
+/// `path`: the name of `file`, for errors. After an error the archive has no end, so no restore accepts it.
+[[nodiscard]] Result<Written> write_backup(const Snapshot& snapshot, int file, const std::string& path);
+
+/// Syncs `file` and checks that a restore accepts it and finds everything that was written.
+[[nodiscard]] Result<void> verify_backup(const Written& written, int file, const std::string& path);
+
+}  // namespace p2p::backup

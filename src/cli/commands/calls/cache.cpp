@@ -1,0 +1,99 @@
+// cache invalidate: removes cached results of a method, a service or a tag on all nodes.
+#include <algorithm>
+
+#include "cli/command_line/confirmation.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/commands/calls/call_arguments.hpp"
+#include "cli/connection/hints.hpp"
+#include "cli/connection/node_session.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/changes.hpp"
+#include "cli/output/errors.hpp"
+#include "cli/output/formats.hpp"
+
+namespace p2p {
+namespace {
+
+/// The request body of POST /admin/cache/invalidate. An unknown method or service is an error with similar
+/// names, because a typing error must not look like a success.
+Result<Value> invalidation_body(const Invocation& args, P2PClient& client) {
+  const std::string method = args.text("METHOD"), service = args.text("service"), tag = args.text("tag");
+  if (args.has("METHOD") + args.has("service") + args.has("tag") + args.has("all") != 1)
+    return fail(Errc::invalid_params, "give exactly one of METHOD, --service, --tag and --all",
+                Value{{"hint", "p2p_admin cache invalidate system.get_system_info"}});
+  if (!method.empty()) {
+    const Result<Value> known = fetch_method_info(client, method);
+    if (!known) return fail(known.error());
+    Value body{{"method", method}};
+    if (!args.has("key=value") && !args.has("data")) return body;
+    Result<Value> parameters = call_parameters(args, [&] { return *known; });
+    if (!parameters) return fail(parameters.error());
+    body.set("params", *std::move(parameters));
+    return body;
+  }
+  if (args.has("data")) return fail(Errc::invalid_params, "-d needs a METHOD: it holds its parameters");
+  if (args.has("all")) return Value{{"all", true}};
+  if (tag.empty()) {
+    if (const auto found = find_service(client, service); !found) return fail(found.error());
+    return Value{{"service", service}};
+  }
+  return Value{{"tag", tag}};
+}
+
+/// "prices.get, prices.list"
+std::string methods_text(const Value& result) {
+  std::string names;
+  for (const Value& method : result["methods"].as_array())
+    names += (names.empty() ? "" : ", ") + cell_text(method);
+  std::ranges::replace(names, '/', '.');
+  return names.empty() ? "has no such results" : names;
+}
+
+bool any_result_matched(const Value& response) {
+  return std::ranges::any_of(response["results"].as_array(), [](const Value& row) {
+    return row["success"] != Value(true) || row["result"]["methods"].size() > 0;
+  });
+}
+
+Result<int> invalidate_cache(const Invocation& args, CliContext& cli, NodeSession& session) {
+  P2PClient& client = session.client();
+  const Result<Value> request = invalidation_body(args, client);
+  if (!request) return fail(request.error());
+  if (auto agreed = confirm(args, cli, session, "cache invalidate"); !agreed) return fail(agreed.error());
+  const Result<Value> response = client.post("/admin/cache/invalidate", *request);
+  if (!response) return fail(response.error());
+  const int end = print_node_rows(cli, *response, &methods_text);
+  return end == 0 && !any_result_matched(*response) ? exit_nothing_matched : end;
+}
+
+}  // namespace
+
+Command cache_command() {
+  const Command invalidate{
+      .name = "invalidate",
+      .purpose = "remove cached results on all nodes",
+      .run = &connected<invalidate_cache>,
+      .arguments = {{.name = "METHOD",
+                     .purpose = "remove results of this method: all, or those for the given parameters",
+                     .value_kind = ValueKind::method},
+                    {.name = "key=value",
+                     .purpose = "a parameter, as for call",
+                     .takes_rest = true,
+                     .value_kind = ValueKind::parameter}},
+      .options = {data_option,
+                  {.names = "--service",
+                   .value = "NAME",
+                   .purpose = "results of all methods of this service",
+                   .value_kind = ValueKind::service},
+                  {"--tag", "TAG", "results of all methods with this cache_tag"},
+                  {.names = "--all", .purpose = "all cached results"}},
+      .option_sets = request_options | confirmation_options,
+      .examples = {"p2p_admin cache invalidate prices.get item=tea",
+                   "p2p_admin cache invalidate --tag stock"},
+      .description =
+          "The next call runs the method again. Exit 7 when a node did not respond, 8 when nothing "
+          "matched.\n"};
+  return {.name = "cache", .purpose = "invalidate: remove cached results", .subcommands = {invalidate}};
+}
+
+}  // namespace p2p

@@ -1,0 +1,158 @@
+// drain, resume, forget: operations on a node.
+#include <algorithm>
+#include <chrono>
+
+#include <fmt/format.h>
+
+#include "cli/command_line/confirmation.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/connection/hints.hpp"
+#include "cli/connection/node_session.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/changes.hpp"
+#include "cli/output/errors.hpp"
+
+namespace p2p {
+namespace {
+
+std::int64_t calls_of(const Value& row) {
+  const Value& running = row["running_calls"];
+  return running.kind() == Value::Kind::integer ? running.as_int() : 0;
+}
+
+std::string calls_text(std::int64_t calls) {
+  return calls == 0 ? "no calls running"
+                    : quantity(static_cast<std::size_t>(calls), "call") + " still running";
+}
+
+int print_node_operation(CliContext& cli, const Value& row, const std::string& line) {
+  if (is_machine_readable(cli.output))
+    print_document(cli.terminal, cli.output, row);
+  else if (cli.output == OutputFormat::name)
+    cli.terminal.out(cell_text(row["node_id"]) + '\n');
+  else
+    cli.terminal.out(line + '\n');
+  return 0;
+}
+
+/// Connects to the node and asks for confirmation if that is needed.
+Result<std::unique_ptr<NodeSession>> open_confirmed(const Invocation& args, CliContext& cli) {
+  Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
+  if (!session) return session;
+  if (auto agreed =
+          confirm(args, cli, **session, fmt::format("{} {}", args.command->name, args.text("NODE")));
+      !agreed)
+    return fail(agreed.error());
+  return session;
+}
+
+std::string drain_path(const std::string& name) { return "/admin/nodes/" + percent_encoded(name) + "/drain"; }
+
+/// How long the contacted node may wait for another node to drain: at most 30 s (the API's limit), and 2 s
+/// less than this command has left, so that the response arrives in time.
+std::chrono::milliseconds max_remote_wait(const P2PClient& client) {
+  constexpr std::chrono::milliseconds longest{30'000}, for_the_answer{2000};
+  const auto left = client.time_left();
+  return left ? std::clamp(*left - for_the_answer, std::chrono::milliseconds(0), longest) : longest;
+}
+
+/// Drains the node once and then only polls its state, so that a node which is resumed or restarted meanwhile
+/// is not drained again. Only the node itself knows how many calls it runs: when another node is contacted,
+/// that one waits for the drain.
+Result<Value> drain_and_wait(CliContext& cli, P2PClient& client, const std::string& name) {
+  constexpr std::chrono::milliseconds between_looks{200};
+  const std::string node = "/cluster/nodes/" + percent_encoded(name);
+  const Result<Value> known = client.get(node);
+  if (!known) return known;
+  const bool is_contacted_node = (*known)["self"] == Value(true);
+  const auto wait = is_contacted_node ? std::chrono::milliseconds(0) : max_remote_wait(client);
+  const std::string query = wait.count() > 0 ? fmt::format("?wait={}ms", wait.count()) : std::string();
+  Result<Value> row = client.post(drain_path(name) + query, Value::object());
+  if (row && is_contacted_node && calls_of(*row) > 0)
+    cli.terminal.note(calls_text(calls_of(*row)) + ", waiting\n");
+  while (row && calls_of(*row) > 0 && (*row)["state"] == Value("draining")) {
+    if (!is_contacted_node)
+      return fail(Errc::timeout, name + " takes no new calls; " + calls_text(calls_of(*row)),
+                  Value{{"hint", "to wait for them, connect to that node: p2p_admin drain " + name +
+                                     " --wait --timeout 5m --coord " + cell_text((*row)["address"]) + ':' +
+                                     cell_text((*row)["port"])}});
+    if (!client.wait(between_looks)) return fail(interrupted_error());
+    row = client.get(node);
+  }
+  if (row && (*row)["state"] != Value("draining"))
+    return fail(Errc::conflict, name + " takes calls again: it was resumed or restarted meanwhile");
+  return row;
+}
+
+Result<int> drain_node(const Invocation& args, CliContext& cli) {
+  const Result<std::unique_ptr<NodeSession>> session = open_confirmed(args, cli);
+  if (!session) return fail(session.error());
+  P2PClient& client = (*session)->client();
+  const std::string name = args.text("NODE");
+  const Result<Value> row =
+      args.has("wait") ? drain_and_wait(cli, client, name) : client.post(drain_path(name), Value::object());
+  if (!row) return fail(with_node_hint(client, name, row.error()));
+  return print_node_operation(cli, *row, name + " takes no new calls, " + calls_text(calls_of(*row)));
+}
+
+Result<int> resume_node(const Invocation& args, CliContext& cli) {
+  const Result<std::unique_ptr<NodeSession>> session = open_confirmed(args, cli);
+  if (!session) return fail(session.error());
+  const std::string name = args.text("NODE");
+  const Result<Value> row =
+      (*session)->client().post("/admin/nodes/" + percent_encoded(name) + "/resume", Value::object());
+  if (!row) return fail(with_node_hint((*session)->client(), name, row.error()));
+  return print_node_operation(cli, *row, name + " takes calls again");
+}
+
+Result<int> forget_node(const Invocation& args, CliContext& cli) {
+  const Result<std::unique_ptr<NodeSession>> session = open_confirmed(args, cli);
+  if (!session) return fail(session.error());
+  const std::string name = args.text("NODE");
+  P2PClient& client = (*session)->client();
+  const std::string node = "/admin/nodes/" + percent_encoded(name);
+  const bool removes = args.has("remove");
+  const Result<Value> row = removes ? client.post(node + "/remove", Value::object()) : client.remove(node);
+  if (!row) return fail(with_node_hint(client, name, row.error()));
+  if (removes) return report_change(cli, *row, name + " was removed from the cluster");
+  return print_node_operation(cli, *row, name + " was removed from the list of nodes");
+}
+
+constexpr Argument acted_node{
+    .name = "NODE", .purpose = "name or id of the node", .required = true, .value_kind = ValueKind::node};
+
+}  // namespace
+
+Command drain_command() {
+  return {.name = "drain",
+          .purpose = "stop sending new calls to a node; running ones finish",
+          .run = &drain_node,
+          .arguments = {acted_node},
+          .options = {{.names = "--wait", .purpose = "return when its running calls have finished"}},
+          .option_sets = request_options | confirmation_options,
+          .examples = {"p2p_admin drain web-1 --wait --timeout 5m"},
+          .description = "Ends with `resume`, or when the node is restarted.\n"};
+}
+
+Command resume_command() {
+  return {.name = "resume",
+          .purpose = "end a drain: the node takes calls again",
+          .run = &resume_node,
+          .arguments = {acted_node},
+          .option_sets = request_options | confirmation_options,
+          .examples = {"p2p_admin resume web-1"}};
+}
+
+Command forget_command() {
+  return {
+      .name = "forget",
+      .purpose = "remove a machine that is off from the inventory",
+      .run = &forget_node,
+      .arguments = {acted_node},
+      .options = {{.names = "--remove",
+                   .purpose = "its certificate ends too, so that it can only return with a new join token"}},
+      .option_sets = request_options | confirmation_options,
+      .examples = {"p2p_admin forget web-1", "p2p_admin forget web-1 --remove"}};
+}
+
+}  // namespace p2p

@@ -1,0 +1,174 @@
+// nodes, services: lists them, or shows the details of one.
+#include <fmt/format.h>
+
+#include "cli/command_line/invocation.hpp"
+#include "cli/commands/deploy/deployment_marks.hpp"
+#include "cli/connection/hints.hpp"
+#include "cli/output/details.hpp"
+#include "cli/output/lists.hpp"
+#include "cli/output/problem_texts.hpp"
+
+namespace p2p {
+namespace {
+
+/// The node's state directory; empty when this token may not read its settings.
+std::string state_dir_of(P2PClient& client) {
+  const Result<Value> config = client.get("/config");
+  if (!config || !(*config)["keys"].is_array()) return {};
+  for (const Value& row : (*config)["keys"].as_array())
+    if (row["key"] == Value("node.state_dir") && row["value"].is_string()) return row["value"].as_string();
+  return {};
+}
+
+/// The API gives the path of a build log relative to the state directory; this makes it absolute.
+Value with_whole_log(Value reason, const std::string& state_dir) {
+  if (reason["log"].is_string() && !reason["log"].as_string().starts_with('/'))
+    reason.set("log", state_dir + '/' + reason["log"].as_string());
+  return reason;
+}
+
+Value with_whole_logs(Value service, P2PClient& client) {
+  Value update = service["update"];
+  if (service["reason"]["log"].is_null() && update["reason"]["log"].is_null()) return service;
+  const std::string state_dir = state_dir_of(client);
+  if (state_dir.empty()) return service;
+  if (service["reason"].is_object()) service.set("reason", with_whole_log(service["reason"], state_dir));
+  if (update["reason"].is_object()) {
+    update.set("reason", with_whole_log(update["reason"], state_dir));
+    service.set("update", std::move(update));
+  }
+  return service;
+}
+
+/// The row of a service in the list of the whole cluster; null when no node has it.
+Value row_of_cluster(P2PClient& client, const std::string& name) {
+  const Result<Value> all = fetch_list(client, QueryBuilder("/services"), service_list);
+  if (!all) return Value();
+  for (const Value& row : (*all)["services"].as_array())
+    if (row["name"] == Value(name) && row["nodes"].size() > 0) return row;
+  return Value();
+}
+
+/// For a service that only other nodes have: its row in the list of the cluster, and the command for its
+/// details.
+Result<Value> find_in_cluster(CliContext& cli, P2PClient& client, const std::string& name,
+                              const Error& error) {
+  Value row = error.code() == Errc::service_not_found ? row_of_cluster(client, name) : Value();
+  if (row.is_null()) return fail(with_service_hint(client, name, with_node_hint(client, name, error)));
+  if (const std::string coord = coord_option_for(client, row["nodes"]); !coord.empty())
+    cli.terminal.note("not on this node; for details: p2p_admin services " + name + coord + '\n');
+  return row;
+}
+
+/// Prints one object of the API in detail.
+Result<int> show_one(CliContext& cli, P2PClient& client, const ListLayout& layout, const std::string& place,
+                     const std::string& name) {
+  Result<Value> document = client.get(place + percent_encoded(name));
+  if (!document) document = find_in_cluster(cli, client, name, document.error());
+  if (!document) return fail(document.error());
+  if (cli.output == OutputFormat::table || cli.output == OutputFormat::wide)
+    cli.terminal.out(details_text(with_whole_logs(*document, client), cli.clock.wall(), cli.terminal));
+  else if (cli.output == OutputFormat::name)
+    cli.terminal.out(row_name(layout, *document) + '\n');
+  else
+    print_document(cli.terminal, cli.output, *document);
+  return 0;
+}
+
+/// Adds the possible sort keys as a hint to the error about a wrong one.
+Error with_columns(Error error, const ListLayout& layout) {
+  if (error.code() != Errc::invalid_request || !error.message().starts_with("sort: ")) return error;
+  std::string members;
+  for (const Column& column : layout.columns)
+    if (!column.member.empty() && !column.member.contains('.'))
+      members += (members.empty() ? "" : ", ") + std::string(column.member);
+  return error.with("hint", "sort by one of " + members);
+}
+
+/// The list has the problems of the connected node; the other nodes say their own.
+void add_problems_of_others(const Invocation& args, const CliContext& cli, P2PClient& client,
+                            Value& services) {
+  QueryBuilder query("/cluster/problems");
+  add_selectors(args, query);
+  const Result<Value> found = client.get(query.text());
+  const Result<Value> nodes = found ? client.get("/cluster/nodes") : fail(found.error());
+  if (!nodes || !(*found)["problems"].is_array() || !(*nodes)["nodes"].is_array())
+    return;  // an older node does not know them
+  ProblemTexts texts{.nodes = (*nodes)["nodes"], .skips_own = true};
+  if (cli.terminal.info().out_is_terminal) texts.max_names = names_on_screen;
+  for (const Value& service : services["services"].as_array())
+    texts.services.push_back(cell_text(service["name"]));
+  Value of_services = Value::array(), lines = Value::array();
+  for (const Value& problem : (*found)["problems"].as_array())
+    if (!problem["service"].is_null() || problem["kind"] == Value("folder")) of_services.push_back(problem);
+  for (const Problem& problem : texts.of_cluster(Value{{"problems", std::move(of_services)}}))
+    lines.push_back(problem.what + "   (" + problem.hint + ')');
+  services.set("problems_of_others", std::move(lines));
+}
+
+Result<int> show_filtered_list(const Invocation& args, CliContext& cli, NodeSession& session,
+                               const ListLayout& layout, const std::string& path) {
+  QueryBuilder query(path);
+  add_selectors(args, query);
+  if (args.has("sort")) query.add("sort", args.text("sort"));
+  return show_or_watch(args, cli, session, layout, [&] {
+    Result<Value> rows = fetch_list(session.client(), query, layout);
+    const bool is_for_people = cli.output == OutputFormat::table || cli.output == OutputFormat::wide;
+    if (rows && &layout == &service_list && is_for_people) {
+      mark_deployments(session.client(), *rows);
+      add_problems_of_others(args, cli, session.client(), *rows);
+    }
+    return rows ? rows : fail(with_columns(rows.error(), layout));
+  });
+}
+
+Result<int> show_one_or_all(const Invocation& args, CliContext& cli, std::string_view argument,
+                            const ListLayout& layout, const std::string& row_layout, const std::string& all) {
+  Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, !args.has("watch"));
+  if (!session) return fail(session.error());
+  if (!args.has(argument)) return show_filtered_list(args, cli, **session, layout, all);
+  return show_one(cli, (*session)->client(), layout, row_layout, args.text(argument));
+}
+
+Result<int> show_nodes(const Invocation& args, CliContext& cli) {
+  return show_one_or_all(args, cli, "NODE", node_list, "/cluster/nodes/", "/cluster/nodes");
+}
+
+Result<int> show_services(const Invocation& args, CliContext& cli) {
+  return show_one_or_all(args, cli, "NAME", service_list, "/local/services/", "/services");
+}
+
+constexpr Option sort_option{"--sort", "COL", "sort by a member of the API's objects; -COL: descending"};
+
+}  // namespace
+
+Command nodes_command() {
+  return {.name = "nodes",
+          .purpose = "list nodes, or details of one",
+          .run = &show_nodes,
+          .arguments = {{.name = "NODE",
+                         .purpose = "show the details of this node",
+                         .value_kind = ValueKind::node}},
+          .options = {sort_option},
+          .option_sets = request_options | watch_options | selector_options,
+          .examples = {"p2p_admin nodes", "p2p_admin nodes --status alive -o name",
+                       "p2p_admin nodes web-1 -o json"},
+          .any_node = true,
+          .label = "nodes [NODE]"};
+}
+
+Command services_command() {
+  return {.name = "services",
+          .purpose = "list services, or details of one",
+          .run = &show_services,
+          .arguments = {{.name = "NAME",
+                         .purpose = "show the details of this service, and why it failed",
+                         .value_kind = ValueKind::service}},
+          .options = {sort_option},
+          .option_sets = request_options | watch_options | selector_options,
+          .examples = {"p2p_admin services", "p2p_admin services hello"},
+          .any_node = true,
+          .label = "services [NAME]"};
+}
+
+}  // namespace p2p

@@ -1,0 +1,271 @@
+// status: prints one screen with the problems and the state of the cluster.
+#include "cli/commands/cluster/status.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <iterator>
+#include <span>
+
+#include <fmt/format.h>
+
+#include "cli/command_line/invocation.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/lists.hpp"
+#include "cli/output/table.hpp"
+#include "cli/output/watch.hpp"
+#include "client/metrics_snapshot.hpp"
+#include "client/response_error.hpp"
+#include "net/host_port.hpp"
+
+namespace p2p {
+namespace {
+
+double number(const Value& value) {
+  return value.kind() == Value::Kind::integer || value.kind() == Value::Kind::real ? value.as_double() : 0;
+}
+
+std::string own_address(const Value& status) {
+  for (const Value& node : status["nodes"].as_array())
+    if (node["self"] == Value(true)) return cell_text(Cell::address, node, {});
+  return "-";
+}
+
+std::string uptime_text(const Value& health) {
+  return text_of_duration(
+      std::chrono::milliseconds(static_cast<std::int64_t>(1000 * number(health["uptime_seconds"]))));
+}
+
+std::string traffic_text(const Value& status) {
+  const Value &requests = status["cluster"]["request_stats"], &figures = status["figures"];
+  const double total = number(requests["total_requests"]);
+  if (total == 0) return "no calls yet";
+  const double rate = figures["calls_per_second"].is_null()
+                          ? total / std::max(1.0, number(status["health"]["uptime_seconds"]))
+                          : number(figures["calls_per_second"]);
+  std::string text =
+      fmt::format("{:.0f} calls, {:.4g}% ok, {:.3g}/s{}", total, 100 * number(requests["success_rate"]), rate,
+                  figures["calls_per_second"].is_null() ? " on average" : "");
+  if (!figures["p95_ms"].is_null()) text += ", p95 " + cell_text(Cell::milliseconds, figures["p95_ms"], {});
+  const std::size_t running = requests["active_request_counts"].size();
+  if (running > 0) text += fmt::format(", running: {}", cell_text(requests["active_request_counts"]));
+  return text;
+}
+
+std::string cache_text(const Value& figures) {
+  const double memory = number(figures["hits"]), shared = number(figures["redis"]["hits"]);
+  const double total = memory + number(figures["misses"]);
+  if (total == 0) return "not used yet";
+  std::string text = fmt::format("{:.0f}% of {:.0f} from memory", 100 * memory / total, total);
+  if (shared > 0) text += fmt::format(", {:.0f}% from Redis", 100 * shared / total);
+  if (number(figures["evicted"]) > 0) text += fmt::format(", {:.0f} evicted", number(figures["evicted"]));
+  const Value& redis = figures["redis"];
+  if (redis.is_object())
+    text += redis["up"] == Value(true) ? "; Redis connected" : "; memory only, Redis not connected";
+  if (redis["trouble"].is_string()) text += ": " + cell_text(redis["trouble"]);
+  return text;
+}
+
+/// ": REASON" for a node that is degraded or starting; empty when unknown.
+std::string state_reason(const Value& status, const Value& node) {
+  if (node["state"] == Value("degraded") && node["degraded"].is_string())
+    return ": " + cell_text(node["degraded"]);
+  if (node["state"] != Value("starting") || node["self"] != Value(true)) return {};
+  if (status["ready_checks"].is_array())
+    for (const Value& check : status["ready_checks"].as_array())
+      if (check["ok"] == Value(false) && check["text"].is_string()) return ": " + cell_text(check["text"]);
+  return {};
+}
+
+/// The command that starts a coordinator at the first address the node tries to join.
+std::string coordinator_line(const Value& status) {
+  constexpr std::uint16_t usual = 8001;
+  const Value& seed = status["seeds"].size() > 0 ? status["seeds"][0] : status["seeds"];
+  const auto at = split_host_port(seed.is_string() ? seed.as_string() : "", usual);
+  if (!at) return "p2p_admin coordinator";
+  const auto address = Endpoint::parse(at->host, at->port);
+  const bool is_local = at->host == "localhost" || (address && address->is_loopback());
+  return (is_local ? "" : "on " + cell_text(Value(at->host)) + ": ") + "p2p_admin coordinator" +
+         (at->port == usual ? "" : fmt::format(" --port {}", at->port));
+}
+
+/// Of the connected node, from its list of services: for one that does not know those of the others.
+void add_service_problems(const Value& status, const std::vector<std::string>& names,
+                          std::vector<Problem>& problems) {
+  for (const Value& service : status["services"].as_array()) {
+    const std::string name = cell_text(service["name"]), problem = service_problem(service, names);
+    if (!problem.empty()) problems.push_back({"service " + name + problem, "p2p_admin services " + name});
+  }
+  const Value& of_folder = status["folder_problems"];
+  for (std::size_t i = 0; i < of_folder.size(); ++i)
+    problems.push_back({text_of_reason(of_folder[i]), "p2p_admin services"});
+}
+
+/// As many problems as leave room for the rest of the page on a terminal.
+std::string problems_text(const std::vector<Problem>& problems, const Terminal& terminal) {
+  constexpr std::size_t lines_of_rest = 7, lines_of_problem = 2;
+  std::size_t shown = problems.size();
+  if (terminal.info().out_is_terminal)
+    shown = std::min(shown, std::max<std::size_t>(
+                                3, (terminal.info().lines - std::min(terminal.info().lines, lines_of_rest)) /
+                                       lines_of_problem));
+  std::string text;
+  for (const Problem& problem : std::span(problems).first(shown))
+    text += fmt::format("{} {}\n         {}\n", terminal.paint_out(Colour::red, "problem:"), problem.what,
+                        problem.hint);
+  if (shown < problems.size())
+    text += fmt::format("and {} more; all of them: p2p_admin status | less\n", problems.size() - shown);
+  return text;
+}
+
+/// Fetches the data for the screen. Keeps the previous sample, so that --watch shows current rates.
+class StatusFetcher {
+ public:
+  StatusFetcher(P2PClient& client, const Clock& clock) : client_(client), clock_(clock) {}
+
+  Result<Value> fetch() {
+    Result<Value> health = client_.health();
+    if (!health) return health;
+    Result<Value> cluster = client_.get("/cluster/status");
+    if (!cluster) return cluster;
+    Result<Value> nodes = client_.get("/cluster/nodes");
+    if (!nodes) return nodes;
+    Result<Value> services = fetch_list(client_, QueryBuilder("/services"), service_list);
+    if (!services) return services;
+    const Value total = (*cluster)["request_stats"]["total_requests"];
+    Value status{{"health", *std::move(health)},
+                 {"cluster", *std::move(cluster)},
+                 {"nodes", (*nodes)["nodes"]},
+                 {"services", (*services)["services"]},
+                 {"figures", fetch_figures(total)}};
+    if (const Value& problems = (*services)["problems"]; problems.size() > 0)
+      status.set("folder_problems", problems);
+    add_cluster_problems(status);
+    add_reasons(status);
+    return status;
+  }
+
+ private:
+  /// Those of all nodes. With --watch they are requested less often: each request is a call on every node.
+  void add_cluster_problems(Value& status) {
+    constexpr std::chrono::seconds interval{5};
+    if (!problems_at_ || clock_.now() - *problems_at_ >= interval) {
+      problems_at_ = clock_.now();
+      cluster_problems_ = client_.get("/cluster/problems").value_or(Value());
+    }
+    if (!cluster_problems_.is_null()) status.set("cluster_problems", cluster_problems_);
+  }
+  /// For a node that is not ready or not joined: the failed checks and the coordinators it tries to join.
+  /// Skipped when the token may not read them.
+  void add_reasons(Value& status) {
+    if (status["health"]["state"] == Value("starting") && status["health"]["node_id"].is_string())
+      if (const auto self =
+              client_.get("/cluster/nodes/" + percent_encoded(status["health"]["node_id"].as_string())))
+        status.set("ready_checks", (*self)["ready_checks"]);
+    if (status["cluster"]["network_health"]["coordinator_available"] != Value(false)) return;
+    const auto config = client_.get("/config");
+    if (!config || !(*config)["keys"].is_array()) return;
+    for (const Value& row : (*config)["keys"].as_array())
+      if (row["key"] == Value("join.coordinators")) status.set("seeds", row["value"]);
+  }
+  Value fetch_figures(const Value& total) {
+    Value found = Value::object();
+    if (total.kind() == Value::Kind::integer) add_rate(found, total.as_double());
+    const Result<ClientResponse> text = client_.send({.target = "/metrics"});
+    if (!text || text->status != 200) return found;  // this token may not read /metrics
+    const MetricsSnapshot metrics = MetricsSnapshot::parse(text->body);
+    if (const auto p95 = metrics.quantile("p2p_rpc_request_duration_seconds", 0.95))
+      found.set("p95_ms", std::round(*p95 * 1e6) / 1e3);
+    return found;
+  }
+  void add_rate(Value& found, double total) {
+    const Instant now = clock_.now();
+    if (last_ && total >= last_total_)
+      found.set("calls_per_second", std::round(10 * (total - last_total_) / seconds(now - *last_)) / 10);
+    last_ = now;
+    last_total_ = total;
+  }
+
+  P2PClient& client_;
+  const Clock& clock_;
+  std::optional<Instant> last_, problems_at_;
+  Value cluster_problems_;
+  double last_total_ = 0;
+};
+
+/// Adds the list of problems to the document for -o json.
+Value with_problems(Value status, WallTime now) {
+  Value problems = Value::array();
+  for (const Problem& problem : problems_of(status, now))
+    problems.push_back(Value{{"problem", problem.what}, {"hint", problem.hint}});
+  std::erase_if(status.make_object(),
+                [](const Member& member) { return member.first == "cluster_problems"; });
+  status.set("problems", std::move(problems));
+  return status;
+}
+
+Result<int> show_status(const Invocation& args, CliContext& cli) {
+  Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, !args.has("watch"));
+  if (!session) return fail(session.error());
+  StatusFetcher fetcher((*session)->client(), cli.clock);
+  const auto draw = [&](const Value& status) { return status_page(status, cli.clock.wall(), cli.terminal); };
+  if (args.has("watch")) return watch_screen(cli, **session, [&] { return fetcher.fetch(); }, draw);
+  const Result<Value> status = fetcher.fetch();
+  if (!status) return fail(status.error());
+  if (is_machine_readable(cli.output))
+    print_document(cli.terminal, cli.output, with_problems(*status, cli.clock.wall()));
+  else
+    cli.terminal.out(draw(*status));
+  return 0;
+}
+
+}  // namespace
+
+std::vector<Problem> problems_of(const Value& status, WallTime now, std::size_t max_names) {
+  ProblemTexts texts{.nodes = status["nodes"], .max_names = max_names};
+  for (const Value& service : status["services"].as_array())
+    texts.services.push_back(cell_text(service["name"]));
+  std::vector<Problem> problems =
+      texts.of_nodes(now, [&](const Value& node) { return state_reason(status, node); });
+  if (const Value& of_all = status["cluster_problems"]; of_all.is_object())
+    std::ranges::move(texts.of_cluster(of_all), std::back_inserter(problems));
+  else
+    add_service_problems(status, texts.services, problems);
+  if (status["cluster"]["network_health"]["coordinator_available"] == Value(false))
+    problems.push_back({"no coordinator is reachable", coordinator_line(status)});
+  if (status["cluster"]["network_health"]["detached"] == Value(true))
+    problems.push_back(
+        {"this node has lost contact with many nodes: they are off, or the network is partitioned",
+         "p2p_admin nodes"});
+  return problems;
+}
+
+std::string status_page(const Value& status, WallTime now, const Terminal& terminal) {
+  const Value& health = status["health"];
+  const bool is_on_screen = terminal.info().out_is_terminal;
+  std::string text =
+      problems_text(problems_of(status, now, is_on_screen ? names_on_screen : all_names), terminal);
+  text +=
+      fmt::format("node      {} on {}: {}, {}, version {}, up {}\n", cell_text(health["node_id"]),
+                  own_address(status), cell_text(health["role"]),
+                  terminal.paint_out(colour_of_state(cell_text(health["state"])), cell_text(health["state"])),
+                  cell_text(health["version"]), uptime_text(health));
+  text += fmt::format("nodes     {}: {}\n", status["nodes"].size(),
+                      tally(status["nodes"], "", Cell::node_condition));
+  const std::string services = tally(status["services"], "status");
+  text +=
+      fmt::format("services  {}{}{}\n", status["services"].size(), services.empty() ? "" : ": ", services);
+  text += "traffic   " + traffic_text(status) + '\n';
+  if (status["cluster"]["cache"].is_object())
+    text += "cache     " + cache_text(status["cluster"]["cache"]) + '\n';
+  return text;
+}
+
+Command status_command() {
+  return {.name = "status",
+          .purpose = "one screen: health, nodes, services, traffic, problems",
+          .run = &show_status,
+          .option_sets = request_options | watch_options,
+          .any_node = true};
+}
+
+}  // namespace p2p

@@ -1,0 +1,482 @@
+// deploy: brings a service to many nodes and shows the steps; deploy ls | watch | rollback | rm.
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "cli/cli_context.hpp"
+#include "cli/command_line/confirmation.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/command_line/suggestions.hpp"
+#include "cli/commands/deploy/deployment_lines.hpp"
+#include "cli/commands/deploy/deployment_marks.hpp"
+#include "cli/commands/deploy/rollout_view.hpp"
+#include "cli/connection/node_selection.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/errors.hpp"
+#include "cli/output/lists.hpp"
+#include "client/p2p_client.hpp"
+#include "client/response_error.hpp"
+#include "deploy/package.hpp"
+#include "model/method_path.hpp"
+#include "model/protocol_level.hpp"
+
+namespace p2p {
+namespace {
+
+// Uploads a package of a service to a node, in pieces, and goes on where an earlier upload has ended.
+
+constexpr std::chrono::seconds longest_piece{60};
+
+std::size_t received_of(const Value& progress) {
+  const Value& received = progress["received"];
+  return received.kind() == Value::Kind::integer ? static_cast<std::size_t>(received.as_int()) : 0;
+}
+
+/// Shows the progress on a terminal.
+Result<void> upload_package(CliContext& cli, P2PClient& client, const Package& package) {
+  const std::string target = "/packages/" + package.hash;
+  const std::size_t size = package.archive.size();
+  const bool is_shown = cli.terminal.info().err_is_terminal && size > package_piece;
+  const bool has_limit = client.time_left().has_value();  // set by the user, for all
+  if (!has_limit) client.set_timeout(longest_piece);
+  Result<Value> progress = client.get(target);
+  if (!progress && progress.error().code() != Errc::not_found) return fail(progress.error());
+  while (!progress || (*progress)["complete"] != Value(true)) {
+    const std::size_t offset = progress ? std::min(received_of(*progress), size) : 0;
+    if (is_shown)
+      cli.terminal.note(fmt::format("\r\x1b[Kuploading {} of {}", text_of_bytes(static_cast<double>(offset)),
+                                    text_of_bytes(static_cast<double>(size))));
+    if (!has_limit) client.set_timeout(longest_piece);
+    const Result<ClientResponse> response =
+        client.send({.method = "PUT",
+                     .target = fmt::format("{}?offset={}&size={}", target, offset, size),
+                     .body = package.archive.substr(offset, package_piece),
+                     .content_type = "application/octet-stream"});
+    progress = response ? parse_response(*response, client.address()) : fail(response.error());
+    if (!progress) break;
+    if ((*progress)["complete"] != Value(true) && received_of(*progress) <= offset)
+      return fail(Errc::unavailable, client.address() + " did not store the package; see its log");
+  }
+  if (is_shown) cli.terminal.note("\r\x1b[K");
+  return progress ? Result<void>() : fail(progress.error());
+}
+
+Error with_deployment_hint(P2PClient& client, const std::string& name, Error error) {
+  if (error.code() != Errc::not_found) return error;
+  std::vector<std::string> known;
+  if (const Result<Value> all = client.get("/deployments"); all && (*all)["deployments"].is_array())
+    for (const Value& deployment : (*all)["deployments"].as_array())
+      known.push_back(cell_text(deployment["service"]));
+  return error.with("hint", suggest(name, std::move(known), "p2p_admin deploy ls"));
+}
+
+// ---------------------------------------------------------------- the plan
+
+/// Whether the node that makes changes may be of a release without dry runs. Such a node refuses the unknown member.
+bool is_refused_as_unknown(P2PClient& client, const Error& error) {
+  if (error.code() != Errc::invalid_params && error.code() != Errc::invalid_request) return false;
+  const Result<Value> known = client.get("/cluster/nodes");
+  return known && std::ranges::any_of((*known)["nodes"].as_array(), [](const Value& row) {
+           return (row["self"] == Value(true) || row["role"] == Value("coordinator")) &&
+                  protocol_level_of(row) < 2;
+         });
+}
+
+Error too_old_for(std::string_view option) {
+  return Error(Errc::conflict,
+               fmt::format("{}: the coordinator runs an older p2p_admin; nothing was changed", option))
+      .with("hint", "upgrade the coordinator first");
+}
+
+/// Programs get only the document of the result, so removals go to stderr for them, also with --quiet.
+DeploymentLines show_plan(const Invocation& args, CliContext& cli, const Value& plan) {
+  DeploymentLines lines;
+  if (!is_machine_readable(cli.output))
+    cli.terminal.out(lines.plan(plan) + (args.has("dry-run") ? "dry run: nothing was changed\n" : ""));
+  else if (args.has("dry-run"))
+    print_document(cli.terminal, cli.output, plan);
+  else
+    cli.terminal.err(removal_line(plan));
+  return lines;
+}
+
+/// Asks on a protected context, and on a terminal when the plan removes something or has another `risk`.
+Result<void> confirm_plan(const Invocation& args, CliContext& cli, const NodeSession& session,
+                          std::string what, const Value& plan, std::string risk = {}) {
+  if (const std::vector<std::string> removed = removed_nodes(plan); !removed.empty())
+    risk += ", removing it from " + quantity(removed.size(), "node");
+  what += risk;
+  const bool can_ask = cli.terminal.info().in_is_terminal && cli.terminal.info().err_is_terminal;
+  if (risk.empty() || !can_ask || session.is_protected()) return confirm(args, cli, session, what);
+  return confirm_risk(args, cli, what);
+}
+
+/// The nodes of the current deployment that have the service, except those of `staying`.
+Value nodes_to_clear(const Value& deployment, const Array& staying = {}) {
+  Value ids = Value::array();
+  if (!deployment["nodes"].is_array()) return ids;
+  for (const Value& node : deployment["nodes"].as_array()) {
+    const auto is_it = [&](const Value& row) { return row["node_id"] == node["node_id"]; };
+    const bool may_have_it = !node["running"].is_null() || !node["wanted"].is_null();
+    if (may_have_it && std::ranges::none_of(staying, is_it)) ids.push_back(node["node_id"]);
+  }
+  return ids;
+}
+
+/// For a coordinator without dry runs: the selected nodes and the removals, but no batches.
+Result<Value> estimate_plan(const Invocation& args, P2PClient& client, const std::string& service) {
+  QueryBuilder query("/cluster/nodes");
+  add_selectors(args, query);
+  const Result<Value> selected = client.get(query.text());
+  if (!selected) return selected;
+  const Result<Value> current = client.get(deployment_path(service));
+  if (!current && current.error().code() != Errc::not_found) return current;
+  const Array& nodes = (*selected)["nodes"].as_array();
+  const Value removes = current && !nodes.empty() ? nodes_to_clear(*current, nodes) : Value::array();
+  return Value{
+      {"service", service}, {"nodes", (*selected)["nodes"]}, {"rollout", Value{{"removes", removes}}}};
+}
+
+/// Warns about the nodes of the plan that would make private files readable. Returns it as a risk to confirm.
+Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const Package& package,
+                                       const Value& plan) {
+  if (package.private_paths.empty()) return std::string();
+  const Result<Value> known = client.get("/cluster/nodes");
+  if (!known) return known.error().code() == Errc::forbidden ? Result<std::string>("") : fail(known.error());
+  std::vector<std::string> older, paths;
+  for (const Value& row : (*known)["nodes"].as_array()) {
+    const auto is_planned = [&](const Value& node) {
+      return node["node_id"] == row["node_id"] && (plan["dry_run"].is_null() || !node["step"].is_null());
+    };
+    // The release of a machine that is off may not be known.
+    const Value& version = row["metadata"]["version"];
+    const bool is_older = version.is_string() && !version.as_string().empty() && protocol_level_of(row) < 2;
+    if (is_older && std::ranges::any_of(plan["nodes"].as_array(), is_planned))
+      older.push_back(cell_text(row["node_id"]));
+  }
+  if (older.empty()) return std::string();
+  for (const std::string& path : package.private_paths) paths.push_back(cell_text(Value(path)));
+  // An older coordinator does not pass on the protocol levels, so all of its nodes look old.
+  cli.terminal.err(
+      fmt::format("warning: an older p2p_admin makes these private files readable by every user: {}\n"
+                  "it may run on {}\n",
+                  fmt::join(paths, ", "), counted_nodes(older)));
+  return ", making private files readable on " + quantity(older.size(), "node");
+}
+
+// ---------------------------------------------------------------- deploy
+
+Result<Value> deployment_body(const Invocation& args, const std::string& service, const Package& package) {
+  Value body{{"service", service}, {"package", package.hash}};
+  if (Value select = selectors_of(args); select.size() > 0) body.set("select", std::move(select));
+  if (args.has("batch")) body.set("batch", parse_amount(args.text("batch")));
+  if (args.has("max-failures")) body.set("max_failures", parse_amount(args.text("max-failures")));
+  const auto healthy = args.duration("healthy-for", std::chrono::seconds(10));
+  if (!healthy) return fail(healthy.error());
+  body.set("healthy_for_ms", healthy->count());
+  if (args.has("no-rollback")) body.set("rollback", false);
+  if (args.has("replace")) body.set("replace", true);
+  if (args.has("canary")) body.set("canary", true);
+  return body;
+}
+
+Result<std::filesystem::path> folder_of(const std::string& text) {
+  std::error_code error;
+  const std::filesystem::path folder = std::filesystem::canonical(text, error);
+  if (error || !std::filesystem::is_directory(folder, error))
+    return fail(Error(Errc::invalid_params, text + ": no such folder")
+                    .with("hint", "name the folder of a service: p2p_admin deploy services/web_check"));
+  return folder;
+}
+
+/// The service that `text` names, also as a folder the way `deploy` takes it: "shop/", "services/shop".
+std::string service_named(std::string text) {
+  if (text.find('/') == std::string::npos) return text;
+  if (const auto folder = folder_of(text); folder && folder->has_filename())
+    return folder->filename().string();
+  while (text.size() > 1 && text.ends_with('/')) text.pop_back();
+  return text;
+}
+
+/// Asks when there is a folder that was put there by hand, and keeps the answer in `body`.
+Result<Value> post_deployment(const Invocation& args, CliContext& cli, P2PClient& client, Value& body,
+                              bool is_dry_run) {
+  const auto post = [&] {
+    return client.post("/deployments", is_dry_run ? Value(body).set("dry_run", true) : body);
+  };
+  Result<Value> begun = post();
+  if (begun || begun.error().detail()["reason"] != Value("by_hand") || !cli.terminal.info().in_is_terminal ||
+      args.has("dry-run"))
+    return begun;
+  if (auto agreed =
+          confirm_risk(args, cli, begun.error().message() + "; it is replaced, and kept for a rollback");
+      !agreed)
+    return fail(agreed.error());
+  body.set("replace", true);
+  return post();
+}
+
+Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& client, Value& body) {
+  Result<Value> plan = post_deployment(args, cli, client, body, true);
+  if (plan || !is_refused_as_unknown(client, plan.error())) return plan;
+  if (args.has("dry-run") || args.has("canary"))
+    return fail(too_old_for(args.has("canary") ? "--canary" : "--dry-run"));
+  plan = estimate_plan(args, client, cell_text(body["service"]));
+  if (plan || plan.error().code() != Errc::forbidden) return plan;
+  cli.terminal.err(
+      "warning: this token cannot read the plan; nodes that are not selected lose the service\n");
+  return Value{{"nodes", Value::array()}};
+}
+
+/// A dry run names all that is left out of the package, and adds it to the `plan` that programs get.
+void show_contents(const Invocation& args, CliContext& cli, const Package& package, Value& plan) {
+  constexpr std::size_t most_named = 5;
+  const bool is_dry_run = args.has("dry-run");
+  Value left_out = Value::array();
+  std::vector<std::string> names;
+  for (const std::string& path : package.left_out) {
+    left_out.push_back(path);
+    if (is_dry_run || names.size() < most_named) names.push_back(cell_text(Value(path)));
+  }
+  std::string line = "package: " + quantity(package.file_count, "file");
+  if (!names.empty()) line += fmt::format("; left out: {}", fmt::join(names, ", "));
+  if (names.size() < left_out.size())
+    line += fmt::format(" and {} more (--dry-run names all)", left_out.size() - names.size());
+  if (is_dry_run && is_machine_readable(cli.output))
+    plan.set("file_count", package.file_count).set("left_out", std::move(left_out));
+  else if (is_dry_run)
+    cli.terminal.out(line + '\n');
+  else if (!names.empty())
+    cli.terminal.note(line + '\n');
+}
+
+Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession& session,
+                           const Package& package, Value body) {
+  P2PClient& client = session.client();
+  // A token that may deploy need not be allowed to list the nodes.
+  if (auto checked = check_selection(args, cli, session);
+      !checked && checked.error().code() != Errc::forbidden)
+    return fail(checked.error());
+  Result<Value> plan = fetch_plan(args, cli, client, body);
+  if (!plan) return fail(plan.error());
+  show_contents(args, cli, package, *plan);
+  DeploymentLines lines = show_plan(args, cli, *plan);
+  if (const std::vector<std::string> off = pending_removals(*plan); !off.empty() && args.has("status"))
+    cli.terminal.err(fmt::format(
+        "warning: --status deselects machines that are off, which uninstalls the service from {}; "
+        "drop --status to update them when they return\n",
+        fmt::join(off, ", ")));
+  else if (!removed_nodes(*plan).empty())
+    cli.terminal.note("to update only the selected nodes and leave the others alone, add --canary\n");
+  const Result<std::string> risk = warn_of_lost_modes(cli, client, package, *plan);
+  if (!risk) return fail(risk.error());
+  if (args.has("dry-run")) return 0;
+  if (auto agreed = confirm_plan(args, cli, session, "deploy " + cell_text(body["service"]), *plan, *risk);
+      !agreed)
+    return fail(agreed.error());
+  if (auto uploaded = upload_package(cli, client, package); !uploaded) {
+    const Error& why = uploaded.error();
+    return fail(why.code(), why.message() + "; nothing was deployed", why.detail());
+  }
+  const Result<Value> begun = post_deployment(args, cli, client, body, false);
+  if (!begun) return fail(begun.error());
+  return watch_or_leave(args, cli, session, *begun, std::move(lines));
+}
+
+// ---------------------------------------------------------------- deploy ls
+
+constexpr Column deployment_columns[] = {{.title = "SERVICE", .member = "service", .min_width = 12},
+                                         {.title = "VERSION", .member = "version"},
+                                         {.title = "RUNS ON", .member = "runs_on"},
+                                         {.title = "ROLLOUT", .member = "state", .cell = Cell::state},
+                                         {.title = "BY", .member = "by", .min_width = 8},
+                                         {.title = "SINCE", .member = "at", .cell = Cell::ago},
+                                         {.title = "BEFORE", .member = "before", .wide = true}};
+
+std::string count_deployments(const Value& document) {
+  return quantity(document["deployments"].size(), "deployment");
+}
+
+const ListLayout deployment_list{"deployments",      "deploy ls", deployment_columns,
+                                 &count_deployments, nullptr,     false};
+
+Result<int> deploy_service(const Invocation& args, CliContext& cli) {
+  const Result<std::filesystem::path> folder = folder_of(args.text("FOLDER"));
+  if (!folder) return fail(folder.error());
+  const Result<Package> package = pack_folder(*folder);
+  if (!package) return fail(package.error());
+  const std::string service = folder->filename().string();
+  if (!is_service_name(service))
+    return fail(
+        Errc::invalid_params,
+        service +
+            ": no name for a service: rename the folder to a-z, 0-9, '_' and '-', beginning with a letter");
+  Result<Value> body = deployment_body(args, service, *package);
+  if (!body) return fail(body.error());
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
+  if (!session) return fail(session.error());
+  Result<int> end = deploy_package(args, cli, **session, *package, *std::move(body));
+  if (end || end.error().detail()["reason"] != Value("no_match")) return end;
+  if (args.has("allow-empty")) return 0;
+  (void)print_error(cli.terminal, cli.output, end.error());
+  return exit_nothing_matched;
+}
+
+Result<int> list_deployments(const Invocation&, CliContext& cli, NodeSession& session) {
+  const Result<Value> document = session.client().get("/deployments");
+  if (!document) return fail(document.error());
+  if (is_machine_readable(cli.output)) {
+    print_list(cli, deployment_list, *document);
+    return 0;
+  }
+  Value rows = Value::array();
+  std::string notes;  // below the table, which would cut them to the width of the terminal
+  for (const Value& deployment : (*document)["deployments"].as_array()) {
+    rows.push_back(deployment_list_row(deployment));
+    notes += deployment_notes(deployment);
+  }
+  print_list(cli, deployment_list, Value{{"deployments", std::move(rows)}});
+  cli.terminal.out(notes);
+  return 0;
+}
+
+Result<int> watch_deployment(const Invocation& args, CliContext& cli, NodeSession& session) {
+  P2PClient& client = session.client();
+  std::string service = service_named(args.text("NAME"));
+  if (service.empty()) {
+    const Result<Value> all = client.get("/deployments");
+    if (!all) return fail(all.error());
+    for (const Value& deployment : (*all)["deployments"].as_array())
+      if (service.empty() && is_rolling(deployment)) service = cell_text(deployment["service"]);
+    if (service.empty()) {
+      cli.terminal.note("no rollout is running; p2p_admin deploy ls shows what runs where\n");
+      return 0;
+    }
+  }
+  Result<int> end = watch_rollout(args, cli, session, service);
+  if (!end) return fail(with_deployment_hint(client, service, end.error()));
+  return end;
+}
+
+Result<int> roll_back_deployment(const Invocation& args, CliContext& cli, NodeSession& session) {
+  P2PClient& client = session.client();
+  const std::string service = service_named(args.text("NAME"));
+  const std::string target = deployment_path(service) + "/rollback";
+  Result<Value> plan = client.post(target, Value{{"dry_run", true}});
+  if (!plan && is_refused_as_unknown(client, plan.error())) {
+    if (args.has("dry-run")) return fail(too_old_for("--dry-run"));
+    cli.terminal.note(
+        "the coordinator runs an older p2p_admin, which restores the version but not the selection\n");
+    plan = Value::object();
+  }
+  if (!plan) return fail(with_deployment_hint(client, service, plan.error()));
+  DeploymentLines lines = show_plan(args, cli, *plan);
+  if (args.has("dry-run")) return 0;
+  if (auto agreed = confirm_plan(args, cli, session, "deploy rollback " + service, *plan); !agreed)
+    return fail(agreed.error());
+  const Result<Value> begun = client.post(target, Value::object());
+  if (!begun) return fail(with_deployment_hint(client, service, begun.error()));
+  return watch_or_leave(args, cli, session, *begun, std::move(lines));
+}
+
+Result<int> remove_deployment(const Invocation& args, CliContext& cli, NodeSession& session) {
+  P2PClient& client = session.client();
+  const std::string service = service_named(args.text("NAME"));
+  const Result<Value> current = client.get(deployment_path(service));
+  // A token that may remove a service need not be allowed to read where it runs.
+  if (!current && (current.error().code() != Errc::forbidden || args.has("dry-run")))
+    return fail(with_deployment_hint(client, service, current.error()));
+  const Value plan{{"service", service},
+                   {"dry_run", true},
+                   {"rollout", Value{{"removes", nodes_to_clear(current.value_or(Value()))}}}};
+  (void)show_plan(args, cli, plan);
+  if (args.has("dry-run")) return 0;
+  if (auto agreed = confirm_plan(args, cli, session, "deploy rm " + service, plan); !agreed)
+    return fail(agreed.error());
+  const Result<Value> removed = client.remove(deployment_path(service));
+  if (!removed) return fail(with_deployment_hint(client, service, removed.error()));
+  if (is_machine_readable(cli.output)) {
+    print_document(cli.terminal, cli.output, *removed);
+    cli.terminal.note(pending_line(*removed));
+  } else {
+    cli.terminal.out(fmt::format("{} is being removed from {}\n{}", service,
+                                 quantity((*removed)["nodes"].size(), "node"), pending_line(*removed)));
+  }
+  return args.has("require-all") && is_incomplete(*removed) ? exit_partial : 0;
+}
+
+constexpr Option require_all_option{.names = "--require-all",
+                                    .purpose = "exit with status 7 if a selected machine is off"};
+constexpr Argument deployed_service{
+    .name = "NAME", .purpose = "name of the service", .required = true, .value_kind = ValueKind::service};
+constexpr Option detach_option{.names = "--detach",
+                               .purpose = "return at once; `deploy watch` shows the rest"};
+constexpr Option plan_only_option{.names = "--dry-run", .purpose = "print the plan and change nothing"};
+
+}  // namespace
+
+Command deploy_command() {
+  const Command ls{.name = "ls",
+                   .purpose = "list deployments with their desired and running versions",
+                   .run = &connected<list_deployments>,
+                   .option_sets = request_options,
+                   .examples = {"p2p_admin deploy ls"},
+                   .any_node = true};
+  const Command watch{.name = "watch",
+                      .purpose = "show the steps of a rollout until its end",
+                      .run = &connected<watch_deployment, false>,
+                      .arguments = {{.name = "NAME",
+                                     .purpose = "name of the service; default: what is going on",
+                                     .value_kind = ValueKind::service}},
+                      .options = {require_all_option},
+                      .option_sets = request_options,
+                      .examples = {"p2p_admin deploy watch web_check"},
+                      .any_node = true};
+  const Command rollback{.name = "rollback",
+                         .purpose = "undo the canaries, or else the last deployment and its selection",
+                         .run = &connected<roll_back_deployment, false>,
+                         .arguments = {deployed_service},
+                         .options = {detach_option, plan_only_option, require_all_option},
+                         .option_sets = request_options | confirmation_options,
+                         .examples = {"p2p_admin deploy rollback web_check"}};
+  const Command rm{.name = "rm",
+                   .purpose = "remove the service from all nodes",
+                   .run = &connected<remove_deployment, false>,
+                   .arguments = {deployed_service},
+                   .options = {plan_only_option, require_all_option},
+                   .option_sets = request_options | confirmation_options,
+                   .examples = {"p2p_admin deploy rm web_check"}};
+  return {
+      .name = "deploy",
+      .purpose = "bring a service to many nodes; ls | watch | rollback | rm",
+      .run = &deploy_service,
+      .arguments = {{.name = "FOLDER",
+                     .purpose = "of the service: services/web_check",
+                     .required = true,
+                     .value_kind = ValueKind::folder}},
+      .options = {{.names = "--canary",
+                   .purpose = "update only the selected nodes and leave the others alone"},
+                  {"--batch", "N|N%", "number of nodes that get it in one step", "25%"},
+                  {"--max-failures", "N|N%", "stop and roll back when more than N nodes have failed", "0"},
+                  {"--healthy-for", "DUR", "how long it must run on each node before the next step", "10s"},
+                  {.names = "--no-rollback", .purpose = "when it stops, leave the nodes as they are"},
+                  {.names = "--replace", .purpose = "overwrite a manually installed copy (keeps a backup)"},
+                  {.names = "--watch", .purpose = "show the steps until the end, which is the default"},
+                  detach_option,
+                  plan_only_option,
+                  require_all_option},
+      .option_sets = fleet_change_options,
+      .examples = {"p2p_admin deploy services/web_check --role worker --batch 25%",
+                   "p2p_admin deploy services/web_check --canary --node web-1", "p2p_admin deploy ls",
+                   "p2p_admin deploy rollback web_check"},
+      .subcommands = {ls, watch, rollback, rm},
+      .description =
+          "Installs the folder on the selected nodes (all without selectors) in batches, and removes it "
+          "from\n"
+          "all other nodes unless --canary is given. Nodes that are off or join later catch up. Ctrl-C "
+          "leaves\n"
+          "the rollout running. Exits with status 7 when a node failed.\n"};
+}
+
+}  // namespace p2p

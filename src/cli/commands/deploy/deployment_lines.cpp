@@ -1,0 +1,303 @@
+#include "cli/commands/deploy/deployment_lines.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <vector>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "cli/output/cells.hpp"
+#include "cli/output/errors.hpp"
+#include "deploy/rollout.hpp"
+
+namespace p2p {
+namespace {
+
+std::string short_hash(const Value& package) {
+  return package.is_string() ? package.as_string().substr(0, 7) : "none";
+}
+
+std::int64_t number_at(const Value& value, const char* member) {
+  const Value& number = value[member];
+  return number.kind() == Value::Kind::integer ? number.as_int() : 0;
+}
+
+const Array& nodes_in(const Value& deployment) {
+  static const Array none;
+  return deployment["nodes"].is_array() ? deployment["nodes"].as_array() : none;
+}
+
+std::vector<std::string> nodes_where(const Value& deployment,
+                                     const std::function<bool(const Value&)>& holds) {
+  std::vector<std::string> names;
+  for (const Value& node : nodes_in(deployment))
+    if (holds(node)) names.push_back(cell_text(node["node_id"]));
+  return names;
+}
+
+/// A canary does not concern the other nodes of the deployment.
+std::vector<std::string> pending_nodes(const Value& deployment) {
+  const std::vector<std::string> removed = removed_nodes(deployment);
+  const bool is_canary = deployment["rollout"]["canary"] == Value(true);
+  return nodes_where(deployment, [&](const Value& node) {
+    return is_pending(node) &&
+           (number_at(node, "step") > 0 || (!is_canary && node["running"] != node["wanted"]) ||
+            std::ranges::count(removed, cell_text(node["node_id"])) > 0);
+  });
+}
+
+bool is_left_out(const Value& node) {
+  return node["state"] == Value("waiting") && !is_pending(node) && !node["error"].is_null();
+}
+
+/// Live nodes that still have the version that was rolled back.
+std::vector<std::string> not_rolled_back(const Value& deployment) {
+  if (deployment["rollout"]["status"] != Value("rolled_back")) return {};
+  return nodes_where(deployment, [&](const Value& node) {
+    return !is_pending(node) && node["running"] == deployment["rollout"]["package"] &&
+           node["running"] != node["wanted"];
+  });
+}
+
+/// "2b90d14 on 38, none on 2"
+std::string before_text(const Value& deployment) {
+  std::map<std::string, std::size_t> counts;
+  for (const Value& node : nodes_in(deployment))
+    if (number_at(node, "step") > 0) ++counts[short_hash(node["before"])];
+  std::string text;
+  for (const auto& [package, count] : counts)
+    if (package != "none") text += fmt::format("{}{} on {}", text.empty() ? "" : ", ", package, count);
+  if (const auto none = counts.find("none"); none != counts.end() && !text.empty())
+    text += fmt::format(", none on {}", none->second);
+  return text.empty() ? "none" : text;
+}
+
+std::string batches_text(const Value& deployment) {
+  std::map<std::int64_t, std::vector<std::string>> batches;
+  for (const Value& node : nodes_in(deployment))
+    if (const std::int64_t step = number_at(node, "step"); step > 0 && !is_pending(node))
+      batches[step].push_back(cell_text(node["node_id"]));
+  std::string text;
+  for (const auto& [step, names] : batches)
+    text += fmt::format("batch {}  {}\n", step, names_text(names, all_names));
+  return text;
+}
+
+std::string plan_text(const Value& deployment) {
+  const Value& rollout = deployment["rollout"];
+  const auto steps = static_cast<std::size_t>(number_at(rollout, "steps"));
+  std::string text;
+  if (steps > 0)
+    text = fmt::format("{} {} → {} in {}{}; before: {}\n", cell_text(deployment["service"]),
+                       short_hash(rollout["package"]),
+                       quantity(static_cast<std::size_t>(number_at(rollout, "total_count")), "node"),
+                       quantity(steps, "step"), rollout["canary"] == Value(true) ? ", as a canary" : "",
+                       before_text(deployment));
+  text += batches_text(deployment);
+  const auto edited = nodes_where(
+      deployment, [](const Value& node) { return number_at(node, "step") > 0 && node["edits"].is_string(); });
+  if (!edited.empty())
+    text += fmt::format("replace edited files (a copy is kept) on {}\n", counted_nodes(edited));
+  return text + removal_line(deployment) + pending_line(deployment);
+}
+
+struct Step {
+  std::size_t total = 0, running = 0;
+  std::vector<std::string> failed, left_out;
+};
+
+Step read_step(const Value& deployment, std::int64_t number) {
+  Step step;
+  for (const Value& node : nodes_in(deployment)) {
+    const Value& error = node["rollout_error"].is_string() ? node["rollout_error"] : node["error"];
+    const bool has_failed = node["state"] == Value("failed") || node["rollout_error"].is_string();
+    if (number_at(node, "step") != number || (is_pending(node) && !has_failed)) continue;
+    ++step.total;
+    const std::string name = cell_text(node["node_id"]);
+    if (has_failed)
+      step.failed.push_back(name + " failed: " + first_line(cell_text(error)));
+    else if (node["state"] == Value("running") && node["running"] == node["wanted"])
+      ++step.running;
+    else if (is_left_out(node))
+      step.left_out.push_back(name);
+  }
+  return step;
+}
+
+std::string step_text(const Value& deployment, std::int64_t number, bool is_stopped) {
+  const Step step = read_step(deployment, number);
+  std::vector<std::string> parts;
+  if (!is_stopped) {
+    const std::int64_t healthy = number_at(deployment["rollout"], "healthy_for_ms");
+    parts.push_back(fmt::format("{} of {} running", step.running, step.total));
+    if (healthy > 0 && step.running > 0)
+      parts.back() += ", healthy for " + text_of_duration(std::chrono::milliseconds(healthy));
+  }
+  parts.insert(parts.end(), step.failed.begin(), step.failed.end());
+  if (!step.left_out.empty()) parts.push_back("left out: " + names_text(step.left_out, all_names));
+  return fmt::format("step {}  {}\n", number, fmt::join(parts, "; "));
+}
+
+std::string rolled_back_text(const Value& deployment) {
+  const auto returned =
+      nodes_where(deployment, [](const Value& node) { return node["state"] == Value("rolled_back"); });
+  const auto on_package = nodes_where(deployment, [&](const Value& node) {
+    return node["state"] == Value("rolled_back") && node["running"].is_string() &&
+           node["running"] == deployment["package"];
+  });
+  const bool is_one = returned.size() == 1;
+  std::string text =
+      fmt::format("rolled back on {}: {}\n", quantity(returned.size(), "node"),
+                  returned != on_package || deployment["package"].is_null()
+                      ? std::string(is_one ? "it has" : "they have") + " what was there before"
+                      : (is_one ? "it runs " : "they run ") + short_hash(deployment["package"]) + " again");
+  if (const auto behind = not_rolled_back(deployment); !behind.empty())
+    text += fmt::format("not rolled back on {}; see p2p_admin deploy ls\n", counted_nodes(behind));
+  return text;
+}
+
+std::string done_text(const Value& deployment) {
+  const Value& rollout = deployment["rollout"];
+  const std::string service = cell_text(deployment["service"]);
+  if (deployment["package"].is_null()) return service + " is to run nowhere\n";
+  const auto running = nodes_where(deployment, [&](const Value& node) {
+    return node["state"] == Value("running") && node["running"] == rollout["package"] &&
+           node["wanted"] == node["running"];
+  });
+  std::string text = fmt::format("{} {} runs on {}", service, short_hash(rollout["package"]),
+                                 quantity(running.size(), "node"));
+  if (rollout["canary"] == Value(true))
+    text += fmt::format(" as a canary; {}: p2p_admin deploy rollback {}",
+                        running.empty() || number_at(rollout, "failed_count") > 0
+                            ? "it has not passed on all of its nodes; to undo it"
+                            : "deploy it without --canary to update the others, or",
+                        service);
+  if (const auto removed = removed_nodes(deployment); !removed.empty())
+    text += ", and is being removed from " + counted_nodes(removed);
+  return text + '\n';
+}
+
+std::string end_text(const Value& deployment) {
+  const Value& status = deployment["rollout"]["status"];
+  std::string text = status == Value("rolled_back") ? rolled_back_text(deployment)
+                     : status == Value("done")      ? done_text(deployment)
+                                                    : "";
+  text += pending_line(deployment);
+  std::map<std::string, std::vector<std::string>> left_out;  // by the reason
+  for (const Value& node : nodes_in(deployment))
+    if (is_left_out(node))
+      left_out[first_line(cell_text(node["error"]))].push_back(cell_text(node["node_id"]));
+  for (const auto& [reason, names] : left_out)
+    text += fmt::format("left out: {}: {}\n", names_text(names, all_names), reason);
+  return text;
+}
+
+}  // namespace
+
+bool is_pending(const Value& node) {
+  // Nodes of protocol level 1 have no member `pending`.
+  return node["pending"].is_null() ? node["error"] == Value(not_reachable) : node["pending"] == Value(true);
+}
+
+std::string counted_nodes(const std::vector<std::string>& names) {
+  return quantity(names.size(), "node") + (names.empty() ? "" : ": ") + names_text(names, all_names);
+}
+
+std::vector<std::string> removed_nodes(const Value& deployment) {
+  std::vector<std::string> names;
+  if (const Value& removes = deployment["rollout"]["removes"]; removes.is_array())
+    for (const Value& name : removes.as_array()) names.push_back(cell_text(name));
+  return names;
+}
+
+std::string removal_line(const Value& deployment) {
+  const std::vector<std::string> names = removed_nodes(deployment);
+  return names.empty()
+             ? ""
+             : fmt::format("remove {} from {}\n", cell_text(deployment["service"]), counted_nodes(names));
+}
+
+std::string pending_line(const Value& deployment) {
+  const auto line = [](const std::vector<std::string>& names, const char* one, const char* several) {
+    return names.empty() ? ""
+                         : fmt::format("pending: {} (off; {})\n", names_text(names, all_names),
+                                       names.size() == 1 ? one : several);
+  };
+  const std::vector<std::string> losing = pending_removals(deployment);
+  std::vector<std::string> following = pending_nodes(deployment);
+  std::erase_if(following, [&](const std::string& name) { return std::ranges::count(losing, name) > 0; });
+  return line(following, "it catches up when it returns", "they catch up when they return") +
+         line(losing, "it loses the service when it returns", "they lose the service when they return");
+}
+
+std::vector<std::string> pending_removals(const Value& deployment) {
+  const std::vector<std::string> removed = removed_nodes(deployment);
+  return nodes_where(deployment, [&](const Value& node) {
+    return is_pending(node) && std::ranges::count(removed, cell_text(node["node_id"])) > 0;
+  });
+}
+
+bool is_incomplete(const Value& deployment) {
+  return !pending_nodes(deployment).empty() || std::ranges::any_of(nodes_in(deployment), &is_left_out);
+}
+
+bool has_returned(const Value& deployment) {
+  return deployment["rollout"]["status"] == Value("rolled_back") && not_rolled_back(deployment).empty();
+}
+
+bool is_rolling(const Value& deployment) { return deployment["rollout"]["status"] == Value("running"); }
+
+std::string DeploymentLines::plan(const Value& deployment) {
+  const Value& rollout = deployment["rollout"];
+  if (rollout["rolling_back"] != Value(true)) return plan_ = plan_text(deployment);
+  has_begun_ = true;
+  shown_steps_ = number_at(rollout, "step") - 1;
+  const auto reached = nodes_where(deployment, [&](const Value& node) {
+    return number_at(node, "step") > 0 && number_at(node, "step") <= number_at(rollout, "step");
+  });
+  return fmt::format("undo {} {} on {}\n", cell_text(deployment["service"]), short_hash(rollout["package"]),
+                     counted_nodes(reached)) +
+         removal_line(deployment) + pending_line(deployment);
+}
+
+std::string DeploymentLines::update(const Value& deployment) {
+  const Value& rollout = deployment["rollout"];
+  const std::int64_t step = number_at(rollout, "step"), steps = number_at(rollout, "steps");
+  const bool is_stopped = !rollout["error"].is_null();
+  const bool has_ended = !is_rolling(deployment);
+  std::string text;
+  if (!std::exchange(has_begun_, true) && plan_text(deployment) != plan_) text += plan_text(deployment);
+  const std::int64_t complete = has_ended && !is_stopped ? steps : step - 1;
+  for (; shown_steps_ < complete; ++shown_steps_) text += step_text(deployment, shown_steps_ + 1, false);
+  if (is_stopped && !std::exchange(has_stopped_, true)) {
+    const std::int64_t failed = number_at(rollout, "failed_count");
+    if (failed > 0) text += step_text(deployment, step, true);
+    if (failed > number_at(rollout, "max_failures"))
+      text += fmt::format("stopped: {} of {} failed (--max-failures {})\n", failed,
+                          number_at(rollout, "total_count"), number_at(rollout, "max_failures"));
+    else
+      text += fmt::format("{} {}\n", rollout["status"] == Value("failed") ? "stopped:" : "rolling back,",
+                          cell_text(rollout["error"]));
+  }
+  if (has_ended && !std::exchange(has_ended_, true)) text += end_text(deployment);
+  return text;
+}
+
+std::string DeploymentLines::progress(const Value& deployment) {
+  if (!is_rolling(deployment)) return {};
+  const Value& rollout = deployment["rollout"];
+  if (rollout["rolling_back"] == Value(true)) return "rolling back";
+  const Step step = read_step(deployment, number_at(rollout, "step"));
+  return fmt::format("step {} of {}  {} of {} running", number_at(rollout, "step"),
+                     number_at(rollout, "steps"), step.running, step.total);
+}
+
+int rollout_exit_code(const Value& deployment, bool require_all) {
+  if (require_all && is_incomplete(deployment)) return exit_partial;
+  const Value& rollout = deployment["rollout"];
+  return rollout["status"] == Value("done") && number_at(rollout, "failed_count") == 0 ? 0 : exit_partial;
+}
+
+}  // namespace p2p

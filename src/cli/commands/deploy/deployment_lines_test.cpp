@@ -1,0 +1,112 @@
+#include "cli/commands/deploy/deployment_lines.hpp"
+
+#include <gtest/gtest.h>
+
+#include "cli/commands/deploy/deployment_marks.hpp"
+#include "deploy/rollout.hpp"
+
+namespace p2p {
+namespace {
+
+const std::string old_package = "2b90d14aaa", new_package = "7f3a91cbbb";
+
+Value deployed_node(const char* id, int step, const char* state, const std::string& running,
+                    Value error = {}) {
+  return Value{
+      {"node_id", id},         {"step", step},          {"state", state},           {"running", running},
+      {"wanted", new_package}, {"before", old_package}, {"error", std::move(error)}};
+}
+
+Value deployment(const char* status, int step, Value nodes) {
+  return Value{{"service", "web_check"},
+               {"package", new_package},
+               {"rollout", Value{{"status", status},
+                                 {"package", new_package},
+                                 {"step", step},
+                                 {"steps", 2},
+                                 {"error", nullptr},
+                                 {"max_failures", 0},
+                                 {"healthy_for_ms", 10'000},
+                                 {"total_count", 2},
+                                 {"failed_count", 0}}},
+               {"nodes", std::move(nodes)}};
+}
+
+TEST(DeploymentLines, tell_each_step_once) {
+  DeploymentLines lines;
+  const Value first = deployment("running", 1,
+                                 Value::array({deployed_node("a", 1, "fetching", old_package),
+                                               deployed_node("b", 2, "waiting", old_package)}));
+  EXPECT_EQ(lines.update(first),
+            "web_check 7f3a91c → 2 nodes in 2 steps; before: 2b90d14 on 2\nbatch 1  a\nbatch 2  b\n");
+  EXPECT_EQ(lines.update(first), "");
+  EXPECT_EQ(DeploymentLines::progress(first), "step 1 of 2  0 of 1 running");
+  EXPECT_EQ(lines.update(deployment("running", 2,
+                                    Value::array({deployed_node("a", 1, "running", new_package),
+                                                  deployed_node("b", 2, "waiting", old_package)}))),
+            "step 1  1 of 1 running, healthy for 10s\n");
+  const Value last = deployment("done", 2,
+                                Value::array({deployed_node("a", 1, "running", new_package),
+                                              deployed_node("b", 2, "running", new_package)}));
+  EXPECT_EQ(lines.update(last),
+            "step 2  1 of 1 running, healthy for 10s\nweb_check 7f3a91c runs on 2 nodes\n");
+  EXPECT_EQ(rollout_exit_code(last), 0);
+}
+
+TEST(DeploymentLines, tell_why_it_stopped_and_what_runs_then) {
+  DeploymentLines lines;
+  (void)lines.update(deployment("running", 1,
+                                Value::array({deployed_node("a", 1, "running", new_package),
+                                              deployed_node("b", 2, "waiting", old_package)})));
+  Value stopped = deployment("running", 2,
+                             Value::array({deployed_node("a", 1, "running", new_package),
+                                           deployed_node("b", 2, "failed", new_package,
+                                                         "main.py:12: SyntaxError: invalid syntax")}));
+  Value rollout = stopped["rollout"];
+  rollout.set("error", "1 of 2 failed").set("failed_count", 1).set("rolling_back", true);
+  stopped.set("rollout", rollout).set("package", old_package);
+  EXPECT_EQ(lines.update(stopped),
+            "step 1  1 of 1 running, healthy for 10s\n"
+            "step 2  b failed: main.py:12: SyntaxError: invalid syntax\n"
+            "stopped: 1 of 2 failed (--max-failures 0)\n");
+  rollout.set("status", "rolled_back").set("rolling_back", false);
+  stopped.set("rollout", rollout)
+      .set("nodes", Value::array({deployed_node("a", 1, "rolled_back", old_package),
+                                  deployed_node("b", 2, "rolled_back", old_package)}));
+  EXPECT_EQ(lines.update(stopped), "rolled back on 2 nodes: they run 2b90d14 again\n");
+  EXPECT_EQ(rollout_exit_code(stopped), 7);
+}
+
+TEST(DeploymentLines, tell_why_a_node_was_left_out) {
+  const Value last = deployment("done", 2,
+                                Value::array({deployed_node("a", 1, "waiting", old_package, older_program),
+                                              deployed_node("b", 2, "waiting", old_package, not_reachable)}));
+  DeploymentLines lines;
+  const std::string text = lines.update(last);
+  EXPECT_NE(text.find("step 1  0 of 1 running; left out: a\n"), text.npos) << text;
+  EXPECT_EQ(rollout_exit_code(last), 0);
+  EXPECT_EQ(rollout_exit_code(last, true), 7);
+  EXPECT_TRUE(
+      text.ends_with("web_check 7f3a91c runs on 0 nodes\n"
+                     "pending: b (off; it catches up when it returns)\n"
+                     "left out: a: it runs an older p2p_admin, without deployments; upgrade it\n"))
+      << text;
+}
+
+TEST(DeploymentLines, the_member_pending_counts_before_the_text_of_the_error) {
+  EXPECT_TRUE(is_pending(Value{{"pending", true}, {"error", "in other words"}}));
+  EXPECT_FALSE(is_pending(Value{{"pending", false}, {"error", not_reachable}}));
+}
+
+TEST(DeploymentLines, the_list_counts_only_nodes_on_which_the_service_runs) {
+  Value page = deployment("running", 1,
+                          Value::array({deployed_node("a", 1, "running", new_package),
+                                        deployed_node("b", 1, "starting", new_package),
+                                        deployed_node("c", 2, "waiting", "").set("running", nullptr)}));
+  EXPECT_EQ(deployment_list_row(page)["runs_on"], Value("1 of 3 nodes"));
+  page.set("package", nullptr);  // a first rollout that is being rolled back
+  EXPECT_EQ(deployment_list_row(page)["runs_on"], Value("0 of 3 nodes"));
+}
+
+}  // namespace
+}  // namespace p2p

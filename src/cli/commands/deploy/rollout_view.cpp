@@ -1,0 +1,138 @@
+#include "cli/commands/deploy/rollout_view.hpp"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "cli/commands/deploy/deployment_marks.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/errors.hpp"
+#include "client/response_error.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::milliseconds before_next_try{500};
+constexpr std::chrono::seconds longest_silence_of_node{60};
+
+/// Follows a rollout to its end, also across a restart of the node, and when nobody reads stdout any more.
+class RolloutView {
+ public:
+  /// `at`: when the rollout began; a node may not know it yet. Empty: the newest one.
+  RolloutView(CliContext& cli, NodeSession& session, std::string service, std::string at = {},
+              DeploymentLines lines = {})
+      : cli_(cli),
+        client_(session.client()),
+        service_(std::move(service)),
+        at_(std::move(at)),
+        lines_(std::move(lines)) {
+    if (!session.deadline()) client_.set_timeout({});
+  }
+
+  /// `is_return`: the user has ordered this rollout to be undone, so that is its success.
+  Result<int> run(bool require_all, bool is_return = false) {
+    for (;;) {
+      const Result<void> read = read_stream();
+      if (!last_.is_null() && !is_rolling(last_)) return finish(require_all, is_return);
+      if (is_stalled()) return give_up();
+      if (client_.cancelled()) return leave();
+      const bool may_pass = read || read.error().code() == Errc::node_unreachable ||
+                            read.error().code() == Errc::unavailable ||
+                            (read.error().code() == Errc::not_found && !at_.empty());
+      if (!may_pass || cli_.clock.now() - heard_at_ > longest_silence_of_node)
+        return read ? fail(Errc::timeout, "the node does not know this rollout") : fail(read.error());
+      if (!client_.wait(before_next_try)) return leave();
+    }
+  }
+
+ private:
+  Result<void> read_stream() {
+    constexpr const char* lines_of_json = "application/x-ndjson";
+    const Result<ClientResponse> response = client_.stream(
+        {.target = deployment_path(service_) + "?follow=1", .headers = "Accept: application/x-ndjson\r\n"},
+        lines_of_json, [this](std::string_view line) {
+          if (const Result<Value> document = parse_response_body(line)) take(*document);
+          return !is_stalled();
+        });
+    if (!response) return fail(response.error());
+    if (response->status >= 400) return fail(parse_response(*response, client_.address()).error());
+    return {};
+  }
+
+  void take(const Value& document) {
+    if (document["service"].is_null()) return;
+    if (!at_.empty() && document["at"] != Value(at_)) return;  // of the time before
+    last_ = document;
+    heard_at_ = cli_.clock.now();
+    if (cli_.output == OutputFormat::ndjson) return print_document(cli_.terminal, cli_.output, document);
+    if (is_machine_readable(cli_.output)) return;
+    clear_progress();
+    cli_.terminal.out(lines_.update(document));
+    if (!cli_.terminal.info().err_is_terminal) return;
+    cli_.terminal.note(DeploymentLines::progress(document));
+    has_progress_ = true;
+  }
+  void clear_progress() {
+    if (std::exchange(has_progress_, false)) cli_.terminal.note("\r\x1b[K");
+  }
+
+  [[nodiscard]] bool is_stalled() const { return last_["rollout"]["stalled"].is_string(); }
+  Result<int> give_up() {
+    clear_progress();
+    const Value& rollout = std::as_const(last_)["rollout"];
+    return fail(
+        Error(Errc::unavailable, fmt::format("the rollout of {} is stuck at step {} of {}: {}", service_,
+                                             cell_text(rollout["step"]), cell_text(rollout["steps"]),
+                                             cell_text(rollout["stalled"])))
+            .with("hint", "p2p_admin deploy ls shows which nodes have it"));
+  }
+
+  int finish(bool require_all, bool is_return) {
+    clear_progress();
+    if (cli_.output == OutputFormat::json || cli_.output == OutputFormat::yaml)
+      print_document(cli_.terminal, cli_.output, last_);
+    if (is_machine_readable(cli_.output)) cli_.terminal.note(pending_line(last_));
+    if (is_return && has_returned(last_)) return require_all && is_incomplete(last_) ? exit_partial : 0;
+    return rollout_exit_code(last_, require_all);
+  }
+  Result<int> leave() {
+    clear_progress();
+    cli_.terminal.note(
+        fmt::format("the rollout continues; watch it: p2p_admin deploy watch {0}   end it: p2p_admin deploy "
+                    "rollback {0}\n",
+                    service_));
+    return fail(Errc::cancelled, "stopped watching");
+  }
+
+  CliContext& cli_;
+  P2PClient& client_;
+  const std::string service_, at_;
+  DeploymentLines lines_;
+  Value last_;
+  Instant heard_at_ = cli_.clock.now();
+  bool has_progress_ = false;
+};
+
+}  // namespace
+
+std::string deployment_path(const std::string& service) { return "/deployments/" + percent_encoded(service); }
+
+Result<int> watch_rollout(const Invocation& args, CliContext& cli, NodeSession& session,
+                          const std::string& service) {
+  return RolloutView(cli, session, service).run(args.has("require-all"));
+}
+
+Result<int> watch_or_leave(const Invocation& args, CliContext& cli, NodeSession& session, const Value& begun,
+                           DeploymentLines lines) {
+  const std::string service = cell_text(begun["service"]);
+  if (!args.has("detach"))
+    return RolloutView(cli, session, service, cell_text(begun["at"]), std::move(lines))
+        .run(args.has("require-all"), begun["rollout"]["rolling_back"] == Value(true));
+  if (is_machine_readable(cli.output))
+    print_document(cli.terminal, cli.output, begun);
+  else
+    cli.terminal.out(fmt::format("begun; watch it: p2p_admin deploy watch {}\n", service));
+  return args.has("require-all") && is_incomplete(begun) ? exit_partial : 0;
+}
+
+}  // namespace p2p

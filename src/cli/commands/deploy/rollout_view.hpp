@@ -1,0 +1,21 @@
+// Shows the steps of a rollout until it ends, for `deploy` and its subcommands, and gives their exit status.
+#pragma once
+
+#include <string>
+
+#include "cli/commands/deploy/deployment_lines.hpp"
+#include "cli/connection/node_session.hpp"
+
+namespace p2p {
+
+[[nodiscard]] std::string deployment_path(const std::string& service);
+
+/// The newest rollout of the service.
+[[nodiscard]] Result<int> watch_rollout(const Invocation& args, CliContext& cli, NodeSession& session,
+                                        const std::string& service);
+
+/// The rollout whose document is `begun`, unless --detach was given. `lines` has printed its plan.
+[[nodiscard]] Result<int> watch_or_leave(const Invocation& args, CliContext& cli, NodeSession& session,
+                                         const Value& begun, DeploymentLines lines);
+
+}  // namespace p2p

@@ -1,0 +1,127 @@
+#include "cli/commands/doctor/cluster.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "cli/commands/doctor/network.hpp"
+#include "cli/commands/doctor/programs.hpp"
+#include "cli/output/cells.hpp"
+
+namespace p2p {
+namespace {
+
+/// What is wrong with one node, or with several in the same way.
+struct Finding {
+  std::string condition;  ///< "dead"; empty: another version
+  std::string details;
+  std::vector<std::string> nodes;
+  std::vector<std::string> last_seen{};  ///< of each node: ", last seen 3h ago", or empty
+};
+
+void add_finding(std::vector<Finding>& findings, const std::string& node, const std::string& condition,
+                 const std::string& details, std::string last_seen = {}) {
+  const auto same = std::ranges::find_if(findings, [&](const Finding& finding) {
+    return finding.condition == condition && finding.details == details;
+  });
+  Finding& finding = same == findings.end() ? findings.emplace_back(Finding{condition, details, {}}) : *same;
+  finding.nodes.push_back(node);
+  finding.last_seen.push_back(std::move(last_seen));
+}
+
+void report_finding(const Finding& finding, std::size_t max_names, DoctorReport& report) {
+  const auto& [condition, details, nodes, last_seen] = finding;
+  if (nodes.size() > names_on_screen)
+    return report.warn(
+        "cluster",
+        fmt::format("{} nodes {}{}: {}", nodes.size(),
+                    condition.empty() ? "run " : condition_phrase(condition, true), details,
+                    names_text(nodes, max_names)),
+        condition.empty() ? "p2p_admin nodes -o wide" : "p2p_admin nodes --status " + condition);
+  const bool is_off = condition == "dead" || condition == "left";
+  for (std::size_t i = 0; i < nodes.size(); ++i)
+    report.warn("cluster",
+                nodes[i] + ' ' + (condition.empty() ? "runs " : condition_phrase(condition, false)) +
+                    details + last_seen[i],
+                (is_off ? "start it again, or remove it: p2p_admin forget " : "p2p_admin nodes ") + nodes[i]);
+}
+
+/// What the other nodes report about themselves. The connected one has been checked more closely.
+void check_problems_of_others(P2PClient& node, const Value& nodes, std::size_t max_names,
+                              DoctorReport& report) {
+  const auto found = node.get("/cluster/problems");
+  if (!found || !(*found)["problems"].is_array() || !nodes.is_array())
+    return;  // an older node does not know them
+  Value of_services = Value::array();
+  for (const Value& problem : (*found)["problems"].as_array())
+    if (problem["kind"] != Value("versions") || !problem["service"].is_null()) of_services.push_back(problem);
+  const ProblemTexts texts{.nodes = nodes, .max_names = max_names, .skips_own = true};
+  for (Problem& problem :
+       texts.of_cluster(Value{{"problems", std::move(of_services)}, {"nodes", (*found)["nodes"]}}))
+    report.warn("cluster", std::move(problem.what), std::move(problem.hint));
+}
+
+}  // namespace
+
+void report_members(const Value& nodes, const Value& status, DoctorReport& report, std::size_t max_names) {
+  constexpr std::string_view name = "cluster";
+  if (!nodes["nodes"].is_array()) return;
+  std::size_t living = 0, problems = 0;
+  const std::string own_version =
+      nodes["nodes"].size() == 0 ? "" : string_or_empty(nodes["nodes"][0]["metadata"]["version"]);
+  const auto& rows = nodes["nodes"].as_array();
+  const auto self = std::ranges::find_if(rows, [](const Value& node) { return node["self"] == Value(true); });
+  const int own_level = self == rows.end() ? 1 : (*self)["metadata"]["protocol_level"].get<int>(1);
+  const auto count = [&](std::string_view state) {
+    return std::ranges::count_if(rows,
+                                 [&](const Value& node) { return string_or_empty(node["status"]) == state; });
+  };
+  // A node that reaches the majority is not the one that is cut off; the others get their own lines below.
+  const bool reaches_most = count("alive") > std::max<std::ptrdiff_t>(1, count("dead") + count("suspected"));
+  if (status["network_health"]["detached"] == Value(true) && !reaches_most) {
+    ++problems;
+    report.fail(name,
+                "the node has lost contact with many nodes: they are off, or the network is partitioned",
+                "if they are running, check the network between this machine and the others; gossip needs "
+                "UDP and TCP on each "
+                "node's port");
+  }
+  const WallTime now =
+      parse_wall_time(string_or_empty(status["timestamp"])).value_or(WallTime());  // of the node
+  std::vector<Finding> findings;
+  for (const Value& node : nodes["nodes"].as_array()) {
+    const std::string id = string_or_empty(node["node_id"]), state = string_or_empty(node["status"]);
+    if (is_off_as_expected(node)) continue;
+    const std::string version = string_or_empty(node["metadata"]["version"]);
+    const int level = node["metadata"]["protocol_level"].get<int>(1);
+    if (state == "alive") ++living;
+    if (state != "alive")
+      add_finding(
+          findings, id, state, {},
+          node["last_seen"].is_string() ? ", last seen " + cell_text(Cell::ago, node["last_seen"], now) : "");
+    else if (string_or_empty(node["state"]) == "degraded")
+      add_finding(findings, id, "degraded", ": " + string_or_empty(node["degraded"]));
+    else if (!version.empty() && version != own_version)
+      add_finding(findings, id, {}, fmt::format("version {}, this node runs {}", version, own_version));
+    else if (!version.empty() && level != own_level)
+      add_finding(findings, id, {},
+                  fmt::format("{} release (protocol level {}, this node has {})",
+                              level < own_level ? "an older" : "a newer", level, own_level));
+  }
+  for (const Finding& finding : findings) report_finding(finding, max_names, report);
+  problems += findings.size();
+  if (problems == 0)
+    report.ok(name, fmt::format("{} alive, all of version {}", quantity(living, "node"), own_version));
+}
+
+bool check_cluster(P2PClient& node, DoctorReport& report, std::size_t max_names) {
+  const auto nodes = node.get("/cluster/nodes"), status = node.get("/cluster/status");
+  if (!nodes || !status) return false;  // check_node has reported missing rights
+  report_redis_of_node((*status)["cache"], report);
+  report_members(*nodes, *status, report, max_names);
+  check_problems_of_others(node, (*nodes)["nodes"], max_names, report);
+  check_network(node, *nodes, report);
+  return true;
+}
+
+}  // namespace p2p

@@ -1,0 +1,146 @@
+// doctor: finds problems and says how to fix them. It changes nothing.
+#include <filesystem>
+#include <span>
+
+#include "cli/command_line/invocation.hpp"
+#include "cli/commands/doctor/cluster.hpp"
+#include "cli/commands/doctor/machine.hpp"
+#include "cli/commands/doctor/node.hpp"
+#include "cli/commands/doctor/programs.hpp"
+#include "cli/connection/node_session.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/settings/config_sources.hpp"
+#include "cli/settings/environment.hpp"
+#include "node/p2p_admin_system.hpp"
+#include "node/version.hpp"
+#include "node/written_path.hpp"
+#include "state/network_files.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::uint16_t default_ports[] = {8001, 8002, 8003};
+
+void check_program(const Config& config, DoctorReport& report) {
+  const std::string text = "p2p_admin " + std::string(product_version);
+  if (config.sdk_include.empty())
+    return report.warn("program", text + ", without the SDK for C++: services in C++ cannot be compiled",
+                       "install the package p2p-admin-dev of the same version");
+  report.ok("program", text + ", SDK in " + config.sdk_include);
+}
+
+/// Reports each configuration error on its own line.
+void report_config_errors(const Error& error, DoctorReport& report) {
+  constexpr std::string_view name = "configuration";
+  const Value& hint = error.detail()["hint"];
+  const std::string repair = hint.is_string() ? hint.as_string() : "correct it";
+  const Value& errors = error.detail()["errors"];
+  if (!errors.is_array() || errors.size() == 0) return report.fail(name, error.message(), repair);
+  for (const Value& mistake : errors.as_array())
+    report.fail(name, mistake["pointer"].as_string() + ": " + mistake["detail"].as_string(), repair);
+}
+
+/// The settings that a node started here would use. When they have errors, the defaults are checked instead.
+struct Settings {
+  Config config;
+  bool is_valid = false;
+};
+
+Settings settings(const Invocation& args, const std::string& home, DoctorReport& report) {
+  Result<Config> found = local_config();
+  const bool is_valid = found.has_value();
+  Config config;
+  if (is_valid) {
+    config = *std::move(found);
+  } else {
+    report_config_errors(found.error(), report);
+    find_sdk(config);
+  }
+  if (config.state_dir == default_state_dir(Environment::capture()))
+    config.state_dir = state_dir_in_use(config.state_dir);
+  const std::string state_dir = args.text("state-dir", config.state_dir);
+  config.state_dir = written_path(state_dir, home).value_or(state_dir);
+  config.services_dir = args.text("services-dir", config.services_dir);
+  if (!is_valid) return {std::move(config), is_valid};
+  if (auto checked = P2PAdminSystem::check(config); !checked)  // as the start of a node does
+    report.fail("configuration", checked.error().message(), "p2p_admin config check");
+  else
+    report.ok("configuration", "no errors");
+  return {std::move(config), is_valid};
+}
+
+/// Whether this machine only connects to nodes of others.
+bool is_client_only(const Invocation& args, const CliContext& cli, const Config& config) {
+  std::error_code ignored;
+  if (args.has("services-dir") || std::filesystem::exists(config.state_dir, ignored)) return false;
+  const Result<NodeTarget> target = resolve_node(args, cli.environment);
+  return target && target->login != nullptr;
+}
+
+void check_machine(const Settings& found, bool has_services, DoctorReport& report) {
+  const Config& config = found.config;
+  if (!config.state_dir.empty()) {
+    check_state_dir(config.state_dir, report);
+    check_space(config.state_dir, report);
+    check_audit_log(config.state_dir, config.audit_file, report);
+  }
+  if (has_services) check_services_dir(config.services_dir, report, user_of_node(config.state_dir));
+  if (found.is_valid)
+    check_secret_strength(config.jwt_secret,
+                          report);  // otherwise the secret may be missing only because of the error
+  const std::span<const std::uint16_t> ports = config.port
+                                                   ? std::span(&*config.port, *config.port == 0 ? 0U : 1U)
+                                                   : std::span(default_ports);  // 0: any free one
+  check_ports(config.address, ports, report);
+  if (config.local_trust) check_proxies(ports, report);
+  check_open_files(report);
+}
+
+/// With -o name it prints only the checks that are not ok.
+void print_report(const DoctorReport& report, CliContext& cli) {
+  if (cli.output == OutputFormat::ndjson) {
+    const Value document = report.value();
+    for (const Value& check : document["checks"].as_array()) print_document(cli.terminal, cli.output, check);
+    return;
+  }
+  if (is_machine_readable(cli.output)) return print_document(cli.terminal, cli.output, report.value());
+  if (cli.output != OutputFormat::name) return cli.terminal.out(report.text(cli.terminal));
+  for (const DoctorLine& line : report.lines())
+    if (line.level != DoctorLine::Level::ok) cli.terminal.out(line.check + '\n');
+}
+
+Result<int> run_doctor(const Invocation& args, CliContext& cli) {
+  DoctorReport report;
+  Loop loop(cli.clock, nullptr);
+  const Settings found = settings(args, cli.environment.home, report);
+  const Config& config = found.config;
+  check_program(config, report);
+  check_machine(found, !is_client_only(args, cli, config), report);
+  if (!config.sdk_include.empty()) check_compiler(loop, config.compiler, report);
+  const auto link = NodeSession::open(args, cli);
+  if (!link) return fail(link.error());
+  const std::size_t max_names = cli.terminal.info().out_is_terminal ? names_on_screen : all_names;
+  if (!check_node((*link)->client(), report) || !check_cluster((*link)->client(), report, max_names))
+    check_redis(config.cache.redis_url, config.cache.redis_ca, report);
+  print_report(report, cli);
+  return report.count(DoctorLine::Level::fail) == 0 ? 0 : 1;
+}
+
+}  // namespace
+
+Command doctor_command() {
+  return {.name = "doctor",
+          .purpose = "find problems on this machine and how to fix them",
+          .run = &run_doctor,
+          .options = {{.names = "--services-dir",
+                       .value = "DIR",
+                       .purpose = "services directory (env SERVICES_DIR)",
+                       .default_value = "./services",
+                       .value_kind = ValueKind::folder}},
+          .option_sets = request_options | state_dir_options,
+          .examples = {"p2p_admin doctor", "p2p_admin doctor --coord 127.0.0.1:9001 -o json"},
+          .description =
+              "Checks this machine and the node, without changing anything. Exit 1 when a line says FAIL.\n"};
+}
+
+}  // namespace p2p

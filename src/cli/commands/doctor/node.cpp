@@ -1,0 +1,183 @@
+#include "cli/commands/doctor/node.hpp"
+
+#include <cmath>
+#include <sstream>
+
+#include <fmt/format.h>
+
+#include "base/json.hpp"
+#include "base/transient_error.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/problem_texts.hpp"
+#include "client/p2p_client.hpp"
+#include "node/version.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::seconds clock_limit{
+    2};  // with more, tokens may be rejected and log times are misleading
+
+std::string request_failure(const Error& error) {
+  for (const char* key : {"cause", "reason"})
+    if (std::string why = string_or_empty(error.detail()[key]); !why.empty()) return why;
+  return error.message();
+}
+
+std::string repair_for(const std::string& check) {
+  if (check == "services") return "p2p_admin services";
+  if (check == "gossip")
+    return "start the coordinator, or name another with worker --coord; see p2p_admin logs --logger Gossip";
+  return "p2p_admin logs --level warn";
+}
+
+}  // namespace
+
+std::string repair_unreachable(const ServerAddress& node, std::string_view cause) {
+  const std::uint16_t port = node.endpoint.port;
+  if (!node.socket_path.empty() || (node.endpoint.is_loopback() && port == default_port))
+    return "p2p_admin coordinator";
+  if (node.endpoint.is_loopback()) return fmt::format("p2p_admin coordinator --port {}", port);
+  const std::string host = node.endpoint.text().substr(0, node.endpoint.text().rfind(':'));
+  if (cause.contains("refused"))
+    return fmt::format(
+        "on {}: start the node; if it runs, only its own machine reaches it: start it with --listen "
+        "0.0.0.0",
+        host);
+  return fmt::format("check that {} is on, and that its firewall lets port {} through", host, port);
+}
+
+void report_health(const Value& health, const std::string& coord, DoctorReport& report) {
+  constexpr std::string_view name = "node";
+  const std::string id = string_or_empty(health["node_id"]), version = string_or_empty(health["version"]);
+  if (id.empty())
+    return report.fail(name, coord + " responds, but is not a p2p_admin node",
+                       "another program uses this port; see the line about the port above");
+  const std::string text =
+      fmt::format("{} at {} is {}, version {}", id, coord, string_or_empty(health["status"]), version);
+  if (string_or_empty(health["status"]) != "healthy")
+    return report.fail(name, text, "p2p_admin logs --level warn");
+  if (version != product_version)
+    return report.warn(name, fmt::format("{}; this program has version {}", text, product_version),
+                       "restart the node with this program, or use the version that it runs");
+  report.ok(name, text);
+}
+
+void report_clock(const Value& health, WallTime sent_at, std::chrono::nanoseconds took,
+                  DoctorReport& report) {
+  constexpr std::string_view name = "clock";
+  const auto node_time = parse_wall_time(string_or_empty(health["timestamp"]));
+  if (!node_time)
+    return report.warn(name, "the node does not report its time",
+                       "compare p2p_admin version on both machines");
+  const double apart = seconds(*node_time - sent_at) -
+                       seconds(took) / 2;  // the node took its time about halfway through the request
+  const std::string text =
+      fmt::format("{:.1f} s difference between this machine and the node", std::abs(apart));
+  if (std::abs(apart) > seconds(clock_limit))
+    return report.fail(name, text + fmt::format(", at most {} s are allowed", clock_limit.count()),
+                       "run timedatectl set-ntp true on both machines");
+  report.ok(name, text);
+}
+
+void report_ready(const std::string& lines, DoctorReport& report) {
+  constexpr std::string_view name = "ready", failed = " failed";
+  std::istringstream text(lines);
+  std::size_t passing = 0, problems = 0;
+  for (std::string line; std::getline(text, line);) {
+    if (line.starts_with("[+]")) ++passing;
+    if (!line.starts_with("[-]")) continue;
+    ++problems;
+    const auto colon = line.find(": ");
+    std::string check = line.substr(3, std::min(colon, line.size()) - 3);
+    if (check.ends_with(failed)) check.resize(check.size() - failed.size());
+    report.fail(name, check + (colon == line.npos ? " failed" : ": " + line.substr(colon + 2)),
+                repair_for(check));
+  }
+  if (problems == 0 && passing > 0) report.ok(name, fmt::format("{} checks pass", passing));
+  if (problems == 0 && passing == 0)
+    report.warn(name, "the node reports no readiness checks", "see GET /readyz?verbose=1");
+}
+
+void report_services(const Value& services, DoctorReport& report) {
+  constexpr std::string_view name = "services";
+  if (!services["services"].is_object()) return;
+  std::size_t running = 0, problems = 0;
+  std::vector<std::string> names;
+  for (const Member& service : services["services"].as_object()) names.push_back(service.first);
+  for (const Member& service : services["services"].as_object()) {
+    const std::string status = string_or_empty(service.second["status"]);
+    const Value* update = service.second.find("update");  // a newer version of its files could not be loaded
+    const Value& reason = update != nullptr ? (*update)["reason"] : service.second["reason"];
+    if (status == "running" && update == nullptr) ++running;
+    if (service.second["waits_long"] == Value(true)) {
+      ++problems;
+      report.warn(name, service.first + ' ' + long_wait_text(string_or_empty(service.second["step"]), names),
+                  "p2p_admin services " + service.first);
+      continue;
+    }
+    if (const Value& problem = service.second["problem"]; status == "running" && !problem.is_null()) {
+      ++problems;
+      report.warn(name, service.first + ": " + text_of_reason(problem),
+                  "p2p_admin services " + service.first);
+    }
+    if (status != "failed" && status != "error" && update == nullptr) continue;
+    ++problems;
+    report.warn(name,
+                service.first +
+                    (update == nullptr ? " is " + status : " runs its old version, the new one fails") +
+                    ": " + text_of_reason(reason),
+                names_transient_error(text_of_reason(reason))
+                    ? "remove this cause: the node then loads it by itself"
+                    : "correct its files, they are loaded again at once; p2p_admin lint lists all errors");
+  }
+  const Value& of_folder = services["problems"];
+  for (std::size_t i = 0; i < of_folder.size(); ++i) {  // of the folder as a whole
+    ++problems;
+    report.warn(name, text_of_reason(of_folder[i]),
+                "correct the services folder; the node notices it at once");
+  }
+  if (problems == 0) report.ok(name, fmt::format("{} running", running));
+}
+
+bool check_node(P2PClient& node, DoctorReport& report) {
+  constexpr std::string_view name = "node";
+  const WallTime sent_at = node.loop().clock().wall();
+  const Instant began = node.loop().clock().now();
+  const Result<ClientResponse> health = node.send({.target = "/health", .without_token = true});
+  if (!health) {
+    const std::string cause = request_failure(health.error());
+    report.fail(name, fmt::format("{} does not respond: {}", node.address(), cause),
+                repair_unreachable(node.server(), cause));
+    return false;
+  }
+  const auto took = node.loop().clock().now() - began;
+  Value body = json::parse(health->body).value_or(Value());
+  if (string_or_empty(body["node_id"]).empty() &&
+      !health->field("x-p2p-api").empty()) {  // it tells more to users
+    Result<Value> details = node.get("/health");
+    if (!details) {
+      const std::string hint = string_or_empty(details.error().detail()["hint"]);
+      report.fail(name, fmt::format("{} responds, but: {}", node.address(), details.error().message()),
+                  hint.empty() ? "p2p_admin login " + node.address() + " --claim TOKEN" : hint);
+      return false;
+    }
+    body = *std::move(details);
+  }
+  report_health(body, node.address(), report);
+  if (string_or_empty(body["node_id"]).empty()) return false;
+  report_clock(body, sent_at, took, report);
+  if (const auto ready = node.send({.target = "/readyz?verbose=1", .without_token = true}))
+    report_ready(ready->body, report);
+  else
+    report.fail("ready", "/readyz does not respond: " + request_failure(ready.error()),
+                "p2p_admin logs --level warn");
+  if (const auto services = node.get("/local/services"))
+    report_services(*services, report);
+  else
+    report.warn("services", "cannot be listed: " + services.error().message(),
+                "get a token with p2p_admin token issue, and pass it with --token-file FILE");
+  return true;
+}
+
+}  // namespace p2p

@@ -1,0 +1,52 @@
+// help, version: texts that need neither files nor a node.
+#include "cli/command_line/help.hpp"
+
+#include "cli/command_line/command.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/command_line/suggestions.hpp"
+#include "node/version.hpp"
+
+namespace p2p {
+namespace {
+
+Result<int> show_version(const Invocation&, CliContext& cli) {
+  const std::string version(product_version);
+  if (is_machine_readable(cli.output))
+    print_document(cli.terminal, cli.output, Value{{"name", "p2p_admin"}, {"version", version}, {"api", 1}});
+  else
+    cli.terminal.out("p2p_admin " + version + '\n');
+  return 0;
+}
+
+Result<int> show_help(const Invocation& args, CliContext& cli) {
+  std::string topic;
+  for (const std::string& word : args.all("COMMAND")) topic += (topic.empty() ? "" : " ") + word;
+  if (topic.empty()) return cli.terminal.out(top_help()), 0;
+  if (const Command* command = find_command(topic)) return cli.terminal.out(command_help(*command)), 0;
+  std::vector<std::string> known;
+  for (const Command& command : commands()) known.emplace_back(command.name);
+  return fail(Errc::invalid_params, "no command " + topic,
+              Value{{"hint", suggest(topic, std::move(known), "p2p_admin help")}});
+}
+
+}  // namespace
+
+Command version_command() {
+  return {.name = "version",
+          .purpose = "show the version",
+          .run = &show_version,
+          .option_sets = message_options | output_options};
+}
+
+Command help_command() {
+  return {.name = "help",
+          .purpose = "show this help, or that of a command",
+          .run = &show_help,
+          .arguments = {{.name = "COMMAND",
+                         .purpose = "name of a command",
+                         .takes_rest = true,
+                         .value_kind = ValueKind::command}},
+          .label = "help [COMMAND]"};
+}
+
+}  // namespace p2p

@@ -1,0 +1,251 @@
+#include "cli/commands/jobs/job_following.hpp"
+
+#include <fmt/format.h>
+
+#include "base/random.hpp"
+#include "cli/commands/jobs/job_summary.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/errors.hpp"
+#include "client/response_error.hpp"
+#include "model/byte_rows.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::seconds pause_before_reconnect{1};
+constexpr std::chrono::minutes time_for_reconnect{5};  // a machine that reboots is back by then
+constexpr std::chrono::seconds max_silence{35};        // the node sends a keep-alive every 15 s
+
+Error lost_error(const std::string& job, Error why) {
+  return std::move(why).with("hint", "the job continues; to see it again: p2p_admin jobs attach " + job);
+}
+
+JobView view_of(const Invocation& args) {
+  if (args.has("raw")) return JobView::raw;
+  return args.has("group") ? JobView::groups : JobView::lines;
+}
+
+/// Reads the rows of one job into a JobOutput.
+class JobReader {
+ public:
+  JobReader(const Invocation& args, CliContext& cli, const Value& job)
+      : cli_(cli),
+        id_(cell_text(job["job_id"])),
+        output_(cli, job, view_of(args)),
+        wants_chunks_(job["protocol_level"].get<int>(1) >= 2),
+        needs_chunks_(args.has("raw")) {}
+
+  /// The job's document at its end; null when the reader of stdout has gone.
+  Result<Value> follow(NodeSession& session);
+  Result<void> read_log(NodeSession& session);
+  /// Tells the job that it need not wait for this reader. A failure only delays a job with much output.
+  void leave(P2PClient& client) const;
+  [[nodiscard]] JobOutput& output() { return output_; }
+
+ private:
+  [[nodiscard]] QueryBuilder query(std::int64_t after, std::string_view format) const;
+  [[nodiscard]] bool fall_back_to_lines(const Error& error);
+  Result<void> read_stream(P2PClient& client);
+  bool take_row(const ByteRow& stored);
+
+  CliContext& cli_;
+  const std::string id_;
+  const std::string name_ = std::to_string(SystemRandom().next());
+  JobOutput output_;
+  bool wants_chunks_;
+  const bool needs_chunks_;
+  bool is_revoked_ = false;
+  Value end_;
+  std::optional<Error> keeper_error_;
+  std::optional<Instant> lost_since_;
+};
+
+QueryBuilder JobReader::query(std::int64_t after, std::string_view format) const {
+  QueryBuilder query(job_path(id_) + "/output");
+  query.add("after", std::to_string(after));
+  if (wants_chunks_) query.add("format", std::string(format)).add("reader", name_);
+  return query;
+}
+
+void JobReader::leave(P2PClient& client) const {
+  constexpr std::int64_t beyond_the_end = 999'999'999'999'999'999;
+  if (wants_chunks_) (void)client.get(query(beyond_the_end, "chunks").text());
+}
+
+/// The connected node may be of an earlier release than the one that keeps the job.
+bool JobReader::fall_back_to_lines(const Error& error) {
+  if (error.code() != Errc::invalid_request || needs_chunks_ || !std::exchange(wants_chunks_, false))
+    return false;
+  output_.expect_lines();
+  return true;
+}
+
+bool JobReader::take_row(const ByteRow& stored) {
+  const Result<Value> row = parse_response_body(stored.line);
+  is_revoked_ = row && (*row)["end"] == Value("token_revoked");
+  if (!row || row->find("end") != nullptr)
+    return true;  // of the stream: the node stops, the token has expired
+  if (const Value& why = (*row)["error"]; why.is_string() && row->find("node_id") == nullptr) {
+    keeper_error_ =
+        Error(Errc::node_unreachable, "the node that keeps the job does not respond: " + why.as_string());
+    return true;
+  }
+  if (std::exchange(lost_since_, std::nullopt)) cli_.terminal.note("--- connected again ---\n");
+  if (const Value& ended = (*row)["job"]; ended.is_object()) end_ = ended;
+  output_.show(*row, stored.bytes);
+  return !cli_.terminal.reader_has_gone();
+}
+
+Result<void> JobReader::read_stream(P2PClient& client) {
+  const std::string_view type = wants_chunks_ ? "application/octet-stream" : "application/x-ndjson";
+  const ClientRequest request{.target = query(output_.resume_position(), "bytes").add("follow", "1").text(),
+                              .headers = fmt::format("Accept: {}\r\n", type),
+                              .max_silence = max_silence,
+                              .has_byte_rows = true};
+  const Result<ClientResponse> response = client.stream(request, type, [this](std::string_view row) {
+    return take_row(first_byte_row(row).value_or(ByteRow{}));
+  });
+  if (!response) return fail(response.error());
+  if (response->status >= 400) return fail(parse_response(*response, client.address()).error());
+  return {};
+}
+
+/// A node that restarts refuses requests, or does not know the other nodes, for a moment.
+bool may_pass(const Error& error) {
+  const Errc code = error.code();
+  return code == Errc::node_unreachable || code == Errc::node_not_found || code == Errc::unavailable ||
+         code == Errc::draining || code == Errc::timeout;
+}
+
+Result<Value> JobReader::follow(NodeSession& session) {
+  P2PClient& client = session.client();
+  client.set_timeout({});
+  session.cancel_without_reader(cli_.terminal);
+  while (true) {
+    const Instant began = cli_.clock.now();
+    const Result<void> read = read_stream(client);
+    if (!end_.is_null() || cli_.terminal.reader_has_gone()) return end_;
+    if (client.cancelled()) return fail(interrupted_error());
+    if (is_revoked_)
+      return fail(Errc::unauthenticated,
+                  "your token was revoked, which cancels the jobs that were started with it",
+                  Value{{"hint", "if you still have access: p2p_admin jobs attach " + id_}});
+    if (keeper_error_) return fail(lost_error(id_, *keeper_error_));
+    if (!read && fall_back_to_lines(read.error())) continue;
+    if (!read && !may_pass(read.error())) return fail(read.error());
+    const Instant now = cli_.clock.now();
+    if (!lost_since_)
+      cli_.terminal.note(fmt::format("--- {} does not respond; the job continues, connecting again ---\n",
+                                     client.address()));
+    // A silent job shows no row, but a connection that lasted has received keep-alives.
+    if (!lost_since_ || now - began > 2 * max_silence) lost_since_ = now;
+    if (now - *lost_since_ > time_for_reconnect)
+      return fail(
+          lost_error(id_, Error(Errc::node_unreachable, client.address() + " does not respond any more")));
+    if (!client.wait(pause_before_reconnect)) return fail(interrupted_error());
+  }
+}
+
+Result<void> JobReader::read_log(NodeSession& session) {
+  P2PClient& client = session.client();
+  for (std::int64_t after = 0; !cli_.terminal.reader_has_gone();) {
+    client.set_timeout(session.timeout());  // for each page: a pager may take any time between them
+    const Result<Value> page = client.get(query(after, "chunks").text());
+    if (!page && fall_back_to_lines(page.error())) continue;
+    if (!page) return fail(page.error());
+    for (const Value& row : (*page)["output"].as_array()) output_.show(row);
+    if ((*page)["output"].size() == 0 || (*page)["next"].is_null()) break;
+    after = (*page)["next"].get<std::int64_t>();
+  }
+  return {};
+}
+
+/// After Ctrl-C: ends the job and shows the rest. A second Ctrl-C leaves at once.
+int cancel_and_finish(const Invocation& args, CliContext& cli, const std::string& job, JobReader& reader) {
+  cli.terminal.err(fmt::format("cancelling job {}; Ctrl-C again leaves at once\n", job));
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
+  const Result<Value> cancelled =
+      session ? (*session)->client().remove(job_path(job)) : fail(session.error());
+  const Result<Value> end = cancelled ? reader.follow(**session) : cancelled;
+  if (!end) (void)reader.output().abort(end.error());
+  if (!end) cli.terminal.err("the job may still be running: p2p_admin jobs cancel " + job + '\n');
+  if (end && !end->is_null()) reader.output().finish(*end);
+  return exit_interrupted;
+}
+
+/// The job continues without its reader, whose connection was interrupted. Returns the job after at most `wait`; null when
+/// its node does not respond.
+Value leave_job(const Invocation& args, CliContext& cli, const std::string& id, const JobReader& reader,
+                std::chrono::milliseconds wait) {
+  constexpr std::chrono::seconds time_for_node{2};
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
+  if (!session) return {};
+  (*session)->client().set_timeout(time_for_node + wait);
+  reader.leave((*session)->client());
+  return await_job((*session)->client(), id, wait).value_or(Value());
+}
+
+/// `| head`: a short job can still give its exit status. That of a long one is not known, which is no success.
+int finish_without_reader(CliContext& cli, const std::string& id, const Value& job) {
+  if (job["status"] == Value("done")) return 0;
+  if (job.is_null() || job["status"] == Value("running"))
+    cli.terminal.err(fmt::format(
+        "the output was closed before the job ended; its result: p2p_admin jobs attach {}\n", id));
+  else
+    cli.terminal.err(job_summary_text(job));
+  return exit_partial;
+}
+
+}  // namespace
+
+std::string job_path(std::string_view job) { return "/jobs/" + percent_encoded(job); }
+
+Result<void> check_raw_view(const Invocation& args, const CliContext& cli, const Value& job) {
+  if (!args.has("raw")) return {};
+  if (args.has("group") || is_machine_readable(cli.output))
+    return fail(Errc::invalid_params, "--raw: cannot be combined with --group, or with JSON or YAML output");
+  if (const std::size_t count = job["nodes"].size(); count != 1)
+    return fail(Errc::invalid_params, fmt::format("--raw: needs exactly one node, not {}", count),
+                Value{{"hint", "p2p_admin run --node NAME --raw -- COMMAND"}});
+  const Value& node = job["nodes"][0];
+  if (node["protocol_level"].get<int>(1) >= 2 || node["was_off"] == Value(true)) return {};
+  return fail(Errc::invalid_params,
+              fmt::format("--raw: {} is unknown or runs an earlier release, which sends only lines of text",
+                          cell_text(node["node_id"])));
+}
+
+Result<Value> await_job(P2PClient& client, const std::string& job, std::chrono::milliseconds longest) {
+  constexpr std::chrono::milliseconds interval{50};
+  const Instant until = client.loop().clock().now() + longest;
+  while (true) {
+    Result<Value> document = client.get(job_path(job));
+    if (!document || (*document)["status"] != Value("running") || client.loop().clock().now() >= until)
+      return document;
+    if (!client.wait(interval)) return fail(interrupted_error());
+  }
+}
+
+Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& session, const Value& job,
+                       OnInterrupt on_interrupt) {
+  const std::string id = cell_text(job["job_id"]);
+  JobReader reader(args, cli, job);
+  const Result<Value> end = reader.follow(session);
+  if (cli.terminal.reader_has_gone())
+    return finish_without_reader(cli, id, leave_job(args, cli, id, reader, std::chrono::seconds(1)));
+  if (!end && session.client().cancelled()) {
+    if (on_interrupt == OnInterrupt::cancel_job) return cancel_and_finish(args, cli, id, reader);
+    cli.terminal.err(fmt::format("the job continues; to end it: p2p_admin jobs cancel {}\n", id));
+    (void)leave_job(args, cli, id, reader, {});
+  }
+  if (!end) return reader.output().abort(end.error());
+  const bool is_complete = reader.output().finish(*end);
+  return is_complete && (*end)["status"] == Value("done") ? 0 : exit_partial;
+}
+
+Result<int> print_job_log(const Invocation& args, CliContext& cli, NodeSession& session, const Value& job) {
+  JobReader reader(args, cli, job);
+  if (auto read = reader.read_log(session); !read) return reader.output().abort(read.error());
+  return cli.terminal.reader_has_gone() || reader.output().finish(job) ? 0 : exit_partial;
+}
+
+}  // namespace p2p

@@ -1,0 +1,30 @@
+// Shows the output of a job, for `run` and `jobs`. When the connection is lost or goes silent, the job continues; this
+// connects again and resumes where it was.
+#pragma once
+
+#include "cli/commands/jobs/job_output.hpp"
+#include "cli/connection/node_session.hpp"
+
+namespace p2p {
+
+enum class OnInterrupt { cancel_job, leave_job };
+
+/// Prints the output until the job ends, and then its summary. `job`: its document. Returns the exit status: 0 when the
+/// command succeeded on every node and all output was printed, else 7.
+[[nodiscard]] Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& session,
+                                     const Value& job, OnInterrupt on_interrupt);
+
+/// Prints the output so far. Returns 0, or 7 when some of it is missing.
+[[nodiscard]] Result<int> print_job_log(const Invocation& args, CliContext& cli, NodeSession& session,
+                                        const Value& job);
+
+/// invalid_params when --raw was given but cannot work with the other options, or for this job or plan.
+[[nodiscard]] Result<void> check_raw_view(const Invocation& args, const CliContext& cli, const Value& job);
+
+/// The job's document once it has ended, or as it is after `longest`.
+[[nodiscard]] Result<Value> await_job(P2PClient& client, const std::string& job,
+                                      std::chrono::milliseconds longest);
+
+[[nodiscard]] std::string job_path(std::string_view job);
+
+}  // namespace p2p

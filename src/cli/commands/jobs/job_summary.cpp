@@ -1,0 +1,105 @@
+#include "cli/commands/jobs/job_summary.hpp"
+
+#include <algorithm>
+#include <map>
+
+#include <fmt/format.h>
+
+#include "base/log_line.hpp"
+#include "cli/commands/jobs/job_text.hpp"
+#include "cli/connection/node_selection.hpp"
+#include "cli/output/cells.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_shown_line = 200;
+
+std::string why_not_begun(const Value& job) {
+  if (job["stopped_by"] == Value("max_failures")) return "not begun: too many nodes had failed";
+  if (job["stopped_by"] != Value("write_failed")) return "not begun";
+  const Value& error = job["write_error"];
+  return "not begun: the job could not be saved" + (error.is_string() ? ": " + cell_text(error) : "");
+}
+
+std::string why_node_failed(const Value& node, const Value& job) {
+  if (node["status"] == Value("skipped")) return why_not_begun(job);
+  std::string text;
+  if (const Value& error = node["error"]; error.is_string())
+    text = job_line_text(first_line(error.as_string()));
+  if (const Value& code = node["return_code"]; code.kind() == Value::Kind::integer) {
+    const std::string how = code.as_int() < 0 ? fmt::format("ended by signal {}", -code.as_int())
+                                              : fmt::format("exit code {}", code.as_int());
+    text += (text.empty() ? "" : ", ") + how;
+  }
+  if (const Value& last = node["last_line"];
+      last.is_string() && node["status"] == Value("failed") && node["outcome"] != Value("unknown"))
+    text += ": " + cut_to(job_line_text(last.as_string()), max_shown_line);
+  if (text.empty()) text = cell_text(node["status"]);
+  return node["outcome"] == Value("not_run") && !text.starts_with("not run") ? "not run: " + text : text;
+}
+
+std::string counted_as(const Value& node) {
+  if (node["outcome"] == Value("unknown")) return "unknown";
+  const bool was_refused = node["outcome"] == Value("not_run") && node["status"] == Value("failed");
+  return was_refused ? "refused" : cell_text(node["status"]);
+}
+
+}  // namespace
+
+std::string joined_nodes(const std::vector<std::string>& nodes, std::size_t most) {
+  std::string text;
+  const std::size_t shown = nodes.empty() || nodes.size() - 1 <= most ? nodes.size() : most;
+  for (std::size_t i = 0; i < shown; ++i) text += (i > 0 ? ", " : "") + escape_control(nodes[i]);
+  return shown == nodes.size() ? text : fmt::format("{} and {} more", text, nodes.size() - shown);
+}
+
+std::string job_failure_lines(const Value& job) {
+  std::vector<std::pair<std::string, std::vector<std::string>>> reasons;  // in the order of the nodes
+  const Value& nodes = job["nodes"];
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    const std::string status = cell_text(nodes[i]["status"]);
+    if (status == "done" || status == "running" || status == "waiting") continue;
+    const std::string reason = why_node_failed(nodes[i], job);
+    auto same = std::ranges::find(reasons, reason, &decltype(reasons)::value_type::first);
+    if (same == reasons.end()) same = reasons.insert(same, {reason, {}});
+    same->second.push_back(cell_text(nodes[i]["node_id"]));
+  }
+  std::string text;
+  for (const auto& [reason, names] : reasons) text += fmt::format("  {}: {}\n", joined_nodes(names), reason);
+  return text;
+}
+
+std::string job_summary_text(const Value& job) {
+  std::map<std::string, std::size_t> counts;
+  const Value& nodes = job["nodes"];
+  for (std::size_t i = 0; i < nodes.size(); ++i) ++counts[counted_as(nodes[i])];
+  std::string text = fmt::format("{} of {} ok", counts["done"], nodes.size());
+  for (const auto& [status, word] : {std::pair{"failed", "failed"},
+                                     {"unknown", "unknown"},
+                                     {"refused", "could not start"},
+                                     {"unreachable", "unreachable"},
+                                     {"cancelled", "cancelled"},
+                                     {"skipped", "not begun"},
+                                     {"running", "still running"},
+                                     {"waiting", "waiting"}})
+    if (const std::size_t count = counts[status]; count > 0) text += fmt::format(", {} {}", count, word);
+  return text + '\n' + job_failure_lines(job);
+}
+
+std::string job_plan_text(const Value& plan) {
+  std::vector<std::string> reachable;
+  for (const Value& node : plan["nodes"].as_array())
+    if (node["status"] == Value("waiting")) reachable.push_back(cell_text(node["node_id"]));
+  std::string text =
+      fmt::format("would run on {} of {}", reachable.size(), quantity(plan["nodes"].size(), "node"));
+  if (const Value& allowed = plan["max_failures"]; !allowed.is_null())
+    text += allowed == Value(0) ? ", and stop at the first failure"
+                                : fmt::format(", and stop after more than {}",
+                                              quantity(allowed.get<std::size_t>(), "failure"));
+  text += ": " + cut_to(job_line_text(first_line(plan["command"].get<std::string>())), max_shown_line) + '\n';
+  return text + batch_lines(reachable, std::max<std::size_t>(1, plan["batch_size"].get<std::size_t>())) +
+         job_failure_lines(plan);
+}
+
+}  // namespace p2p

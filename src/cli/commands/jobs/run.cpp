@@ -1,0 +1,391 @@
+// run: starts a shell command or a script on many nodes, and shows its output as it arrives.
+#include "cli/commands/jobs/run.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <p2p/detail/base64.hpp>
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/json.hpp"
+#include "base/log_line.hpp"
+#include "base/text_encoding.hpp"
+#include "base/utf8.hpp"
+#include "bridge/broadcast.hpp"
+#include "cli/command_line/confirmation.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/commands/jobs/job_following.hpp"
+#include "cli/commands/jobs/job_summary.hpp"
+#include "cli/connection/hints.hpp"
+#include "cli/connection/node_selection.hpp"
+#include "cli/connection/secret_file.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/errors.hpp"
+#include "cli/output/lists.hpp"
+#include "state/ownership.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_script_bytes = std::size_t{768} << 10;  // a request has at most 1 MiB
+constexpr std::size_t max_script_text = 1'040'000;  // as JSON; with more escapes, base64 is shorter
+
+/// The words as one line for the shell: joined as ssh does it, or with --exec quoted so that they stay as they are.
+std::string command_line(const std::vector<std::string>& words, bool is_exact) {
+  std::string line = is_exact ? "exec" : "";
+  for (const std::string& word : words)
+    line += (line.empty() ? "" : " ") + (is_exact ? shell_quote(word) : word);
+  return line;
+}
+
+struct LineEndings {
+  std::size_t lf = 0, crlf = 0, cr = 0;
+};
+
+LineEndings count_line_endings(std::string_view text) {
+  LineEndings counts;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (text[at] == '\n') ++(at > 0 && text[at - 1] == '\r' ? counts.crlf : counts.lf);
+    if (text[at] == '\r' && text.substr(at, 2) != "\r\n") ++counts.cr;
+  }
+  return counts;
+}
+
+/// A single CR is a line end only in a text that has no others.
+std::string with_line_feeds(std::string text) {
+  if (!text.contains('\n')) std::ranges::replace(text, '\r', '\n');
+  std::string converted;
+  for (std::size_t at = 0; at < text.size(); ++at)
+    if (text.compare(at, 2, "\r\n") != 0) converted += text[at];
+  return converted;
+}
+
+Result<void> check_line_endings(const LineEndings& counts) {
+  const Value hint{
+      {"hint", "add --line-endings lf to convert them, or --line-endings keep to send the exact bytes"}};
+  if (counts.lf > 0 && counts.crlf > 0)
+    return fail(Errc::invalid_params,
+                fmt::format("--script: it has mixed line endings, {} CRLF and {} LF, and the shell takes a "
+                            "CR as part of a word",
+                            counts.crlf, counts.lf),
+                hint);
+  if (counts.cr > 0 && counts.lf + counts.crlf == 0)
+    return fail(Errc::invalid_params,
+                "--script: its line endings are CR, so the shell would read it as one line", hint);
+  return {};
+}
+
+bool has_misplaced_interpreter(std::string_view script) {
+  script = without_byte_order_mark(script);
+  const std::size_t first = script.find_first_not_of(" \t\r\n");
+  return first != 0 && first != std::string_view::npos && script.substr(first).starts_with("#!");
+}
+
+bool has_waiting_input() {
+  int waiting = 0;
+  return ::ioctl(STDIN_FILENO, FIONREAD, &waiting) == 0 && waiting > 0;
+}
+
+bool is_input_an_open_pipe() {
+  struct stat facts{};
+  pollfd input{STDIN_FILENO, POLLIN, 0};
+  return ::fstat(STDIN_FILENO, &facts) == 0 && S_ISFIFO(facts.st_mode) && ::poll(&input, 1, 0) == 0;
+}
+
+Result<Value> what_runs(const Invocation& args, CliContext& cli) {
+  const std::vector<std::string>& words = args.all("COMMAND");
+  if (!std::ranges::all_of(words, is_utf8) || !is_utf8(args.text("dir")))
+    return fail(Errc::invalid_params,
+                "run: the command line is not valid UTF-8, so the nodes would get other bytes",
+                Value{{"hint", "put the command into a file and use --script"}});
+  if (args.has("script")) {
+    Result<std::string> script = read_file_or_stdin(args.text("script"), max_script_bytes);
+    if (script && has_misplaced_interpreter(*script))
+      cli.terminal.err("warning: the script's #! is not at its very start, so /bin/sh runs it instead\n");
+    Result<Value> members =
+        script ? script_members(*std::move(script), args.text("line-endings", "auto")) : fail(script.error());
+    if (members) members->set("arguments", Value(Array(words.begin(), words.end())));
+    return members;
+  }
+  if (words.empty())
+    return fail(Errc::invalid_params, "run: COMMAND is missing", Value{{"hint", "p2p_admin run -- uptime"}});
+  const std::string line = command_line(words, args.has("exec"));
+  if (const std::string* word = args.has("exec") ? nullptr : word_that_loses_quotes(words))
+    cli.terminal.err(
+        fmt::format("warning: {} loses its quotes: the shell of each node gets: {}\n"
+                    "hint:  add --exec to pass the arguments exactly, or quote the whole command\n",
+                    escape_control(shell_quote(*word)), escape_control(line)));
+  return Value{{"command", line}};
+}
+
+/// On a protected context, and when all nodes are meant without having been named: asks, and then runs on exactly the
+/// nodes that were shown.
+Result<void> confirm_job(const Invocation& args, CliContext& cli, NodeSession& session, Value& body) {
+  const bool names_nodes = !body["select"].is_null();
+  if (args.has("yes") || args.has("dry-run") || (names_nodes && !session.is_protected())) return {};
+  QueryBuilder query("/cluster/nodes");
+  add_selectors(args, query);
+  const Result<Value> rows = fetch_list(session.client(), query, node_list);
+  if (!rows) return fail(rows.error());
+  std::vector<std::string> nodes;
+  std::size_t live = 0;
+  for (const Value& row : (*rows)["nodes"].as_array()) {
+    if (!is_off(row)) ++live;
+    if (names_nodes || !is_off(row) || row["in_inventory"] != Value(false))
+      nodes.push_back(cell_text(row["node_id"]));
+  }
+  if (nodes.empty() || (live == 1 && !session.is_protected())) return {};
+  const std::string what = args.has("script") ? "run --script " + args.text("script")
+                                              : "run -- " + cut_to(cell_text(body["command"]), 200);
+  if (auto agreed = confirm_nodes(args, cli, session, what, nodes); !agreed) return agreed;
+  select_exactly(body, nodes);
+  return {};
+}
+
+/// Adds what the user needs to know after a failed POST /jobs.
+Error with_start_hint(Error error, const Value& body) {
+  if (error.code() == Errc::invalid_request && error.message().starts_with("unknown member"))
+    return Error(error.code(),
+                 "the node runs an earlier release, which lacks this option; nothing was started")
+        .with("cause", error.message())
+        .with("hint", "upgrade the node");
+  const bool is_response_lost = error.code() == Errc::timeout || error.code() == Errc::cancelled ||
+                                (error.code() == Errc::node_unreachable && error.detail()["hint"].is_null());
+  if (is_response_lost && body["dry_run"].is_null())
+    error.with("hint", "the job may have started; look before you repeat it: p2p_admin jobs");
+  return error;
+}
+
+Result<Value> post_job(P2PClient& client, const Value& body) {
+  client.set_timeout(time_for_request);
+  Result<Value> job = client.post("/jobs", body);
+  if (const Value keeper = job ? Value() : job.error().detail()["keeper"]; keeper.is_string())
+    job.error().with("hint", "connect to it with" + coord_option_for(client, Value::array({keeper})));
+  return job ? job : fail(with_start_hint(job.error(), body));
+}
+
+/// Sends a dry run for --dry-run and --raw. Otherwise, and for --raw afterwards, starts the job.
+Result<Value> plan_or_start(const Invocation& args, CliContext& cli, P2PClient& client, Value body) {
+  if (!args.has("dry-run") && !args.has("raw")) return post_job(client, body);
+  Result<Value> plan = post_job(client, Value(body).set("dry_run", true));
+  if (!plan) return plan;
+  if (auto usable = check_raw_view(args, cli, *plan); !usable) return fail(usable.error());
+  if (args.has("dry-run")) return plan;
+  select_exactly(body, {cell_text((*plan)["nodes"][0]["node_id"])});
+  return post_job(client, body);
+}
+
+int print_detached(CliContext& cli, const Value& job) {
+  const std::string id = cell_text(job["job_id"]), failures = job_failure_lines(job);
+  if (is_machine_readable(cli.output))
+    print_document(cli.terminal, cli.output, job);
+  else
+    cli.terminal.out(id + '\n');
+  cli.terminal.note("its output: p2p_admin jobs attach " + id + '\n');
+  if (failures.empty()) return 0;
+  cli.terminal.err("the job cannot run on all selected nodes:\n" + failures);
+  return exit_partial;
+}
+
+/// A node of an earlier release leaves machines that are off out of the job. Names them, and returns whether there may be any.
+bool report_left_out(CliContext& cli, P2PClient& client, const Value& job, const Value& body) {
+  if (!job["protocol_level"].is_null() || !body["select"].is_null()) return false;
+  const Result<Value> rows = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
+  if (!rows) {
+    cli.terminal.err("warning: the job leaves out machines that are off, and they cannot be listed: " +
+                     escape_control(rows.error().message()) + '\n');
+    return true;
+  }
+  std::vector<std::string> off;
+  for (const Value& row : (*rows)["nodes"].as_array())
+    if (is_off(row)) off.push_back(cell_text(row["node_id"]));
+  if (!off.empty()) cli.terminal.err(joined_nodes(off) + ": not run: the machine is off\n");
+  return !off.empty();
+}
+
+Result<int> run_job(const Invocation& args, CliContext& cli) {
+  Result<Value> body = job_body(args, cli);
+  if (!body) return fail(body.error());
+  const bool has_warned = warn_of_ignored_input(args, cli, false);
+  Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
+  if (!session) return fail(session.error());
+  (*session)->client().set_timeout(time_for_request);
+  if (auto known = check_selection(args, cli, **session); !known) return fail(known.error());
+  if (auto agreed = confirm_job(args, cli, **session, *body); !agreed) return fail(agreed.error());
+  Result<int> status = start_and_follow(args, cli, **session, *body);
+  if (!has_warned) warn_of_ignored_input(args, cli, true);  // the program before the pipe may be slow
+  return status;
+}
+
+}  // namespace
+
+Result<Value> env_member(const std::vector<std::string>& names) {
+  Value env = Value::object();
+  for (const std::string& name : names) {
+    const std::string shown = escape_control(name.substr(0, name.find('=')));
+    if (name.empty() || name.contains('='))
+      return fail(Errc::invalid_params, "--env: expected only a name, because others can read a command line",
+                  Value{{"hint", "export NAME=VALUE; p2p_admin run --env NAME -- COMMAND"}});
+    if (name.find_first_of(", ") != name.npos)
+      return fail(Errc::invalid_params, fmt::format("--env {}: expected one name", shown),
+                  Value{{"hint", "repeat the option: --env A --env B"}});
+    const char* const value = std::getenv(name.c_str());  // NOLINT(concurrency-mt-unsafe): a client sets none
+    if (value == nullptr)
+      return fail(
+          Errc::invalid_params,
+          fmt::format("--env {}: the variable is not set in your environment; nothing was started", shown),
+          Value{{"hint", fmt::format("export {}=VALUE", shown)}});
+    if (!is_utf8(value))
+      return fail(Errc::invalid_params, fmt::format("--env {}: its value is not valid UTF-8", shown),
+                  Value{{"hint", "encode it with base64, and decode it in the command"}});
+    env.set(name, value);
+  }
+  return env;
+}
+
+const std::string* word_that_loses_quotes(const std::vector<std::string>& words) {
+  if (words.size() < 2) return nullptr;
+  const auto found = std::ranges::find_if(words, [](const std::string& word) {
+    if (word.empty() || word.starts_with('#') || word.starts_with('~')) return true;
+    return word.find_first_of(" \t\n'\"\\$`*?|&;<>()[") != std::string::npos;
+  });
+  return found == words.end() ? nullptr : &*found;
+}
+
+Result<Value> script_members(std::string script, std::string_view line_endings) {
+  if (is_utf16(script)) return fail(Errc::invalid_params, "--script: the file " + encoding_error(script));
+  if (script.find('\0') < script.find('\n'))
+    return fail(
+        Errc::invalid_params,
+        "--script: its first line has zero bytes, as in UTF-16 or a compiled program; save it as UTF-8");
+  // What follows the text of a self-extracting script is an archive, in which nothing may change.
+  const bool is_exact = line_endings == "keep" || (line_endings == "auto" && script.contains('\0'));
+  if (!is_exact) {
+    script = std::string(without_byte_order_mark(script));
+    const LineEndings counts = count_line_endings(script);
+    if (auto checked = check_line_endings(counts); !checked && line_endings == "auto")
+      return fail(checked.error());
+    script = with_line_feeds(std::move(script));
+  }
+  // Nodes convert `script` from CRLF and drop its byte order mark; earlier releases know no other member.
+  const bool stays_as_text = is_utf8(script) && !script.contains('\0') && !script.contains("\r\n") &&
+                             without_byte_order_mark(script).size() == script.size() &&
+                             json::dump(script).size() < max_script_text;
+  if (stays_as_text) return Value{{"script", std::move(script)}};
+  return Value{{"script_base64", detail::to_base64(script)}};
+}
+
+bool warn_of_ignored_input(const Invocation& args, CliContext& cli, bool counts_open_pipe) {
+  const std::string script = args.text("script");
+  if (cli.terminal.info().in_is_terminal || script == "-" || script == "/dev/stdin") return false;
+  if (!has_waiting_input() && !(counts_open_pipe && is_input_an_open_pipe())) return false;
+  cli.terminal.err("warning: standard input is ignored: the command reads an empty input on every node\n");
+  return true;
+}
+
+Result<Value> job_body(const Invocation& args, CliContext& cli) {
+  Result<Value> body = what_runs(args, cli);
+  if (!body) return body;
+  if (Value select = selectors_of(args); select.size() > 0) body->set("select", std::move(select));
+  if (args.has("batch")) body->set("batch", parse_amount(args.text("batch")));
+  for (const char* key : {"max-failures", "batch-wait"})
+    if (args.has(key) && !args.has("batch"))
+      cli.terminal.err(
+          fmt::format("warning: --{} has no effect without --batch: all nodes begin at once\n", key));
+  // --batch implies --max-failures 0.
+  if (args.has("max-failures") || args.has("batch"))
+    body->set("max_failures", parse_amount(args.text("max-failures", "0")));
+  Result<Value> env = env_member(args.all("env"));
+  if (!env) return env;
+  if (env->size() > 0) body->set("env", *std::move(env));
+  if (args.has("dir")) body->set("working_dir", args.text("dir"));
+  for (const auto& [key, member] : {std::pair{"timeout", "timeout_ms"}, {"batch-wait", "batch_wait_ms"}}) {
+    const auto span = args.duration(key, {});
+    if (!span) return fail(span.error());
+    if (args.has(key)) body->set(member, span->count());
+  }
+  return body;
+}
+
+void select_exactly(Value& body, const std::vector<std::string>& nodes) {
+  body.set("select", Value{{"nodes", Value(Array(nodes.begin(), nodes.end()))}});
+}
+
+Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,
+                             const Value& body) {
+  const Result<Value> job = plan_or_start(args, cli, session.client(), body);
+  if (!job && job.error().code() == Errc::node_not_found) {
+    cli.terminal.err("no node matches\n");
+    return args.values_of("allow-empty").empty() ? exit_nothing_matched : 0;
+  }
+  if (!job) return fail(job.error());
+  if (args.has("dry-run")) {
+    is_machine_readable(cli.output) ? print_document(cli.terminal, cli.output, *job)
+                                    : cli.terminal.out(job_plan_text(*job));
+    return 0;
+  }
+  const bool is_partial = report_left_out(cli, session.client(), *job, body);
+  const std::string id = cell_text((*job)["job_id"]);
+  if (!args.has("detach"))
+    cli.terminal.note(fmt::format("job {} on {}; if this terminal is lost: p2p_admin jobs attach {}\n", id,
+                                  quantity((*job)["nodes"].size(), "node"), id));
+  const Result<int> status = args.has("detach")
+                                 ? print_detached(cli, *job)
+                                 : follow_job(args, cli, session, *job, OnInterrupt::cancel_job);
+  return is_partial && status == 0 ? exit_partial : status;
+}
+
+Command run_command() {
+  return {
+      .name = "run",
+      .purpose = "a shell command on many nodes:  run -- uptime",
+      .run = &run_job,
+      .arguments = {{.name = "COMMAND",
+                     .purpose = "for the shell of each node; write -- before it",
+                     .takes_rest = true}},
+      .options = {{"--batch", "N|N%", "number of nodes at the same time; stops at the first failure", "all"},
+                  {"--batch-wait", "DUR", "pause before the next nodes begin"},
+                  {"--max-failures", "N|N%", "begin on no further nodes when more than N have failed"},
+                  plan_job_option,
+                  {.names = "--exec",
+                   .purpose = "pass the words of COMMAND exactly; no shell interprets them"},
+                  group_option,
+                  raw_option,
+                  {"--timeout", "DUR", "time limit on each node: 10m, 2h", "none"},
+                  detach_job_option,
+                  {.names = "--script",
+                   .value = "FILE|-",
+                   .purpose = "run this script, by its #! line; COMMAND is its arguments",
+                   .value_kind = ValueKind::file},
+                  {.names = "--line-endings",
+                   .value = "auto|lf|keep",
+                   .purpose = "of the script; auto converts CRLF and refuses a mix",
+                   .default_value = "auto",
+                   .choices = "auto|lf|keep"},
+                  {.names = "--env",
+                   .value = "NAME",
+                   .purpose = "pass this variable of your environment; its value is not stored",
+                   .repeatable = true},
+                  {"--dir", "PATH", "folder in which it runs", "/"}},
+      .option_sets = fleet_change_options,
+      .examples = {"p2p_admin run --node 'web-*' -- systemctl is-active nginx",
+                   "p2p_admin run --role worker --batch 25% -- 'apt-get update && apt-get -y upgrade'",
+                   "p2p_admin run --group -- uname -r",
+                   "p2p_admin run --node web-1 --exec -- rm -r '/srv/shop old'",
+                   "p2p_admin run --node db-1 --raw -- tar -cz /etc > etc.tar.gz",
+                   "p2p_admin run --node db-1 --env PGPASSWORD -- pg_dump -f /srv/shop.sql shop",
+                   "p2p_admin run --script patch.sh --timeout 2h -- --reboot"},
+      .description =
+          "Prints each line as it comes, with its node in front, and then the nodes that did not succeed.\n"
+          "Without selectors it runs on all machines; add --status alive to leave out those that are off.\n"
+          "The job continues if this terminal is lost: reattach with `jobs attach`. Ctrl-C cancels it.\n"
+          "Exits with 0 when it succeeded on every selected machine and all output was printed, else with "
+          "7.\n"};
+}
+
+}  // namespace p2p

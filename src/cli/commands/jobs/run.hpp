@@ -1,0 +1,45 @@
+// How `run` builds the request of POST /jobs and starts the job; `jobs retry` uses parts of it. It warns where the shell of
+// the nodes would not see what was typed, and refuses a script whose bytes are ambiguous.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/cli_context.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/connection/node_session.hpp"
+
+namespace p2p {
+
+inline constexpr Option group_option{.names = "--group", .purpose = "group nodes that have identical output"};
+inline constexpr Option raw_option{.names = "--raw", .purpose = "write the exact bytes of one node's output"};
+inline constexpr Option detach_job_option{.names = "--detach",
+                                          .purpose = "print the id of the job and return"};
+inline constexpr Option plan_job_option{.names = "--dry-run",
+                                        .purpose = "print the nodes and batches, and run nothing"};
+
+inline constexpr std::chrono::seconds time_for_request{30};  ///< --timeout of `run` is for the nodes
+
+[[nodiscard]] Result<Value> job_body(const Invocation& args, CliContext& cli);
+
+/// The member `env`: these variables with their values in this process's environment. invalid_params when one is not set.
+[[nodiscard]] Result<Value> env_member(const std::vector<std::string>& names);
+
+/// The first of several words that the shell will split or interpret once they are joined; null when there is none.
+[[nodiscard]] const std::string* word_that_loses_quotes(const std::vector<std::string>& words);
+
+/// The members `script` or `script_base64` for these bytes. `line_endings`: "auto", "lf" or "keep". invalid_params names
+/// the cause.
+[[nodiscard]] Result<Value> script_members(std::string script, std::string_view line_endings);
+
+/// Warns if stdin has data, which no command will get, or with `counts_open_pipe` may still get some. Returns whether it did.
+bool warn_of_ignored_input(const Invocation& args, CliContext& cli, bool counts_open_pipe);
+
+/// Replaces the selectors of a request by these node ids.
+void select_exactly(Value& body, const std::vector<std::string>& nodes);
+
+/// Starts the job, or prints its plan for --dry-run. Follows its output unless --detach was given. Returns the exit status.
+[[nodiscard]] Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,
+                                           const Value& body);
+
+}  // namespace p2p

@@ -1,0 +1,81 @@
+#include "cli/commands/jobs/run.hpp"
+
+#include <gtest/gtest.h>
+#include <p2p/detail/base64.hpp>
+
+#include "cli/command_line/parser.hpp"
+
+namespace p2p {
+namespace {
+
+using namespace std::string_literals;
+
+/// The bytes that the nodes get, or the error.
+std::string sent_script(std::string script, std::string_view line_endings = "auto") {
+  const Result<Value> members = script_members(std::move(script), line_endings);
+  if (!members) return members.error().message();
+  std::string bytes = (*members)["script"].get<std::string>();
+  EXPECT_TRUE(detail::append_from_base64((*members)["script_base64"].get<std::string>(), bytes));
+  return bytes;
+}
+
+std::string word_losing_quotes(const std::vector<std::string>& words) {
+  const std::string* word = word_that_loses_quotes(words);
+  return word == nullptr ? "none" : *word;
+}
+
+TEST(RunScript, arrives_byte_for_byte) {
+  for (const std::string& script : {"echo M\xFCller\n"s, "printf 'a\rb'\n"s, "exit\n\0\r\n\n\xFF"s})
+    EXPECT_EQ(sent_script(script), script);
+  EXPECT_EQ(sent_script("\xEF\xBB\xBF"
+                        "a\r\nb\n",
+                        "keep"),
+            "\xEF\xBB\xBF"
+            "a\r\nb\n");
+  EXPECT_TRUE(script_members("a\r\n", "keep")->find("script_base64")) << "nodes would convert it as text";
+}
+
+TEST(RunScript, saved_on_windows_is_converted) {
+  EXPECT_EQ(sent_script("\xEF\xBB\xBF#!/bin/sh\r\nexit\r\n"), "#!/bin/sh\nexit\n");
+  EXPECT_EQ(sent_script("a\r\nb\n", "lf"), "a\nb\n");
+  EXPECT_EQ(sent_script("a\rb\r", "lf"), "a\nb\n");
+}
+
+TEST(RunScript, is_refused_with_the_cause_when_its_lines_are_ambiguous) {
+  EXPECT_TRUE(sent_script("cd /srv\r\nrm -r x\n").contains("mixed line endings"));
+  EXPECT_TRUE(sent_script("#!/bin/sh\rexit 1\r").contains("line endings are CR"));
+  EXPECT_TRUE(sent_script("\xFF\xFEl\0s\0\n\0"s).contains("UTF-16"));
+  EXPECT_TRUE(sent_script("l\0s\0\n\0"s).contains("UTF-16"));
+}
+
+TEST(RunCommand, a_word_that_the_shell_would_split_or_expand_is_found) {
+  for (const char* word : {"shop old", "", "a;b", "$HOME", "*.log", "it's", "#1", ">", "~", "/et[c]"})
+    EXPECT_EQ(word_losing_quotes({"rm", word}), word);
+  EXPECT_EQ(word_losing_quotes({"rm -r 'shop old'"}), "none");
+  EXPECT_EQ(word_losing_quotes({"ls", "-l", "a=b", "+%F"}), "none");
+}
+
+TEST(RunCommand, our_options_between_its_words_are_refused) {
+  using Words = std::vector<std::string>;
+  for (const Words& words :
+       {Words{"run", "apt-get", "-y", "upgrade"}, Words{"run", "--node", "run", "grep", "-qv", "x", "F"},
+        Words{"-y", "run", "curl", "--timeout", "5", "url"}, Words{"run", "rm", "-v", "--", "x"},
+        Words{"run", "git", "checkout", "--", "file"},
+        Words{"run", "--script", "F", "a", "--dry-run", "b"}}) {
+    const ParsedCommandLine line = parse_command_line(words);
+    ASSERT_TRUE(line.error) << testing::PrintToString(words);
+    EXPECT_TRUE(line.error->message().contains("between the words")) << line.error->message();
+  }
+}
+
+TEST(RunCommand, our_options_after_its_words_still_apply_and_cause_a_warning) {
+  const ParsedCommandLine line = parse_command_line({"run", "apt-get", "upgrade", "-y", "--node", "web-1"});
+  EXPECT_FALSE(line.error);
+  EXPECT_TRUE(line.invocation.has("yes"));
+  EXPECT_TRUE(line.warning.starts_with("warning: -y was taken by run")) << line.warning;
+  EXPECT_EQ(parse_command_line({"-o", "json", "run", "-y", "--batch", "1", "uptime"}).warning, "");
+  EXPECT_EQ(parse_command_line({"run", "-y", "--", "grep", "-v", "x", "-y"}).warning, "");
+}
+
+}  // namespace
+}  // namespace p2p

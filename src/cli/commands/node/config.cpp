@@ -1,0 +1,219 @@
+// config show | check | init | path: the settings that a node started here would use. They need no running
+// node; GET /config shows the settings of one.
+#include <filesystem>
+#include <system_error>
+
+#include <sys/stat.h>
+
+#include "base/staged_file.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/output/errors.hpp"
+#include "cli/settings/config_sources.hpp"
+#include "node/config_text.hpp"
+#include "node/guarded_file.hpp"
+#include "node/p2p_admin_system.hpp"
+#include "pki/public_certificate.hpp"
+#include "state/network_files.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr mode_t file_mode = 0644, folder_mode = 0755;
+
+ConfigSources sources_of(const Invocation& args) {
+  ConfigSources sources;
+  sources.environment = Environment::capture();
+  sources.files = ConfigSources::default_files(sources.environment, args.text("config"));
+  return sources;
+}
+
+/// The setting of this name, those of a section, or all for an empty word.
+Result<std::vector<const ConfigKey*>> find_keys(const std::string& word) {
+  std::vector<const ConfigKey*> keys;
+  for (const ConfigKey& key : config_keys())
+    if (word.empty() || key.name == word || key.section() == word) keys.push_back(&key);
+  if (!keys.empty()) return keys;
+  return fail(Errc::not_found, unknown_config_key(word), Value{{"hint", "p2p_admin config show"}});
+}
+
+std::string config_lines(const std::vector<const ConfigKey*>& keys, const Config& config, bool origin) {
+  std::vector<std::string> lines;
+  std::size_t width = 0;
+  for (const ConfigKey* key : keys) {
+    lines.push_back(std::string(key->name) + " = " + config_value_text(*key, config));
+    width = std::max(width, std::min<std::size_t>(lines.back().size(), 60));
+  }
+  std::string text;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    std::string& line = lines[i];
+    if (origin) {
+      line.resize(std::max(line.size(), width), ' ');
+      line += "   # " + std::string(origin_of(config, *keys[i]));
+    }
+    text += line + '\n';
+  }
+  return text;
+}
+
+/// A single value is printed without quotes, for scripts.
+std::string bare_value(const ConfigKey& key, const Config& config) {
+  const Value value = key.get(config);
+  return (value.is_string() ? value.as_string()
+          : value.is_null() ? std::string()
+                            : config_value_text(key, config)) +
+         '\n';
+}
+
+Value document_of(const std::vector<const ConfigKey*>& keys, const Config& config) {
+  Value all = Value::array();
+  for (const ConfigKey* key : keys) all.push_back(config_key_document(*key, config));
+  return Value{{"keys", std::move(all)}, {"total", keys.size()}};
+}
+
+/// Prints one error per line, in the format of compilers.
+int print_config_errors(CliContext& cli, const Error& error) {
+  if (is_machine_readable(cli.output)) return print_error(cli.terminal, cli.output, error);
+  for (const std::string& line : config_errors(error)) cli.terminal.err(escape_control(line) + '\n');
+  return exit_usage;
+}
+
+Result<Config> read_file_alone(const std::string& path, const Environment& environment) {
+  Config config;
+  config.state_dir = default_state_dir(environment);
+  config.variables = environment.for_services();  // HOME, for paths that begin with ~
+  ConfigReader reader(std::move(config));
+  reader.merge_file(path, true);
+  reader.merge_secrets({});
+  return reader.finish();
+}
+
+/// The files of tls.cert and tls.key, read as a node does.
+Result<void> check_certificate(const Config& config, WallTime now) {
+  if (config.tls_cert.empty()) return {};
+  const auto content_of = [](const std::string& path, Guard guard) -> Result<PemFile> {
+    Result<GuardedFile> file = read_guarded(path, guard, max_pem_bytes);
+    if (!file) return fail(Errc::invalid_params, path + ": " + file.error().message());
+    return PemFile{path, Secret(std::move(file->text))};
+  };
+  const Result<PemFile> chain = content_of(config.tls_cert, Guard::readable);
+  if (!chain) return fail(chain.error());
+  const Result<PemFile> key = content_of(config.tls_key, Guard::secret);
+  if (!key) return fail(key.error());
+  const Result<PublicCertificate> certificate = read_public_certificate(*chain, *key, now);
+  return certificate ? Result<void>() : fail(certificate.error());
+}
+
+bool exists(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::exists(path, ignored);
+}
+
+Result<void> write_template(const std::string& path, bool replace) {
+  const Result<void> written =
+      write_atomically(path, config_template(), {.mode = file_mode, .may_replace = replace});
+  if (written) return {};
+  if (written.error().code() == Errc::conflict)
+    return fail(
+        Errc::conflict, path + " already exists",
+        Value{{"hint",
+               "overwrite it with p2p_admin config init --force, or check it with p2p_admin config check"}});
+  return fail(Errc::unavailable,
+              path + " cannot be written: " + written.error().message().substr(path.size() + 2),
+              Value{{"hint", "p2p_admin config init --config ./p2p_admin.toml"}});
+}
+
+Result<int> config_show(const Invocation& args, CliContext& cli) {
+  const auto keys = find_keys(args.text("KEY"));
+  if (!keys) return fail(keys.error());
+  const Result<Config> config = sources_of(args).read();
+  if (!config) return fail(config.error());
+  for (const std::string& note : config->warnings) cli.terminal.note(note + '\n');
+  if (auto checked = P2PAdminSystem::check(*config); !checked)
+    cli.terminal.note(checked.error().message() + '\n');
+  if (is_machine_readable(cli.output))
+    print_document(cli.terminal, cli.output, document_of(*keys, *config));
+  else if (keys->size() == 1 && !args.has("origin"))
+    cli.terminal.out(bare_value(*keys->front(), *config));
+  else
+    cli.terminal.out(config_lines(*keys, *config, args.has("origin")));
+  return 0;
+}
+
+Result<int> config_check(const Invocation& args, CliContext& cli) {
+  const std::string path = args.text("FILE");
+  const ConfigSources sources = sources_of(args);
+  const Result<Config> config = path.empty() ? sources.read() : read_file_alone(path, sources.environment);
+  if (!config) return print_config_errors(cli, config.error());
+  if (auto checked = P2PAdminSystem::check(*config); !checked)
+    return print_config_errors(cli, checked.error());
+  if (auto usable = check_certificate(*config, cli.clock.wall()); !usable)
+    return print_config_errors(cli, usable.error());
+  for (const std::string& note : config->warnings) cli.terminal.note(note + '\n');
+  cli.terminal.note((path.empty() ? "" : path + ": ") + "no errors; " + config_origin_text(*config) + '\n');
+  return 0;
+}
+
+Result<int> config_init(const Invocation& args, CliContext& cli) {
+  const std::string path = sources_of(args).files.back().path;
+  const std::string folder = std::filesystem::path(path).parent_path().string();
+  if (path == system_config_file && ::mkdir(folder.c_str(), folder_mode) == 0)
+    ::chmod(folder.c_str(),
+            folder_mode);  // regardless of the umask, because the node may run as another user
+  if (auto written = write_template(path, args.has("force")); !written) return fail(written.error());
+  cli.terminal.note(path + " written, with all settings commented out\n");
+  return 0;
+}
+
+Result<int> config_path(const Invocation& args, CliContext& cli) {
+  const std::vector<ConfigSources::File> files = sources_of(args).files;
+  for (auto file = files.rbegin(); file != files.rend(); ++file)
+    if (exists(file->path))
+      cli.terminal.out(file->path + '\n');
+    else
+      cli.terminal.note("does not exist: " + file->path + '\n');
+  return 0;
+}
+
+constexpr Option config_file{.names = "--config",
+                             .value = "FILE",
+                             .purpose = "settings that override /etc/p2p_admin/config.toml (env P2P_CONFIG)",
+                             .value_kind = ValueKind::file};
+
+}  // namespace
+
+Command config_command() {
+  const Command show{
+      .name = "show",
+      .purpose = "print the settings that a node started here would use",
+      .run = &config_show,
+      .arguments = {{.name = "KEY",
+                     .purpose = "a setting or a section; for one setting, only its value is printed",
+                     .value_kind = ValueKind::setting}},
+      .options = {{.names = "--origin", .purpose = "show where each value comes from"}, config_file},
+      .option_sets = message_options | output_options,
+      .examples = {"p2p_admin config show --origin", "p2p_admin config show http",
+                   "p2p_admin config show node.port"}};
+  const Command check{.name = "check",
+                      .purpose = "list all errors with file and line; exit 2 when there are any",
+                      .run = &config_check,
+                      .arguments = {{.name = "FILE",
+                                     .purpose = "check only this file; default: all files a node would read",
+                                     .value_kind = ValueKind::file}},
+                      .options = {config_file},
+                      .option_sets = message_options | output_options,
+                      .examples = {"p2p_admin config check ./p2p_admin.toml"}};
+  const Command init{.name = "init",
+                     .purpose = "write a configuration file with all settings, commented out",
+                     .run = &config_init,
+                     .options = {{.names = "--force", .purpose = "overwrite an existing file"}, config_file},
+                     .examples = {"p2p_admin config init --config ./p2p_admin.toml"}};
+  const Command path{.name = "path",
+                     .purpose = "list the configuration files, highest priority first",
+                     .run = &config_path,
+                     .options = {config_file}};
+  return {.name = "config",
+          .purpose = "show | check | init | path: settings of a node",
+          .subcommands = {show, check, init, path}};
+}
+
+}  // namespace p2p

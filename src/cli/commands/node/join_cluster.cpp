@@ -1,0 +1,219 @@
+#include "cli/commands/node/join_cluster.hpp"
+
+#include <fmt/format.h>
+
+#include "base/digest.hpp"
+#include "base/json.hpp"
+#include "cli/output/cells.hpp"
+#include "client/p2p_client.hpp"
+#include "client/response_error.hpp"
+#include "net/host_port.hpp"
+#include "node/access_store.hpp"
+#include "node/node_tls.hpp"
+#include "pki/certificate_request.hpp"
+#include "pki/enrolment_token.hpp"
+#include "state/joined_cluster.hpp"
+#include "state/machine_traits.hpp"
+#include "state/network_files.hpp"
+#include "state/running_node.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::seconds retry_pause{2}, request_timeout{15};
+
+/// Whether the state directory belongs to the token's cluster.
+bool is_cluster_of(const StateDir& state, const EnrolmentToken& token) {
+  const Result<CaFiles> ca = read_ca(state);
+  return ca && public_key_hash(ca->certificate).value_or("") == token.ca_key_hash;
+}
+
+/// Whether the node has a certificate of the token's cluster. One that has expired is renewed after the start.
+bool is_member(const StateDir& state, const EnrolmentToken& token, const std::string& node_id) {
+  if (!is_cluster_of(state, token)) return false;
+  const auto own = read_node_certificate(state, node_id);
+  return own && *own && read_certificate((*own)->certificate);
+}
+
+/// Before the token is spent: the response of the coordinator has to be saved.
+Result<void> check_room(const StateDir& state) {
+  constexpr std::size_t usual_response = 64 * 1024;
+  std::vector<FileChange> trial;
+  trial.push_back({"join.trial", Secret(std::string(usual_response, ' '))});
+  Result<void> written = state.write_together(trial);
+  trial.front().bytes.reset();
+  if (written) written = state.write_together(trial);
+  if (written) return {};
+  return fail(written.error().code(),
+              written.error().message() + "; this machine has not joined, and the join token is still valid");
+}
+
+std::unexpected<Error> not_saved(const Error& error) {
+  return fail(error.code(),
+              error.message() + "; this machine has not joined, but one use of the join token is spent",
+              error.detail());
+}
+
+/// The decoded bytes; empty when the text is none.
+std::string bytes_of(const Value& value) { return from_base64url(string_or_empty(value)).value_or(""); }
+
+Result<JoinedCluster> read_cluster(const Value& response, const EnrolmentToken& token) {
+  const auto invalid = [](const std::string& why) {
+    return fail(Errc::unavailable, "the coordinator sent an invalid response: " + why);
+  };
+  JoinedCluster joined;
+  joined.cluster_id = string_or_empty(response["cluster_id"]);
+  joined.cluster_key = Secret(bytes_of(response["cluster_key"]));
+  joined.ca_certificate = string_or_empty(response["ca_certificate"]);
+  joined.access_table = Secret(string_or_empty(response["access_table"]));
+  if (public_key_hash(joined.ca_certificate).value_or("") != token.ca_key_hash)
+    return invalid("its CA is not that of the join token");
+  const Result<AccessTable> access = AccessStore::verify(joined.access_table.reveal(), joined.ca_certificate);
+  if (!access) return invalid(access.error().message());
+  for (const std::string& key : access->gossip_keys) joined.gossip_keys.emplace_back(key);
+  return joined;
+}
+
+/// A response of the coordinator, and where it was.
+struct JoinResponse {
+  Value document;
+  Endpoint from;
+};
+
+/// What to do when the server has a certificate that does not belong to the token.
+Error other_cluster(const std::string& coordinator, const Value& cause) {
+  return Error(Errc::unauthenticated,
+               coordinator + ": is not the coordinator that issued this join token, so it was sent nothing")
+      .with("cause", cause)
+      .with("hint", "check --coord, or copy the whole token again");
+}
+
+Result<JoinResponse> send_request(const Endpoint& to, const std::string& coordinator, const TlsClientPtr& tls,
+                                  const std::string& request, const Clock& clock) {
+  Loop loop(clock, nullptr);
+  P2PClient::Settings settings{.address = to.text(), .tls = tls, .timeout = request_timeout};
+  settings.check_server = [&coordinator](const TlsPeer& peer) -> Result<void> {
+    const Result<CertificateIdentity> identity = CertificateIdentity::parse(peer.uri);
+    if (identity && identity->role == "coordinator") return {};
+    return fail(Errc::invalid_params, coordinator + ": is a worker; join through the coordinator");
+  };
+  const auto client = P2PClient::make(loop, std::move(settings));
+  if (!client) return fail(client.error());
+  const Result<ClientResponse> response =
+      (*client)->send({.method = "POST", .target = "/auth/join", .body = request, .without_token = true});
+  Result<Value> document = response ? parse_response(*response, coordinator) : fail(response.error());
+  if (document) return JoinResponse{*std::move(document), to};
+  const Value& cause = document.error().detail()["cause"];
+  const bool is_rejected = document.error().code() == Errc::unauthenticated && cause.is_string() &&
+                           cause.as_string().starts_with(certificate_rejected);
+  if (is_rejected) return fail(other_cluster(coordinator, cause));
+  return fail(std::move(document.error()));
+}
+
+/// Whether a later attempt may succeed: the coordinator is starting, or the network is.
+bool is_temporary(const Error& error) {
+  return error.code() == Errc::node_unreachable || error.code() == Errc::timeout ||
+         error.code() == Errc::node_not_found;
+}
+
+/// Tries all addresses of all coordinators until one responds.
+Result<JoinResponse> try_coordinators(const JoinOrder& order, const TlsClientPtr& tls,
+                                      const std::string& request, const Clock& clock) {
+  Error last(Errc::invalid_params, "no coordinator is given: --coord HOST:PORT");
+  for (const std::string& coordinator : order.coordinators) {
+    const Result<HostPort> place = split_host_port(coordinator, default_port);
+    if (!place) return fail(place.error());
+    const Result<std::vector<Endpoint>> all = resolve_all(*place);
+    if (!all) last = all.error();
+    for (const Endpoint& at : all.value_or(std::vector<Endpoint>())) {
+      Result<JoinResponse> response = send_request(at, coordinator, tls, request, clock);
+      if (response || !is_temporary(response.error())) return response;
+      last = std::move(response.error());
+    }
+  }
+  return fail(std::move(last));
+}
+
+/// Waits until a coordinator responds.
+Result<JoinResponse> request_certificate(const JoinOrder& order, const EnrolmentToken& token,
+                                         const Value& request, CliContext& cli) {
+  const Result<TlsClientPtr> tls = TlsClient::make(
+      {.server_name = node_server_name, .ca_key_hash = token.ca_key_hash, .checks_name = false});
+  if (!tls) return fail(tls.error());
+  const std::string body = json::dump(request);
+  const Instant began = cli.clock.now();
+  std::string reported;
+  for (;;) {
+    Result<JoinResponse> response = try_coordinators(order, *tls, body, cli.clock);
+    const bool is_late = order.timeout.count() > 0 && cli.clock.now() - began >= order.timeout;
+    if (response || is_late || !is_temporary(response.error())) return response;
+    const Value& cause = response.error().detail()["cause"];
+    const std::string text =
+        response.error().message() + (cause.is_string() ? " (" + cause.as_string() + ")" : "");
+    if (text != reported) cli.terminal.err(fmt::format("waiting for a coordinator: {}\n", reported = text));
+    Loop pause(cli.clock, nullptr);
+    pause.post_at(cli.clock.now() + retry_pause, [&pause] { pause.stop(); });
+    pause.run();
+  }
+}
+
+/// Whether a coordinator says that this machine was removed. If none responds, it counts as a member.
+bool was_removed(const JoinOrder& order, const StateDir& state, const Clock& clock) {
+  const auto own = read_node_certificate(state, order.node_id);
+  const Result<CaFiles> ca = read_ca(state);
+  if (!ca || !own || !*own) return false;
+  const TlsCertificate certificate{(*own)->certificate + ca->certificate, (*own)->private_key.clone()};
+  const Result<TlsClientPtr> tls = TlsClient::make({.server_name = node_server_name,
+                                                    .ca = ca->certificate,
+                                                    .checks_name = false,
+                                                    .certificate = &certificate});
+  for (const std::string& coordinator : order.coordinators) {
+    Loop loop(clock, nullptr);
+    if (!tls) return false;
+    const auto client =
+        P2PClient::make(loop, {.address = coordinator, .tls = *tls, .timeout = std::chrono::seconds(3)});
+    const Result<ClientResponse> response =
+        client ? (*client)->send({.target = "/peer/access", .without_token = true}) : fail(client.error());
+    if (response) return response->status == 403;
+  }
+  return false;
+}
+
+}  // namespace
+
+Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const StateDir& state, CliContext& cli) {
+  const Result<EnrolmentToken> token = EnrolmentToken::parse(order.token.reveal());
+  if (!token) return fail(token.error());
+  if (token->purpose != EnrolmentToken::Purpose::join)
+    return fail(Errc::invalid_params, "this token is for p2p_admin login, not for joining",
+                Value{{"hint", "on the coordinator: p2p_admin token join"}});
+  if (!order.is_copy && is_member(state, *token, order.node_id) && !was_removed(order, state, cli.clock))
+    return std::optional<Endpoint>();
+  if (!is_cluster_of(state, *token))  // else other nodes may run here
+    if (auto idle = keep_nodes_out(state); !idle) return fail(idle.error());
+  if (auto room = check_room(state); !room) return fail(std::move(room.error()));
+  Result<Secret> key = make_private_key();
+  if (!key) return fail(std::move(key.error()));
+  const Result<std::string> signing_request = make_certificate_request(*key);
+  if (!signing_request) return fail(signing_request.error());
+  const Value request{{"token_id", token->id},
+                      {"secret", std::string(token->secret.reveal())},
+                      {"node_id", order.node_id},
+                      {"hostname", host_name()},
+                      {"certificate_request", *signing_request}};
+  const Result<JoinResponse> response = request_certificate(order, *token, request, cli);
+  if (!response) return fail(response.error());
+  const Result<JoinedCluster> joined = read_cluster(response->document, *token);
+  if (!joined) return fail(joined.error());
+  const std::string certificate = string_or_empty(response->document["certificate"]);
+  if (auto fits = check_key_matches(*key, certificate); !fits) return fail(fits.error());
+  SystemRandom random;
+  if (auto adopted = adopt_cluster(state, *joined, random); !adopted) return not_saved(adopted.error());
+  if (auto written = write_node_certificate(state, order.node_id, {certificate, std::move(*key)}); !written)
+    return not_saved(written.error());
+  cli.terminal.err(
+      fmt::format("joined the cluster {} as {}\n", joined->cluster_id.substr(0, 4) + "…", order.node_id));
+  return response->from;
+}
+
+}  // namespace p2p

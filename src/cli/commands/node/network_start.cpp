@@ -1,0 +1,254 @@
+#include "cli/commands/node/network_start.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+
+#include <fmt/format.h>
+
+#include "base/lower_case.hpp"
+#include "cli/commands/node/join_cluster.hpp"
+#include "cli/connection/secret_file.hpp"
+#include "node/listening.hpp"
+#include "node/node_cluster.hpp"
+#include "state/machine_traits.hpp"
+#include "state/network_files.hpp"
+#include "state/node_id.hpp"
+#include "state/saved_start.hpp"
+
+namespace p2p {
+namespace {
+
+bool is_configured(const Config& config, std::string_view key) { return config.origins.contains(key); }
+
+/// The first part of the machine's name as a node id; empty when it cannot be one.
+std::string machine_name() {
+  std::string id = host_name();
+  id.resize(std::min(id.find('.'), id.size()));
+  for (char& c : id) {
+    c = c == ' ' ? '-' : lower_case(c);
+  }
+  return is_node_id(id) ? id : std::string();
+}
+
+/// The id of the node at this port, if it has a certificate; else empty.
+std::string member_at(const StateDir& state, std::uint16_t port) {
+  const Result<Secret> stored = state.read(node_folder(port) + "/node_id");
+  const std::string id(stored ? without_white_space(stored->reveal()).reveal() : "");
+  const auto certificate = read_node_certificate(state, id);
+  return certificate && *certificate ? id : std::string();
+}
+
+/// The id of a worker that has none in its settings; empty: the one of its port. The first worker of a machine is named
+/// after it. On the coordinator's machine workers are named after their ports.
+std::string id_of_worker(const StateDir& state, const Config& config, const SavedStart& last,
+                         bool others_run) {
+  const Result<CaFiles> ca = read_ca(state);
+  if (others_run || (ca && ca->private_key)) return {};
+  if (std::string known = config.port ? member_at(state, *config.port) : ""; !known.empty()) return known;
+  return last.node_id.empty() ? machine_name() : last.node_id;
+}
+
+/// Without a join token, another worker can only be one that has joined before and is stopped.
+Result<void> check_other_workers(const Config& config) {
+  if (config.role != "worker") return {};
+  const Result<StateDir> state = StateDir::open(config.state_dir);
+  if (!state) return {};  // the start of the node reports it
+  const Result<CaFiles> ca = read_ca(*state);
+  if (!ca || ca->private_key) return {};  // in local mode, and beside a coordinator, no token is needed
+  const auto folders = state->names_in("nodes");
+  if (!folders) return {};
+  std::string running;
+  bool own_runs = false;
+  for (const std::string& folder : *folders) {
+    std::uint16_t port = 0;
+    const std::string_view digits = std::string_view(folder).substr(folder.find('/') + 1);
+    std::from_chars(digits.data(), digits.data() + digits.size(), port);
+    const std::string id = member_at(*state, port);
+    if (id.empty()) continue;
+    const bool is_meant =
+        config.node_id.empty() ? !config.port || *config.port == port : config.node_id == id;
+    const bool runs = is_node_running(*state, port);
+    if (runs && id == config.node_id) own_runs = true;
+    if (runs)
+      running += fmt::format("{}{} at port {}", running.empty() ? "" : ", ", id, port);
+    else if (is_meant)
+      return {};
+  }
+  const auto own = read_node_certificate(*state, config.node_id);
+  const bool has_joined =
+      !config.node_id.empty() && own && *own;  // and has not started yet, without a folder
+  if (running.empty() || (has_joined && !own_runs)) return {};
+  return fail(Errc::conflict, "a worker of this machine is running already: " + running,
+              Value{{"hint",
+                     "stop it first, to start it with other options; a second worker needs a join token: "
+                     "--join-token TOKEN --node-id NAME"}});
+}
+
+/// Whether it is a worker with a certificate from another machine. The coordinator may be restored anywhere.
+bool is_enrolled_worker(const StateDir& state, const Config& config) {
+  const Result<CaFiles> ca = read_ca(state);
+  if (config.role != "worker" || !ca || ca->private_key) return false;
+  const auto certificate = read_node_certificate(state, config.node_id);
+  return certificate && *certificate;
+}
+
+MachineTraits own_traits(const StateDir& state, const Config& config) {
+  const Result<Endpoint> listen = Endpoint::parse(config.address, 0);
+  const Result<Endpoint> address = listen ? advertised_address(config, *listen) : listen;
+  return MachineTraits::detect(state, address && !address->is_loopback() ? address->address_text() : "");
+}
+
+/// Says where the worker's certificate comes from if it was copied to this machine; otherwise empty.
+Result<std::string> copy_notice(const StateDir& state, const Config& config) {
+  if (!is_enrolled_worker(state, config)) return std::string();
+  const Result<std::optional<MachineTraits>> last = read_machine_traits(state, config.node_id);
+  if (!last) return fail(last.error());
+  const std::string difference = *last ? (*last)->difference(own_traits(state, config)) : "";
+  if (difference.empty()) return std::string();
+  return fmt::format(
+      "the name {} belongs to another machine ({} at {}): this one has its state directory, with {}",
+      config.node_id, (*last)->hostname, (*last)->address, difference);
+}
+
+/// A failure only weakens the next comparison, so the node starts anyway.
+void remember_machine(const StateDir& state, Config& config) {
+  if (!is_enrolled_worker(state, config)) return;
+  const MachineTraits now = own_traits(state, config);
+  if (const auto last = read_machine_traits(state, config.node_id); last && *last == now) return;
+  if (auto written = write_machine_traits(state, config.node_id, now); !written)
+    config.warnings.push_back(written.error().message() + "; a clone of this machine may not be recognised");
+}
+
+/// For a copy whose join token was refused. A restart does not help, and would try the same token and name again.
+Error copy_not_joined(const std::string& notice, const std::string& original, const JoinOrder& order,
+                      const Error& refusal) {
+  // The coordinator takes a machine that was just switched off for a running one, which is not the cause.
+  const bool is_name_taken = refusal.code() == Errc::conflict && order.node_id == original;
+  return {
+      refusal.code(),
+      notice + (is_name_taken ? "; it cannot join under the same name"
+                              : "; it cannot join as " + order.node_id + ": " + refusal.message()),
+      Value{{"refused", true},
+            {"hint",
+             "to add this machine, give it a host name or --node-id of its own and a valid join token. To "
+             "take the place of the other one, wait until 'p2p_admin nodes' shows that as off, and use a "
+             "token from: p2p_admin token join --replace " +
+                 original}}};
+}
+
+/// For a start without a join token.
+Result<void> check_same_machine(Config& config) {
+  if (config.role != "worker") return {};
+  const Result<StateDir> state = StateDir::open(config.state_dir);
+  if (!state) return {};  // the start of the node reports it
+  const Result<std::string> copy = copy_notice(*state, config);
+  if (!copy) return fail(Error(copy.error()).with("refused", true));
+  if (!copy->empty())
+    return fail(
+        Errc::conflict, *copy,
+        Value{{"refused", true},
+              {"hint",
+               "to add this machine, start it with --join-token TOKEN --node-id NEW_NAME. If it takes "
+               "the place of the other one, use a token from: p2p_admin token join --replace " +
+                   config.node_id}});
+  remember_machine(*state, config);
+  return {};
+}
+
+}  // namespace
+
+Result<Secret> read_join_token(const Invocation& args, const Environment& environment) {
+  if (args.command->name != "worker") return Secret();
+  if (args.has("join-token")) return without_white_space(args.text("join-token"));
+  if (args.has("join-token-file")) return read_token_file(args.text("join-token-file"));
+  if (const auto text = environment.get("P2P_JOIN_TOKEN"); !text.empty()) return without_white_space(text);
+  if (const std::string path(environment.get("P2P_JOIN_TOKEN_FILE")); !path.empty())
+    return read_token_file(path);
+  const std::string credentials(environment.get("CREDENTIALS_DIRECTORY"));
+  std::error_code ignored;
+  if (!credentials.empty() && std::filesystem::exists(credentials + "/join_token", ignored))
+    return read_token_file(credentials + "/join_token");
+  return Secret();
+}
+
+Result<void> add_network_defaults(Config& config) {
+  const Result<StateDir> state = StateDir::open(config.state_dir);
+  if (!state) return {};  // the start of the node reports it
+  const Result<bool> network = in_network_mode(*state);
+  if (!network || !*network) return {};
+  const Result<std::optional<SavedStart>> last = read_saved_start(*state, config.role);
+  if (!last) return fail(last.error());
+  SavedStart saved = last->value_or(SavedStart());
+  const bool is_worker = config.role == "worker";
+  const bool others_run = is_worker && is_node_running(*state, saved.port);  // so this is another node
+  if (others_run) {
+    saved.port = 0;
+    saved.advertise.clear();
+  }
+  if (!is_configured(config, "node.address")) {
+    if (!saved.address.empty())
+      config.address = saved.address;
+    else if (is_worker)
+      config.address = "0.0.0.0";
+  }
+  if (!is_configured(config, "node.port") && saved.port != 0) config.port = saved.port;
+  if (!is_configured(config, "node.id"))
+    config.node_id = is_worker ? id_of_worker(*state, config, saved, others_run) : saved.node_id;
+  if (!is_configured(config, "node.advertise")) config.advertise = saved.advertise;
+  if (!is_configured(config, "join.coordinators") && !saved.coordinators.empty())
+    config.coordinators = saved.coordinators;
+  return {};
+}
+
+NetworkSettings::NetworkSettings(const Config& config)
+    : address(config.address),
+      port(config.port),
+      node_id(config.node_id),
+      advertise(config.advertise),
+      coordinators(config.coordinators) {}
+
+void NetworkSettings::complete(Config& config) const {
+  if (!is_configured(config, "node.address")) config.address = address;
+  if (!is_configured(config, "node.port")) config.port = port;
+  if (!is_configured(config, "node.id")) config.node_id = node_id;
+  if (!is_configured(config, "node.advertise")) config.advertise = advertise;
+  if (!is_configured(config, "join.coordinators")) config.coordinators = coordinators;
+}
+
+Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
+  if (token.empty()) {
+    if (auto alone = check_other_workers(config); !alone) return alone;
+    return check_same_machine(config);
+  }
+  if (config.role != "worker")
+    return fail(Errc::invalid_params, "a coordinator has a cluster of its own and cannot join another",
+                Value{{"hint", "p2p_admin worker --coord HOST:PORT --join-token TOKEN"}});
+  const Result<StateDir> state = StateDir::open(config.state_dir);
+  if (!state) return fail(state.error());
+  JoinOrder order{config.coordinators, std::move(token), config.node_id, config.join_timeout};
+  if (order.node_id.empty()) order.node_id = config.node_id = machine_name();
+  const Result<std::string> copy = copy_notice(*state, config);
+  if (!copy) return fail(Error(copy.error()).with("refused", true));
+  order.is_copy = !copy->empty();
+  if (order.is_copy) {
+    cli.terminal.err(*copy + "; trying the join token\n");
+    if (!is_configured(config, "node.id")) order.node_id = machine_name();
+  }
+  if (order.node_id.empty())
+    return fail(Errc::invalid_params, "the name of this machine cannot be a node id",
+                Value{{"hint", "choose one: --node-id NAME, with a-z, 0-9, '.', '_' and '-'"}});
+  const Result<std::optional<Endpoint>> joined = join_cluster(order, *state, cli);
+  if (!joined) {
+    const Error& error = joined.error();
+    const bool is_refused = error.code() == Errc::conflict || error.code() == Errc::unauthenticated;
+    return fail(order.is_copy && is_refused ? copy_not_joined(*copy, config.node_id, order, error) : error);
+  }
+  if (!is_configured(config, "node.id")) config.node_id = order.node_id;
+  if (*joined && !is_configured(config, "node.address"))  // the nodes of a cluster share one family
+    config.address = (*joined)->v6 ? "::" : "0.0.0.0";
+  remember_machine(*state, config);
+  return {};
+}
+
+}  // namespace p2p

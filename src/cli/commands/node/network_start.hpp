@@ -1,0 +1,41 @@
+// What a node needs before it starts in network mode: it joins if it got a join token, and gets the settings that
+// neither flags nor files have set.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+#include "cli/cli_context.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/settings/environment.hpp"
+#include "node/config.hpp"
+
+namespace p2p {
+
+/// The join token of --join-token, --join-token-file, P2P_JOIN_TOKEN, P2P_JOIN_TOKEN_FILE or systemd's credential
+/// join_token; empty when there is none.
+[[nodiscard]] Result<Secret> read_join_token(const Invocation& args, const Environment& environment);
+
+/// Joins the cluster with this token, if it is not empty. Without one, a worker whose state directory was copied from
+/// another machine is refused; errors that a restart cannot fix have the detail "refused".
+[[nodiscard]] Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli);
+
+/// In network mode, fills settings that are not configured: those of the last start, else a worker listens on all
+/// addresses and has the name of the machine as its id.
+[[nodiscard]] Result<void> add_network_defaults(Config& config);
+
+/// What the functions above decide at the start. It completes the settings when a running node reads them again.
+struct NetworkSettings {
+  explicit NetworkSettings(const Config& config);
+  void complete(Config& config) const;
+
+  std::string address;
+  std::optional<std::uint16_t> port;
+  std::string node_id, advertise;
+  std::vector<std::string> coordinators;
+};
+
+}  // namespace p2p

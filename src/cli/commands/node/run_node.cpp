@@ -1,0 +1,219 @@
+// coordinator, worker: runs a node in this process.
+#include "cli/commands/node/run_node.hpp"
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+
+#include <sys/prctl.h>
+#include <sys/resource.h>
+
+#include "base/process_limits.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/commands/node/network_start.hpp"
+#include "cli/connection/secret_file.hpp"
+#include "cli/output/errors.hpp"
+#include "node/p2p_admin_system.hpp"
+
+namespace p2p {
+namespace {
+
+struct FlagKey {
+  std::string_view flag, key;
+};
+constexpr std::array flag_keys = std::to_array<FlagKey>({{"port", "node.port"},
+                                                         {"address", "node.address"},
+                                                         {"advertise", "node.advertise"},
+                                                         {"node-id", "node.id"},
+                                                         {"tag", "node.tags"},
+                                                         {"threads", "node.threads"},
+                                                         {"state-dir", "node.state_dir"},
+                                                         {"services-dir", "services.dir"},
+                                                         {"redis-url", "cache.redis_url"},
+                                                         {"ui-dir", "ui.dir"},
+                                                         {"log-level", "log.level"},
+                                                         {"log-format", "log.format"},
+                                                         {"log-file", "log.file"}});
+constexpr std::array worker_keys =
+    std::to_array<FlagKey>({{"coord", "join.coordinators"}, {"join-timeout", "join.timeout"}});
+
+/// Protects the keys in memory: no core dumps, and no access by other processes of the same user.
+void keep_memory_private() {
+  const rlimit none{0, 0};
+  setrlimit(RLIMIT_CORE, &none);
+  prctl(PR_SET_DUMPABLE, 0);
+}
+
+/// Found now, a limit has a name; later it is a crash or an error of something else.
+Result<void> check_limits(std::vector<std::string>& warnings) {
+  for (LowLimit& low : low_process_limits()) {
+    if (low.is_fatal) return fail(Errc::unavailable, std::move(low.text));
+    warnings.push_back(std::move(low.text));
+  }
+  return {};
+}
+
+int print_refusal(CliContext& cli, const Error& error) {
+  print_error(cli.terminal, cli.output, error);
+  return exit_refused;
+}
+
+/// The settings, with those that network mode adds.
+Result<Config> read_config(const ConfigSources& sources) {
+  Result<Config> config = sources.read();
+  if (!config) return config;
+  if (auto checked = P2PAdminSystem::check(*config); !checked)  // before a folder is created
+    return fail(std::move(checked.error()));
+  if (auto added = add_network_defaults(*config); !added) return fail(std::move(added.error()));
+  return config;
+}
+
+/// Shows how other machines join. Without a terminal the text would end up in a log, so it goes to a private file.
+void introduce(const std::string& text, const std::string& state_dir, CliContext& cli) {
+  if (text.empty()) return;
+  if (cli.terminal.info().err_is_terminal) return cli.terminal.err(text);
+  const std::string path = state_dir + "/first-start.txt";
+  if (auto written = write_secret_file(path, text); !written)
+    return cli.terminal.err(written.error().message() + '\n');
+  cli.terminal.err("how other machines join: " + path + '\n');
+}
+
+Result<int> run_node(const Invocation& args, CliContext& cli) {
+  keep_memory_private();
+  std::vector<std::string> warnings;
+  if (auto enough = check_limits(warnings); !enough) return print_refusal(cli, enough.error());
+  Environment environment = Environment::capture();
+  Result<Secret> join_token = read_join_token(args, environment);
+  if (!join_token) return fail(join_token.error());
+  Result<ConfigSources> sources = node_sources(args, std::move(environment));
+  if (!sources) return fail(sources.error());
+  Result<Config> config = read_config(*sources);
+  if (!config && config.error().detail()["usage"] == Value(true)) return fail(config.error());
+  if (!config) return print_refusal(cli, config.error());
+  if (auto joined = join_if_ordered(*std::move(join_token), *config, cli); !joined)
+    return joined.error().detail()["refused"] == Value(true) ? Result<int>(print_refusal(cli, joined.error()))
+                                                             : fail(joined.error());
+  std::ranges::move(warnings, std::back_inserter(config->warnings));
+  const std::string state_dir = config->state_dir;
+  const auto reload_sources = std::make_shared<const ConfigSources>(*std::move(sources));
+  const auto read_again = [reload_sources, network = NetworkSettings(*config)]() -> Result<Config> {
+    Result<Config> changed = reload_sources->read();
+    if (!changed) return changed;
+    if (auto checked = P2PAdminSystem::check(*changed); !checked)  // as the next start would
+      return fail(std::move(checked.error()));
+    network.complete(*changed);
+    return changed;
+  };
+  P2PAdminSystem system(*std::move(config), read_again);
+  if (auto started = system.start(); !started) {
+    if (started.error().code() == Errc::conflict) return fail(started.error());
+    return print_refusal(cli, started.error());
+  }
+  introduce(system.introduction(), state_dir, cli);
+  system.print_warnings([&cli](const std::string& line) { cli.terminal.err(line + '\n'); });
+  return system.run();
+}
+
+std::vector<Option> node_options() {
+  return {{"--port", "N", "for HTTP and gossip (TCP and UDP); 0: any free port",
+           "8001; worker: first free from 8002"},
+          {"--address,--listen", "ADDR",
+           "listen address; 0.0.0.0: all, so that other machines reach it, over TLS", "127.0.0.1"},
+          {"--node-id,--name", "NAME", "unique node id, kept across restarts", "<role>-<port>"},
+          {"--advertise", "HOST[:PORT]", "address that other nodes connect to", "the listen address"},
+          {.names = "--tag",
+           .value = "KEY=VALUE",
+           .purpose = "tag by which nodes can be selected; repeatable",
+           .repeatable = true},
+          {"--threads", "N", "event loops; with 1, services need no locks", "1"},
+          {.names = "--services-dir",
+           .value = "DIR",
+           .purpose = "services directory (env SERVICES_DIR)",
+           .default_value = "./services",
+           .value_kind = ValueKind::folder},
+          {"--redis-url", "URL", "Redis as a second cache beside memory; empty: none (env REDIS_URL)",
+           "redis://localhost:6379"},
+          {.names = "--ui-dir",
+           .value = "DIR",
+           .purpose = "serve the page at /ui/ from this folder",
+           .default_value = "the program's own files",
+           .value_kind = ValueKind::folder},
+          {.names = "--config",
+           .value = "FILE",
+           .purpose = "settings that override /etc/p2p_admin/config.toml (env P2P_CONFIG)",
+           .value_kind = ValueKind::file},
+          {.names = "--log-level",
+           .value = "LEVEL",
+           .purpose = "trace debug info warn error",
+           .default_value = "info",
+           .choices = "trace|debug|info|warn|error"},
+          {.names = "--log-format",
+           .value = "text|json",
+           .purpose = "readable lines, or one JSON object per line",
+           .default_value = "text",
+           .choices = "text|json"},
+          {.names = "--log-file",
+           .value = "FILE",
+           .purpose = "write the log to this file instead of stderr",
+           .value_kind = ValueKind::file},
+          {"--ready-fd", "N", "write a line of JSON to this file descriptor when the node is ready"},
+          {.names = "-v,--verbose", .purpose = "same as --log-level debug"}};
+}
+
+}  // namespace
+
+Result<ConfigSources> node_sources(const Invocation& args, Environment environment) {
+  ConfigSources sources;
+  sources.role = args.command->name;
+  const auto ready_fd = args.number("ready-fd", -1, 0, 65535);
+  if (!ready_fd) return fail(ready_fd.error());
+  sources.ready_fd = static_cast<int>(*ready_fd);
+  sources.files = ConfigSources::default_files(environment, args.text("config"));
+  sources.environment = std::move(environment);
+  const auto take = [&](const FlagKey& entry) {
+    if (args.has(entry.flag))
+      sources.flags.push_back({entry.key, "--" + std::string(entry.flag), args.all(entry.flag)});
+  };
+  for (const FlagKey& entry : flag_keys) take(entry);
+  if (sources.role == "worker")
+    for (const FlagKey& entry : worker_keys) take(entry);
+  if (args.has("verbose")) sources.flags.push_back({"log.level", "--verbose", {"debug"}});
+  return sources;
+}
+
+Command coordinator_command() {
+  return {.name = "coordinator",
+          .purpose = "run a coordinator (default 127.0.0.1:8001)",
+          .run = &run_node,
+          .options = node_options(),
+          .option_sets = state_dir_options,
+          .examples = {"p2p_admin coordinator --verbose",
+                       "p2p_admin coordinator --port 9001 --services-dir /srv/services",
+                       "p2p_admin coordinator --listen 0.0.0.0"}};
+}
+
+Command worker_command() {
+  std::vector<Option> options{
+      {.names = "--coord,--coordinator",
+       .value = "HOST:PORT",
+       .purpose = "coordinators; repeatable or comma-separated",
+       .default_value = "127.0.0.1:8001",
+       .repeatable = true,
+       .list = true},
+      {"--join-token", "TOKEN", "join the cluster on another machine (env P2P_JOIN_TOKEN)"},
+      {.names = "--join-token-file",
+       .value = "FILE",
+       .purpose = "the same, from a file (env P2P_JOIN_TOKEN_FILE)",
+       .value_kind = ValueKind::file},
+      {"--join-timeout", "DUR", "exit 3 when none responds by then; 0: never", "0"}};
+  std::ranges::copy(node_options(), std::back_inserter(options));
+  return {.name = "worker",
+          .purpose = "run a worker and join a coordinator",
+          .run = &run_node,
+          .options = std::move(options),
+          .option_sets = state_dir_options,
+          .examples = {"p2p_admin worker --coord 127.0.0.1:8001 --port 8002",
+                       "p2p_admin worker --coord 10.0.0.5:8001 --join-token p2pj1..."}};
+}
+
+}  // namespace p2p

@@ -1,0 +1,297 @@
+// audit: who did what, on all nodes. audit verify: whether their audit logs are complete and unchanged.
+// audit acknowledge: accepts what verify has found.
+#include <algorithm>
+#include <map>
+
+#include <fmt/format.h>
+
+#include "cli/command_line/invocation.hpp"
+#include "cli/commands/calls/broadcast.hpp"
+#include "cli/commands/records/audit_lines.hpp"
+#include "cli/connection/node_selection.hpp"
+#include "cli/output/errors.hpp"
+#include "cli/output/lists.hpp"
+#include "state/audit_chain.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::int64_t default_records = 50, max_records = 10'000, page_size = 1000;
+constexpr std::chrono::seconds follow_interval{2};
+constexpr std::chrono::minutes acknowledge_timeout{10};  // the node reads its whole log
+
+/// GET /cluster/audit with the filters of the command line.
+QueryBuilder audit_query(const Invocation& args) {
+  QueryBuilder query("/cluster/audit");
+  add_selectors(args, query);
+  for (const char* filter : {"user", "action"})
+    if (args.has(filter)) query.add(filter, args.text(filter));
+  return query;
+}
+
+/// The nodes whose records are missing, on stderr. False when there is one.
+bool note_missing(CliContext& cli, const Value& nodes) {
+  bool complete = true;
+  for (const Value& node : nodes.as_array()) {
+    if (node["outcome"] == Value("ok")) continue;
+    complete = false;
+    cli.terminal.err(
+        fmt::format("{}: {}{}\n", cell_text(node["node_id"]), cell_text(node["outcome"]),
+                    node["error"].is_object() ? ": " + cell_text(node["error"]["message"]) : ""));
+  }
+  return complete;
+}
+
+/// The last `wanted` records, oldest first, as the document of the API.
+Result<Value> fetch_audit(P2PClient& client, const QueryBuilder& filters, std::int64_t wanted) {
+  Value document;
+  Array rows;
+  std::string cursor;
+  do {
+    QueryBuilder query = filters;
+    query.add("limit", std::to_string(std::clamp<std::int64_t>(
+                           wanted - static_cast<std::int64_t>(rows.size()), 1, page_size)));
+    if (!cursor.empty()) query.add("cursor", cursor);
+    Result<Value> page = client.get(query.text());
+    if (!page) return page;
+    const std::size_t before = rows.size();
+    for (const Value& row : (*page)["audit"].as_array()) rows.push_back(row);
+    cursor = (*page)["next_cursor"].is_string() ? (*page)["next_cursor"].as_string() : std::string();
+    if (document.is_null()) document = *std::move(page);
+    if (rows.size() == before) break;
+  } while (!cursor.empty() && static_cast<std::int64_t>(rows.size()) < wanted);
+  if (static_cast<std::int64_t>(rows.size()) > wanted) rows.resize(static_cast<std::size_t>(wanted));
+  Value sorted = Value::array();
+  for (auto row = rows.rbegin(); row != rows.rend(); ++row) sorted.push_back(std::move(*row));
+  document.set("audit", std::move(sorted));
+  document.set("truncated", !cursor.empty());
+  document.set("next_cursor", cursor.empty() ? Value() : Value(cursor));
+  return document;
+}
+
+/// Prints records and remembers the last one of each node, so that none is shown twice.
+class AuditPrinter {
+ public:
+  explicit AuditPrinter(CliContext& cli) : cli_(cli) {}
+
+  void print(const Value& records) {
+    // A record from a clock that was far ahead must not hide those that follow it.
+    const std::string soon = rfc3339(cli_.clock.wall() + std::chrono::seconds(5));
+    for (const Value& record : records.as_array()) {
+      std::int64_t& last = last_[cell_text(record["node"])];
+      last = std::max(last, record["seq"].as_int());
+      if (record["ts"].as_string() <= soon) newest_ = std::max(newest_, record["ts"].as_string());
+    }
+    if (cli_.output == OutputFormat::table || cli_.output == OutputFormat::wide)
+      return cli_.terminal.out(lines_.text(records, table_style(cli_)));
+    for (const Value& record : records.as_array())
+      print_document(cli_.terminal, OutputFormat::ndjson, record);
+  }
+
+  void print_new(const Value& records) {
+    Value fresh = Value::array();
+    for (const Value& record : records.as_array())
+      if (is_new(record)) fresh.push_back(record);
+    if (fresh.size() > 0) print(fresh);
+  }
+
+  /// From when on further records can come: clocks of nodes differ by a few seconds.
+  [[nodiscard]] std::string since(WallTime start) const {
+    const auto newest = parse_wall_time(newest_);
+    return rfc3339(newest.value_or(start) - std::chrono::seconds(10));
+  }
+  void start_at(WallTime start) { start_ = rfc3339(start); }
+
+ private:
+  [[nodiscard]] bool is_new(const Value& record) const {
+    const auto last = last_.find(cell_text(record["node"]));
+    if (last != last_.end()) return record["seq"].as_int() > last->second;
+    return record["ts"].as_string() >= start_;
+  }
+
+  CliContext& cli_;
+  AuditLines lines_;
+  std::map<std::string, std::int64_t> last_;
+  std::string newest_, start_;
+};
+
+Result<int> follow_audit(const Invocation& args, CliContext& cli, P2PClient& client, AuditPrinter& printer) {
+  const WallTime start = cli.clock.wall();
+  printer.start_at(start);
+  while (client.wait(follow_interval) && !cli.terminal.reader_has_gone()) {
+    QueryBuilder query = audit_query(args);
+    query.add("since", printer.since(start));
+    const Result<Value> document = fetch_audit(client, query, max_records);
+    if (!document) return fail(document.error());
+    if ((*document)["truncated"] == Value(true))
+      cli.terminal.err("--- records arrived faster than they were read: some may be missing ---\n");
+    printer.print_new((*document)["audit"]);
+  }
+  return client.cancelled() ? exit_interrupted : 0;
+}
+
+/// "complete" only when witnesses have confirmed the end of the log, and nothing is missing before it.
+std::string verdict_text(const Value& result) {
+  if (result["success"] != Value(true)) return cell_text(result["reason"]);
+  std::string notes;
+  if (result["removed"].is_string()) notes += "; " + cell_text(result["removed"]);
+  if (result["gaps"].is_array())
+    for (const Value& gap : result["gaps"].as_array()) notes += "; " + cell_text(gap);
+  if (result["unchecked"].is_string())
+    notes += "; the end of the log is not confirmed: " + cell_text(result["unchecked"]);
+  else if (!result["witnesses"].is_array())
+    notes += "; the end of the log is not confirmed: this release has no witnesses";
+  const bool is_complete = notes.empty();
+  if (result["earlier_installation"] == Value(true))
+    notes += "; an earlier installation with this name had another log";
+  return fmt::format("{} records, {}unchanged{}", cell_text(result["records"]),
+                     is_complete ? "complete and " : "", notes);
+}
+
+/// A copy of an audit log, or that of a node on this machine.
+Result<int> verify_file(CliContext& cli, const std::string& file) {
+  const Result<AuditVerdict> verdict = verify_audit_log(file);
+  if (!verdict) return fail(verdict.error());
+  Value result = verdict->document();
+  result.set("unchecked", "no witness is asked about a file");
+  if (is_machine_readable(cli.output))
+    print_document(cli.terminal, cli.output, result);
+  else
+    cli.terminal.out(verdict_text(result) + '\n');
+  return verdict->broken ? 1 : 0;
+}
+
+Result<int> show_audit(const Invocation& args, CliContext& cli) {
+  const auto tail = args.number("tail", args.has("since") ? max_records : default_records, 0, max_records);
+  if (!tail) return fail(tail.error());
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, !args.has("follow"));
+  if (!session) return fail(session.error());
+  P2PClient& client = (*session)->client();
+  if (auto checked = check_selection(args, cli, **session, UnknownNodes::allow); !checked)
+    return fail(checked.error());
+  QueryBuilder query = audit_query(args);
+  if (args.has("since")) query.add("since", args.past_time("since", cli.clock.wall()));
+  Result<Value> document = fetch_audit(client, query, std::max<std::int64_t>(*tail, 1));
+  if (!document) return fail(document.error());
+  if (*tail == 0) document->set("audit", Value::array());
+  const bool whole = cli.output == OutputFormat::json || cli.output == OutputFormat::yaml;
+  AuditPrinter printer(cli);
+  if (whole)
+    print_document(cli.terminal, cli.output, *document);
+  else
+    printer.print((*document)["audit"]);
+  if ((*document)["truncated"] == Value(true) && !args.has("tail"))
+    cli.terminal.err(fmt::format("older records are not shown, only the last {}; {}\n", *tail,
+                                 *tail < max_records ? "use --tail N or --since" : "narrow the filters"));
+  const bool complete = note_missing(cli, (*document)["nodes"]);
+  if ((*document)["audit"].size() == 0 && *tail > 0 && (*document)["nodes"].size() > 0)
+    cli.terminal.note("no record matches\n");
+  if (args.has("follow") && !whole) return follow_audit(args, cli, client, printer);
+  if ((*document)["nodes"].size() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
+  return complete ? 0 : exit_partial;
+}
+
+Result<int> verify_audit_logs(const Invocation& args, CliContext& cli) {
+  if (args.has("FILE")) return verify_file(cli, args.text("FILE"));
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
+  if (!session) return fail(session.error());
+  if (!(*session)->deadline()) (*session)->client().set_timeout((*session)->timeout());
+  if (auto checked = check_selection(args, cli, **session, UnknownNodes::allow); !checked)
+    return fail(checked.error());
+  Value body{{"method", "system/verify_audit"}};
+  const auto left_out = select_machines(args, cli, (*session)->client(), body);
+  if (!left_out) return fail(left_out.error());
+  const Result<BroadcastResults> results =
+      show_broadcast(args, cli, **session, std::move(body), &verdict_text);
+  if (!results) return fail(results.error());
+  if ((*session)->client().cancelled()) return exit_interrupted;
+  if (!left_out->empty()) return exit_partial;
+  if (results->total() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
+  int status = 0;
+  for (std::size_t at = 0; at < results->total(); ++at) {
+    const Value& result = results->row(at)["result"];
+    if (result["success"] != Value(true)) status = exit_partial;
+    if (result["success"] == Value(false) && result["witnesses"].is_array())
+      cli.terminal.note(fmt::format("when you know the cause: p2p_admin audit acknowledge {} --reason TEXT\n",
+                                    cell_text(results->row(at)["node_id"])));
+  }
+  return status;
+}
+
+Result<int> acknowledge_audit_gap(const Invocation& args, CliContext& cli) {
+  if (!args.has("reason"))
+    return fail(Errc::invalid_params, "--reason: is missing; say why records are missing or changed");
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
+  if (!session) return fail(session.error());
+  P2PClient& client = (*session)->client();
+  if (!(*session)->deadline()) client.set_timeout(acknowledge_timeout);
+  const std::string node = args.text("NODE");
+  const Result<Value> done = client.post("/admin/nodes/" + percent_encoded(node) + "/audit/acknowledge",
+                                         Value{{"reason", args.text("reason")}});
+  if (!done) return fail(done.error());
+  const bool has_more = (*done)["has_more"] == Value(true);
+  if (is_machine_readable(cli.output)) {
+    print_document(cli.terminal, cli.output, *done);
+  } else {
+    for (const Value& fault : (*done)["acknowledged"].as_array())
+      cli.terminal.out(fmt::format("{}: acknowledged: {}\n", node, cell_text(fault)));
+    if ((*done)["acknowledged"].size() == 0) cli.terminal.out(node + ": there is nothing to acknowledge\n");
+  }
+  if (const Value& unchecked = (*done)["unchecked"]; unchecked.is_string())
+    cli.terminal.err(fmt::format("the end of the log is not confirmed: {}\n", cell_text(unchecked)));
+  if (has_more) cli.terminal.err("the log has further faults; run the command again\n");
+  return has_more ? exit_partial : 0;
+}
+
+}  // namespace
+
+Command audit_command() {
+  const Command verify{
+      .name = "verify",
+      .purpose = "check on each node that no record was changed or removed",
+      .run = &verify_audit_logs,
+      .arguments = {{.name = "FILE",
+                     .purpose = "check this audit.jsonl of this machine instead",
+                     .value_kind = ValueKind::file}},
+      .option_sets = request_options | selector_options,
+      .examples = {"p2p_admin audit verify --node 'web-*'"},
+      .description =
+          "Each record has the hash of the one before it, and other nodes remember the last one. Files\n"
+          "that audit.max_age, audit.max_size or logrotate removed are named, and are no fault. Exit 7\n"
+          "when a log is broken.\n"};
+  const Command acknowledge{
+      .name = "acknowledge",
+      .purpose = "accept the faults that verify has found in a node's log",
+      .run = &acknowledge_audit_gap,
+      .arguments =
+          {{.name = "NODE", .purpose = "whose log it is", .required = true, .value_kind = ValueKind::node}},
+      .options = {{"--reason", "TEXT", "why records are missing or changed; required"}},
+      .option_sets = request_options,
+      .examples = {"p2p_admin audit acknowledge web-1 --reason 'restored from the backup of 3 May'"},
+      .description =
+          "Records your name, the reason and the faults in that log. Afterwards verify passes and mentions\n"
+          "the gap. Any later change of the log is a new fault.\n"};
+  return {.name = "audit",
+          .purpose = "who did what, on all nodes; verify: is the record complete?",
+          .run = &show_audit,
+          .options = {{.names = "-f,--follow", .purpose = "keep printing new records until Ctrl-C"},
+                      {"--since", "DUR|TIME", "start 30m or 2d ago, today, or at '2026-11-22 14:30'"},
+                      {.names = "--user",
+                       .value = "NAME",
+                       .purpose = "only what this user did; 'al*'",
+                       .value_kind = ValueKind::user},
+                      {"--action", "GLOB", "only 'deploy*', token.issue, system.execute_command, ..."},
+                      {"--tail", "N", "the last N records", "50; with --since all"}},
+          .option_sets = request_options | selector_options,
+          .examples = {"p2p_admin audit --since 2h --user alice",
+                       "p2p_admin audit --action 'deploy*' --node web-1 -o json", "p2p_admin audit verify"},
+          .subcommands = {verify, acknowledge},
+          .description =
+              "One line for each act that needs the rights of an operator or administrator, the newest last: "
+              "the\n"
+              "command that was run, the unit that was restarted. -o wide adds role, address and trace. Exit "
+              "7 when\n"
+              "the records of a node are missing.\n"};
+}
+
+}  // namespace p2p

@@ -1,0 +1,182 @@
+#include "cli/commands/records/audit_lines.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/json.hpp"
+#include "base/log.hpp"
+#include "cli/output/log_lines.hpp"
+#include "state/ownership.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t shown_of_hash = 7;
+
+/// Hashes as `deploy` shows them.
+std::string with_short_hashes(std::string text) {
+  const auto is_hex = [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); };
+  for (std::size_t begin = 0; begin < text.size();) {
+    const auto end = static_cast<std::size_t>(
+        std::find_if_not(text.begin() + static_cast<std::ptrdiff_t>(begin), text.end(), is_hex) -
+        text.begin());
+    if (end - begin == 64) text.erase(begin + shown_of_hash, 64 - shown_of_hash);
+    begin = end - begin == 64 ? begin + shown_of_hash : std::max(end, begin + 1);
+  }
+  return text;
+}
+
+/// "4 of 5 ok, failed on web-3: ", before what the job ran, since long lines are cut at their end.
+std::string text_of_job_end(const Value& parameters) {
+  std::string text = fmt::format("{} of {} ok", cell_text(parameters["ok"]), cell_text(parameters["nodes"]));
+  if (const Value& failed = parameters["failed"]; failed.is_array())
+    for (std::size_t at = 0; at < failed.size(); ++at)
+      text += (at == 0 ? ", failed on " : ", ") + cell_text(failed.as_array()[at]);
+  if (const Value& unknown = parameters["unknown"]; unknown.is_array() && unknown.size() > 0)
+    text += fmt::format(" (outcome unknown on {})", cell_text(unknown));
+  return text + ": ";
+}
+
+/// " item=tea count=3", as one types it.
+std::string parameter_text(const Value& parameters) {
+  std::string text;
+  if (!parameters.is_object()) return text;
+  for (const auto& [name, value] : parameters.as_object())
+    if (!value.is_null())
+      text +=
+          fmt::format(" {}={}", escape_control(name),
+                      escape_control(value.is_string() ? shell_quote(value.as_string()) : json::dump(value)));
+  return text;
+}
+
+/// " with arguments a 'b c'"; empty when there are none.
+std::string text_of_arguments(const Value& parameters) {
+  const Value& arguments = parameters["args"].is_array() ? parameters["args"] : parameters["arguments"];
+  if (!arguments.is_array() || arguments.size() == 0) return {};
+  std::string text = " with arguments";
+  for (const Value& one : arguments.as_array())
+    text += ' ' + escape_control(one.is_string() ? shell_quote(one.as_string()) : json::dump(one));
+  return text;
+}
+
+/// A job, or its command on one node. The node that keeps the job has the command in the record of its start. The
+/// arguments come before the script, since long lines are cut at their end.
+std::string text_of_job(const Value& parameters, const std::string& job) {
+  const std::string arguments = text_of_arguments(parameters);
+  if (parameters["command"].is_string()) return "run" + arguments + " -- " + cell_text(parameters["command"]);
+  if (parameters["script"].is_string())
+    return "run a script" + arguments + ": " + cell_text(parameters["script"]);
+  return "run" + arguments + ", for job " + job;
+}
+
+std::string text_of_call(const Value& record) {
+  std::string method = cell_text(record["object"]);  // system/execute_command@web-1
+  method.resize(std::min(method.size(), method.find('@')));
+  const Value& parameters = record["params"];
+  if (method == "system/execute_command" && parameters["command"].is_string())
+    return "run -- " + cell_text(parameters["command"]);
+  if (method == "system/start_command") return text_of_job(parameters, cell_text(parameters["job"]));
+  if (method == "system/service_action" && parameters["action"].is_string())
+    return fmt::format("unit {} {}", cell_text(parameters["action"]), cell_text(parameters["service_name"]));
+  std::ranges::replace(method, '/', '.');
+  return "call " + method + parameter_text(parameters);
+}
+
+std::string text_of_outcome(const Value& record) {
+  std::string text = cell_text(record["outcome"]);
+  if (record["state"] == Value("unknown")) text += ", outcome unknown";
+  if (record["decision"] == Value("deny")) text = "denied: " + text;
+  if (!record["count"].is_null()) text += fmt::format(" ({} times)", record["count"].as_int());
+  return text;
+}
+
+std::string in_column(std::string text, std::size_t& width) {
+  width = std::max(width, text_width(text));
+  return text + std::string(width - text_width(text) + 2, ' ');
+}
+
+/// For a token the actor is whom it is for.
+const Value& who_did(const Value& record) {
+  const Value& issuer = record["params"]["issued_by"];
+  return issuer.is_string() && record["action"] == Value("token.issue") ? issuer : record["actor"];
+}
+
+std::string text_or_none(const Value& value) {
+  const std::string text = cell_text(value);
+  return text.empty() ? "-" : text;
+}
+
+}  // namespace
+
+std::string text_of_act(const Value& record) {
+  const std::string action = cell_text(record[record["starts"].is_string() ? "starts" : "action"]),
+                    object = cell_text(record["object"]);
+  if (action == "job.read") return "read the output of job " + object;
+  if (action == "token.issue" && record["jti"].is_string())
+    return fmt::format("token.issue {}, id {}", object, cell_text(record["jti"]));
+  if (action == "rpc") return text_of_call(record);
+  if (action == "job.start") return text_of_job(record["params"], object);
+  if (action == "job.end") return text_of_job_end(record["params"]) + "job " + object;
+  if (const std::size_t at = object.rfind('@'); action == "broadcast" && at != object.npos) {
+    std::string method = object.substr(0, at);  // system/ping@3
+    std::ranges::replace(method, '/', '.');
+    return fmt::format("broadcast {} on {} nodes", method, object.substr(at + 1));
+  }
+  const Value& reason = record["params"][action == "deploy.end" ? "error" : "reason"];
+  const bool has_reason = (action == "deploy.end" || action == "audit.acknowledge") && reason.is_string();
+  const std::string why = has_reason ? ": " + cell_text(reason) : "";
+  return object.empty() || object == "-" ? action : action + ' ' + with_short_hashes(object) + why;
+}
+
+std::string AuditLines::what(const Value& record) const {
+  const bool is_end = record["action"] == Value("job.end");
+  const auto job = jobs_.find(cell_text(is_end ? record["object"] : record["params"]["job"]));
+  const bool is_of_job = is_end || cell_text(record["object"]).starts_with("system/start_command@");
+  if (job == jobs_.end() || !is_of_job) return text_of_act(record);
+  return (is_end ? text_of_job_end(record["params"]) : "") + job->second;
+}
+
+bool AuditLines::is_told_by_job(const Value& record) const {
+  return cell_text(record["object"]).starts_with("system/start_command@") &&
+         (record["outcome"] == Value("started") || record["outcome"] == Value("ok")) &&
+         jobs_.contains(cell_text(record["params"]["job"]));
+}
+
+std::string AuditLines::text(const Value& all_records, const TableStyle& style) {
+  const auto widen = [](std::size_t& width, const std::string& text) {
+    width = std::max(width, text_width(text));
+  };
+  for (const Value& record : all_records.as_array())
+    if (record["action"] == Value("job.start")) jobs_[cell_text(record["object"])] = text_of_act(record);
+  Value records = Value::array();
+  for (const Value& record : all_records.as_array())
+    if (style.wide || !is_told_by_job(record)) records.push_back(record);
+  for (const Value& record : records.as_array()) {
+    widen(time_, local_day_and_time_text(record["ts"], style.now));
+    widen(who_, text_or_none(who_did(record)));
+    widen(node_, cell_text(record["node"]));
+    widen(outcome_, text_of_outcome(record));
+  }
+  std::string lines;
+  const auto add = [&](std::string line) {
+    if (!style.wide && style.columns < uncut_columns) line = cut_to(line, style.columns - 1);
+    lines += line.substr(0, line.find_last_not_of(' ') + 1) + '\n';
+  };
+  if (records.size() > 0 && !std::exchange(has_heading_, true))
+    add(in_column("TIME", time_) + in_column("WHO", who_) + in_column("NODE", node_) +
+        in_column("OUTCOME", outcome_) + "WHAT");
+  for (const Value& record : records.as_array()) {
+    std::string line = in_column(local_day_and_time_text(record["ts"], style.now), time_) +
+                       in_column(text_or_none(who_did(record)), who_) +
+                       in_column(cell_text(record["node"]), node_) +
+                       in_column(text_of_outcome(record), outcome_) + what(record);
+    if (style.wide)
+      line += fmt::format("  (role {}, from {}, trace {})", text_or_none(record["role"]),
+                          text_or_none(record["peer"]), text_or_none(record["trace_id"]));
+    add(std::move(line));
+  }
+  return lines;
+}
+
+}  // namespace p2p

@@ -1,0 +1,32 @@
+// AuditLines: records of GET /audit as lines for people. The columns keep their widths while further records arrive.
+//
+//   TIME      WHO             NODE   OUTCOME  WHAT
+//   17:42:44  alice via sudo  web-1  ok       unit restart nginx
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "cli/output/table.hpp"
+
+namespace p2p {
+
+/// What was done, in the words of the command line where it has some: "run -- uptime", "call shop.buy item=tea".
+[[nodiscard]] std::string text_of_act(const Value& record);
+
+class AuditLines {
+ public:
+  /// The lines of these records, oldest first, each with a line end; the first ones have a heading above them. What a job
+  /// started on each of its nodes has lines of its own only in a wide table.
+  [[nodiscard]] std::string text(const Value& all_records, const TableStyle& style);
+
+ private:
+  [[nodiscard]] bool is_told_by_job(const Value& record) const;
+  [[nodiscard]] std::string what(const Value& record) const;
+
+  std::map<std::string, std::string> jobs_;  // what they run, which only the record of their start has
+  std::size_t time_ = 8, who_ = 3, node_ = 4, outcome_ = 7;
+  bool has_heading_ = false;
+};
+
+}  // namespace p2p

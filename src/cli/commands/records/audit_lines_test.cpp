@@ -1,0 +1,85 @@
+#include "cli/commands/records/audit_lines.hpp"
+
+#include <gmock/gmock.h>
+
+namespace p2p {
+namespace {
+
+Value record(const char* action, const char* object, Value params = {}) {
+  return {{"seq", 7},
+          {"ts", "2026-12-24T17:42:44.000Z"},
+          {"node", "web-1"},
+          {"actor", "alice via sudo"},
+          {"role", "admin"},
+          {"action", action},
+          {"object", object},
+          {"params", std::move(params)},
+          {"decision", "allow"},
+          {"outcome", "ok"}};
+}
+
+TEST(AuditLines, an_act_reads_like_the_command_that_did_it) {
+  EXPECT_EQ(text_of_act(record("rpc", "system/execute_command@web-1", {{"command", "apt-get update"}})),
+            "run -- apt-get update");
+  EXPECT_EQ(text_of_act(record("rpc", "system/service_action@web-1",
+                               {{"service_name", "nginx"}, {"action", "stop"}})),
+            "unit stop nginx");
+  EXPECT_EQ(
+      text_of_act(record("rpc", "shop/buy@web-1", {{"item", "green tea"}, {"count", 3}, {"note", nullptr}})),
+      "call shop.buy item='green tea' count=3");
+  EXPECT_EQ(text_of_act(record("deploy", ("web " + std::string(64, 'a')).c_str())), "deploy web aaaaaaa");
+  EXPECT_EQ(text_of_act(record("node.start", "")), "node.start");
+}
+
+TEST(AuditLines, a_job_is_the_command_that_it_runs) {
+  const Value command{{"command", "df\n-h"}};
+  EXPECT_EQ(text_of_act(record("job.start", "k7m2xq-web-1", command)), "run -- df\\n-h");
+  EXPECT_EQ(text_of_act(record("rpc", "system/start_command@web-2", command)), "run -- df\\n-h");
+  EXPECT_EQ(text_of_act(record("rpc", "system/start_command@web-1", {{"job", "k7m2xq-web-1"}})),
+            "run, for job k7m2xq-web-1");
+}
+
+TEST(AuditLines, the_end_of_a_job_says_where_it_failed_and_what_it_ran) {
+  const Value failed{{"nodes", 5}, {"ok", 3}, {"failed", Value::array({"web-3", "web-4"})}};
+  const Value end = record("job.end", "k7m2xq-web-1", failed);
+  EXPECT_EQ(text_of_act(end), "3 of 5 ok, failed on web-3, web-4: job k7m2xq-web-1");
+  const Value records =
+      Value::array({record("job.start", "k7m2xq-web-1", {{"command", "apt-get update"}}),
+                    record("rpc", "system/start_command@web-1", {{"job", "k7m2xq-web-1"}}), end});
+  const std::string begin = ".*ok +run -- apt-get update\n";
+  const std::string last = ".*3 of 5 ok, failed on web-3, web-4: run -- apt-get update";
+  EXPECT_THAT(AuditLines().text(records, {.columns = 1000}), testing::MatchesRegex(begin + last + "\n"));
+  EXPECT_THAT(AuditLines().text(records, {.wide = true, .columns = 1000}),
+              testing::MatchesRegex(".*ok +run -- apt-get update .*\n" + begin.substr(0, begin.size() - 1) +
+                                    " .*\n" + last + " .*\n"))
+      << "also what it started on each node";
+}
+
+TEST(AuditLines, parameters_cannot_control_the_terminal) {
+  const std::string text = text_of_act(record("rpc", "shop/buy@web-1", {{"item", "\x1b[2Jtea"}}));
+  EXPECT_EQ(text.find('\x1b'), std::string::npos) << text;
+}
+
+TEST(AuditLines, each_record_is_a_line_with_who_where_and_what) {
+  AuditLines lines;
+  Value denied = record("rpc", "shop/buy@web-1");
+  denied.set("decision", "deny").set("outcome", "role").set("count", 12).set("actor", "");
+  const std::string text = lines.text(Value::array({record("deploy", "web"), denied}), {.columns = 1000});
+  EXPECT_THAT(text, testing::MatchesRegex("[ ]*TIME +WHO +NODE +OUTCOME +WHAT\n"
+                                          ".* alice via sudo  web-1  ok +deploy web\n"
+                                          ".* - +web-1  denied: role .12 times.  call shop.buy\n"));
+  EXPECT_EQ(lines.text(Value::array(), {}), "");
+}
+
+TEST(AuditLines, arguments_reads_of_output_and_unfinished_calls_are_shown) {
+  EXPECT_EQ(text_of_act(Value{{"action", "job.start"},
+                              {"params", Value{{"script", "rm $1"}, {"args", Value::array({"a", "b c"})}}}}),
+            "run a script with arguments a 'b c': rm $1");
+  EXPECT_EQ(text_of_act(Value{{"action", "job.read"}, {"object", "k7-web-1"}}),
+            "read the output of job k7-web-1");
+  EXPECT_EQ(text_of_act(Value{{"action", "call.start"}, {"starts", "user.remove"}, {"object", "eve"}}),
+            "user.remove eve");
+}
+
+}  // namespace
+}  // namespace p2p

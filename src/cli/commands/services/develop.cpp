@@ -1,0 +1,152 @@
+// new service, lint: for authors of services. They need no running node.
+#include "cli/commands/services/develop.hpp"
+
+#include <filesystem>
+
+#include "cli/command_line/invocation.hpp"
+#include "cli/output/errors.hpp"
+#include "cli/settings/config_sources.hpp"
+#include "hosting/folder_check.hpp"
+#include "hosting/lint.hpp"
+#include "hosting/new_service.hpp"
+#include "hosting/service_description.hpp"
+#include "hosting/service_template.hpp"
+#include "node/written_path.hpp"
+
+namespace p2p {
+namespace {
+
+Value document(const NewService& made, const std::string& name) {
+  Value files = Value::array();
+  for (const std::string& file : made.files) files.push_back(file);
+  return Value{{"service", name}, {"folder", made.folder}, {"files", std::move(files)}};
+}
+
+void print_new_service(const NewService& made, const std::string& name, CliContext& cli) {
+  if (is_machine_readable(cli.output)) return print_document(cli.terminal, cli.output, document(made, name));
+  if (cli.output == OutputFormat::name) return cli.terminal.out(made.folder + '\n');
+  for (const std::string& file : made.files) cli.terminal.out(file + '\n');
+}
+
+void print_next_steps(const NewService& made, const std::string& name, const std::string& services,
+                      CliContext& cli) {
+  if (!made.warning.empty())
+    cli.terminal.err("warning: nodes will not load a service from this folder: " + made.warning + '\n');
+  if (made.created_services_dir) cli.terminal.note("created the folder " + services + "\n");
+  cli.terminal.note("a running node with --services-dir " + services +
+                    " loads it now. Try:\n  p2p_admin call " + name + ".greet name=you\n  p2p_admin lint " +
+                    quoted_for_shell(made.folder) + '\n');
+}
+
+std::string temporary_root() {
+  std::error_code error;
+  const auto folder = std::filesystem::temp_directory_path(error);
+  return error ? "/tmp" : folder.string();
+}
+
+LintRequest lint_request_for(const Invocation& args, const Config& config) {
+  LintRequest request;
+  request.folder = args.text("DIR");
+  request.temporary = temporary_root();
+  request.setup.compiler = request.compiler.program = config.compiler;
+  request.compiler.timeout = config.compile_timeout;
+  request.setup.sdk_include = config.sdk_include;
+  request.setup.sdk_library = config.sdk_library;
+  request.setup.extra_flags = flags_of_this_program();
+  request.describer = {"/proc/self/exe", std::string(describe_verb)};
+  request.hosts.python_sdk = config.sdk_python;
+  request.hosts.environments = config.state_dir + "/venv";
+  request.hosts.variables = config.variables;
+  return request;
+}
+
+void print_lint_report(const LintReport& report, CliContext& cli) {
+  if (is_machine_readable(cli.output)) return print_document(cli.terminal, cli.output, report.value());
+  if (cli.output != OutputFormat::name) return cli.terminal.out(report.text());
+  if (report.description.is_null()) return;
+  for (const Value& method : report.description["methods"].as_array())
+    cli.terminal.out(report.service + '.' + method["name"].as_string() + '\n');
+}
+
+Result<int> new_service(const Invocation& args, CliContext& cli) {
+  const Result<Config> config = local_config();
+  if (!config) return fail(config.error());
+  const std::string name = args.text("NAME");
+  const Result<std::string> folder = written_path(
+      args.text("dir", config->services_dir), cli.environment.home);  // a shell leaves ~ in --dir=~/services
+  if (!folder) return fail(Errc::invalid_params, "--dir: " + folder.error().message());
+  const std::string& services = *folder;
+  const Result<NewService> made =
+      make_service(services, name, service_template(args.text("lang", "cpp"), name));
+  if (!made) return fail(made.error());
+  print_new_service(*made, name, cli);
+  print_next_steps(*made, name, services, cli);
+  return 0;
+}
+
+Result<int> lint_service(const Invocation& args, CliContext& cli) {
+  const Result<Config> config = local_config();
+  if (!config) return fail(config.error());
+  const LintReport report = lint(lint_request_for(args, *config));
+  if (report.interrupted)
+    return fail(Errc::cancelled, "interrupted before the end of the checks of " + report.folder,
+                {{"interrupted", true}});
+  if (args.has("verbose")) cli.terminal.note(report.build_log);
+  print_lint_report(report, cli);
+  return report.ok() ? 0 : 1;
+}
+
+}  // namespace
+
+int describe_library(const std::vector<std::string>& words) {
+  if (words.size() != 5) return exit_usage;
+  return describe_to_file({words[1], words[2], words[3], words[4]}) ? 0 : 1;
+}
+
+Command new_command() {
+  const Command service{
+      .name = "service",
+      .purpose = "create services/NAME/ with code, a test and a README",
+      .run = &new_service,
+      .arguments = {{.name = "NAME",
+                     .purpose = "name of the service and its folder: [a-z][a-z0-9_-]{0,63}",
+                     .required = true}},
+      .options = {{.names = "--lang",
+                   .value = "LANG",
+                   .purpose = "language: cpp, python, or node for Node.js",
+                   .default_value = "cpp",
+                   .choices = template_languages},
+                  {.names = "--dir",
+                   .value = "DIR",
+                   .purpose = "services directory (env SERVICES_DIR)",
+                   .default_value = "./services",
+                   .value_kind = ValueKind::folder}},
+      .option_sets = message_options | output_options,
+      .examples = {"p2p_admin new service hello", "p2p_admin new service stock --lang python",
+                   "p2p_admin new service prices --dir /srv/services"}};
+  return {.name = "new",
+          .purpose = "create services/NAME/ with code, a test and a README",
+          .subcommands = {service},
+          .label = "new service NAME"};
+}
+
+Command lint_command() {
+  return {
+      .name = "lint",
+      .purpose = "check a service folder before a node loads it",
+      .run = &lint_service,
+      .arguments = {{.name = "DIR",
+                     .purpose = "folder of the service",
+                     .required = true,
+                     .value_kind = ValueKind::folder}},
+      .option_sets = message_options | output_options,
+      .examples = {"p2p_admin lint services/hello", "p2p_admin lint . -o json"},
+      .description =
+          "Checks names, file owners and modes, whether it compiles, and the methods it declares. C++ is\n"
+          "compiled as on a node, but in a temporary folder. The service is loaded in a separate process "
+          "and\n"
+          "not initialized. Exit 1 when a node would reject it; 0 when there are only warnings.\n",
+      .label = "lint DIR"};
+}
+
+}  // namespace p2p

@@ -1,0 +1,53 @@
+// The list of all commands, in the order of the help. Each function is defined in the file of its command.
+#include <initializer_list>
+
+#include "cli/command_line/command.hpp"
+
+namespace p2p {
+
+Command coordinator_command(), worker_command(), client_command(), test_command();
+Command status_command(), nodes_command(), services_command(), methods_command(), top_command(),
+    logs_command(), audit_command(), events_command(), trace_command(), health_command(), explain_command();
+Command run_command(), jobs_command(), deploy_command(), unit_command(), call_command(), broadcast_command(),
+    bench_command(), drain_command(), resume_command(), forget_command(), service_command(), cache_command(),
+    mcp_command();
+Command new_command(), lint_command();
+Command login_command(), logout_command(), whoami_command(), user_command(), keys_command(), ca_command(),
+    context_command(), token_command(), config_command(), backup_command(), restore_command(),
+    doctor_command(), completions_command(), capabilities_command(), cheat_command(), version_command(),
+    help_command();
+
+namespace {
+
+std::vector<Command> make_command_table() {
+  std::vector<Command> table;
+  const auto add = [&table](Group group, std::initializer_list<Command> members) {
+    for (Command command : members) {
+      command.group = group;
+      for (Command& subcommand : command.subcommands) subcommand.group = group;
+      table.push_back(std::move(command));
+    }
+  };
+  add(Group::run, {coordinator_command(), worker_command(), client_command(), test_command()});
+  add(Group::look, {status_command(), nodes_command(), services_command(), methods_command(), top_command(),
+                    logs_command(), audit_command(), events_command(), trace_command(), health_command(),
+                    explain_command()});
+  add(Group::act, {run_command(), jobs_command(), deploy_command(), unit_command(), call_command(),
+                   broadcast_command(), bench_command(), drain_command(), resume_command(), forget_command(),
+                   service_command(), cache_command(), mcp_command()});
+  add(Group::develop, {new_command(), lint_command()});
+  add(Group::set_up, {login_command(), logout_command(), whoami_command(), user_command(), keys_command(),
+                      ca_command(), context_command(), token_command(), config_command(), backup_command(),
+                      restore_command(), doctor_command(), completions_command(), capabilities_command(),
+                      cheat_command(), version_command(), help_command()});
+  return table;
+}
+
+}  // namespace
+
+std::span<const Command> commands() {
+  static const std::vector<Command> table = make_command_table();
+  return table;
+}
+
+}  // namespace p2p

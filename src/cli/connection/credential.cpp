@@ -1,0 +1,56 @@
+#include "cli/connection/credential.hpp"
+
+#include "cli/output/cells.hpp"
+#include "pki/certificate_identity.hpp"
+
+namespace p2p {
+
+Credential::Credential(UserLogin login, const std::string& cache_dir)
+    : login_(std::move(login)), tokens_(cache_dir, login_.seed.reveal()) {}
+
+Credential::Credential(const ApiKeyText& api_key, const std::string& cache_dir)
+    : api_key_(api_key.text()), ca_key_hash_(api_key.ca_key_hash), tokens_(cache_dir, api_key_.reveal()) {}
+
+Result<Secret> Credential::text_for(const std::string& node_uri, WallTime now) const {
+  if (!api_key_.empty()) {
+    const Result<CertificateIdentity> node = CertificateIdentity::parse(node_uri);
+    if (node && node->role == "coordinator") return api_key_.clone();
+    return fail(Errc::unauthenticated,
+                (node ? node->node_id : std::string("this server")) +
+                    " is not the coordinator, which alone takes API keys",
+                Value{{"hint", "connect to the coordinator: --coord HOST:PORT"}});
+  }
+  SystemRandom random;
+  return login_.sign_for(node_uri, random, now);
+}
+
+Result<bool> delete_login(const ClientEnvironment& environment, const std::string& context) {
+  if (const auto login = read_login(environment.config_dir, context); login && *login)
+    SavedTokens(environment.cache_dir, (*login)->seed.reveal()).remove_all();
+  return remove_login(environment.config_dir, context);
+}
+
+void use_credential(P2PClient::Settings& settings, CredentialPtr credential, const Clock& clock) {
+  SavedTokens::Saved saved = credential->tokens().read(settings.address, clock.wall());
+  settings.token = std::move(saved.token);
+  settings.token_issuer = std::move(saved.issuer);
+  if (!credential->user().empty()) {  // only coordinators take API keys
+    settings.subject = credential->user();
+    settings.on_nodes = [credential](const Value& document) {
+      std::vector<std::string> addresses;
+      const Value& nodes = document["nodes"];
+      for (std::size_t i = 0; i < nodes.size(); ++i)
+        addresses.push_back(cell_text(Cell::address, nodes[i], {}));
+      credential->tokens().write_nodes(addresses);
+    };
+  }
+  settings.make_credential = [credential, &clock](const std::string& node_uri) {
+    return credential->text_for(node_uri, clock.wall());
+  };
+  settings.on_token = [credential, &clock, address = settings.address](const Value& issued,
+                                                                       const std::string& issuer) {
+    credential->tokens().write(address, issuer, issued, clock.wall());
+  };
+}
+
+}  // namespace p2p

@@ -1,0 +1,194 @@
+#include "cli/connection/node_selection.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/log.hpp"
+#include "base/lower_case.hpp"
+#include "bridge/broadcast.hpp"
+#include "cli/command_line/confirmation.hpp"
+#include "cli/command_line/suggestions.hpp"
+#include "cli/connection/hints.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/lists.hpp"
+#include "cli/output/problem_texts.hpp"
+#include "model/protocol_level.hpp"
+
+namespace p2p {
+namespace {
+
+/// The protocol level from which nodes understand ranges, upper case, host names, `include_left` and `skip_off`.
+constexpr int selection_level = 2;
+constexpr std::size_t max_names_in_warning = 10;
+
+/// The selectors whose entries can be mistyped without an error.
+Result<NodeSelector> names_and_tags(const Invocation& args) {
+  NodeSelector select{.nodes = args.values_of("node"), .tags = args.values_of("tag")};
+  if (auto valid = select.check(); !valid) return fail(Errc::invalid_params, "--" + valid.error().message());
+  return select;
+}
+
+/// The rows of /cluster/nodes; null when the token may not read them.
+Result<Value> fetch_node_rows(P2PClient& client) {
+  Result<Value> document = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
+  if (document) return (*document)["nodes"];
+  if (document.error().code() == Errc::forbidden) return Value();
+  return document;
+}
+
+bool is_older_node(const Value& rows) {
+  return std::ranges::any_of(rows.as_array(), [](const Value& row) {
+    return row["self"] == Value(true) && protocol_level_of(row) < selection_level;
+  });
+}
+
+std::vector<std::string> matching_ids(const NodeSelector& select, const Value& rows) {
+  std::vector<std::string> ids;
+  for (const Value& row : rows.as_array())
+    if (select.matches(row)) ids.push_back(cell_text(row["node_id"]));
+  return ids;
+}
+
+Result<void> check_older_node(const NodeSelector& select, const Value& rows, const P2PClient& client) {
+  if (!is_older_node(rows)) return {};
+  const std::vector<std::string> meant = matching_ids(select.resolved(rows), rows);
+  if (meant == matching_ids(select, rows)) return {};
+  return fail(Errc::invalid_params,
+              fmt::format("--node: {} runs an older release, which does not understand ranges, upper case or "
+                          "host names",
+                          client.address()),
+              Value{{"hint", meant.empty() ? std::string("upgrade that node, or use ids and globs")
+                                           : fmt::format("upgrade that node, or write --node {}",
+                                                         fmt::join(meant, ","))}});
+}
+
+bool is_exclusion(const NodeSelector::Unmatched& entry) { return entry.term.starts_with('!'); }
+
+std::string unmatched_warning(const NodeSelector::Unmatched& entry, const Value& rows) {
+  std::string text = fmt::format("--{} '{}'", entry.is_tag ? "tag" : "node", entry.term);
+  if (!entry.members.empty())
+    return text + ": no node matches " + names_text(entry.members, max_names_in_warning);
+  text += is_exclusion(entry) ? " matches no node, so it excludes nothing" : " matches no node";
+  if (entry.is_tag || is_pattern(entry.term)) return text;
+  const std::string name = entry.term.substr(is_exclusion(entry) ? 1 : 0);
+  const std::string hint = did_you_mean(close_words(name, matching_ids({}, rows)));
+  return hint.empty() ? text : text + "; " + hint;
+}
+
+/// Without a terminal the warning has to do: scripts with a stale exclusion keep working.
+bool may_ask(const Invocation& args, const CliContext& cli) {
+  return (args.command->option_sets & confirmation_options) != 0 && args.values_of("dry-run").empty() &&
+         cli.terminal.info().in_is_terminal && cli.terminal.info().err_is_terminal;
+}
+
+}  // namespace
+
+Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSession& session,
+                             UnknownNodes unknown) {
+  const Result<NodeSelector> select = names_and_tags(args);
+  if (!select) return fail(select.error());
+  const auto excludes = [](const std::string& term) { return term.starts_with('!'); };
+  const bool has_exclusion =
+      std::ranges::any_of(select->nodes, excludes) || std::ranges::any_of(select->tags, excludes);
+  if (select->nodes.empty() && !has_exclusion) return {};
+  const Result<Value> rows = fetch_node_rows(session.client());
+  if (!rows) return fail(rows.error());
+  if (rows->is_null()) {
+    if (has_exclusion)
+      cli.terminal.err("warning: exclusions are not checked: this token may not list the nodes\n");
+    return {};
+  }
+  if (auto understood = check_older_node(*select, *rows, session.client()); !understood) return understood;
+  std::vector<NodeSelector::Unmatched> unmatched = select->unmatched(*rows);
+  const auto is_unknown_name = [](const NodeSelector::Unmatched& entry) {
+    return !is_exclusion(entry) && !is_pattern(entry.term);
+  };
+  const auto first_unknown = std::ranges::find_if(unmatched, is_unknown_name);
+  if (first_unknown != unmatched.end() && unknown == UnknownNodes::refuse &&
+      args.values_of("allow-empty").empty())
+    return fail(with_node_hint(session.client(), first_unknown->term,
+                               Error(Errc::node_not_found, "no node " + first_unknown->term)));
+  if (unknown == UnknownNodes::warn)
+    for (const NodeSelector::Unmatched& entry : unmatched)
+      if (is_unknown_name(entry))
+        cli.terminal.err("warning: there is no node " + escape_control(entry.term) + '\n');
+  std::erase_if(unmatched, is_unknown_name);
+  if (matching_ids(select->resolved(*rows), *rows).empty()) return {};  // and that no node matches
+  for (const NodeSelector::Unmatched& entry : unmatched)
+    cli.terminal.err("warning: " + escape_control(unmatched_warning(entry, *rows)) + '\n');
+  if (std::ranges::none_of(unmatched, is_exclusion) || !may_ask(args, cli)) return {};
+  return confirm_risk(args, cli, "This may act on nodes that you meant to exclude");
+}
+
+Result<void> check_selector_support(const Invocation& args, P2PClient& client) {
+  const Result<NodeSelector> select = names_and_tags(args);
+  if (!select) return fail(select.error());
+  const auto may_be_misread = [](const std::string& term) {
+    return term.find_first_of("[.") != term.npos || term != lower_case(term);
+  };
+  if (std::ranges::none_of(select->nodes, may_be_misread)) return {};
+  const Result<Value> rows = fetch_node_rows(client);
+  if (!rows) return fail(rows.error());
+  return rows->is_null() ? Result<void>() : check_older_node(*select, *rows, client);
+}
+
+Result<std::vector<std::string>> select_machines(const Invocation& args, CliContext& cli, P2PClient& client,
+                                                 Value& body) {
+  Value select = selectors_of(args);
+  if (select.size() == 0) select.set("nodes", Value::array({"*"}));
+  body.set("select", std::move(select));
+  const Result<Value> rows = fetch_node_rows(client);
+  if (!rows) return fail(rows.error());
+  std::vector<std::string> live, off;
+  if (rows->is_null() || !is_older_node(*rows)) {
+    body.set("include_left", true).set("skip_off", true);
+    return off;
+  }
+  Result<BroadcastOptions> options = BroadcastOptions::read(body);
+  if (!options) return fail(options.error());
+  options->include_left = true;
+  const ChosenNodes chosen = choose_nodes(*options, *rows, {});
+  if (chosen.off.empty()) return off;
+  for (const BroadcastRow& row : chosen.off) {
+    off.push_back(row.node);
+    if (row.error) cli.terminal.err("not included: " + escape_control(row.error->message()) + '\n');
+  }
+  std::ranges::copy_if(chosen.ids, std::back_inserter(live),
+                       [&](const std::string& id) { return std::ranges::find(off, id) == off.end(); });
+  select_nodes(body, live.empty() ? std::vector<std::string>{"!*"} : live);
+  return off;
+}
+
+std::string batch_lines(const std::vector<std::string>& nodes, std::size_t size) {
+  std::string text;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    text += i % size == 0 ? fmt::format("batch {}  ", i / size + 1) : ", ";
+    text += nodes[i];
+    if ((i + 1) % size == 0 || i + 1 == nodes.size()) text += '\n';
+  }
+  return text;
+}
+
+Value parse_amount(const std::string& text) {
+  const bool digits = !text.empty() && text.size() < 8 &&
+                      std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
+  return digits ? Value(std::stoll(text)) : Value(text);
+}
+
+Value selectors_of(const Invocation& args) {
+  constexpr std::pair<const char*, const char*> names[] = {
+      {"node", "nodes"}, {"role", "role"}, {"tag", "tags"}, {"service", "service"}, {"status", "status"}};
+  Value select = Value::object();
+  for (const auto& [key, member] : names)
+    if (args.has(key)) select.set(member, Value(Array(args.all(key).begin(), args.all(key).end())));
+  return select;
+}
+
+void select_nodes(Value& body, const std::vector<std::string>& nodes) {
+  body.set("select", Value{{"nodes", Value(Array(nodes.begin(), nodes.end()))}});
+  body.set("include_self", nullptr);
+}
+
+}  // namespace p2p

@@ -1,0 +1,49 @@
+// What commands that act on many nodes do before they act: they check the selectors, and can print their plan.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/command_line/invocation.hpp"
+#include "cli/connection/node_session.hpp"
+
+namespace p2p {
+
+/// What to do when --node names a node that does not exist.
+enum class UnknownNodes {
+  refuse,
+  warn,
+  allow  ///< the command reports each of them itself
+};
+
+/// Checks the selectors against the nodes of the cluster.
+///
+/// node_not_found when --node names a node that does not exist. Warns, also with --quiet, about an exclusion that matches
+/// nothing, and about a glob or a member of a range that matches nothing while others do. After a warning about an
+/// exclusion, a command that has --yes asks on a terminal whether to continue.
+[[nodiscard]] Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSession& session,
+                                           UnknownNodes unknown = UnknownNodes::refuse);
+
+/// invalid_params for an invalid range, and when the connected node is of a release that would select other nodes than
+/// those meant. Sends a request only for selectors that such a node may misread. check_selection includes this.
+[[nodiscard]] Result<void> check_selector_support(const Invocation& args, P2PClient& client);
+
+/// Sets the selectors of a broadcast so that it accounts for every selected machine, this one included; without selectors
+/// for all. A machine that is off gets a row, but no place in a batch, and does not count as a failure.
+///
+/// An older node cannot do that. Then only the live nodes are selected, and the others are named on stderr and returned.
+[[nodiscard]] Result<std::vector<std::string>> select_machines(const Invocation& args, CliContext& cli,
+                                                               P2PClient& client, Value& body);
+
+/// For --dry-run: one line for each batch of `size` nodes, such as "batch 1  web-1, web-2".
+[[nodiscard]] std::string batch_lines(const std::vector<std::string>& nodes, std::size_t size);
+
+/// The member `select`: --node, --role, --tag, --service, --status. An empty object without any.
+[[nodiscard]] Value selectors_of(const Invocation& args);
+/// 5 becomes a number; 25% and majority stay text.
+[[nodiscard]] Value parse_amount(const std::string& text);
+
+/// Replaces the selectors by node ids, so that the broadcast reaches exactly the nodes the user confirmed.
+void select_nodes(Value& body, const std::vector<std::string>& nodes);
+
+}  // namespace p2p

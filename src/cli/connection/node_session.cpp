@@ -1,0 +1,327 @@
+#include "cli/connection/node_session.hpp"
+
+#include <algorithm>
+#include <csignal>
+
+#include <fmt/format.h>
+
+#include "auth/access_table.hpp"
+#include "base/read_text.hpp"
+#include "base/units.hpp"
+#include "cli/command_line/command.hpp"
+#include "cli/connection/node_selection.hpp"
+#include "cli/connection/secret_file.hpp"
+#include "cli/connection/transport.hpp"
+#include "net/host_port.hpp"
+#include "state/network_files.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::milliseconds reader_check_interval{300};  // for the reader of stdout
+constexpr std::chrono::milliseconds other_node_wait{2000};  // then another node is tried; a far one needs 1 s
+
+/// A token is sent in a header, so it must be one word of visible ASCII.
+Result<Secret> check_token(Secret token, std::string_view from) {
+  const bool is_valid = !token.empty() && token.size() <= 8192 &&
+                        std::ranges::all_of(token.reveal(), [](char c) { return c > ' ' && c <= '~'; });
+  if (is_valid) return token;
+  return fail(Errc::invalid_params, fmt::format("{}: not a valid token", from),
+              Value{{"hint", "a token is one word; create one with 'p2p_admin token issue'"}});
+}
+
+/// --token, --token-file, P2P_API_TOKEN; empty when there is none.
+Result<Secret> explicit_token(const Invocation& args, const ClientEnvironment& environment) {
+  if (args.has("token")) return check_token(Secret(args.text("token")), "--token");
+  if (args.has("token-file")) {
+    Result<Secret> token = read_secret_file(args.text("token-file"));
+    return token ? check_token(*std::move(token), args.text("token-file")) : fail(token.error());
+  }
+  if (!environment.token.empty()) return check_token(Secret(environment.token), "P2P_API_TOKEN");
+  return Secret();
+}
+
+Result<std::chrono::milliseconds> timeout_of(const Invocation& args, const ClientEnvironment& environment) {
+  if (args.has("timeout") || environment.timeout.empty())
+    return args.duration("timeout", std::chrono::milliseconds(30'000));
+  const auto span = parse_duration(environment.timeout);
+  if (span && *span >= std::chrono::milliseconds(1))
+    return std::chrono::duration_cast<std::chrono::milliseconds>(*span);
+  return fail(Errc::invalid_params, "P2P_TIMEOUT: '" + environment.timeout + "' is not a duration",
+              Value{{"hint", "write 500ms, 30s, 5m or 1h; a bare number is seconds"}});
+}
+
+/// The token of a context, or that in its token file; empty when it has none.
+Result<Secret> read_context_token(const SavedContext& context) {
+  if (!context.token.empty()) return check_token(context.token.clone(), "context " + context.name);
+  if (context.token_file.empty()) return Secret();
+  Result<Secret> token = read_secret_file(context.token_file);
+  return token ? check_token(*std::move(token), context.token_file) : fail(token.error());
+}
+
+/// Whether the host is an IP address, and whether that is on this machine.
+enum class HostKind { name, loopback, remote };
+HostKind host_kind(const std::string& coord) {
+  const Result<HostPort> place = split_host_port(coord, default_port);
+  if (!place) return HostKind::name;
+  if (place->host == "localhost") return HostKind::loopback;
+  const Result<Endpoint> address = Endpoint::parse(place->host, place->port);
+  if (!address) return HostKind::name;
+  return address->is_loopback() ? HostKind::loopback : HostKind::remote;
+}
+
+/// The context of --context, P2P_CONTEXT or `context use`; else the default address.
+Result<NodeTarget> context_target(const Invocation& args, const ClientEnvironment& environment,
+                                  bool needs_token) {
+  const std::string name = args.text("context", environment.context);
+  const Result<Contexts> contexts = read_contexts(environment.config_dir);
+  if (!contexts) return fail(contexts.error());
+  if (name.empty() && contexts->current.empty()) return NodeTarget();
+  const Result<const SavedContext*> context = contexts->find(name.empty() ? contexts->current : name);
+  if (!context) return fail(context.error());
+  Result<NodeTarget> target = target_of(**context, environment, needs_token);
+  if (!target || target->login == nullptr || !target->token.empty()) return target;
+  target->others = target->login->tokens().read_nodes();
+  std::erase(target->others, target->coord);
+  return target;
+}
+
+/// The name of the context whose login is for the node at `coord`: --context, one with this address, or the current
+/// one. Empty: none. Nodes of this machine need no login, and may belong to another cluster.
+std::string context_of_address(const Contexts& contexts, const std::string& coord, const Invocation& args,
+                               const ClientEnvironment& environment) {
+  if (args.has("context")) return args.text("context");
+  if (host_kind(coord) == HostKind::loopback) return {};
+  const std::string& current = environment.context.empty() ? contexts.current : environment.context;
+  const SavedContext* const same = find_by_address(contexts, coord, current);
+  return same == nullptr ? current : same->name;
+}
+
+/// A node that was named: with the user's login to its cluster, but without the token of a context.
+Result<NodeTarget> named_target(const std::string& coord, const Invocation& args,
+                                const ClientEnvironment& environment) {
+  NodeTarget target;
+  target.coord = coord;
+  const Result<Contexts> contexts = read_contexts(environment.config_dir);
+  if (!contexts) return target;
+  const Result<const SavedContext*> context =
+      contexts->find(context_of_address(*contexts, coord, args, environment));
+  if (!context) return target;
+  Result<NodeTarget> saved = target_of(**context, environment, false);
+  if (!saved) return target;
+  if (saved->login == nullptr) {
+    target.ca = std::move(saved->ca);
+    return target;
+  }
+  saved->coord = coord;
+  return saved;
+}
+
+Result<Secret> not_logged_in(const std::string& coord) {
+  return fail(
+      Errc::unauthenticated, "you are not logged in at " + coord,
+      Value{{"hint", "p2p_admin login " + coord +
+                         " --claim TOKEN; an administrator makes the token: p2p_admin user add NAME"}});
+}
+
+/// Null for an access token, and without any.
+Result<CredentialPtr> credential_of(const NodeTarget& target, const ClientEnvironment& environment) {
+  if (target.token.empty()) return target.login;
+  if (!ApiKeyText::is_one(target.token.reveal())) return nullptr;
+  const Result<ApiKeyText> api_key = ApiKeyText::parse(target.token.reveal());
+  if (!api_key) return fail(api_key.error());
+  return std::make_shared<const Credential>(*api_key, environment.cache_dir);
+}
+
+/// The hint for a node that does not respond; for an address on this machine it includes how to start a node.
+std::string unreachable_hint(const std::string& coord) {
+  std::string doctor = "p2p_admin doctor --coord " + coord;
+
+  const Result<HostPort> place = split_host_port(coord, default_port);
+  if (!place || host_kind(coord) != HostKind::loopback) return doctor;
+  const std::string start = fmt::format("p2p_admin coordinator --port {}", place->port);
+  if (coord == NodeTarget().coord)  // nobody has named a node
+    return "p2p_admin coordinator     or, for a cluster elsewhere: p2p_admin login HOST:PORT --claim TOKEN";
+  return start + "     or     " + doctor;
+}
+
+}  // namespace
+
+Result<NodeTarget> target_of(const SavedContext& context, const ClientEnvironment& environment,
+                             bool needs_token) {
+  NodeTarget target;
+  target.coord = context.coord;
+  target.context = context.name;
+  target.is_protected = context.is_protected;
+  if (!context.ca.empty()) target.ca = read_text(context.ca, max_pem_bytes);
+  if (needs_token) {
+    Result<Secret> token = read_context_token(context);
+    if (!token) return fail(token.error());
+    target.token = *std::move(token);
+  }
+  Result<std::optional<UserLogin>> login = read_login(environment.config_dir, context.name);
+  if (!login) return fail(login.error());
+  if (*login) target.login = std::make_shared<const Credential>(**std::move(login), environment.cache_dir);
+  return target;
+}
+
+Result<NodeTarget> resolve_node(const Invocation& args, const ClientEnvironment& environment) {
+  Result<Secret> token = explicit_token(args, environment);
+  if (!token) return fail(token.error());
+  const bool names_node = args.has("coord") || (!environment.coord.empty() && !args.has("context"));
+  const std::string coord = complete_address(args.text("coord", environment.coord));
+  Result<NodeTarget> target =
+      names_node ? named_target(coord, args, environment) : context_target(args, environment, token->empty());
+  if (target && !token->empty()) {
+    target->token = *std::move(token);
+    target->others.clear();  // the token may be for this node alone
+  }
+  return target;
+}
+
+Result<P2PClient::Settings> connection_settings(const NodeTarget& target, const CliContext& cli) {
+  P2PClient::Settings settings;
+  settings.address = target.coord;
+  settings.unreachable_hint = unreachable_hint(target.coord);
+  settings.login = cli.environment.login;
+  const Result<CredentialPtr> found = credential_of(target, cli.environment);
+  if (!found) return fail(found.error());
+  const CredentialPtr& credential = *found;
+  const ClusterTrust trust{.ca = target.ca,
+                           .ca_key_hash = credential == nullptr ? std::string() : credential->ca_key_hash(),
+                           .may_use_socket = credential == nullptr};
+  if (auto chosen = choose_transport(settings, trust, cli.environment); !chosen) return fail(chosen.error());
+  if (credential != nullptr) use_credential(settings, credential, cli.clock);
+  if (credential == nullptr) settings.token = target.token.clone();
+  // A node that other machines can reach gives nothing without a login.
+  const bool is_remote = settings.tls != nullptr || host_kind(target.coord) == HostKind::remote;
+  if (is_remote && settings.token.empty() && credential == nullptr)
+    settings.make_credential = [coord = target.coord](const std::string&) { return not_logged_in(coord); };
+  return settings;
+}
+
+Result<std::unique_ptr<NodeSession>> NodeSession::open(const Invocation& args, CliContext& cli,
+                                                       bool limited) {
+  Result<NodeTarget> target = resolve_node(args, cli.environment);
+  if (!target) return fail(target.error());
+  auto session = args.command->any_node && !target->others.empty()
+                     ? open_any(args, cli, *target, limited)
+                     : open_at(args, cli, *std::move(target), limited);
+  if (!session || (args.command->option_sets & selector_options) == 0) return session;
+  if (auto supported = check_selector_support(args, (*session)->client()); !supported)
+    return fail(supported.error());
+  return session;
+}
+
+Result<std::unique_ptr<NodeSession>> NodeSession::open_any(const Invocation& args, CliContext& cli,
+                                                           const NodeTarget& target, bool limited) {
+  const auto open_other = [&](const std::string& address) {
+    NodeTarget next{.coord = address,
+                    .token = Secret(),
+                    .context = target.context,
+                    .is_protected = target.is_protected,
+                    .ca = target.ca,
+                    .login = target.login};
+    return open_at(args, cli, std::move(next), limited);
+  };
+  std::vector<std::string> addresses = target.others;
+  addresses.insert(addresses.begin(), target.coord);
+  std::optional<Error> first;
+  for (const std::string& address : addresses) {
+    Result<std::unique_ptr<NodeSession>> session = open_other(address);
+    const Result<void> reached = session ? (*session)->check_connection() : fail(session.error());
+    if (reached && first)
+      cli.terminal.note(fmt::format("{} does not respond; connected to {}\n", target.coord, address));
+    if (reached) return session;
+    const Errc code = reached.error().code();
+    if (code == Errc::cancelled) return fail(reached.error());
+    if (!first) first = reached.error();
+    const bool is_down =
+        code == Errc::node_unreachable || code == Errc::timeout || code == Errc::node_not_found;
+    if (!is_down && address == target.coord) break;
+  }
+  if (first->code() == Errc::timeout)
+    return open_other(target.coord);  // it may be slow: wait as long as allowed
+  return fail(*std::move(first));
+}
+
+Result<void> NodeSession::check_connection() {
+  const auto left = client_->time_left();
+  client_->set_timeout(std::min(left.value_or(other_node_wait), other_node_wait));
+  const Result<ClientResponse> response = client_->send({.target = "/livez", .without_token = true});
+  client_->set_timeout(left.value_or(std::chrono::milliseconds(0)));
+  return response ? Result<void>() : fail(response.error());
+}
+
+Result<void> NodeSession::allow(std::chrono::milliseconds longest) {
+  if (has_limit_) return {};
+  const Result<ClientResponse> response = client_->send({.target = "/livez", .without_token = true});
+  if (!response) return fail(response.error());
+  client_->set_timeout(longest);
+  return {};
+}
+
+Result<std::unique_ptr<NodeSession>> NodeSession::open_at(const Invocation& args, CliContext& cli,
+                                                          NodeTarget target, bool limited) {
+  std::unique_ptr<NodeSession> session(new NodeSession(cli.clock));
+  const auto timeout = timeout_of(args, cli.environment);
+  if (!timeout) return fail(timeout.error());
+  session->timeout_ = *timeout;
+  session->has_limit_ = args.has("timeout") || !cli.environment.timeout.empty();
+  if (args.has("timeout")) session->deadline_ = cli.clock.now() + *timeout;
+  session->context_ = target.context;
+  session->protected_ = target.is_protected;
+  Result<P2PClient::Settings> settings = connection_settings(target, cli);
+  if (!settings) return fail(settings.error());
+  settings->timeout = limited || session->deadline_ ? *timeout : std::chrono::milliseconds(0);
+  if (args.has("verbose"))
+    settings->on_response = [&terminal = cli.terminal](const ClientRequest& request, int status,
+                                                       std::chrono::nanoseconds took) {
+      terminal.err(fmt::format("{} {}: {} in {:.1f} ms\n", request.method, request.target, status,
+                               milliseconds(took)));
+    };
+  session->follow_to_coordinator(*settings, target, cli);
+  auto client = P2PClient::make(session->loop_, *std::move(settings));
+  if (!client) return fail(client.error());
+  session->client_ = *std::move(client);
+  session->signals_.emplace(session->loop_, std::initializer_list<int>{SIGINT}, [raw = session.get()](int) {
+    raw->client_->cancel();
+    raw->signals_.reset();  // a second Ctrl-C ends the program at once
+  });
+  return session;
+}
+
+void NodeSession::follow_to_coordinator(P2PClient::Settings& settings, const NodeTarget& target,
+                                        const CliContext& cli) {
+  if (!target.token.empty() || target.login == nullptr) return;  // a token is for the node that was named
+  const auto coordinator = std::make_shared<NodeTarget>();
+  coordinator->ca = target.ca;
+  coordinator->login = target.login;
+  settings.connect_to_coordinator = [this, &cli, from = target.coord, coordinator](
+                                        const std::string& address) -> Result<std::unique_ptr<P2PClient>> {
+    coordinator->coord = address;
+    Result<P2PClient::Settings> connection = connection_settings(*coordinator, cli);
+    if (!connection) return fail(connection.error());
+    require_coordinator(*connection, coordinator->login->cluster_id());
+    cli.terminal.note(fmt::format("{} leaves this to the coordinator; sent to {}\n", from, address));
+    return P2PClient::make(loop_, *std::move(connection));
+  };
+}
+
+void NodeSession::cancel_without_reader(Terminal& terminal) {
+  if (terminal.check_reader()) return client_->cancel();
+  loop_.post_at(loop_.clock().now() + reader_check_interval,
+                [this, &terminal] { cancel_without_reader(terminal); });
+}
+
+bool add_selectors(const Invocation& args, QueryBuilder& query) {
+  bool any = false;
+  for (const char* key : {"node", "role", "tag", "service", "status"})
+    for (const std::string& value : args.all(key)) {
+      query.add(key, value);
+      any = true;
+    }
+  return any;
+}
+
+}  // namespace p2p

@@ -1,0 +1,77 @@
+#include "cli/connection/saved_tokens.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "base/digest.hpp"
+#include "base/json.hpp"
+#include "cli/connection/secret_file.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::seconds least_validity{60};  // so that it does not expire on its way
+
+std::int64_t seconds_of(WallTime time) {
+  return std::chrono::floor<std::chrono::seconds>(time.time_since_epoch()).count();
+}
+
+std::string digest_of(std::string_view text) { return hex(as_text(sha256(text))).substr(0, 16); }
+
+}  // namespace
+
+SavedTokens::SavedTokens(std::string cache_dir, std::string_view credential)
+    : cache_dir_(std::move(cache_dir)), prefix_("token-" + digest_of(credential) + '-') {}
+
+std::string SavedTokens::path(const std::string& address) const {
+  return cache_dir_ + '/' + prefix_ + digest_of(address);
+}
+
+SavedTokens::Saved SavedTokens::read(const std::string& address, WallTime now) const {
+  std::error_code ignored;
+  if (cache_dir_.empty() || !std::filesystem::exists(path(address), ignored)) return {};
+  const Result<Secret> text = read_secret_file(path(address));
+  const Result<Value> saved = text ? json::parse(text->reveal()) : fail(text.error());
+  if (!saved || !(*saved)["token"].is_string() || !(*saved)["issuer"].is_string() ||
+      (*saved)["expires"].kind() != Value::Kind::integer)
+    return {};
+  if ((*saved)["expires"].as_int() < seconds_of(now + least_validity)) return {};
+  return {Secret((*saved)["token"].as_string()), (*saved)["issuer"].as_string()};
+}
+
+void SavedTokens::write(const std::string& address, const std::string& issuer, const Value& issued,
+                        WallTime now) const {
+  if (cache_dir_.empty() || issued["expires_in"].kind() != Value::Kind::integer) return;
+  const Value saved{{"token", issued["access_token"]},
+                    {"issuer", issuer},
+                    {"expires", seconds_of(now) + issued["expires_in"].as_int()}};
+  (void)write_secret_file(path(address), json::dump(saved));  // without it, the next command requests another
+}
+
+void SavedTokens::write_nodes(const std::vector<std::string>& addresses) const {
+  if (cache_dir_.empty() || addresses.empty()) return;
+  Value saved = Value::array();
+  for (std::size_t i = 0; i < std::min(addresses.size(), max_nodes); ++i) saved.push_back(addresses[i]);
+  (void)write_secret_file(nodes_path(), json::dump(saved));  // the next token brings them again
+}
+
+std::vector<std::string> SavedTokens::read_nodes() const {
+  std::error_code ignored;
+  if (cache_dir_.empty() || !std::filesystem::exists(nodes_path(), ignored)) return {};
+  const Result<Secret> text = read_secret_file(nodes_path());
+  const Result<Value> saved = text ? json::parse(text->reveal()) : fail(text.error());
+  std::vector<std::string> addresses;
+  if (!saved || !saved->is_array()) return addresses;
+  for (const Value& address : saved->as_array())
+    if (address.is_string() && addresses.size() < max_nodes) addresses.push_back(address.as_string());
+  return addresses;
+}
+
+void SavedTokens::remove_all() const {
+  std::error_code ignored;
+  for (std::filesystem::directory_iterator file(cache_dir_, ignored), end; file != end;
+       file.increment(ignored))
+    if (file->path().filename().native().starts_with(prefix_)) std::filesystem::remove(file->path(), ignored);
+}
+
+}  // namespace p2p

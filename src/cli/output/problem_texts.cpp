@@ -1,0 +1,208 @@
+#include "cli/output/problem_texts.hpp"
+
+#include <algorithm>
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "base/log.hpp"
+#include "cli/command_line/suggestions.hpp"
+#include "cli/output/cells.hpp"
+
+namespace p2p {
+namespace {
+
+std::vector<std::string> texts_of(const Value& names) {
+  std::vector<std::string> texts;
+  if (names.is_array())
+    for (const Value& name : names.as_array()) texts.push_back(cell_text(name));
+  return texts;
+}
+
+bool has(const Value& list, const Value& item) {
+  return list.is_array() && std::ranges::find(list.as_array(), item) != list.as_array().end();
+}
+
+/// The word for what is wrong with a node; empty: nothing.
+std::string condition_of(const Value& node) {
+  const std::string condition = cell_text(Cell::node_condition, node, {});
+  if (is_off_as_expected(node)) return {};
+  for (const char* bad : {"dead", "left", "suspected", "degraded", "starting", "draining"})
+    if (condition == bad) return condition;
+  return {};
+}
+
+/// The logger that says more about a kind of problem which only /cluster/problems reports; empty for other kinds.
+std::string_view logger_of(std::string_view kind) {
+  if (kind == "config") return "Config";
+  if (kind == "inventory") return "Inventory";
+  return kind == "access" ? "Access" : "";
+}
+
+/// Nodes that are in the same condition for the same reason.
+struct NodeGroup {
+  std::string condition, reason;
+  std::vector<const Value*> nodes;
+};
+
+}  // namespace
+
+bool is_off_as_expected(const Value& node) {
+  if (node["status"] == Value("left")) return node["in_inventory"] != Value(true);
+  return node["status"] == Value("dead") && node["ephemeral"] == Value(true);
+}
+
+std::string condition_phrase(const std::string& condition, bool of_several) {
+  if (condition == "left") return of_several ? "have left" : "has left";
+  return (of_several ? "are " : "is ") + condition;
+}
+
+std::string coord_option(const Value& nodes, const Value& ids) {
+  std::string option;
+  if (!nodes.is_array()) return option;
+  for (const Value& row : nodes.as_array()) {
+    if (!has(ids, row["node_id"])) continue;
+    if (row["self"] == Value(true)) return {};
+    if (option.empty() && row["status"] == Value("alive"))
+      option = " --coord " + cell_text(Cell::address, row, {});
+  }
+  return option;
+}
+
+std::string service_problem(const Value& service, const std::vector<std::string>& names) {
+  const std::string state = cell_text(service["status"]);
+  const Value &reason = service["reason"], &refused = service["update"]["reason"];
+  if (state != "running" && state != "starting")
+    return ": " + state + (reason.is_null() ? "" : ", " + text_of_reason(reason));
+  if (service["waits_long"] == Value(true)) return ' ' + long_wait_text(cell_text(service["step"]), names);
+  if (!refused.is_null()) return " runs its old version, the update failed: " + text_of_reason(refused);
+  return service["problem"].is_null() ? "" : ": " + text_of_reason(service["problem"]);
+}
+
+std::vector<Problem> ProblemTexts::of_nodes(
+    WallTime now, const std::function<std::string(const Value& node)>& reason) const {
+  std::vector<NodeGroup> groups;
+  for (const Value& node : nodes.as_array()) {
+    const std::string condition = condition_of(node);
+    if (condition.empty()) continue;
+    const std::string why = reason(node);
+    const auto same = std::ranges::find_if(
+        groups, [&](const NodeGroup& group) { return group.condition == condition && group.reason == why; });
+    (same == groups.end() ? groups.emplace_back(NodeGroup{condition, why, {}}) : *same)
+        .nodes.push_back(&node);
+  }
+  std::vector<Problem> problems;
+  for (const auto& [condition, why, members] : groups) {
+    const bool is_silent = condition == "dead" || condition == "left" || condition == "suspected";
+    std::vector<std::string> names;
+    for (const Value* node : members) names.push_back(cell_text((*node)["node_id"]));
+    if (members.size() > names_on_screen) {
+      problems.push_back(
+          {fmt::format("{} nodes {}{}: {}", members.size(), condition_phrase(condition, true), why,
+                       names_text(names, max_names)),
+           condition == "starting" ? "p2p_admin nodes" : "p2p_admin nodes --status " + condition});
+      continue;
+    }
+    for (std::size_t i = 0; i < members.size(); ++i)
+      problems.push_back(
+          {fmt::format(
+               "node {} {}{}", names[i], condition_phrase(condition, false),
+               is_silent ? ", last seen " + cell_text(Cell::ago, (*members[i])["last_seen"], now) : why),
+           "p2p_admin nodes " + names[i]});
+  }
+  return problems;
+}
+
+/// " on web-1, web-2 and 5 more"; empty when there are no other nodes.
+std::string ProblemTexts::place(const Value& ids) const {
+  const auto living = std::ranges::count_if(
+      nodes.as_array(), [](const Value& node) { return node["status"] == Value("alive"); });
+  if (nodes.size() < 2) return {};
+  if (ids.size() > names_on_screen && std::cmp_equal(ids.size(), living))
+    return fmt::format(" on all {} nodes", ids.size());
+  return " on " + names_text(texts_of(ids), max_names);
+}
+
+bool ProblemTexts::is_own(const Value& ids) const {
+  if (ids.size() != 1) return false;
+  return std::ranges::any_of(nodes.as_array(), [&](const Value& node) {
+    return node["self"] == Value(true) && node["node_id"] == ids[0];
+  });
+}
+
+Problem ProblemTexts::text_of_versions(const Value& problem) const {
+  const Value& service = problem["service"];
+  std::string text;
+  bool has_versions = false;  // that differ; else only the files do
+  const Value& versions = problem["versions"];
+  for (const Value& version : versions.as_array())
+    has_versions = has_versions || version["version"] != versions[0]["version"];
+  for (const Value& version : versions.as_array())
+    text += fmt::format("{}{} on {}", text.empty() ? "" : "; ",
+                        cell_text(version[has_versions || service.is_null() ? "version" : "program"]),
+                        names_text(texts_of(version["nodes"]), max_names));
+  if (service.is_null())
+    return {"the nodes have different versions of p2p_admin: " + text, "p2p_admin nodes -o wide"};
+  const std::string name = cell_text(service);
+  const Value& rarest = versions[versions.size() - 1]["nodes"];
+  return {fmt::format("service {} has different {}: {}", name, has_versions ? "versions" : "files", text),
+          "p2p_admin services " + name + coord_option(nodes, rarest)};
+}
+
+Problem ProblemTexts::text_of(const Value& problem) const {
+  const Value& ids = problem["nodes"];
+  const std::string on = place(ids), coord = coord_option(nodes, ids), kind = cell_text(problem["kind"]);
+  if (kind == "service") {
+    const std::string name = cell_text(problem["service"]);
+    return {"service " + name + on + service_problem(problem, services),
+            "p2p_admin services " + name + coord};
+  }
+  const std::string reason = text_of_reason(problem["reason"]);
+  if (const std::string_view logger = logger_of(kind); !logger.empty())
+    return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
+            "p2p_admin logs --logger " + std::string(logger) +
+                (on.empty() ? "" : " --node " + cell_text(ids[0]))};
+  if (kind == "audit")
+    return {"the audit log" + on + " cannot be written: " + reason,
+            "p2p_admin logs --logger Audit" + (on.empty() ? "" : " --node " + cell_text(ids[0]))};
+  return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin services" + coord};
+}
+
+std::vector<Problem> ProblemTexts::of_cluster(const Value& response) const {
+  std::vector<Problem> problems;
+  if (response["problems"].is_array())
+    for (const Value& problem : response["problems"].as_array()) {
+      if (problem["versions"].is_array())
+        problems.push_back(text_of_versions(problem));
+      else if (!skips_own || !is_own(problem["nodes"]) || !logger_of(cell_text(problem["kind"])).empty())
+        problems.push_back(text_of(problem));
+    }
+  if (!response["nodes"].is_array()) return problems;
+  for (const Value& account : response["nodes"].as_array()) {
+    const std::string outcome = cell_text(account["outcome"]), node = cell_text(account["node_id"]);
+    const bool is_known = std::ranges::any_of(nodes.as_array(), [&](const Value& row) {
+      return row["node_id"] == account["node_id"] && (!condition_of(row).empty() || is_off_as_expected(row));
+    });
+    const bool is_silent = outcome == "timeout" || outcome == "unreachable" || outcome == "denied";
+    if (is_silent && !is_known)
+      problems.push_back(
+          {fmt::format("node {} does not tell its problems: {}", node,
+                       account["error"].is_null() ? outcome : cell_text(account["error"]["message"])),
+           "p2p_admin nodes " + node});
+  }
+  return problems;
+}
+
+std::string long_wait_text(const std::string& step, std::vector<std::string> names) {
+  constexpr std::string_view begin = "wait for ";
+  if (!step.starts_with(begin)) return "has waited for over 30 s: " + escape_control(step);
+  const std::string dependency = step.substr(begin.size());
+  std::string text = "has waited for " + escape_control(dependency) + " for over 30 s";
+  if (names.empty()) return text;
+  text += ", ";
+  if (std::ranges::find(names, dependency) != names.end()) return text + "which is not running";
+  const std::string near = did_you_mean(close_words(dependency, std::move(names)));
+  return text + "which does not exist" + (near.empty() ? "" : "; " + near);
+}
+
+}  // namespace p2p
