@@ -61,7 +61,7 @@ p2p_folder(cli
     settings/config_reader.cpp settings/config_reader_environment.cpp settings/config_sources.cpp settings/environment.cpp
   TESTS
     process_1_test.cpp
-    command_line/completion_test.cpp command_line/help_test.cpp command_line/parser_test.cpp
+    command_line/completion_test.cpp command_line/help_test.cpp command_line/parser_test.cpp command_line/reference_test.cpp
     commands/calls/broadcast_results_test.cpp commands/calls/broadcast_test.cpp commands/calls/call_test.cpp commands/calls/parameters_test.cpp
     commands/calls/unnamed_parameters_test.cpp
     commands/client/console_test.cpp

@@ -167,7 +167,7 @@ class Deploy(ClusterCase):
         self.assertEqual(self.deployment()["at"], before)
         process = self.start_program("deploy", self.folder(BROKEN), "--status", "alive", "--dry-run")
         out, err = process.communicate(timeout=60)
-        self.assertIn("pending: w2 (off; it loses the service when it returns)", out)
+        self.assertIn("pending: w2 (off; the service is removed when it returns)", out)
         self.assertNotIn("catches up", out)
         self.assertIn("drop --status", err)
         out = self.program("deploy", self.folder(BROKEN), "--node", "w*", "--max-failures", 1, code=7)

@@ -71,7 +71,7 @@ class Backup(CliCase):
 
     def test_a_file_is_overwritten_only_with_force(self):
         self.archive.write_text("earlier")
-        self.assertIn("exists already", self.back_up().err)
+        self.assertIn("already exists", self.back_up().err)
         self.assertEqual(self.archive.read_text(), "earlier")
         self.assertEqual(self.back_up("--force").code, 0)
         self.assertEqual(self.restore(None, "--dry-run").code, 0)
@@ -119,7 +119,7 @@ class Backup(CliCase):
             "wrong checksum": (packed[:-8] + bytes([packed[-8] ^ 1]) + packed[-7:], "checksum"),
             "cut after an entry": (plain[:(len(plain.rstrip(b"\0")) + 511) // 512 * 512], "damaged"),
             "a key is missing": (self.repacked(without="p2p_admin/jwt/ed25519.seed"), "cannot be used"),
-            "no state": (self.repacked(without="p2p_admin/cluster.json"), "no state directory"),
+            "no state": (self.repacked(without="p2p_admin/cluster.json"), "no p2p_admin state directory"),
             "upwards": (self.repacked(entry("p2p_admin/../../home/x")), "leads out"),
             "absolute": (self.repacked(entry(outside + "/x")), "absolute"),
             "twice": (self.repacked(entry("p2p_admin/cluster.key")), "twice"),

@@ -47,7 +47,7 @@ class Cache(CliCase):
         self.assertEqual(self.get("key=007"), (first, "cache"), "another key")
 
     def test_invalid_arguments_and_unknown_names_fail(self):
-        self.block(self.cli("cache", "invalidate"), 2, "give exactly one of METHOD, --service, --tag and --all",
+        self.block(self.cli("cache", "invalidate"), 2, "specify exactly one of METHOD, --service, --tag and --all",
                    "p2p_admin cache invalidate system.get_system_info")
         self.assertEqual(self.cli("cache", "invalidate", "counted.get", "--tag", "stock").code, 2)
         self.assertEqual(self.cli("cache", "invalidate", "--tag", "stock", "-d", "{}").code, 2)
@@ -58,7 +58,7 @@ class Cache(CliCase):
             self.assertIn("counted", done.err)
         for words in (["--tag", "stok"], ["counted.runs"]):
             done = self.cli("cache", "invalidate", *words)
-            self.assertEqual((done.code, "has no such results" in done.out), (8, True), done)
+            self.assertEqual((done.code, "has no matching results" in done.out), (8, True), done)
 
 
 if __name__ == "__main__":

@@ -248,7 +248,7 @@ class Calling(CliCase):
 
     def test_by_default_a_token_has_the_lowest_role(self):
         done = self.works("token", "issue")
-        self.assertEqual(done.err, "role viewer, valid 24 h\n")
+        self.assertEqual(done.err, "role viewer, valid for 24 h\n")
         text = self.works("token", "show", "-", stdin=done.out).out
         self.assertRegex(text, r"(?m)^exp .*\(in 24h\)$")
 
@@ -256,7 +256,7 @@ class Calling(CliCase):
         done = self.works("token", "issue", "--role", "viewer", "--ttl", "10m", "--subject", "dashboard",
                           "--scope", "read:cluster")
         self.assertRegex(done.out, r"^[\w-]+\.[\w-]+\.[\w-]+\n$")
-        self.assertEqual(done.err, "role viewer, valid 10 min\n")
+        self.assertEqual(done.err, "role viewer, valid for 10 min\n")
         self.assertEqual(self.cli("nodes", "--token", done.out.strip()).code, 0)
         self.assertEqual(self.cli("call", "system.ping", "--token", done.out.strip()).code, 4)
         shown = self.works("token", "show", "-", "-o", "json", stdin=done.out).json

@@ -63,7 +63,7 @@ class Completion(CliCase):
 
     def test_fish_also_gets_descriptions(self):
         done = self.works("__complete", "fish", "--", "node")
-        self.assertEqual(done.out, "nodes\tlist nodes, or details of one\n")
+        self.assertEqual(done.out, "nodes\tlist nodes, or show the details of one\n")
 
     def test_the_generated_scripts_are_valid_shell(self):
         for shell, check in (("bash", ["bash", "-n"]), ("zsh", ["zsh", "-n"]), ("fish", ["fish", "-n"])):

@@ -73,7 +73,7 @@ class Doctor(InFolders):
         node.wait_service("prices", lambda entry: entry["status"] == "failed")
         services = self.checks("--coord", f"{LOOP}:{node.port}")["services"]
         self.assertEqual(services["level"], "warn")
-        self.assertRegex(services["text"], r"^prices is failed: compile: prices/main\.cpp:2:\d+: use of undeclared")
+        self.assertRegex(services["text"], r"^prices is in the state failed: compile: prices/main\.cpp:2:\d+: use of undeclared")
 
     def test_the_configured_port_is_checked_instead_of_the_default_ones(self):
         with socket.socket() as taken:

@@ -118,7 +118,7 @@ class Events(CliCase):
         self.assertEqual(process.stderr.readline(), f"--- {LOOP}:{port} is stopping, reconnecting ---\n")
         again = Node(folders=folders, port=port)
         self.addCleanup(again.close)
-        self.assertEqual(process.stderr.readline(), f"--- {LOOP}:{port} responds again ---\n")
+        self.assertEqual(process.stderr.readline(), f"--- {LOOP}:{port} is responding again ---\n")
         self.assertEqual(process.stderr.readline(), "--- the node was restarted: events may be missing ---\n")
         again.post(f"/admin/nodes/{again.id}/drain")
         self.assertTrue(process.stdout.readline().endswith(f"{again.id}  draining\n"))
@@ -166,10 +166,10 @@ class Acts(CliCase):
     def test_any_node_can_be_drained_and_resumed(self):
         for name in (self.node.id, self.worker.id):
             done = self.works("drain", name, "--wait")
-            self.assertEqual(done.out, f"{name} takes no new calls, no calls running\n")
+            self.assertEqual(done.out, f"{name} accepts no new calls, no calls running\n")
             self.assertEqual(self.works("resume", name, "-o", "json").json["state"], "ready")
             self.assertEqual(self.works("drain", name, "-o", "name").out, name + "\n")
-            self.assertEqual(self.works("resume", name).out, f"{name} takes calls again\n")
+            self.assertEqual(self.works("resume", name).out, f"{name} accepts calls again\n")
 
     def test_wait_returns_when_no_call_is_running(self):
         with start(self.node.folders, "call", "system.execute_command", "command=read x < /dev/zero & sleep 1",
@@ -177,7 +177,7 @@ class Acts(CliCase):
             until(lambda: self.node.get(f"/cluster/nodes/{self.node.id}").json["running_calls"] == 1
                   or call.poll() is not None, "it runs")
             done = self.works("drain", self.node.id, "--wait")
-            self.assertEqual(done.out, f"{self.node.id} takes no new calls, no calls running\n")
+            self.assertEqual(done.out, f"{self.node.id} accepts no new calls, no calls running\n")
             call.communicate(timeout=30)
         self.works("resume", self.node.id)
 
@@ -207,7 +207,7 @@ class Acts(CliCase):
                 self.works("resume", self.node.id)
                 out, err = waits.communicate(timeout=30)
             self.assertEqual((waits.returncode, out), (1, ""), err)
-            self.assertIn("takes calls again", err)
+            self.assertIn("accepts calls again", err)
             self.assertEqual(self.node.request("GET", "/health").json["state"], "ready")
             self.assertEqual(self.drains(self.node), before + 1, "it was drained once")
 
@@ -216,7 +216,7 @@ class Acts(CliCase):
         with self.a_call_runs_on(self.worker):
             done = self.cli("drain", self.worker.id, "--wait", "--timeout", "3s")
             self.assertEqual((done.code, done.out), (6, ""), done)
-            self.assertIn(f"{self.worker.id} takes no new calls; 1 call still running", done.err)
+            self.assertIn(f"{self.worker.id} accepts no new calls; 1 call still running", done.err)
             self.assertIn(f"--coord {LOOP}:{self.worker.port}", done.err)
         self.works("resume", self.worker.id)
         self.assertEqual(self.drains(self.worker), before + 1)

@@ -186,7 +186,7 @@ class LogsOfAll(Fleet):
         until(lambda: lines, "the last line")
         late = self.add("worker", ["--coord", f"{LOOP}:{self.coordinator.port}"])
         until(lambda: any(line.startswith(late.id + " | ") for line in lines), lambda: str(lines))
-        until(lambda: f"--- {late.id} has joined, its lines follow too ---\n" in notes, lambda: str(notes))
+        until(lambda: f"--- {late.id} has joined; following its log too ---\n" in notes, lambda: str(notes))
         late.close()
         until(lambda: any(late.id in note and "lines are missing" in note for note in notes), lambda: str(notes))
         process.send_signal(signal.SIGINT)

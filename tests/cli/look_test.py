@@ -144,7 +144,7 @@ class Looking(CliCase):
         status = self.works("status").lines
         self.assertRegex(
             "\n".join(status),
-            r"(?m)^problem: service renewed runs its old version, the update failed: compile: renewed/main\.cpp:3:\d+: .*"
+            r"(?m)^problem: service renewed runs its old version because the update failed: compile: renewed/main\.cpp:3:\d+: .*"
             r"\n         p2p_admin services renewed$")
         replace(main, HELLO.replace('"hello"', '"renewed"').replace("2.3.4", "2.3.5"))
         self.node.wait_service("renewed", lambda entry: entry["info"]["version"] == "2.3.5" and "update" not in entry)

@@ -68,7 +68,7 @@ class Problems(ClusterCase):
         row = self.until_problem(lambda row: row["kind"] == "service")
         self.assertEqual((row["service"], row["status"], row["nodes"]), ("shop", "running", [self.second.id]))
         self.assertIn("main.py", str(row["update"]["reason"]))
-        place = f"service shop on {self.second.id} runs its old version, the update failed: "
+        place = f"service shop on {self.second.id} runs its old version because the update failed: "
         more = f"p2p_admin services shop --coord {LOOP}:{self.second.port}"
         for words in ("status",), ("services",), ("doctor",):
             with self.subTest(words):

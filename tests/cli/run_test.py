@@ -25,7 +25,7 @@ class Runs(Fleet):
         self.assertEqual(sorted(done.lines), sorted(f"{node:<{width}} | one" for node in self.ids))
         for node in self.ids:
             self.assertIn(f"{node:<{width}} | two\n", done.err)
-        self.assertRegex(done.err, r"job \w+-\S+ on 2 nodes; if this terminal is lost: p2p_admin jobs attach \w+-\S+\n")
+        self.assertRegex(done.err, r"job \w+-\S+ on 2 nodes; to reattach: p2p_admin jobs attach \w+-\S+\n")
         self.assertTrue(done.err.endswith("\n2 of 2 ok\n"), done)
         done = self.cli("run", "--role", "worker", "--", "echo no space left; exit 3")
         self.assertEqual(done.code, 7, done)
@@ -68,10 +68,10 @@ class Runs(Fleet):
         file = self.path("begun")
         done = self.cli("run", "--yes", "--batch", "1", "--", f"echo x >> {file}; exit 1")
         self.assertEqual(done.code, 7, done)
-        self.assertIn("0 of 3 ok, 1 failed, 2 not begun\n", done.err)
+        self.assertIn("0 of 3 ok, 1 failed, 2 not started\n", done.err)
         self.assertEqual(file.read_text(), "x\n")
         done = self.cli("run", "--yes", "--batch", "1", "--max-failures", "1", "--", f"echo x >> {file}; exit 1")
-        self.assertIn("0 of 3 ok, 2 failed, 1 not begun\n", done.err)
+        self.assertIn("0 of 3 ok, 2 failed, 1 not started\n", done.err)
 
     def test_a_script_runs_by_its_first_line_with_its_arguments(self):
         script = "#!/usr/bin/env python3\nimport sys\nprint(sys.argv[1:])\n"
@@ -127,7 +127,7 @@ class Runs(Fleet):
         done = run(self.folders, "jobs", "cancel", job, env=other)
         self.assertEqual((done.code, done.out), (0, f"{job} is cancelled\n"), done)
         until(lambda: self.coordinator.get(f"/jobs/{job}").json["status"] == "cancelled", "it is cancelled")
-        self.assertEqual(run(self.folders, "jobs", "cancel", job, env=other).out, f"{job} has ended already: cancelled\n")
+        self.assertEqual(run(self.folders, "jobs", "cancel", job, env=other).out, f"{job} has already ended: cancelled\n")
 
     def test_what_does_not_exist_is_named(self):
         done = self.cli("run", "--tag", "zone=c", "--", "true")

@@ -188,11 +188,11 @@ class Watching(unittest.TestCase):
             until(lambda: len(lines) == 4, lambda: str(lines))
             self.assertRegex(lines[3], r"^a +- +suspected")
             del self.rows[1]
-            until(lambda: "--- b is gone ---" in talk, lambda: str(talk))
+            until(lambda: "--- b is no longer listed ---" in talk, lambda: str(talk))
             self.down = True
-            until(lambda: any("still trying" in line for line in talk), lambda: str(talk))
+            until(lambda: any("; retrying" in line for line in talk), lambda: str(talk))
             self.down = False
-            until(lambda: f"--- {stub.at} responds again ---" in talk, lambda: str(talk))
+            until(lambda: f"--- {stub.at} is responding again ---" in talk, lambda: str(talk))
             self.rows[0]["last_seen"] = "2026-01-01T00:00:09.000Z"
             process.send_signal(signal.SIGINT)
             self.assertEqual(process.wait(30), 130)
@@ -231,7 +231,7 @@ class Asking(CliCase):
 
     def test_without_a_terminal_it_does_not_prompt(self):
         self.block(self.cli("call", "system.ping", env=self.env), 2,
-                   self.question + ": needs confirmation, and there is no terminal", "add --yes")
+                   self.question + ": needs confirmation, but there is no terminal", "add --yes")
         self.assertTrue(self.works("call", "system.ping", "--yes", env=self.env).json["pong"])
         self.works("nodes", env=self.env)
 

@@ -69,7 +69,7 @@ class FullDisk(NetworkCase):
         with filled(self.web):
             removed = self.hub.ran("user", "rm", "eve")
             self.assertEqual(removed.returncode, 7)
-            self.assertRegex(removed.stdout, "web enforces it but could not save it.*disk full")
+            self.assertRegex(removed.stdout, "web enforces the change but could not save it.*disk full")
             self.assertIn("revoked", self.web.run("nodes", "--token", token, code=4))
             self.assertIn("enforced from memory", self.hub.run("status"))
         until(lambda: "problem" not in self.hub.run("status"), self.web.text, 30)

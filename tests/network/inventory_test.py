@@ -61,8 +61,8 @@ class Missing(NetworkCase):
             for words in (("user", "rm", "eve"), ("token", "revoke", "--user", "eve"), ("keys", "rotate", "gossip")):
                 ran = hub.ran(*words)
                 self.assertEqual(ran.returncode, PARTIAL, ran)
-                self.assertIn("out of reach: db ", ran.stdout)
-            self.assertIn("out of reach: db ", hub.ran("user", "add", "zoe").stderr)
+                self.assertIn("unreachable: db ", ran.stdout)
+            self.assertIn("unreachable: db ", hub.ran("user", "add", "zoe").stderr)
             self.assertIn("coordinator", web.ran("forget", "db").stderr)
             hub.run("forget", "db")
             until(lambda: "db" not in rows(web), web.text, 30)
@@ -117,10 +117,10 @@ class Names(NetworkCase):
         self.hub.start("coordinator")
         self.assertEqual((self.hub.nodes("dead"), rows(self.hub)["db"]["address"]), (["db"], self.db.address))
         self.assertEqual(self.hub.ran("run", "-y", "--", "true").returncode, PARTIAL)
-        self.assertIn("out of reach: db ", self.hub.ran("user", "add", "zoe").stderr)
+        self.assertIn("unreachable: db ", self.hub.ran("user", "add", "zoe").stderr)
         self.assertEqual(self.hub.ran("user", "rm", "zoe").returncode, PARTIAL)
         for key in ("jwt", "gossip"):
-            self.assertIn("updated on return: db\n", self.hub.run("keys", "rotate", key))
+            self.assertIn("updated when they reconnect: db\n", self.hub.run("keys", "rotate", key))
         self.other.name = "db"
         self.assertIn("belongs to another machine", self.other.run(*join_words(self.hub), code=CONFLICT))
         self.db.start("worker")

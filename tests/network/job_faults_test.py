@@ -204,13 +204,13 @@ class JobFaults(NetworkCase):
         go.touch()
         attached = self.hub.ran("jobs", "attach", job)
         self.assertEqual((attached.returncode, attached.stdout.count("\n")), (7, 5000), attached.stderr)
-        self.assertRegex(attached.stderr, r"1 of 4 ok, 3 not begun\n  m2, m3, m4: .*disk full \(No space left on device\)")
+        self.assertRegex(attached.stderr, r"1 of 4 ok, 3 not started\n  m2, m3, m4: .*disk full \(No space left on device\)")
         refused = self.hub.run("run", "--node", "m1", "--", command, code=3)
         self.assertRegex(refused, r"(?s)(?=.*disk full \(No space left on device\))(?=.*not started on any node)")
         self.hub.stop(signal.SIGKILL)
         repair()
         self.hub.start("coordinator")
-        self.assertIn("1 of 4 ok, 3 not begun", self.hub.run("jobs", "attach", job, code=7))
+        self.assertIn("1 of 4 ok, 3 not started", self.hub.run("jobs", "attach", job, code=7))
         self.assertEqual(ran.read_text(), "m1\n")
 
 

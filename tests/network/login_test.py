@@ -67,14 +67,14 @@ class LoggingIn(unittest.TestCase):
         self.assertIn("ann\n", ran.stdout)
         ran = self.laptop.ran("user", "add", "tom", "--coord", self.worker)
         self.assertTrue(ran.stdout.startswith(f"p2p_admin login {self.coordinator} --claim "), ran.stdout)
-        self.assertIn(f"{self.worker} leaves this to the coordinator; sent to {self.coordinator}\n", ran.stderr)
+        self.assertIn(f"{self.worker} cannot handle this request; sent to the coordinator at {self.coordinator}\n", ran.stderr)
 
     def test_commands_for_other_nodes_take_the_way_over_the_coordinator(self):
         for words in (["drain", "web1"], ["resume", "web1"], ["service", "reload", "system", "--node", "web1"]):
             ran = self.laptop.ran(*words, "--coord", self.worker)
-            self.assertIn("leaves this to the coordinator", ran.stderr)
+            self.assertIn("sent to the coordinator", ran.stderr)
             self.assertNotIn("does not allow", ran.stdout + ran.stderr)
-        self.assertIn("web2 takes calls again", self.laptop.run("resume", "web2", "--coord", self.worker))
+        self.assertIn("web2 accepts calls again", self.laptop.run("resume", "web2", "--coord", self.worker))
 
     def test_a_claim_token_works_once_and_only_for_its_cluster(self):
         words = self.invite("joe", "viewer")
@@ -84,7 +84,7 @@ class LoggingIn(unittest.TestCase):
         self.assertIn("belongs to another cluster", self.desk.run("login", self.coordinator, "--claim", other, code=4))
         self.assertIn("does not respond", self.desk.run("login", f"{self.web1.address}:9", "--claim", claim, code=3))
         token = self.web1.run("token", "join", "-q").strip()
-        self.assertIn("for a machine that joins", self.desk.run("login", self.coordinator, "--claim", token, code=2))
+        self.assertIn("a join token for a machine", self.desk.run("login", self.coordinator, "--claim", token, code=2))
         self.desk.run("login", self.worker, "--context", "joe", env={"P2P_CLAIM": f" {claim}\n"})
         self.assertEqual(self.desk.json("whoami", "--context", "joe")["user"], "joe", "the worker named the coordinator")
         self.assertIn("already used", self.desk.run(*words, code=4))
@@ -94,7 +94,7 @@ class LoggingIn(unittest.TestCase):
         self.desk.run("nodes")
         self.desk.run("nodes", "--coord", self.worker)
         self.assertIn("role", self.desk.run("user", "ls", code=4))
-        self.assertEqual(self.laptop.run("user", "rm", "eve"), "eve has no access any more; confirmed by 1 other node\n")
+        self.assertEqual(self.laptop.run("user", "rm", "eve"), "eve no longer has access; confirmed by 1 other node\n")
         for place in (self.coordinator, self.worker):
             until(lambda place=place: self.desk.ran("nodes", "--coord", place).returncode == 4, f"{place} refuses eve", 2)
         self.assertIn("no user eve", self.laptop.run("user", "rm", "eve", code=5))
@@ -105,7 +105,7 @@ class LoggingIn(unittest.TestCase):
         self.web2.stop(signal.SIGKILL)
         ran = self.laptop.ran("user", "rm", "sue")
         self.assertEqual((ran.returncode, ran.stdout),
-                         (7, "sue has no access any more; out of reach: web2 (it will know when it returns)\n"))
+                         (7, "sue no longer has access; unreachable: web2 (it gets the change when it reconnects)\n"))
         self.web2.start("worker")
         until(lambda: self.desk.ran("nodes", "--coord", self.worker).returncode == 4, "web2 refuses sue", 20)
         self.wait_for_both()

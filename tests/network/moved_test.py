@@ -64,7 +64,7 @@ class OnTheMove(NetworkCase):
         log_in(self.first, self.first, name="eve")
         self.assertEqual(self.first.json("whoami")["user"], "eve")
         self.assertIn("eve is logged in with context 'default'", self.first.run("context", "rm", "default", code=1))
-        self.assertIn("commands use the node of this machine again\n", self.first.ran("logout").stderr)
+        self.assertIn("commands now connect to the node on this machine again\n", self.first.ran("logout").stderr)
         self.assertEqual(self.first.json("whoami")["user"], f"uid {self.first.user}")
         self.assertEqual(self.first.run("context", "ls", "-o", "name"), "")
         self.assertIn("p2p_admin login", self.laptop.run("context", "add", "b", "--coord", self.second.at, code=4))
@@ -73,8 +73,8 @@ class OnTheMove(NetworkCase):
         for words in (["worker"], ["worker", "--coord", "10.78.0.50:8001"], ["worker", "--port", "8001"],
                       ["worker", "--node-id", "web2"]):
             error = self.second.run(*words, code=1)
-            self.assertIn("a worker of this machine is running already: web2 at port 8001", error)
-            self.assertIn("stop it first", error)
+            self.assertIn("a worker is already running on this machine: web2 at port 8001", error)
+            self.assertIn("stop it before starting it", error)
 
     @unittest.skipIf(not OTHER_DAY.exists(), "this tree has no p2p_other_day.so")
     def test_a_refused_token_names_the_clock_that_differs(self):

@@ -34,7 +34,7 @@ class Removing(NetworkCase):
             third.stop()
             for words in (("forget", "web2", "--remove"), ("keys", "rotate", "jwt")):
                 ran = first.ran(*words)
-                self.assertEqual((ran.returncode, "out of reach: web3 " in ran.stdout), (7, True), ran)
+                self.assertEqual((ran.returncode, "unreachable: web3 " in ran.stdout), (7, True), ran)
             second.stop()
             third.start("worker")
             for machine in (first, third):

@@ -97,7 +97,7 @@ class Revoking(NetworkCase):
 
     def test_a_revocation_that_may_be_a_typing_error_warns(self):
         self.assertIn("there is no user nobody", self.first.ran("token", "revoke", "--user", "nobody").stderr)
-        self.assertIn("was not checked", self.first.ran("token", "revoke", "deadbeef").stderr)
+        self.assertIn("could not be verified", self.first.ran("token", "revoke", "deadbeef").stderr)
 
     def test_no_token_is_issued_under_another_name_than_the_one_requested(self):
         self.log_in("bob")

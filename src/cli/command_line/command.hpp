@@ -96,7 +96,7 @@ struct Command {
   OptionSets option_sets = message_options;
   std::vector<std::string_view> examples{};
   std::vector<Command> subcommands{};
-  std::string_view description{};  ///< more lines for its help
+  std::string_view description{};  ///< for its help, which wraps it; a line end separates paragraphs
   /// Whether any node of the cluster gives the same result, so that another one may take the place of one that is down.
   bool any_node = false;
   std::string_view label{};  ///< label in the list of commands, if not the name: "nodes [NODE]"

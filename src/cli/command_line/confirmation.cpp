@@ -40,7 +40,7 @@ Result<void> confirm(const Invocation& args, CliContext& cli, const NodeSession&
                      const std::string& what) {
   if (!session.is_protected() || args.has("yes")) return {};
   return prompt_user(cli, fmt::format("{} on context '{}' ({})", what, session.context(), session.address()),
-                     ": needs confirmation, and there is no terminal");
+                     ": needs confirmation, but there is no terminal");
 }
 
 Result<void> confirm_nodes(const Invocation& args, CliContext& cli, const NodeSession& session,
@@ -56,7 +56,7 @@ Result<void> confirm_nodes(const Invocation& args, CliContext& cli, const NodeSe
   return prompt_user(cli,
                      fmt::format("{} on {}{}: {}", what, quantity(nodes.size(), "node"), where,
                                  names_text(nodes, max_listed)),
-                     "; needs confirmation, and there is no terminal");
+                     "; needs confirmation, but there is no terminal");
 }
 
 Result<void> confirm_risk(const Invocation& args, CliContext& cli, const std::string& why) {

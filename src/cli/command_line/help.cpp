@@ -14,29 +14,31 @@ namespace {
 constexpr std::size_t width = 100, name_column = 23, option_column = 27, standard_column = 71;
 
 constexpr std::pair<Group, std::string_view> groups[] = {{Group::run, "Run a node"},
-                                                         {Group::look, "Look"},
-                                                         {Group::act, "Act"},
-                                                         {Group::develop, "Develop"},
-                                                         {Group::set_up, "Set up"}};
+                                                         {Group::look, "Inspect the cluster"},
+                                                         {Group::act, "Act on nodes"},
+                                                         {Group::develop, "Develop services"},
+                                                         {Group::set_up, "Set up and manage access"}};
 
 constexpr std::string_view top_examples = R"(Examples
   p2p_admin coordinator --verbose
   p2p_admin worker --coord 127.0.0.1:8001 --port 8002
+  p2p_admin run --node 'web-*' -- uptime
   p2p_admin call system.get_system_metrics --node web-1
   p2p_admin broadcast system.get_system_info --role worker -o json | jq '.results[].result.hostname'
 )";
 
 constexpr std::string_view exit_code_help =
-    R"(Exit codes: 0 ok, 1 failed, 2 usage, 3 unreachable, 4 not allowed, 5 not found, 6 timeout,
-            7 partly failed, 8 nothing matched, 78 node refused to start,
-            130 interrupted.   More: p2p_admin cheat
+    R"(Exit statuses: 0 ok, 1 failed, 2 usage, 3 unreachable, 4 not allowed, 5 not found, 6 timeout,
+               7 partly failed, 8 nothing matched, 78 node refused to start, 130 interrupted.
+
+Run 'p2p_admin help COMMAND' for the details of a command, or 'p2p_admin cheat' for more examples.
 )";
 
 /// `left`, then `right` starting at `column` and wrapped; `right` starts on a new line when `left` is too
 /// long.
 std::string entry(std::string_view left, std::string_view right, std::size_t column) {
   std::string text, line(left);
-  if (left.size() + 1 > column) text = std::exchange(line, {}) + '\n';
+  if (!left.empty() && left.size() >= column) text = std::exchange(line, {}) + '\n';
   line.resize(column, ' ');
   while (!right.empty()) {
     std::string_view word = right.substr(0, right.find(' '));
@@ -118,7 +120,7 @@ std::string list_of_selectors() {
   if (users.empty()) return {};
   for (const auto& [share, option, top] : shared_options())
     if (share == selector_options && top != SharedOption::HelpStyle::unlisted) text += option_entry(option);
-  return fmt::format("Choose nodes ({})\n{}\n", users, text);
+  return fmt::format("Select nodes ({})\n{}\n", users, text);
 }
 
 std::string list_of_arguments(const Command& command) {
@@ -143,7 +145,7 @@ std::string list_of_options(const Command& command) {
     if (std::ranges::find(all, &option) != all.end())
       (share == selector_options ? selectors : common) += option_entry(option);
   if (!specific.empty()) specific = "\nOptions\n" + specific;
-  if (!selectors.empty()) selectors = "\nChoose nodes\n" + selectors;
+  if (!selectors.empty()) selectors = "\nSelect nodes\n" + selectors;
   return specific + selectors + "\nCommon options\n" + common;
 }
 
@@ -176,7 +178,8 @@ std::string usage_of(const Command& command) {
 std::string command_help(const Command& command) {
   std::string text =
       fmt::format("p2p_admin {} - {}\n\nUsage: {}\n", full_name(command), command.purpose, usage_of(command));
-  if (!command.description.empty()) text += '\n' + std::string(command.description);
+  for (const std::string_view paragraph : split_text(command.description, '\n'))
+    text += '\n' + entry({}, paragraph, 0);
   return text + list_of_verbs(command) + list_of_arguments(command) + list_of_options(command) +
          list_of_examples(command);
 }

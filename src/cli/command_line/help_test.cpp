@@ -38,9 +38,9 @@ TEST(Help, of_each_command_is_its_golden_text) {
     const std::string text = command_help(*command);
     test::expect_golden(file, text);
     EXPECT_LE(longest_line(text), 100U) << text;
-    if (!command->examples.empty())
-      EXPECT_TRUE(text.ends_with(std::string(command->examples.back()) + '\n')) << "examples come last\n"
-                                                                                << text;
+    ASSERT_FALSE(command->examples.empty()) << full_name(*command) << " has no example";
+    EXPECT_TRUE(text.ends_with(std::string(command->examples.back()) + '\n')) << "examples come last\n"
+                                                                              << text;
   }
 }
 

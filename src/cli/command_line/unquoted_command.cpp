@@ -139,12 +139,13 @@ void find_options_in_command(const CommandWords& words, ParsedCommandLine& line)
   if (is_inside || has_more)
     line.error =
         Error(Errc::invalid_params,
-              ours + " stands between the words of the command, which begins at " + *first +
-                  ", but would be taken by run; nothing was run",
-              Value{{"hint", "write options first, several nodes with commas, and the command after --: " +
-                                 quoted_line(corrected)}});
+              ours + " is inside the command that starts with " + *first +
+                  ", but would be read as an option of run; nothing was run",
+              Value{{"hint",
+                     "put options first, separate several nodes with commas, and put the command after --: " +
+                         quoted_line(corrected)}});
   else
-    line.warning = "warning: " + ours + " was taken by run and is not passed to " + *first +
+    line.warning = "warning: " + ours + " was read as an option of run and is not passed to " + *first +
                    "\nhint:  to pass it: " + quoted_line(corrected) + '\n';
 }
 

@@ -73,7 +73,7 @@ Result<Contexts> read_text(const std::string& path, std::string_view text) {
       }
     } else {
       return error_at(path, node.key_position, "unknown key '" + node.key + '\'',
-                      "allowed are current and [contexts.NAME]");
+                      "the allowed keys are current and [contexts.NAME]");
     }
   }
   return contexts;

@@ -17,7 +17,7 @@ Result<Secret> Credential::text_for(const std::string& node_uri, WallTime now) c
     if (node && node->role == "coordinator") return api_key_.clone();
     return fail(Errc::unauthenticated,
                 (node ? node->node_id : std::string("this server")) +
-                    " is not the coordinator, which alone takes API keys",
+                    " is not the coordinator; only the coordinator accepts API keys",
                 Value{{"hint", "connect to the coordinator: --coord HOST:PORT"}});
   }
   SystemRandom random;

@@ -14,7 +14,7 @@ TEST(Credential, an_api_key_is_for_coordinators_alone) {
   EXPECT_EQ(key.text_for(cluster_uri + "/coordinator/web1", {})->reveal(), text);
   const auto refused = key.text_for(cluster_uri + "/worker/web2", {});
   ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().message(), "web2 is not the coordinator, which alone takes API keys");
+  EXPECT_EQ(refused.error().message(), "web2 is not the coordinator; only the coordinator accepts API keys");
   EXPECT_FALSE(key.text_for("", {})) << "without TLS";
 }
 

@@ -120,8 +120,9 @@ Result<NodeTarget> named_target(const std::string& coord, const Invocation& args
 Result<Secret> not_logged_in(const std::string& coord) {
   return fail(
       Errc::unauthenticated, "you are not logged in at " + coord,
-      Value{{"hint", "p2p_admin login " + coord +
-                         " --claim TOKEN; an administrator makes the token: p2p_admin user add NAME"}});
+      Value{
+          {"hint", "p2p_admin login " + coord +
+                       " --claim TOKEN; an administrator creates the token with: p2p_admin user add NAME"}});
 }
 
 /// Null for an access token, and without any.
@@ -303,7 +304,8 @@ void NodeSession::follow_to_coordinator(P2PClient::Settings& settings, const Nod
     Result<P2PClient::Settings> connection = connection_settings(*coordinator, cli);
     if (!connection) return fail(connection.error());
     require_coordinator(*connection, coordinator->login->cluster_id());
-    cli.terminal.note(fmt::format("{} leaves this to the coordinator; sent to {}\n", from, address));
+    cli.terminal.note(
+        fmt::format("{} cannot handle this request; sent to the coordinator at {}\n", from, address));
     return P2PClient::make(loop_, *std::move(connection));
   };
 }

@@ -36,7 +36,7 @@ Result<void> use_tls(P2PClient::Settings& settings, std::string ca, std::string 
   settings.tls = *std::move(tls);
   settings.check_server = [](const TlsPeer& peer) -> Result<void> {
     if (CertificateIdentity::parse(peer.uri)) return {};
-    return fail(Errc::node_unreachable, "the server is no node of this cluster");
+    return fail(Errc::node_unreachable, "the server is not a node of this cluster");
   };
   return {};
 }
@@ -72,7 +72,7 @@ void require_coordinator(P2PClient::Settings& settings, std::string cluster_id) 
                            cluster_id = std::move(cluster_id)](const TlsPeer& peer) -> Result<void> {
     const Result<CertificateIdentity> server = CertificateIdentity::parse(peer.uri);
     if (server && server->role == "coordinator" && server->cluster_id == cluster_id) return {};
-    return fail(Errc::unauthenticated, address + " is not the coordinator, so it was sent nothing",
+    return fail(Errc::unauthenticated, address + " is not the coordinator, so nothing was sent to it",
                 Value{{"hint", "connect to the coordinator: --coord HOST:PORT"}});
   };
 }

@@ -20,7 +20,7 @@ std::string confirmation_text(const Value& response) {
   for (std::size_t i = 0; i < response["unsaved"].size(); ++i) {
     const Value& node = response["unsaved"][i];
     unsaved.insert(cell_text(node["node_id"]));
-    text += fmt::format("; {} enforces it but could not save it, so do not restart it yet ({})",
+    text += fmt::format("; {} enforces the change but could not save it, so do not restart it yet ({})",
                         cell_text(node["node_id"]), cell_text(node["reason"]));
   }
   std::size_t count = 0;
@@ -28,8 +28,9 @@ std::string confirmation_text(const Value& response) {
     if (const std::string name = cell_text(unreachable[i]); !unsaved.contains(name))
       names += (count++ == 0 ? "" : ", ") + name;
   if (names.empty()) return text;
-  return text + fmt::format("; out of reach: {} ({})", names,
-                            count == 1 ? "it will know when it returns" : "they will know when they return");
+  return text + fmt::format("; unreachable: {} ({})", names,
+                            count == 1 ? "it gets the change when it reconnects"
+                                       : "they get the change when they reconnect");
 }
 
 int report_change(CliContext& cli, const Value& response, const std::string& what) {
@@ -38,9 +39,9 @@ int report_change(CliContext& cli, const Value& response, const std::string& wha
   else
     cli.terminal.out(what + confirmation_text(response) + '\n');
   if (const Value& off = response["off_since_upgrade"]; off.is_array() && !is_machine_readable(cli.output))
-    cli.terminal.out("off since before the upgrade, and updated on return: " + cell_text(off) + '\n');
+    cli.terminal.out("off since before the upgrade; updated when they reconnect: " + cell_text(off) + '\n');
   if (const Value& ended = response["ended_tokens"]; ended.is_array() && !is_machine_readable(cli.output))
-    cli.terminal.out("unused join and claim tokens that have ended with it: " + cell_text(ended) + '\n');
+    cli.terminal.out("unused join and claim tokens that were also revoked: " + cell_text(ended) + '\n');
   return response["unreachable"].size() == 0 ? 0 : exit_partial;
 }
 

@@ -9,7 +9,7 @@
 
 namespace p2p {
 
-/// "; confirmed by 3 other nodes; out of reach: web7 (it will know when it returns)"; empty without other nodes.
+/// "; confirmed by 3 other nodes; unreachable: web7 (it gets the change when it reconnects)"; empty without other nodes.
 [[nodiscard]] std::string confirmation_text(const Value& response);
 
 /// Prints the response, or `what` and the confirmations. Returns 0, or 7 when a node was out of reach.

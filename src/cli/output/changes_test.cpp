@@ -9,9 +9,9 @@ TEST(Changes, name_the_nodes_that_were_out_of_reach) {
   EXPECT_EQ(confirmation_text(test::document(R"({"confirmed":3,"unreachable":[]})")),
             "; confirmed by 3 other nodes");
   EXPECT_EQ(confirmation_text(test::document(R"({"confirmed":1,"unreachable":["web7"]})")),
-            "; confirmed by 1 other node; out of reach: web7 (it will know when it returns)");
+            "; confirmed by 1 other node; unreachable: web7 (it gets the change when it reconnects)");
   EXPECT_EQ(confirmation_text(test::document(R"({"confirmed":0,"unreachable":["web7","web8"]})")),
-            "; out of reach: web7, web8 (they will know when they return)");
+            "; unreachable: web7, web8 (they get the change when they reconnect)");
 }
 
 TEST(Changes, are_only_complete_when_all_nodes_know) {

@@ -75,7 +75,8 @@ std::string service_problem(const Value& service, const std::vector<std::string>
   if (state != "running" && state != "starting")
     return ": " + state + (reason.is_null() ? "" : ", " + text_of_reason(reason));
   if (service["waits_long"] == Value(true)) return ' ' + long_wait_text(cell_text(service["step"]), names);
-  if (!refused.is_null()) return " runs its old version, the update failed: " + text_of_reason(refused);
+  if (!refused.is_null())
+    return " runs its old version because the update failed: " + text_of_reason(refused);
   return service["problem"].is_null() ? "" : ": " + text_of_reason(service["problem"]);
 }
 
@@ -186,7 +187,7 @@ std::vector<Problem> ProblemTexts::of_cluster(const Value& response) const {
     const bool is_silent = outcome == "timeout" || outcome == "unreachable" || outcome == "denied";
     if (is_silent && !is_known)
       problems.push_back(
-          {fmt::format("node {} does not tell its problems: {}", node,
+          {fmt::format("node {} did not report its problems: {}", node,
                        account["error"].is_null() ? outcome : cell_text(account["error"]["message"])),
            "p2p_admin nodes " + node});
   }

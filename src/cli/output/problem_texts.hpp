@@ -29,7 +29,7 @@ struct Problem {
 /// `nodes`: rows of /cluster/nodes.
 [[nodiscard]] std::string coord_option(const Value& nodes, const Value& ids);
 
-/// What is wrong with one service, without its name: " runs its old version, the update failed: ..."; empty: nothing.
+/// What is wrong with one service, without its name: " runs its old version because ..."; empty: nothing.
 /// `service` has the members of a row of /services; `names`: all services, for a dependency that does not exist.
 [[nodiscard]] std::string service_problem(const Value& service, const std::vector<std::string>& names);
 

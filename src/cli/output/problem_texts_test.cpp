@@ -41,7 +41,7 @@ TEST(ProblemTexts, name_the_nodes_and_the_command_that_shows_more) {
       (Lines{"the audit log on b cannot be written: No space left -> p2p_admin logs --logger Audit --node b",
              "on b: main.py belongs into a folder -> p2p_admin services --coord 10.0.0.5:8001",
              "service shop on a, b: failed, load: no main -> p2p_admin services shop",
-             "service old on b runs its old version, the update failed: old/main.py:3: no -> "
+             "service old on b runs its old version because the update failed: old/main.py:3: no -> "
              "p2p_admin services old --coord 10.0.0.5:8001"}));
 }
 
@@ -78,7 +78,7 @@ TEST(ProblemTexts, a_node_that_does_not_answer_is_named_once) {
       parsed(R"({"problems":[],"nodes":[{"node_id":"b","outcome":"timeout","error":{"message":"no response"}},
     {"node_id":"c","outcome":"timeout"},{"node_id":"a","outcome":"no_such_method"}]})");
   EXPECT_EQ(lines(ProblemTexts{.nodes = nodes}.of_cluster(found)),
-            Lines{"node b does not tell its problems: no response -> p2p_admin nodes b"});
+            Lines{"node b did not report its problems: no response -> p2p_admin nodes b"});
 }
 
 TEST(ProblemTexts, many_nodes_with_the_same_problem_are_one_sentence) {

@@ -125,7 +125,7 @@ std::string table_text(const ListLayout& layout, const Value& document, const Ta
   if (rows > 0)
     for (const std::string& line : table_lines(layout, fits ? document : part, style)) text += line + '\n';
   if (shown < rows)
-    text += fmt::format("and {} more; all: p2p_admin {} -o wide\n", rows - shown, layout.member);
+    text += fmt::format("and {} more; to see all: p2p_admin {} -o wide\n", rows - shown, layout.member);
   return text + layout.summary(document) + '\n';
 }
 

@@ -85,8 +85,9 @@ Result<int> poll_document(CliContext& cli, NodeSession& session, const std::func
     const Result<Value> document = fetch();
     if (quit) return 0;
     if (!document && (first || session.client().cancelled())) return fail(document.error());
-    if (!document && !lost) cli.terminal.note("--- " + document.error().message() + ", still trying ---\n");
-    if (document && lost) cli.terminal.note("--- " + session.client().address() + " responds again ---\n");
+    if (!document && !lost) cli.terminal.note("--- " + document.error().message() + "; retrying ---\n");
+    if (document && lost)
+      cli.terminal.note("--- " + session.client().address() + " is responding again ---\n");
     lost = !document;
     first = false;
     if (document) show(*document);
@@ -142,7 +143,7 @@ class ChangePrinter {
     bool gone = false;
     for (const auto& [name, text] : before_)
       if (!now.contains(name)) {
-        cli_.terminal.note("--- " + name + " is gone ---\n");
+        cli_.terminal.note("--- " + name + " is no longer listed ---\n");
         gone = true;
       }
     before_ = std::move(now);

@@ -47,7 +47,7 @@ Result<std::string> ConfigReader::find_path(const std::string& text) {
   if (path && text.starts_with('~') && *path == text)
     config_.warnings.push_back(
         "the folder or file '" + text +
-        "' exists below the current folder and is used; if your home folder was meant, move it there");
+        "' exists below the current folder and is used; if you meant your home folder, move it there");
   return path;
 }
 

@@ -47,11 +47,11 @@ bool belongs_to_service_address(std::string_view name) {
 /// What a text has that was hardly meant as a part of the value, and what to do; empty when there is nothing.
 std::string_view odd_part(const ConfigKey& key, std::string_view text) {
   const auto quotes = std::ranges::count(text, '"');
-  if (quotes % 2 != 0) return "a quote without its counterpart is part of the value: remove it";
+  if (quotes % 2 != 0) return "an unmatched quote is part of the value; remove it";
   if (text.contains("“") || text.contains("”") || text.contains("„"))
     return "typographic quotes are part of the value: write \" or none";
   if (quotes == 0 && (text.contains(" #") || text.contains("\t#")))
-    return "a comment after the value is part of it: give it a line of its own";
+    return "the trailing comment is part of the value; move it to its own line";
   if (key.kind == ConfigKind::table && text.contains(';'))
     return "';' is part of the value: separate members by commas";
   return {};
@@ -150,8 +150,8 @@ void ConfigReader::warn_if_wrapped(const std::string& where, const Secret& secre
   if (looks_wrapped(secret.reveal()))
     config_.warnings.push_back(
         where +
-        ": the secret begins or ends with a quote or blank, which is part of it; if that is not meant, "
-        "remove it (Docker keeps the quotes of an --env-file, systemd and shells do not)");
+        ": the secret begins or ends with a quote or blank, which counts as part of it; remove it if that is "
+        "unintended (Docker keeps the quotes in an --env-file; systemd and shells do not)");
 }
 
 void ConfigReader::set_secret(std::string origin, const std::string& where, std::optional<Secret> saved) {

@@ -225,9 +225,8 @@ TEST_F(ConfigReaderTest, a_lone_quote_and_the_quotes_of_a_secret_stay_and_are_re
   ASSERT_TRUE(config) << config.error().message();
   EXPECT_EQ(config->jwt_secret->reveal(), secret);
   ASSERT_EQ(config->warnings.size(), 2U);
-  EXPECT_EQ(
-      config->warnings[0],
-      "P2P_SYSTEM_SERVICES_ALLOW=\"nginx: a quote without its counterpart is part of the value: remove it");
+  EXPECT_EQ(config->warnings[0],
+            "P2P_SYSTEM_SERVICES_ALLOW=\"nginx: an unmatched quote is part of the value; remove it");
   EXPECT_TRUE(config->warnings[1].starts_with("JWT_SECRET_KEY: the secret begins or ends with a quote"));
 }
 
@@ -243,12 +242,12 @@ TEST_F(ConfigReaderTest, what_was_hardly_meant_as_part_of_a_variable_is_named) {
            1;
   };
   EXPECT_EQ(warnings.size(), 3U);
-  for (const char* odd : {"typographic quotes", "separate members by commas", "a comment after the value"})
+  for (const char* odd : {"typographic quotes", "separate members by commas", "the trailing comment"})
     EXPECT_TRUE(are_named(odd)) << odd;
   invalid.merge_environment(Environment().set("P2P_NODE_PORT", "8001 # ours"));
-  EXPECT_EQ(mistakes(invalid.finish()), (Lines{"P2P_NODE_PORT=8001 # ours: must be a whole number from 0 to "
-                                               "65535; a comment after the value is part "
-                                               "of it: give it a line of its own"}));
+  EXPECT_EQ(mistakes(invalid.finish()),
+            (Lines{"P2P_NODE_PORT=8001 # ours: must be a whole number from 0 to 65535; the trailing comment "
+                   "is part of the value; move it to its own line"}));
 }
 
 TEST_F(ConfigReaderTest, a_byte_order_mark_is_no_part_of_a_secret_and_its_old_tokens_stay_valid) {

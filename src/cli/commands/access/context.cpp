@@ -158,10 +158,11 @@ Result<int> remove_context(const Invocation& args, CliContext& cli) {
   if (!context) return fail(context.error());
   const std::string name = (*context)->name;
   if (const auto login = read_login(cli.environment.config_dir, name); login && *login)
-    return fail(
-        Errc::conflict,
-        fmt::format("{} is logged in with context '{}', and would lose the key", (*login)->user, name),
-        Value{{"hint", "log out, which removes both: p2p_admin logout --context " + name}});
+    return fail(Errc::conflict,
+                fmt::format("{} is logged in with context '{}', and removing it would delete the key",
+                            (*login)->user, name),
+                Value{{"hint", "log out to remove both the context and the key: p2p_admin logout --context " +
+                                   name}});
   contexts->remove(name);
   if (auto written = write_contexts(cli.environment.config_dir, *contexts); !written)
     return fail(written.error());
@@ -198,16 +199,16 @@ Result<int> validate_contexts(const Invocation& args, CliContext& cli) {
 
 constexpr Option context_timeout{"--timeout", "DUR", "time limit for the check", "30s"};
 constexpr Argument context_argument{
-    .name = "NAME", .purpose = "name of the context", .required = true, .value_kind = ValueKind::context};
+    .name = "NAME", .purpose = "the name of the context", .required = true, .value_kind = ValueKind::context};
 
 }  // namespace
 
 Command context_command() {
   const Command add{
       .name = "add",
-      .purpose = "save an address and a token under a name, after a test call",
+      .purpose = "test an address and a token, and save them under a name",
       .run = &add_context,
-      .arguments = {{.name = "NAME", .purpose = "name for the new context", .required = true}},
+      .arguments = {{.name = "NAME", .purpose = "a name for the new context", .required = true}},
       .options = {{"--coord", "HOST:PORT", "address of a node of the cluster"},
                   {.names = "--token-stdin", .purpose = "read the access token from standard input"},
                   {.names = "--token-file",
@@ -216,31 +217,38 @@ Command context_command() {
                    .value_kind = ValueKind::file},
                   {.names = "--ca",
                    .value = "FILE",
-                   .purpose = "root certificate, for a cluster in network mode",
+                   .purpose = "the CA certificate of a cluster in network mode",
                    .value_kind = ValueKind::file},
                   {.names = "--protected", .purpose = "ask for confirmation before every change"},
                   context_timeout},
       .examples = {"p2p_admin context add prod --coord 10.0.0.5:8001 --token-stdin --protected < token"}};
   const Command ls{.name = "ls",
-                   .purpose = "list the contexts",
+                   .purpose = "list the saved contexts",
                    .run = &list_contexts,
-                   .option_sets = message_options | output_options};
+                   .option_sets = message_options | output_options,
+                   .examples = {"p2p_admin context ls"}};
   const Command use{.name = "use",
-                    .purpose = "make it the default context, after a test call",
+                    .purpose = "test a context and make it the default",
                     .run = &use_context,
                     .arguments = {context_argument},
-                    .options = {context_timeout}};
-  const Command rm{
-      .name = "rm", .purpose = "remove the context", .run = &remove_context, .arguments = {context_argument}};
+                    .options = {context_timeout},
+                    .examples = {"p2p_admin context use prod"}};
+  const Command rm{.name = "rm",
+                   .purpose = "remove a saved context",
+                   .run = &remove_context,
+                   .arguments = {context_argument},
+                   .examples = {"p2p_admin context rm staging"}};
   const Command validate{
       .name = "validate",
       .purpose = "make a test call to each context",
       .run = &validate_contexts,
       .arguments = {{.name = "NAME", .purpose = "check only this context", .value_kind = ValueKind::context}},
       .options = {context_timeout},
-      .option_sets = message_options | output_options};
+      .option_sets = message_options | output_options,
+      .examples = {"p2p_admin context validate"}};
   return {.name = "context",
-          .purpose = "add | ls | use | rm | validate: saved cluster addresses",
+          .purpose = "manage saved cluster addresses (add, ls, use, rm, validate)",
+          .examples = {"p2p_admin context use prod"},
           .subcommands = {add, ls, use, rm, validate}};
 }
 

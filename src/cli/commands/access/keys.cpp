@@ -33,14 +33,15 @@ Result<std::string> fetch_current_ca(const std::string& address, const std::stri
       client ? (*client)->send({.target = "/livez", .without_token = true}) : fail(client.error());
   if (!response) return fail(response.error());
   if (is_same_ca(stored, sent) && !is_outdated_ca(sent, clock.wall())) return sent;
-  return fail(Errc::unavailable, address + " has no newer one; compare the clocks with: p2p_admin doctor");
+  return fail(Errc::unavailable,
+              address + " has no newer certificate; compare the clocks with: p2p_admin doctor");
 }
 
 /// The coordinator signs the CA's certificate again when its dates are wrong, which outdates the copy of a login.
 std::string refreshed_ca(const NodeTarget& target, const std::string& stored, CliContext& cli) {
   const Result<std::string> current = fetch_current_ca(target.coord, stored, cli.clock);
   if (!current) {
-    cli.terminal.err("warning: this copy of the certificate is not valid now, or ends soon: " +
+    cli.terminal.err("warning: this copy of the certificate is not valid now or expires soon: " +
                      current.error().message() + '\n');
     return stored;
   }
@@ -56,7 +57,7 @@ Result<int> show_ca(const Invocation& args, CliContext& cli) {
   if (!target) return fail(target.error());
   const std::string authority = target->ca.empty() ? local_authority(cli.environment) : target->ca;
   if (authority.empty())
-    return fail(Errc::not_found, "this machine knows no cluster with a CA",
+    return fail(Errc::not_found, "no CA certificate was found on this machine",
                 Value{{"hint", "log in first: p2p_admin login HOST:PORT --claim TOKEN"}});
   cli.terminal.out(is_outdated_ca(authority, cli.clock.wall()) ? refreshed_ca(*target, authority, cli)
                                                                : authority);
@@ -76,17 +77,22 @@ Result<int> rotate_key(const Invocation& args, CliContext& cli, NodeSession& ses
 }  // namespace
 
 Command keys_command() {
-  const Command rotate{.name = "rotate",
-                       .purpose = "replace a key of the cluster; no call fails",
-                       .run = &connected<rotate_key>,
-                       .arguments = {{.name = "KEY",
-                                      .purpose = "jwt: signs access tokens; gossip: encrypts gossip messages",
-                                      .required = true,
-                                      .choices = "jwt|gossip"}},
-                       .option_sets = request_options | confirmation_options,
-                       .examples = {"p2p_admin keys rotate jwt"},
-                       .description = "Exit 7 when a node was out of reach; it will know when it returns.\n"};
-  return {.name = "keys", .purpose = "rotate: replace a key of the cluster", .subcommands = {rotate}};
+  const Command rotate{
+      .name = "rotate",
+      .purpose = "replace a cluster key without interrupting calls",
+      .run = &connected<rotate_key>,
+      .arguments = {{.name = "KEY",
+                     .purpose = "jwt, which signs access tokens, or gossip, which encrypts gossip messages",
+                     .required = true,
+                     .choices = "jwt|gossip"}},
+      .option_sets = request_options | confirmation_options,
+      .examples = {"p2p_admin keys rotate jwt"},
+      .description =
+          "Exits with status 7 if a node was unreachable; that node gets the change when it reconnects."};
+  return {.name = "keys",
+          .purpose = "manage the cluster's keys (rotate)",
+          .examples = {"p2p_admin keys rotate jwt"},
+          .subcommands = {rotate}};
 }
 
 Command ca_command() {
@@ -96,9 +102,8 @@ Command ca_command() {
           .option_sets = message_options | connection_options,
           .examples = {"p2p_admin ca > ca.pem", "p2p_admin ca --context prod"},
           .description =
-              "It is read from this machine: from your login, or from the node's state directory. If "
-              "that copy is\n"
-              "not valid now or ends within 30 days, the current one is fetched from the node.\n"};
+              "Reads the certificate from your login or from the state directory on this machine. If that "
+              "copy is not valid now or expires within 30 days, the current one is fetched from the node."};
 }
 
 }  // namespace p2p

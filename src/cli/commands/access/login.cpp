@@ -85,8 +85,9 @@ class Claim {
         {.method = "POST", .target = "/auth/claim", .body = json::dump(body), .without_token = true});
     if (response) return parse_response(*response, address);
     if (response.error().code() != Errc::unauthenticated) return fail(response.error());
-    return fail(Error(response.error())
-                    .with("hint", "check the address; the claim token is for the cluster that made it"));
+    return fail(
+        Error(response.error())
+            .with("hint", "check the address; a claim token works only in the cluster that issued it"));
   }
 
   const ClaimOrder& order_;
@@ -97,8 +98,8 @@ class Claim {
 Result<EnrolmentToken> parse_claim(const Secret& text) {
   Result<EnrolmentToken> token = EnrolmentToken::parse(text.reveal());
   if (!token || token->purpose == EnrolmentToken::Purpose::claim) return token;
-  return fail(Errc::invalid_params, "this token is for a machine that joins, not for a user",
-              Value{{"hint", "an administrator makes one for you: p2p_admin user add NAME"}});
+  return fail(Errc::invalid_params, "this is a join token for a machine, not a claim token for a user",
+              Value{{"hint", "ask an administrator to create a claim token with: p2p_admin user add NAME"}});
 }
 
 Result<ClaimedAccess> read_access(const Value& response, const EnrolmentToken& token, std::string address,
@@ -357,9 +358,9 @@ Result<int> log_out(const Invocation& args, CliContext& cli) {
                                       name)
                         : fmt::format("nobody is logged in with context '{}'\n", name));
   if (was_made_by_login && !local_authority(cli.environment).empty())
-    cli.terminal.note("commands use the node of this machine again\n");
+    cli.terminal.note("commands now connect to the node on this machine again\n");
   else if (was_made_by_login && !contexts->all.empty())
-    cli.terminal.note("another context: p2p_admin context use " + contexts->all.front().name + '\n');
+    cli.terminal.note("to use another context: p2p_admin context use " + contexts->all.front().name + '\n');
   return 0;
 }
 
@@ -371,8 +372,8 @@ Result<int> show_user(const Invocation& args, CliContext& cli) {
   if (!shown && shown.error().code() == Errc::node_unreachable && is_default)
     return fail(Errc::unauthenticated, "you are not logged in, and no node runs on this machine",
                 Value{{"hint",
-                       "p2p_admin login HOST:PORT --claim TOKEN; an administrator makes the token: p2p_admin "
-                       "user add NAME"}});
+                       "p2p_admin login HOST:PORT --claim TOKEN; an administrator creates the token with: "
+                       "p2p_admin user add NAME"}});
   return shown;
 }
 
@@ -381,45 +382,45 @@ Result<int> show_user(const Invocation& args, CliContext& cli) {
 Command login_command() {
   return {
       .name = "login",
-      .purpose = "use a cluster from this machine",
+      .purpose = "log in to a cluster from this machine",
       .run = &log_in,
-      .arguments = {{.name = "HOST:PORT", .purpose = "address of the coordinator"}},
-      .options = {{"--claim", "TOKEN", "claim token; safer: --claim-file or env P2P_CLAIM"},
+      .arguments = {{.name = "HOST:PORT", .purpose = "the address of the coordinator"}},
+      .options = {{"--claim", "TOKEN", "the claim token; --claim-file and env P2P_CLAIM are safer"},
                   {.names = "--claim-file",
                    .value = "FILE",
-                   .purpose = "read the claim token from a file; -: standard input",
+                   .purpose = "read the claim token from a file, or - for standard input",
                    .value_kind = ValueKind::file},
-                  {"--name", "USER", "your name, as first administrator of a cluster (env USER)"},
+                  {"--name", "USER",
+                   "your user name, if you are the cluster's first administrator (env USER)"},
                   {.names = "--context",
                    .value = "NAME",
-                   .purpose = "name under which the address is saved",
+                   .purpose = "save the address under this context name",
                    .default_value = "default",
                    .value_kind = ValueKind::context},
                   {"--timeout", "DUR", "time limit", "30s"}},
       .option_sets = message_options | output_options,
       .examples = {"p2p_admin login 10.0.0.5:8001 --claim-file claim.txt --context prod", "p2p_admin login"},
       .description =
-          "Makes a key on this machine and exchanges the claim token for access with it. Commands then use "
-          "this\n"
-          "cluster by default. Administrators make claim tokens with 'user add'. Without a token, login "
-          "shows\n"
-          "who you are; when you name another address of your cluster, commands use that from then on.\n"};
+          "Creates a key on this machine and uses the claim token to register it with the cluster. Later "
+          "commands use this cluster by default. An administrator creates claim tokens with `user add`.\n"
+          "Without a claim token, `login` shows who you are. If you give another address of your cluster, "
+          "later commands use that address."};
 }
 
 Command logout_command() {
   return {.name = "logout",
-          .purpose = "delete your key and its context on this machine",
+          .purpose = "delete your key and its context from this machine",
           .run = &log_out,
           .options = {{.names = "--context",
                        .value = "NAME",
-                       .purpose = "another context than the current one",
+                       .purpose = "log out of this context instead of the current one",
                        .value_kind = ValueKind::context}},
           .examples = {"p2p_admin logout --context prod"}};
 }
 
 Command whoami_command() {
   return {.name = "whoami",
-          .purpose = "show your name and role, and the node",
+          .purpose = "show your user name, your role and the connected node",
           .run = &show_user,
           .option_sets = request_options,
           .examples = {"p2p_admin whoami"},

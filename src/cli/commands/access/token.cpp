@@ -36,15 +36,16 @@ Result<std::string> id_of(std::string_view text) {
   const Result<RawClaims> claims = parts ? read_token_claims(parts->claims) : fail(parts.error());
   if (claims) return claims->jti;
   return fail(Errc::invalid_params, "not a valid token: " + claims.error().message(),
-              Value{{"hint", "copy all of it again, or use its id"}});
+              Value{{"hint", "copy the whole token again, or use its id"}});
 }
 
 /// What to revoke: --user NAME, a whole token or API key (from stdin for "-"), or the id of one.
 Result<Value> revocation(const Invocation& args) {
   if (args.has("user") == args.has("ID"))
-    return fail(
-        Errc::invalid_params, "token revoke: needs either an ID, a TOKEN or --user NAME",
-        Value{{"hint", "'p2p_admin token ls' shows the ids of join tokens, the audit log those of others"}});
+    return fail(Errc::invalid_params, "token revoke: needs either an ID, a TOKEN or --user NAME",
+                Value{{"hint",
+                       "'p2p_admin token ls' shows the ids of join tokens; the audit log has the ids of "
+                       "access tokens"}});
   if (args.has("user")) return Value{{"subject", args.text("user")}};
   const std::string text = args.text("ID");
   const Result<Secret> token = text == "-" ? read_token_file(text) : without_white_space(text);
@@ -63,8 +64,8 @@ std::string doubt_about(const Invocation& args, const Value& revoked) {
   const std::string id = args.text("ID");
   if (args.has("user") || id == "-" || id.contains('.') || is_join_token_id(id)) return {};
   return fmt::format(
-      "nodes keep no list of access tokens, so it was not checked that one has the id {}; compare it with "
-      "'p2p_admin audit --action token.issue'",
+      "nodes keep no list of access tokens, so the id {} could not be verified; compare it with 'p2p_admin "
+      "audit --action token.issue'",
       escape_control(id));
 }
 
@@ -131,7 +132,7 @@ Result<Secret> selected_token(const Invocation& args, const ClientEnvironment& e
   if (!target) return fail(target.error());
   if (!target->token.empty()) return std::move(target->token);
   return fail(Errc::invalid_params, "no token is configured",
-              Value{{"hint", "name a file: p2p_admin token show FILE, or - for standard input"}});
+              Value{{"hint", "specify a file: p2p_admin token show FILE, or - for standard input"}});
 }
 
 Result<int> issue_token(const Invocation& args, CliContext& cli) {
@@ -160,7 +161,7 @@ Result<int> issue_token(const Invocation& args, CliContext& cli) {
   }
   cli.terminal.out((*response)["access_token"].as_string() + '\n');
   cli.terminal.note(
-      fmt::format("role {}, valid {}\n", cell_text((*response)["role"]),
+      fmt::format("role {}, valid for {}\n", cell_text((*response)["role"]),
                   rounded_text(std::chrono::seconds(
                       (*response)["expires_in"].is_null() ? 0 : (*response)["expires_in"].as_int()))));
   return 0;
@@ -205,10 +206,10 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
     return 0;
   }
   cli.terminal.out((*issued)["token"].as_string() + '\n');
-  cli.terminal.note(
-      fmt::format("for {} machine{}, within {}:  p2p_admin worker --coord {} --join-token TOKEN{}\n", *uses,
-                  *uses == 1 ? "" : "s", rounded_text(*ttl), coordinator_address(client),
-                  args.has("replace") ? " --node-id " + args.text("replace") : ""));
+  cli.terminal.note(fmt::format(
+      "valid for {} and {}; to join, run:  p2p_admin worker --coord {} --join-token TOKEN{}\n",
+      quantity(static_cast<std::size_t>(*uses), "machine"), rounded_text(*ttl), coordinator_address(client),
+      args.has("replace") ? " --node-id " + args.text("replace") : ""));
   return 0;
 }
 
@@ -232,8 +233,9 @@ Result<int> revoke_token(const Invocation& args, CliContext& cli) {
     if (revoked && is_machine_readable(cli.output)) print_document(cli.terminal, cli.output, *revoked);
     // Only the coordinator takes such tokens, so a machine that is off does not make this a partial success.
     if (revoked && !is_machine_readable(cli.output)) {
-      const std::string text = "nobody can use it any more, but machines and users that have used it stay" +
-                               confirmation_text(*revoked) + '\n';
+      const std::string text =
+          "the token is revoked; machines and users that have already used it keep their access" +
+          confirmation_text(*revoked) + '\n';
       (*revoked)["unreachable"].size() > 0 ? cli.terminal.err(text) : cli.terminal.note(text);
     }
     if (revoked) return 0;
@@ -243,7 +245,7 @@ Result<int> revoke_token(const Invocation& args, CliContext& cli) {
   if (!revoked) return fail(revoked.error());
   if (const std::string doubt = doubt_about(args, *revoked); !doubt.empty())
     cli.terminal.err("warning: " + doubt + '\n');
-  return report_change(cli, *revoked, what + (args.has("user") ? " are" : " is") + " not accepted any more");
+  return report_change(cli, *revoked, what + (args.has("user") ? " are" : " is") + " no longer accepted");
 }
 
 }  // namespace
@@ -251,15 +253,15 @@ Result<int> revoke_token(const Invocation& args, CliContext& cli) {
 Command token_command() {
   const Command join{
       .name = "join",
-      .purpose = "print a token with which other machines join the cluster",
+      .purpose = "create a token that lets other machines join the cluster",
       .run = &issue_join_token,
-      .options = {{"--uses", "N", "how many machines may join with it", "1"},
-                  {"--ttl", "DUR", "how long it is valid", "1h"},
+      .options = {{"--uses", "N", "how many machines can join with the token", "1"},
+                  {"--ttl", "DUR", "how long the token is valid", "1h"},
                   {.names = "--ephemeral",
-                   .purpose = "for autoscaled machines: they leave the inventory by themselves"},
+                   .purpose = "for autoscaled machines, which are removed from the inventory automatically"},
                   {.names = "--replace",
                    .value = "NODE",
-                   .purpose = "the machine takes this name and revokes its old certificate",
+                   .purpose = "let the machine take over this node's name, and revoke the old certificate",
                    .value_kind = ValueKind::node}},
       .option_sets = request_options,
       .examples = {"p2p_admin token join", "p2p_admin token join --uses 40 --ttl 24h",
@@ -268,40 +270,45 @@ Command token_command() {
   const Command ls{.name = "ls",
                    .purpose = "list the join tokens and claim tokens, without their secrets",
                    .run = &connected<list_join_tokens>,
-                   .option_sets = request_options};
+                   .option_sets = request_options,
+                   .examples = {"p2p_admin token ls"}};
   const Command revoke{
       .name = "revoke",
-      .purpose = "make a join token, access token or API key invalid",
+      .purpose = "revoke a join token, access token or API key",
       .run = &revoke_token,
       .arguments = {{.name = "ID",
-                     .purpose = "id of a join token, access token or API key, or all of its text; -: stdin",
+                     .purpose =
+                         "a join token, access token or API key, or its id; - reads it from standard input",
                      .value_kind = ValueKind::token}},
       .options = {{.names = "--user",
                    .value = "NAME",
-                   .purpose = "all access tokens that this user has now",
+                   .purpose = "revoke all current access tokens of this user",
                    .value_kind = ValueKind::user}},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin token revoke 4e1d07c2a9b8", "p2p_admin token revoke - < token",
                    "p2p_admin token revoke --user eve"},
       .description =
-          "Exit 7 when a node was out of reach; it will know when it returns. A user can get new tokens "
-          "until\n"
-          "'user rm'.\n"};
+          "A user can still get new tokens until you remove the user with `user rm`.\n"
+          "Exits with status 7 if a node was unreachable; that node gets the change when it reconnects."};
   const Command issue{
       .name = "issue",
-      .purpose = "print a new access token",
+      .purpose = "create and print an access token",
       .run = &issue_token,
-      .options = {{.names = "--role",
-                   .value = "ROLE",
-                   .purpose = "viewer, operator or admin; not above your own role",
-                   .default_value = "viewer",
-                   .choices = "viewer|operator|admin"},
-                  {"--ttl", "DUR", "how long it is valid, at most auth.token_ttl", "24h; 1h on a network"},
-                  {"--subject", "NAME", "name in the audit log; others only on a node's machine", "your own"},
-                  {.names = "--scope",
-                   .value = "SCOPE",
-                   .purpose = "restrict it, for example to 'rpc:system/*'; repeatable",
-                   .repeatable = true}},
+      .options =
+          {{.names = "--role",
+            .value = "ROLE",
+            .purpose = "viewer, operator or admin; cannot be higher than your own role",
+            .default_value = "viewer",
+            .choices = "viewer|operator|admin"},
+           {"--ttl", "DUR", "how long the token is valid; limited by auth.token_ttl",
+            "24h; 1h in network mode"},
+           {"--subject", "NAME",
+            "the name recorded in the audit log; you can choose another name only on a node's own machine",
+            "your own"},
+           {.names = "--scope",
+            .value = "SCOPE",
+            .purpose = "restrict the token to a scope, such as 'rpc:system/*'; repeatable",
+            .repeatable = true}},
       .option_sets = request_options,
       .examples = {"p2p_admin token issue --role viewer --ttl 30m",
                    "p2p_admin token issue --role viewer --ttl 1h --subject dashboard"}};
@@ -309,13 +316,14 @@ Command token_command() {
                      .purpose = "print the contents of a token, without its signature",
                      .run = &show_token,
                      .arguments = {{.name = "FILE",
-                                    .purpose = "file with the token; -: standard input",
+                                    .purpose = "a file that contains the token, or - for standard input",
                                     .value_kind = ValueKind::file}},
                      .option_sets = request_options,
                      .examples = {"p2p_admin token show ~/.prod-token",
                                   "p2p_admin token issue -q | p2p_admin token show -"}};
   return {.name = "token",
-          .purpose = "issue | show | revoke: access tokens; join | ls: for machines",
+          .purpose = "manage access tokens (issue, show, revoke) and join tokens (join, ls)",
+          .examples = {"p2p_admin token join --uses 40", "p2p_admin token issue --role viewer --ttl 30m"},
           .subcommands = {join, ls, revoke, issue, show}};
 }
 

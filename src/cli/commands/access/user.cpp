@@ -18,7 +18,7 @@ namespace {
 std::string validity_text(const Value& issued) {
   const Value& seconds = issued["expires_in"];
   if (seconds.kind() == Value::Kind::integer)
-    return "valid " + rounded_text(std::chrono::seconds(seconds.as_int()));
+    return "valid for " + rounded_text(std::chrono::seconds(seconds.as_int()));
   const std::string until = issued["expires"].is_string() ? issued["expires"].as_string() : std::string();
   return until.size() < 16 ? "does not expire"
                            : fmt::format("valid until {} {} UTC", until.substr(0, 10), until.substr(11, 5));
@@ -80,7 +80,7 @@ Result<int> remove_user(const Invocation& args, CliContext& cli, NodeSession& se
   P2PClient& client = session.client();
   const Result<Value> removed = client.remove("/admin/users/" + percent_encoded(name));
   if (!removed) return fail(with_user_hint(client, name, removed.error()));
-  return report_change(cli, *removed, name + " has no access any more");
+  return report_change(cli, *removed, name + " no longer has access");
 }
 
 }  // namespace
@@ -91,7 +91,7 @@ Command user_command() {
       .purpose = "give a person or a program access",
       .run = &add_user,
       .arguments = {{.name = "NAME",
-                     .purpose = "letters a-z, digits, '.', '_', '-' and '@'",
+                     .purpose = "the user name; may contain a-z, digits, '.', '_', '-' and '@'",
                      .required = true}},
       .options = {{.names = "--role",
                    .value = "ROLE",
@@ -104,25 +104,29 @@ Command user_command() {
       .examples = {"p2p_admin user add eve --role operator",
                    "p2p_admin user add ci --api-key --ttl 2160h > ci.key"},
       .description =
-          "Prints the command with which this person logs in, once. For a user who exists, it allows "
-          "another\n"
-          "machine.\n"};
+          "Prints a login command that the person can use once. For an existing user, the command adds "
+          "another machine."};
   const Command ls{.name = "ls",
                    .purpose = "list the users, and the ids of their API keys",
                    .run = &connected<list_users>,
                    .option_sets = request_options,
                    .examples = {"p2p_admin user ls"}};
-  const Command rm{
-      .name = "rm",
-      .purpose = "end the access of a user: keys, API keys and tokens",
-      .run = &connected<remove_user>,
-      .arguments =
-          {{.name = "NAME", .purpose = "name of the user", .required = true, .value_kind = ValueKind::user}},
-      .option_sets = request_options | confirmation_options,
-      .examples = {"p2p_admin user rm eve"},
-      .description =
-          "Exits with status 7 if a machine is off or unreachable. It gets the change when it returns.\n"};
-  return {.name = "user", .purpose = "add | ls | rm: who may use the cluster", .subcommands = {add, ls, rm}};
+  const Command rm{.name = "rm",
+                   .purpose = "remove a user and revoke their keys, API keys and tokens",
+                   .run = &connected<remove_user>,
+                   .arguments = {{.name = "NAME",
+                                  .purpose = "the name of the user",
+                                  .required = true,
+                                  .value_kind = ValueKind::user}},
+                   .option_sets = request_options | confirmation_options,
+                   .examples = {"p2p_admin user rm eve"},
+                   .description =
+                       "Exits with status 7 if a machine is off or unreachable; that machine gets the change "
+                       "when it reconnects."};
+  return {.name = "user",
+          .purpose = "manage the users of the cluster (add, ls, rm)",
+          .examples = {"p2p_admin user add eve --role operator"},
+          .subcommands = {add, ls, rm}};
 }
 
 }  // namespace p2p

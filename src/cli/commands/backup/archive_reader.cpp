@@ -48,7 +48,7 @@ class GzipInput {
     }
     if (!problem_.empty()) return damaged_archive(problem_);
     if (content_end_ > last_header || total_ < last_header + end_marker_bytes)
-      return damaged_archive("it does not end as a tar archive does");
+      return damaged_archive("the end-of-archive marker is missing");
     return {};
   }
 

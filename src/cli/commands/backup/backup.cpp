@@ -33,7 +33,7 @@ Result<LocalState> find_local_state(const Invocation& args, const CliContext& cl
   const Result<Config> config = local_config();
   if (!config && !args.has("state-dir")) return fail(config.error());
   const std::string named = args.has("state-dir") ? args.text("state-dir") : config->state_dir;
-  if (named.empty()) return fail(Errc::invalid_params, "--state-dir: is empty; name the state directory");
+  if (named.empty()) return fail(Errc::invalid_params, "--state-dir: is empty; specify the state directory");
   const bool is_default = !args.has("state-dir") && !config->origins.contains("node.state_dir");
   return LocalState{
       backup::find_state_dir(written_path(named, cli.environment.home).value_or(named), is_default),
@@ -52,7 +52,7 @@ Value warn_of_each(CliContext& cli, const Names& names, std::string_view what) {
 }
 
 constexpr std::string_view skipped_file_text =
-    "left out: it is a special file, or a link that leads out of its folder";
+    "left out: it is a special file, or a link that points outside its folder";
 
 struct BackupResult {
   backup::Written written;
@@ -70,7 +70,7 @@ Result<BackupResult> write_as_owner(const std::filesystem::path& folder, int fil
 }
 
 std::unexpected<Error> backup_exists(const std::string& path) {
-  return fail(Errc::conflict, path + ": exists already",
+  return fail(Errc::conflict, path + ": already exists",
               Value{{"hint", "choose another name, or add --force"}});
 }
 
@@ -80,12 +80,12 @@ Result<void> check_backup_path(const std::string& path, const std::filesystem::p
   const std::string whole =
       std::filesystem::weakly_canonical(std::filesystem::absolute(path, ignored), ignored);
   if (whole.starts_with(std::filesystem::weakly_canonical(folder, ignored).native() + '/'))
-    return fail(Errc::invalid_params, path + ": is inside the state directory; choose another place");
+    return fail(Errc::invalid_params, path + ": is inside the state directory; choose another location");
   struct stat facts{};
   if (::lstat(path.c_str(), &facts) != 0) return {};
   if (!S_ISREG(facts.st_mode))
     return fail(Errc::invalid_params,
-                path + ": is not a regular file; name a file, or - for standard output");
+                path + ": is not a regular file; specify a file, or - for standard output");
   return may_overwrite ? Result<void>() : backup_exists(path);
 }
 
@@ -105,7 +105,7 @@ Result<BackupResult> write_backup_file(const std::filesystem::path& folder, cons
 
 Result<UniqueFd> open_archive(const std::string& path, const CliContext& cli) {
   if (path == "-" && cli.terminal.info().in_is_terminal)
-    return fail(Errc::invalid_params, "standard input is a terminal; name a file, or use a pipe");
+    return fail(Errc::invalid_params, "standard input is a terminal; specify a file, or use a pipe");
   UniqueFd file(path == "-" ? ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
                             : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return fail(Errc::invalid_params, system_failure(path, "open").error().message());
@@ -153,10 +153,10 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
   if (!state) return fail(state.error());
   const std::string path = args.text("FILE");
   if (path.empty())
-    return fail(Errc::invalid_params, "FILE: is empty; name a file, or - for standard output");
+    return fail(Errc::invalid_params, "FILE: is empty; specify a file, or - for standard output");
   const bool is_piped = path == "-";
   if (is_piped && cli.terminal.info().out_is_terminal)
-    return fail(Errc::invalid_params, "standard output is a terminal; name a file, or use a pipe");
+    return fail(Errc::invalid_params, "standard output is a terminal; specify a file, or use a pipe");
   const Result<BackupResult> result = is_piped
                                           ? write_as_owner(state->folder, STDOUT_FILENO, "standard output")
                                           : write_backup_file(state->folder, path, args.has("force"));
@@ -179,9 +179,9 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
   }
   cli.terminal.note(fmt::format(
       "backed up {} to {}: {} ({}), {}\n"
-      "left out: compiled services, virtual environments, sockets and locks, which are made again, and "
-      "replaced states\n"
-      "The archive holds all keys. Copy the services folder and the configuration file separately.\n",
+      "left out: compiled services, virtual environments, sockets and locks, which are recreated, and the "
+      "folder 'replaced'\n"
+      "The archive contains all keys. Copy the services folder and the configuration file separately.\n",
       state->folder.native(), is_piped ? "standard output" : path, quantity(written.files, "file"),
       text_of_bytes(static_cast<double>(written.bytes)),
       is_piped ? "check the copy with 'restore --dry-run'" : "verified"));
@@ -224,40 +224,38 @@ Result<int> restore_backup(const Invocation& args, CliContext& cli) {
 }  // namespace
 
 Command backup_command() {
-  return {
-      .name = "backup",
-      .purpose = "write this machine's state directory to an archive",
-      .run = &back_up_state,
-      .arguments = {{.name = "FILE",
-                     .purpose = "the archive to write (.tar.gz); -: standard output",
-                     .required = true,
-                     .value_kind = ValueKind::file}},
-      .options = {{.names = "--force", .purpose = "overwrite an existing file"}},
-      .option_sets = message_options | output_options | state_dir_options,
-      .examples = {"p2p_admin backup p2p_admin.tar.gz",
-                   "sudo p2p_admin backup - | gpg --symmetric > backup.gpg"},
-      .description =
-          "Run it on the machine of the node, which can keep running. The archive holds all keys of the "
-          "state\n"
-          "directory and gets mode 0600. Copy the services folder and the configuration file yourself.\n"};
+  return {.name = "backup",
+          .purpose = "write this machine's state directory to an archive",
+          .run = &back_up_state,
+          .arguments = {{.name = "FILE",
+                         .purpose = "the archive to write (.tar.gz), or - for standard output",
+                         .required = true,
+                         .value_kind = ValueKind::file}},
+          .options = {{.names = "--force", .purpose = "overwrite an existing file"}},
+          .option_sets = message_options | output_options | state_dir_options,
+          .examples = {"p2p_admin backup p2p_admin.tar.gz",
+                       "sudo p2p_admin backup - | gpg --symmetric > backup.gpg"},
+          .description =
+              "Run this on the node's machine; the node can keep running. The archive contains all keys in "
+              "the state directory and is created with mode 0600. It does not include the services folder or "
+              "the configuration file, so copy those separately."};
 }
 
 Command restore_command() {
-  return {
-      .name = "restore",
-      .purpose = "replace this machine's state directory with a backup",
-      .run = &restore_backup,
-      .arguments = {{.name = "FILE",
-                     .purpose = "an archive from 'backup' or tar; -: standard input",
-                     .required = true,
-                     .value_kind = ValueKind::file}},
-      .options = {{.names = "--dry-run",
-                   .purpose = "only check that the archive is complete and safe to unpack"}},
-      .option_sets = message_options | output_options | state_dir_options,
-      .examples = {"p2p_admin restore p2p_admin.tar.gz", "p2p_admin restore --dry-run p2p_admin.tar.gz"},
-      .description =
-          "Stop the nodes of this machine first. The archive is checked before anything changes, and the\n"
-          "replaced state is kept in the folder 'replaced' of the state directory.\n"};
+  return {.name = "restore",
+          .purpose = "replace this machine's state directory with a backup",
+          .run = &restore_backup,
+          .arguments = {{.name = "FILE",
+                         .purpose = "an archive made by `backup` or tar, or - for standard input",
+                         .required = true,
+                         .value_kind = ValueKind::file}},
+          .options = {{.names = "--dry-run",
+                       .purpose = "only check that the archive is complete and safe to unpack"}},
+          .option_sets = message_options | output_options | state_dir_options,
+          .examples = {"p2p_admin restore p2p_admin.tar.gz", "p2p_admin restore --dry-run p2p_admin.tar.gz"},
+          .description =
+              "Stop the nodes on this machine first. The archive is checked before anything changes. The "
+              "previous state is kept in the folder `replaced` inside the state directory."};
 }
 
 }  // namespace p2p

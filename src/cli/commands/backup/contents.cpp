@@ -27,7 +27,7 @@ Result<std::string> state_prefix(const std::vector<Entry>& all) {
       prefixes.insert(entry.name.substr(0, entry.name.size() - sign.size()));
   if (prefixes.empty())
     return fail(Errc::invalid_params,
-                "the archive holds no state directory of p2p_admin: it has no cluster.json");
+                "the archive contains no p2p_admin state directory: it has no cluster.json");
   // Services and their settings may have a file of that name too, and `earlier` has the keys of other clusters.
   const auto has_key = [&all](const std::string& prefix) {
     return std::ranges::find(all, prefix + "cluster.key", &Entry::name) != all.end();
@@ -54,10 +54,11 @@ Result<void> add_entry(Contents& contents, const std::string& name, Entry entry)
     if (folder.first->second.type != Type::folder)
       return bad_entry(entry.name, "lies below a file or a link");
   }
-  if (contents.entries.size() > max_entries) return bad_entry(entry.name, "is one of too many entries");
+  if (contents.entries.size() > max_entries)
+    return bad_entry(entry.name, "exceeds the limit on the number of entries");
   const auto [known, is_new] = contents.entries.try_emplace(name, entry);
   if (!is_new && (known->second.type != Type::folder || entry.type != Type::folder))
-    return bad_entry(entry.name, "is in it twice");
+    return bad_entry(entry.name, "appears twice");
   if (entry.type != Type::folder) ++contents.files;
   contents.bytes += entry.size;
   return {};

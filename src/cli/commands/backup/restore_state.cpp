@@ -189,10 +189,10 @@ Result<void> keep_access_tables(const fs::path& old, const StateDir& state, Rest
     const bool is_usable = AccessStore::verify(document.reveal(), ca->certificate).has_value();
     if (!is_usable || next > max_other_access_files) {
       restored.warnings.push_back(
-          fmt::format("{} of the replaced state will not be merged, because {}; removals that only it knows "
-                      "have to be repeated",
+          fmt::format("{} of the replaced state will not be merged, because {}; repeat any removals that "
+                      "were recorded only there",
                       name,
-                      is_usable ? fmt::format("there are {} such tables already", max_other_access_files)
+                      is_usable ? fmt::format("there are already {} such tables", max_other_access_files)
                                 : "it is not signed by this CA"));
     } else if (auto written = state.write(other_access_file(next), document.reveal()); !written) {
       return written;

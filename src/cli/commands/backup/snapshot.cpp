@@ -146,8 +146,10 @@ void allow_many_open_files() {
 Result<Snapshot> take_snapshot(const fs::path& folder) {
   if (struct stat facts{}; ::stat((folder / "cluster.json").c_str(), &facts) != 0) {
     if (errno != ENOENT) return system_failure(folder.native(), "open");
-    return fail(Errc::not_found, folder.native() + ": no node has run with this state directory",
-                Value{{"hint", "name it with --state-dir; for a node of the package, run this as root"}});
+    return fail(
+        Errc::not_found, folder.native() + ": no node has run with this state directory",
+        Value{{"hint",
+               "specify it with --state-dir; for a node installed from the package, run this as root"}});
   }
   allow_many_open_files();
   for (int tries = 0; tries < max_snapshot_tries; ++tries) {
@@ -163,7 +165,7 @@ Result<Snapshot> take_snapshot(const fs::path& folder) {
     }
     return snapshot;
   }
-  return fail(Errc::unavailable, folder.native() + ": the audit log is rotated again and again; try later");
+  return fail(Errc::unavailable, folder.native() + ": the audit log keeps being rotated; try again later");
 }
 
 }  // namespace p2p::backup

@@ -112,10 +112,11 @@ Value document_of_report(const std::string& method, const BenchOptions& options,
 
 std::string report_text(const Value& report) {
   const Value& latency = report["latency_ms"];
-  std::string text = fmt::format(
-      "{} over {}: {} calls in {:.2f} s, {:.0f} calls/s\n", report["method"].as_string(),
-      quantity(static_cast<std::size_t>(report["connections"].as_int()), "connection"),
-      report["calls"].as_int(), report["seconds"].as_double(), report["calls_per_second"].as_double());
+  std::string text =
+      fmt::format("{} over {}: {} in {:.2f} s, {:.0f} calls/s\n", report["method"].as_string(),
+                  quantity(static_cast<std::size_t>(report["connections"].as_int()), "connection"),
+                  quantity(static_cast<std::size_t>(report["calls"].as_int()), "call"),
+                  report["seconds"].as_double(), report["calls_per_second"].as_double());
   text += "latency ms ";
   for (const char* name : {"min", "p50", "p90", "p99", "p99_9", "max"})
     text += fmt::format("  {} {:.3f}", std::string_view(name) == "p99_9" ? "p99.9" : name,
@@ -127,7 +128,7 @@ std::string report_text(const Value& report) {
   text += "\nserver CPU   ";
   text += report["server_cpu_us_per_call"].is_null()
               ? "not reported by the node"
-              : fmt::format("{:.2f} us a call", report["server_cpu_us_per_call"].as_double());
+              : fmt::format("{:.2f} us per call", report["server_cpu_us_per_call"].as_double());
   return text + '\n';
 }
 
@@ -174,20 +175,21 @@ Result<int> bench(const Invocation& args, CliContext& cli) {
 
 Command bench_command() {
   return {.name = "bench",
-          .purpose = "measure latency and throughput of a method",
+          .purpose = "measure the latency and throughput of a method",
           .run = &bench,
           .arguments = {method_argument, parameter_argument},
-          .options = {{"-c,--connections", "N", "connections, with one call at a time each", "1"},
-                      {"-n,--number", "N", "total number of calls, without warm-up"},
+          .options = {{"-c,--connections", "N", "number of connections; each makes one call at a time", "1"},
+                      {"-n,--number", "N", "make exactly N calls, with no warm-up"},
                       {"--duration", "DUR", "how long to measure", "5s without -n"},
-                      {"--warmup", "DUR", "run first, without measuring; 0: off", "500ms without -n"},
+                      {"--warmup", "DUR", "how long to run before measuring; 0 skips the warm-up",
+                       "500ms without -n"},
                       data_option,
                       no_cache_option},
           .option_sets = request_options | confirmation_options,
           .examples = {"p2p_admin bench system.ping -c 64 --duration 10s",
                        "p2p_admin bench system.get_system_info -n 10000 -o json"},
           .description =
-              "Asks for confirmation when the method is not idempotent, because it is called many times.\n"};
+              "Calls the method many times, so it asks for confirmation unless the method is idempotent."};
 }
 
 }  // namespace p2p

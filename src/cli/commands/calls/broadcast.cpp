@@ -133,7 +133,7 @@ Result<ClientRequest> broadcast_request(const Invocation& args, Value body, P2PC
   if (key.empty()) return request;
   if (key.size() > 64 || !std::ranges::all_of(key, [](char c) { return c > ' ' && c <= '~'; }))
     return fail(Errc::invalid_params,
-                "--idempotency-key: expected one word of at most 64 visible ASCII characters");
+                "--idempotency-key: expected a single word of at most 64 visible ASCII characters");
   request.headers += "Idempotency-Key: " + key + "\r\n";
   return request;
 }
@@ -274,33 +274,34 @@ Result<BroadcastResults> show_broadcast(const Invocation& args, CliContext& cli,
 Command broadcast_command() {
   return {
       .name = "broadcast",
-      .purpose = "call a method on many nodes; results as they arrive",
+      .purpose = "call a method on many nodes and print the results as they arrive",
       .run = &broadcast,
       .arguments = {method_argument, parameter_argument},
       .options = {data_option,
-                  {"--batch", "N|N%", "number of nodes called at the same time", "64"},
-                  {"--batch-wait", "DUR", "pause before the next nodes are called"},
+                  {"--batch", "N|N%", "call this many nodes at a time", "64"},
+                  {"--batch-wait", "DUR", "wait this long before calling the next nodes"},
                   {"--max-failures", "N|N%",
-                   "call no further nodes when more than N have failed; 0: after the first"},
-                  {"--first", "N", "stop after N successes, with exit code 0"},
-                  {"--quorum", "N|N%|majority", "stop when N succeeded, or no longer can"},
-                  {"--min-ok", "N", "exit 0 when at least N nodes succeeded"},
+                   "stop calling further nodes when more than N have failed; 0 stops at the first failure"},
+                  {"--first", "N", "stop after N nodes have succeeded, and exit with status 0"},
+                  {"--quorum", "N|N%|majority",
+                   "stop when N nodes have succeeded, or when that is no longer possible"},
+                  {"--min-ok", "N", "exit with status 0 if at least N nodes succeeded"},
                   {"--node-timeout", "DUR", "time limit for the call on each node", "the method's"},
                   {.names = "--include-self", .purpose = "also call the node that you are connected to"},
                   {"--idempotency-key", "KEY",
-                   "repeating the key within 10 minutes returns the first response"},
+                   "if this key was used in the last 10 minutes, return that response instead of calling the "
+                   "nodes again"},
                   no_cache_option,
-                  {.names = "--dry-run", .purpose = "show the nodes it would reach, without calling them"}},
+                  {.names = "--dry-run", .purpose = "list the selected nodes without calling them"}},
       .option_sets = fleet_change_options,
       .examples = {"p2p_admin broadcast system.get_system_info --role worker",
                    "p2p_admin broadcast deploy.run version=1.2 --batch 25% --max-failures 0",
                    "p2p_admin broadcast system.get_system_info -o json | jq '.results[].result.hostname'"},
       .description =
-          "Prints one row for each node: its result or its error. Without selectors it reaches all nodes "
-          "except\n"
-          "the one you are connected to. It ends with the last response, or after --timeout if given; "
-          "Ctrl-C\n"
-          "cancels the calls still running. Exit 7 when a node failed, 8 when no node matched.\n"};
+          "Prints one row per node, with its result or error. Without selectors, it calls all nodes except "
+          "the one you are connected to. The command returns after the last response, or after --timeout if "
+          "you set it. Ctrl-C cancels the calls that are still running.\n"
+          "Exits with status 7 if a node failed, and with status 8 if no node matched."};
 }
 
 }  // namespace p2p

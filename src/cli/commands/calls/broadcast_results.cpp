@@ -168,7 +168,9 @@ std::string BroadcastResults::final_text(const TableStyle& style, std::size_t ro
                                          : names_of_failed) +
             '\n';
   }
-  if (hidden > 0) text += fmt::format("and {} more that are ok; in a pipe all results are shown\n", hidden);
+  if (hidden > 0)
+    text += fmt::format("and {} more that {} ok; use -o wide or a pipe to see all results\n", hidden,
+                        hidden == 1 ? "is" : "are");
   return text + count_text() + '\n';
 }
 
@@ -194,7 +196,7 @@ std::string BroadcastResults::bar_text(const TableStyle& style, std::size_t room
       ++shown;
     }
   }
-  if (hidden > 0) text += fmt::format("and {} more that are not ok\n", hidden);
+  if (hidden > 0) text += fmt::format("and {} more that {} not ok\n", hidden, hidden == 1 ? "is" : "are");
   return text + count_text() + '\n';
 }
 

@@ -47,7 +47,9 @@ TEST(BroadcastResults, with_many_nodes_it_shows_a_bar_and_the_failures) {
       board.text({}, 100),
       "[###############...............] 20 of 40\nn0   dead\nn1   dead\n18 of 40 ok, 2 dead, 20 waiting\n");
   EXPECT_EQ(board.text({}, 4),
-            "[###############...............] 20 of 40\nn0   dead\nand 1 more that are not ok\n"
+            "[###############...............] 20 of 40\n"
+            "n0   dead\n"
+            "and 1 more that is not ok\n"
             "18 of 40 ok, 2 dead, 20 waiting\n");
 }
 
@@ -68,8 +70,10 @@ TEST(BroadcastResults, at_the_end_nodes_with_the_same_result_are_shown_together)
             "machine-9   ok                       \"6.2\"\n"
             "39 of 40 ok, 1 dead\n");
   EXPECT_EQ(board.final_text({}, 5),
-            "machine-7   dead\nmachine-9   ok                       \"6.2\"\n"
-            "and 38 more that are ok; in a pipe all results are shown\n39 of 40 ok, 1 dead\n");
+            "machine-7   dead\n"
+            "machine-9   ok                       \"6.2\"\n"
+            "and 38 more that are ok; use -o wide or a pipe to see all results\n"
+            "39 of 40 ok, 1 dead\n");
 }
 
 TEST(BroadcastResults, at_the_end_a_wide_list_and_that_of_a_dry_run_name_all_nodes) {

@@ -19,7 +19,7 @@ namespace {
 Result<Value> invalidation_body(const Invocation& args, P2PClient& client) {
   const std::string method = args.text("METHOD"), service = args.text("service"), tag = args.text("tag");
   if (args.has("METHOD") + args.has("service") + args.has("tag") + args.has("all") != 1)
-    return fail(Errc::invalid_params, "give exactly one of METHOD, --service, --tag and --all",
+    return fail(Errc::invalid_params, "specify exactly one of METHOD, --service, --tag and --all",
                 Value{{"hint", "p2p_admin cache invalidate system.get_system_info"}});
   if (!method.empty()) {
     const Result<Value> known = fetch_method_info(client, method);
@@ -31,7 +31,8 @@ Result<Value> invalidation_body(const Invocation& args, P2PClient& client) {
     body.set("params", *std::move(parameters));
     return body;
   }
-  if (args.has("data")) return fail(Errc::invalid_params, "-d needs a METHOD: it holds its parameters");
+  if (args.has("data"))
+    return fail(Errc::invalid_params, "-d: holds the parameters of a method; specify a METHOD");
   if (args.has("all")) return Value{{"all", true}};
   if (tag.empty()) {
     if (const auto found = find_service(client, service); !found) return fail(found.error());
@@ -46,7 +47,7 @@ std::string methods_text(const Value& result) {
   for (const Value& method : result["methods"].as_array())
     names += (names.empty() ? "" : ", ") + cell_text(method);
   std::ranges::replace(names, '/', '.');
-  return names.empty() ? "has no such results" : names;
+  return names.empty() ? "has no matching results" : names;
 }
 
 bool any_result_matched(const Value& response) {
@@ -74,26 +75,30 @@ Command cache_command() {
       .purpose = "remove cached results on all nodes",
       .run = &connected<invalidate_cache>,
       .arguments = {{.name = "METHOD",
-                     .purpose = "remove results of this method: all, or those for the given parameters",
+                     .purpose =
+                         "remove the results of this method; with parameters, only the result for those",
                      .value_kind = ValueKind::method},
                     {.name = "key=value",
-                     .purpose = "a parameter, as for call",
+                     .purpose = "a parameter of the method, written as for `call`",
                      .takes_rest = true,
                      .value_kind = ValueKind::parameter}},
       .options = {data_option,
                   {.names = "--service",
                    .value = "NAME",
-                   .purpose = "results of all methods of this service",
+                   .purpose = "remove the results of all methods of this service",
                    .value_kind = ValueKind::service},
-                  {"--tag", "TAG", "results of all methods with this cache_tag"},
-                  {.names = "--all", .purpose = "all cached results"}},
+                  {"--tag", "TAG", "remove the results of all methods with this cache_tag"},
+                  {.names = "--all", .purpose = "remove all cached results"}},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin cache invalidate prices.get item=tea",
                    "p2p_admin cache invalidate --tag stock"},
       .description =
-          "The next call runs the method again. Exit 7 when a node did not respond, 8 when nothing "
-          "matched.\n"};
-  return {.name = "cache", .purpose = "invalidate: remove cached results", .subcommands = {invalidate}};
+          "The next call runs the method again. Exits with status 7 if a node did not respond, and with "
+          "status 8 if nothing matched."};
+  return {.name = "cache",
+          .purpose = "manage cached results (invalidate)",
+          .examples = {"p2p_admin cache invalidate --tag stock"},
+          .subcommands = {invalidate}};
 }
 
 }  // namespace p2p

@@ -246,27 +246,26 @@ void ResultPrinter::end_items(bool is_whole) {
 }
 
 Command call_command() {
-  return {.name = "call",
-          .purpose = "call a method:  call system.get_system_info",
-          .run = &call,
-          .arguments = {method_argument, parameter_argument},
-          .options = {data_option,
-                      target_option,
-                      no_cache_option,
-                      {.names = "--trace", .purpose = "show the trace id, by which the log can be searched"},
-                      {"--repeat", "N", "call it N times, one after another", "1"}},
-          .option_sets = fleet_change_options,
-          .examples = {"p2p_admin call system.get_system_info",
-                       "p2p_admin call system.execute_command command='uname -a'",
-                       "p2p_admin call deploy.run -d '{\"version\":\"1.2\"}'",
-                       "p2p_admin call system.get_system_metrics | jq .cpu_percent"},
-          .description =
-              "The result goes to stdout as JSON; node, path and time go to stderr. Ctrl-C also cancels the "
-              "call on\n"
-              "its node. Selectors must match exactly one node. Without --timeout a call may take as long as "
-              "its\n"
-              "method allows.\n",
-          .any_node = true};
+  return {
+      .name = "call",
+      .purpose = "call a method on one node",
+      .run = &call,
+      .arguments = {method_argument, parameter_argument},
+      .options = {data_option,
+                  target_option,
+                  no_cache_option,
+                  {.names = "--trace", .purpose = "print the trace id, which you can search for in the logs"},
+                  {"--repeat", "N", "call the method N times, one after another", "1"}},
+      .option_sets = fleet_change_options,
+      .examples = {"p2p_admin call system.get_system_info",
+                   "p2p_admin call system.execute_command command='uname -a'",
+                   "p2p_admin call deploy.run -d '{\"version\":\"1.2\"}'",
+                   "p2p_admin call system.get_system_metrics | jq .cpu_percent"},
+      .description =
+          "Prints the result to stdout as JSON, and the node, path and duration to stderr. Selectors must "
+          "match exactly one node. Without --timeout, the call can take as long as its method allows. Ctrl-C "
+          "also cancels the call on the node.",
+      .any_node = true};
 }
 
 }  // namespace p2p

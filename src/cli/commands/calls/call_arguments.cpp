@@ -62,7 +62,7 @@ Result<Value> call_parameters(const Invocation& args, const MethodInfoFetcher& f
     Error both(Errc::invalid_params, "-d and key=value cannot be combined: use one of them");
     if (!args.unquoted_command.empty())
       both.with("hint",
-                "if -d belongs to a command, write it in quotes: " + shell_quote(args.unquoted_command));
+                "if -d is part of a shell command, quote the command: " + shell_quote(args.unquoted_command));
     return fail(std::move(both));
   }
   if (args.has("data")) return read_document(args.text("data"), read_file);

@@ -9,22 +9,24 @@
 namespace p2p {
 
 inline constexpr Argument method_argument{.name = "METHOD",
-                                          .purpose = "service.method or service/method",
+                                          .purpose = "the method, as service.method or service/method",
                                           .required = true,
                                           .value_kind = ValueKind::method};
 inline constexpr Argument parameter_argument{
     .name = "key=value",
-    .purpose = "a parameter, typed by the method's schema; key:=JSON, key=@FILE",
+    .purpose =
+        "a parameter, converted to the type that the method declares; key:=JSON passes JSON, and key=@FILE "
+        "reads a file",
     .takes_rest = true,
     .value_kind = ValueKind::parameter};
 inline constexpr Option data_option{.names = "-d,--data",
                                     .value = "JSON|@FILE|-",
-                                    .purpose = "all parameters as one JSON document",
+                                    .purpose = "pass all parameters as one JSON document",
                                     .value_kind = ValueKind::file};
 inline constexpr Option no_cache_option{.names = "--no-cache",
                                         .purpose = "run the method even if a result is cached"};
 inline constexpr Option target_option{"--target", "T",
-                                      "where to run it: local, a node, a role, tag:KEY=VALUE"};
+                                      "where to run the call: local, a node, a role or tag:KEY=VALUE"};
 
 /// GET /methods/{service}/{method}. Null when the token may call the method but not read its description (a
 /// scope such as rpc:stats/*). method_not_found suggests similar names.

@@ -75,13 +75,13 @@ Result<int> explain(const Invocation& args, CliContext& cli, NodeSession& sessio
 
 Command explain_command() {
   return {.name = "explain",
-          .purpose = "show which node would run a call, and why not the others",
+          .purpose = "show which node would run a call, and why the others would not",
           .run = &connected<explain>,
           .arguments = {method_argument},
           .options = {target_option},
           .option_sets = request_options | selector_options,
           .examples = {"p2p_admin explain system.ping", "p2p_admin explain deploy.run --target worker"},
-          .description = "Does not call the method. Exit 8 when no node can run it.\n",
+          .description = "Does not call the method. Exits with status 8 if no node can run it.",
           .any_node = true};
 }
 

@@ -47,9 +47,9 @@ class AssistantBridge {
     if (!is_ping && has_room) return waiting_.push_back(std::move(request));
     lock.unlock();
     if (is_ping) return print(R"({"jsonrpc":"2.0","id":)" + request->id + R"(,"result":{}})");
-    print_failure(request->id, Error(Errc::overloaded, std::to_string(max_waiting) +
-                                                           " requests wait already; send it again when some "
-                                                           "have ended"));
+    print_failure(request->id, Error(Errc::overloaded,
+                                     std::to_string(max_waiting) +
+                                         " requests are already waiting; retry when some have finished"));
   }
 
   /// Waits for all requests, and cancels them when the assistant has gone.
@@ -202,18 +202,19 @@ Result<int> serve_assistant(const Invocation& args, CliContext& cli) {
 
 Command mcp_command() {
   return {.name = "mcp",
-          .purpose = "for the settings of an AI assistant: lets it call methods",
+          .purpose = "run an MCP server that lets an AI assistant call methods",
           .run = &serve_assistant,
           .options = {{.names = "--role",
                        .value = "ROLE",
-                       .purpose = "viewer, operator or admin; not above your own role",
+                       .purpose = "viewer, operator or admin; cannot be higher than your own role",
                        .default_value = "viewer",
                        .choices = "viewer|operator|admin"}},
           .option_sets = message_options | connection_options,
           .examples = {"p2p_admin mcp --role operator"},
           .description =
-              "Speaks the Model Context Protocol on stdin and stdout; the assistant starts it.\n"
-              "--timeout is for each call, which otherwise may take as long as its method allows.\n"};
+              "Speaks the Model Context Protocol on stdin and stdout. Add this command to the assistant's "
+              "settings, and the assistant starts it. --timeout applies to each call; without it, a call can "
+              "take as long as its method allows."};
 }
 
 }  // namespace p2p

@@ -127,8 +127,8 @@ Result<int> show_methods(const Invocation& args, CliContext& cli, NodeSession& s
   const std::string argument = args.text("METHOD");
   if (const auto path = MethodPath::parse(argument); path) return show_method(cli, client, *path);
   if (!argument.empty() && !is_service_name(argument))
-    return fail(Errc::invalid_params, "'" + argument + "' is no valid name of a method or service",
-                Value{{"hint", "write service.method, or only the service"}});
+    return fail(Errc::invalid_params, "'" + argument + "' is not a valid method or service name",
+                Value{{"hint", "write service.method, or only the service name"}});
   QueryBuilder query("/methods");
   const std::string service = args.text("service", argument);
   if (!service.empty()) query.add("service", service);
@@ -182,24 +182,26 @@ std::string method_page(const Value& method) {
 }
 
 Command methods_command() {
-  return {.name = "methods",
-          .purpose = "list public methods, or the parameters of one",
-          .run = &connected<show_methods>,
-          .arguments = {{.name = "METHOD",
-                         .purpose = "service.method: show its parameters; a service: list its methods",
-                         .value_kind = ValueKind::method}},
-          .options = {{.names = "--service",
-                       .value = "NAME",
-                       .purpose = "only methods of this service",
-                       .value_kind = ValueKind::service},
-                      {.names = "--role-needed",
-                       .value = "ROLE",
-                       .purpose = "only methods that need this role",
-                       .choices = "viewer|operator|admin"}},
-          .option_sets = request_options,
-          .examples = {"p2p_admin methods system", "p2p_admin methods system.execute_command"},
-          .any_node = true,
-          .label = "methods [METHOD]"};
+  return {
+      .name = "methods",
+      .purpose = "list public methods, or show the parameters of one",
+      .run = &connected<show_methods>,
+      .arguments = {{.name = "METHOD",
+                     .purpose =
+                         "a method (service.method) to show its parameters, or a service to list its methods",
+                     .value_kind = ValueKind::method}},
+      .options = {{.names = "--service",
+                   .value = "NAME",
+                   .purpose = "list only the methods of this service",
+                   .value_kind = ValueKind::service},
+                  {.names = "--role-needed",
+                   .value = "ROLE",
+                   .purpose = "list only the methods that require this role",
+                   .choices = "viewer|operator|admin"}},
+      .option_sets = request_options,
+      .examples = {"p2p_admin methods system", "p2p_admin methods system.execute_command"},
+      .any_node = true,
+      .label = "methods [METHOD]"};
 }
 
 }  // namespace p2p

@@ -72,7 +72,7 @@ Result<Value> guess_value(const std::string& name, const std::string& text) {
   if (changed.empty()) return read;
   return fail(
       Errc::invalid_params, name + ": " + changed,
-      Value{{"hint", fmt::format("put quotes around texts; if it is a number, write {}:=JSON", name)}});
+      Value{{"hint", fmt::format("put quotes around strings; if it is a number, write {}:=JSON", name)}});
 }
 
 /// What a number counts, by its name and description: "seconds", "milliseconds", or nothing.
@@ -90,10 +90,10 @@ Result<Value> number_of_span(const std::string& name, const std::string& text, c
   const std::chrono::nanoseconds one =
       unit == "seconds" ? std::chrono::seconds(1) : std::chrono::milliseconds(1);
   if (!unit.empty() && span % one == std::chrono::nanoseconds(0)) return span / one;
-  return fail(
-      Errc::invalid_params, fmt::format("{}: '{}' is not a number", name, text),
-      Value{{"hint", unit.empty() ? "write a number without a unit; its description says what it counts"
-                                  : fmt::format("it counts whole {}", unit)}});
+  return fail(Errc::invalid_params, fmt::format("{}: '{}' is not a number", name, text),
+              Value{{"hint", unit.empty()
+                                 ? "write a number without a unit; the parameter's description gives the unit"
+                                 : fmt::format("the parameter takes whole {}", unit)}});
 }
 
 /// True, yes and on, as other languages and tools write them.

@@ -214,7 +214,7 @@ Result<int> run_client(const Invocation& args, CliContext& cli) {
     const Result<ClientEnvironment> environment = prompt_environment(args, cli);
     if (!environment) return fail(environment.error());
     CliContext context{cli.terminal, *environment, cli.clock};
-    cli.terminal.note("type commands without p2p_admin in front; 'help' lists them, 'exit' ends\n");
+    cli.terminal.note("type commands without the p2p_admin prefix; 'help' lists them, and 'exit' quits\n");
     run_console(context);
   }
   return failed == 0 ? 0 : 1;
@@ -224,16 +224,16 @@ Result<int> run_client(const Invocation& args, CliContext& cli) {
 
 Command client_command() {
   return {.name = "client",
-          .purpose = "connect to a node: a short tour, then a prompt",
+          .purpose = "take a short tour of a node, then open an interactive prompt",
           .run = &run_client,
-          .options = {{.names = "--no-tour", .purpose = "skip the tour, start with the prompt"},
+          .options = {{.names = "--no-tour", .purpose = "skip the tour and start the prompt"},
                       {.names = "--no-console", .purpose = "exit after the tour"}},
           .option_sets = message_options | connection_options,
           .examples = {"p2p_admin client --coord 127.0.0.1:8001"},
           .description =
-              "The tour runs some calls and shows the command for each. Then a prompt takes the commands of "
-              "this\n"
-              "program, one per line; without a terminal there is no prompt. Exit 1 when a step failed.\n"};
+              "The tour makes a few calls and shows the command for each. An interactive prompt then accepts "
+              "p2p_admin commands, one per line. The prompt is skipped if there is no terminal.\n"
+              "Exits with status 1 if a step of the tour failed."};
 }
 
 }  // namespace p2p

@@ -72,7 +72,7 @@ Result<Value> drain_and_wait(CliContext& cli, P2PClient& client, const std::stri
     cli.terminal.note(calls_text(calls_of(*row)) + ", waiting\n");
   while (row && calls_of(*row) > 0 && (*row)["state"] == Value("draining")) {
     if (!is_contacted_node)
-      return fail(Errc::timeout, name + " takes no new calls; " + calls_text(calls_of(*row)),
+      return fail(Errc::timeout, name + " accepts no new calls; " + calls_text(calls_of(*row)),
                   Value{{"hint", "to wait for them, connect to that node: p2p_admin drain " + name +
                                      " --wait --timeout 5m --coord " + cell_text((*row)["address"]) + ':' +
                                      cell_text((*row)["port"])}});
@@ -80,7 +80,7 @@ Result<Value> drain_and_wait(CliContext& cli, P2PClient& client, const std::stri
     row = client.get(node);
   }
   if (row && (*row)["state"] != Value("draining"))
-    return fail(Errc::conflict, name + " takes calls again: it was resumed or restarted meanwhile");
+    return fail(Errc::conflict, name + " accepts calls again: it was resumed or restarted in the meantime");
   return row;
 }
 
@@ -92,7 +92,7 @@ Result<int> drain_node(const Invocation& args, CliContext& cli) {
   const Result<Value> row =
       args.has("wait") ? drain_and_wait(cli, client, name) : client.post(drain_path(name), Value::object());
   if (!row) return fail(with_node_hint(client, name, row.error()));
-  return print_node_operation(cli, *row, name + " takes no new calls, " + calls_text(calls_of(*row)));
+  return print_node_operation(cli, *row, name + " accepts no new calls, " + calls_text(calls_of(*row)));
 }
 
 Result<int> resume_node(const Invocation& args, CliContext& cli) {
@@ -102,7 +102,7 @@ Result<int> resume_node(const Invocation& args, CliContext& cli) {
   const Result<Value> row =
       (*session)->client().post("/admin/nodes/" + percent_encoded(name) + "/resume", Value::object());
   if (!row) return fail(with_node_hint((*session)->client(), name, row.error()));
-  return print_node_operation(cli, *row, name + " takes calls again");
+  return print_node_operation(cli, *row, name + " accepts calls again");
 }
 
 Result<int> forget_node(const Invocation& args, CliContext& cli) {
@@ -119,24 +119,24 @@ Result<int> forget_node(const Invocation& args, CliContext& cli) {
 }
 
 constexpr Argument acted_node{
-    .name = "NODE", .purpose = "name or id of the node", .required = true, .value_kind = ValueKind::node};
+    .name = "NODE", .purpose = "the name or id of the node", .required = true, .value_kind = ValueKind::node};
 
 }  // namespace
 
 Command drain_command() {
   return {.name = "drain",
-          .purpose = "stop sending new calls to a node; running ones finish",
+          .purpose = "stop sending new calls to a node and let running calls finish",
           .run = &drain_node,
           .arguments = {acted_node},
-          .options = {{.names = "--wait", .purpose = "return when its running calls have finished"}},
+          .options = {{.names = "--wait", .purpose = "wait until the node's running calls have finished"}},
           .option_sets = request_options | confirmation_options,
           .examples = {"p2p_admin drain web-1 --wait --timeout 5m"},
-          .description = "Ends with `resume`, or when the node is restarted.\n"};
+          .description = "The node stays drained until you run `resume` or restart it."};
 }
 
 Command resume_command() {
   return {.name = "resume",
-          .purpose = "end a drain: the node takes calls again",
+          .purpose = "send calls to a drained node again",
           .run = &resume_node,
           .arguments = {acted_node},
           .option_sets = request_options | confirmation_options,
@@ -150,7 +150,7 @@ Command forget_command() {
       .run = &forget_node,
       .arguments = {acted_node},
       .options = {{.names = "--remove",
-                   .purpose = "its certificate ends too, so that it can only return with a new join token"}},
+                   .purpose = "also revoke its certificate, so that it needs a new join token to return"}},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin forget web-1", "p2p_admin forget web-1 --remove"}};
 }

@@ -68,15 +68,15 @@ Result<int> check_health(const Invocation& args, CliContext& cli, NodeSession& s
 
 Command health_command() {
   return {.name = "health",
-          .purpose = "check this node and exit 0 or 3, for probes",
+          .purpose = "check a node's health, for monitoring probes",
           .run = &connected<check_health>,
           .options = {{.names = "--ready",
-                       .purpose = "check that it is ready for calls, not only that it responds"}},
+                       .purpose = "check that the node is ready for calls, not only that it responds"}},
           .option_sets = request_options,
           .examples = {"p2p_admin health --timeout 2s", "p2p_admin health --ready -v"},
           .description =
-              "Prints nothing; the exit code is 0 or 3. With -v it prints the reason, with -o json a "
-              "document.\n"};
+              "Prints nothing by default. Exits with status 0 if the node is healthy, and with status 3 "
+              "otherwise. -v prints the reason, and -o json prints a document."};
 }
 
 }  // namespace p2p

@@ -138,13 +138,14 @@ Result<int> show_services(const Invocation& args, CliContext& cli) {
   return show_one_or_all(args, cli, "NAME", service_list, "/local/services/", "/services");
 }
 
-constexpr Option sort_option{"--sort", "COL", "sort by a member of the API's objects; -COL: descending"};
+constexpr Option sort_option{"--sort", "COL",
+                             "sort by this member of the JSON output; use -COL for descending order"};
 
 }  // namespace
 
 Command nodes_command() {
   return {.name = "nodes",
-          .purpose = "list nodes, or details of one",
+          .purpose = "list nodes, or show the details of one",
           .run = &show_nodes,
           .arguments = {{.name = "NODE",
                          .purpose = "show the details of this node",
@@ -159,7 +160,7 @@ Command nodes_command() {
 
 Command services_command() {
   return {.name = "services",
-          .purpose = "list services, or details of one",
+          .purpose = "list services, or show the details of one",
           .run = &show_services,
           .arguments = {{.name = "NAME",
                          .purpose = "show the details of this service, and why it failed",

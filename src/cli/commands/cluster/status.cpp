@@ -43,7 +43,8 @@ std::string traffic_text(const Value& status) {
                           ? total / std::max(1.0, number(status["health"]["uptime_seconds"]))
                           : number(figures["calls_per_second"]);
   std::string text =
-      fmt::format("{:.0f} calls, {:.4g}% ok, {:.3g}/s{}", total, 100 * number(requests["success_rate"]), rate,
+      fmt::format("{}, {:.4g}% ok, {:.3g}/s{}", quantity(static_cast<std::size_t>(total), "call"),
+                  100 * number(requests["success_rate"]), rate,
                   figures["calls_per_second"].is_null() ? " on average" : "");
   if (!figures["p95_ms"].is_null()) text += ", p95 " + cell_text(Cell::milliseconds, figures["p95_ms"], {});
   const std::size_t running = requests["active_request_counts"].size();
@@ -113,7 +114,8 @@ std::string problems_text(const std::vector<Problem>& problems, const Terminal& 
     text += fmt::format("{} {}\n         {}\n", terminal.paint_out(Colour::red, "problem:"), problem.what,
                         problem.hint);
   if (shown < problems.size())
-    text += fmt::format("and {} more; all of them: p2p_admin status | less\n", problems.size() - shown);
+    text +=
+        fmt::format("and {} more; to see all of them: p2p_admin status | less\n", problems.size() - shown);
   return text;
 }
 
@@ -262,9 +264,10 @@ std::string status_page(const Value& status, WallTime now, const Terminal& termi
 
 Command status_command() {
   return {.name = "status",
-          .purpose = "one screen: health, nodes, services, traffic, problems",
+          .purpose = "show the cluster's problems, health, nodes, services and traffic",
           .run = &show_status,
           .option_sets = request_options | watch_options,
+          .examples = {"p2p_admin status", "p2p_admin status --watch"},
           .any_node = true};
 }
 

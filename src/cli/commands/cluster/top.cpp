@@ -165,14 +165,14 @@ std::string top_page(const Value& document, const TableStyle& style) {
 
 Command top_command() {
   return {.name = "top",
-          .purpose = "live view of nodes and the busiest methods",
+          .purpose = "show a live view of the nodes and the busiest methods",
           .run = &show_top,
-          .options = {{"--interval", "DUR", "time between two updates", "1s"}},
+          .options = {{"--interval", "DUR", "time between updates", "1s"}},
           .option_sets = request_options,
           .examples = {"p2p_admin top", "p2p_admin top -o json | jq .methods[0]"},
           .description =
-              "The methods are those of the node you are connected to. Ctrl-C ends it; in a pipe it prints "
-              "once.\n"};
+              "Shows the methods of the node that you are connected to. Press q or Ctrl-C to quit. If the "
+              "output is a pipe, the view is printed once."};
 }
 
 }  // namespace p2p

@@ -57,7 +57,9 @@ TEST(Top, of_100_nodes_a_terminal_has_those_with_problems_and_the_busiest) {
   const std::string text = top_page(document, {.room = 12});
   EXPECT_EQ(text.substr(text.find('\n') + 1, 3), "n50") << text;
   EXPECT_NE(text.find("\nn99 "), text.npos) << text;
-  EXPECT_NE(text.find(" more; all: p2p_admin nodes -o wide\n100 nodes: 99 alive, 1 dead\n"), text.npos)
+  EXPECT_NE(text.find(" more; to see all: p2p_admin nodes -o wide\n"
+                      "100 nodes: 99 alive, 1 dead\n"),
+            text.npos)
       << text;
   EXPECT_LT(std::ranges::count(text, '\n'), 12);
   const std::string whole = top_page(document, {});

@@ -134,7 +134,8 @@ void print_logs(CliContext& cli, const BroadcastResults& results) {
   for (std::size_t i = 0; i < std::min(logs.size(), max_logs); ++i)
     cli.terminal.out(fmt::format("\n{}:\n{}", logs[i].first, logs[i].second));
   if (logs.size() > max_logs)
-    cli.terminal.out(fmt::format("\nand {} more logs: -o json\n", logs.size() - max_logs));
+    cli.terminal.out(
+        fmt::format("\nand {}; use -o json to see all\n", quantity(logs.size() - max_logs, "more log")));
 }
 
 /// Lines such as "hint:  web-1, web-2: ...": each text that `text_of` finds in the rows once, with its nodes.
@@ -281,63 +282,65 @@ Result<int> list_units(const Invocation& args, CliContext& cli, NodeSession& ses
 }
 
 constexpr Argument acted_unit{
-    .name = "NAME", .purpose = "of the unit: nginx, or backup.timer", .required = true};
+    .name = "NAME", .purpose = "the name of the unit, such as nginx or backup.timer", .required = true};
 constexpr Option unit_dry_run{.names = "--dry-run",
-                              .purpose = "print the nodes and the batches; change nothing"};
+                              .purpose = "print the nodes and batches without changing anything"};
 
 }  // namespace
 
 Command unit_command() {
   const Command status{
       .name = "status",
-      .purpose = "whether it runs, on each node",
+      .purpose = "show whether a unit is running on each node",
       .run = &act_on_unit,
       .arguments = {acted_unit},
       .options = {unit_dry_run},
       .option_sets = request_options | selector_options,
       .examples = {"p2p_admin unit status nginx --role worker"},
-      .description = "Exit 7 when it has failed on a node, or a node is off or did not respond.\n"};
+      .description =
+          "Exits with status 7 if the unit has failed on a node, or if a node is off or did not respond."};
   const auto action = [](std::string_view name, std::string_view purpose, std::string_view example) {
     return Command{
         .name = name,
         .purpose = purpose,
         .run = &act_on_unit,
         .arguments = {acted_unit},
-        .options = {{"--batch", "N|N%", "number of nodes at the same time; stops at the first failure", "64"},
-                    {"--batch-wait", "DUR", "pause before the next nodes"},
-                    {"--max-failures", "N|N%", "start no further nodes when more than N have failed"},
+        .options = {{"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0", "64"},
+                    {"--batch-wait", "DUR", "wait this long between batches"},
+                    {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed"},
                     unit_dry_run},
         .option_sets = fleet_change_options,
         .examples = {example},
         .description =
-            "Waits on each node until the unit has the state asked for, or says why not, with its last log "
-            "lines.\n"
-            "Each node allows the units in its setting system.services_allow. Without selectors all nodes "
-            "are\n"
-            "meant. Exit 7 when it failed on a node or a machine is off (--status alive skips those), 8 when "
-            "no\n"
-            "node matched.\n"};
+            "Waits on each node until the unit reaches the requested state. If it does not, the reason and "
+            "the unit's last log lines are printed. A node allows only the units in its "
+            "system.services_allow setting. Without selectors, the command acts on all nodes.\n"
+            "Exits with status 7 if the action failed on a node or a machine is off (--status alive skips "
+            "those), and with status 8 if no node matched."};
   };
   const Command ls{.name = "ls",
-                   .purpose = "the units of all nodes, with their states",
+                   .purpose = "list the units of all nodes with their states",
                    .run = &connected<list_units>,
-                   .arguments = {{.name = "PATTERN", .purpose = "only these: 'nginx*', '*.timer'"}},
+                   .arguments = {{.name = "PATTERN",
+                                  .purpose = "list only matching units, such as 'nginx*' or '*.timer'"}},
                    .option_sets = request_options | selector_options,
                    .examples = {"p2p_admin unit ls 'nginx*'"}};
-  return {.name = "unit",
-          .purpose = "status, restart, reload, enable, ls, ...: systemd units on many nodes",
-          .subcommands = {status,
-                          action("restart", "stop it and start it again",
-                                 "p2p_admin unit restart nginx --node 'web-*' --batch 25%"),
-                          action("start", "start it", "p2p_admin unit start nginx --node web-1"),
-                          action("stop", "stop it", "p2p_admin unit stop nginx --node web-1"),
-                          action("reload", "make it read its configuration again, without a restart",
-                                 "p2p_admin unit reload nginx --node 'web-[1-10]' --dry-run"),
-                          action("enable", "start it at boot; does not start it now",
-                                 "p2p_admin unit enable nginx --role worker"),
-                          action("disable", "do not start it at boot; does not stop it now",
-                                 "p2p_admin unit disable backup.timer --node db-1"),
-                          ls}};
+  return {
+      .name = "unit",
+      .purpose = "manage systemd units on many nodes (status, restart, enable, ls and more)",
+      .examples = {"p2p_admin unit status nginx", "p2p_admin unit restart nginx --node 'web-*' --batch 25%"},
+      .subcommands = {
+          status,
+          action("restart", "restart a unit", "p2p_admin unit restart nginx --node 'web-*' --batch 25%"),
+          action("start", "start a unit", "p2p_admin unit start nginx --node web-1"),
+          action("stop", "stop a unit", "p2p_admin unit stop nginx --node web-1"),
+          action("reload", "reload a unit's configuration without restarting it",
+                 "p2p_admin unit reload nginx --node 'web-[1-10]' --dry-run"),
+          action("enable", "start a unit at boot, without starting it now",
+                 "p2p_admin unit enable nginx --role worker"),
+          action("disable", "no longer start a unit at boot, without stopping it now",
+                 "p2p_admin unit disable backup.timer --node db-1"),
+          ls}};
 }
 
 }  // namespace p2p

@@ -56,7 +56,7 @@ Result<void> upload_package(CliContext& cli, P2PClient& client, const Package& p
     progress = response ? parse_response(*response, client.address()) : fail(response.error());
     if (!progress) break;
     if ((*progress)["complete"] != Value(true) && received_of(*progress) <= offset)
-      return fail(Errc::unavailable, client.address() + " did not store the package; see its log");
+      return fail(Errc::unavailable, client.address() + " did not store the package; check its log");
   }
   if (is_shown) cli.terminal.note("\r\x1b[K");
   return progress ? Result<void>() : fail(progress.error());
@@ -160,7 +160,7 @@ Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const
   // An older coordinator does not pass on the protocol levels, so all of its nodes look old.
   cli.terminal.err(
       fmt::format("warning: an older p2p_admin makes these private files readable by every user: {}\n"
-                  "it may run on {}\n",
+                  "that release may be running on {}\n",
                   fmt::join(paths, ", "), counted_nodes(older)));
   return ", making private files readable on " + quantity(older.size(), "node");
 }
@@ -186,7 +186,7 @@ Result<std::filesystem::path> folder_of(const std::string& text) {
   const std::filesystem::path folder = std::filesystem::canonical(text, error);
   if (error || !std::filesystem::is_directory(folder, error))
     return fail(Error(Errc::invalid_params, text + ": no such folder")
-                    .with("hint", "name the folder of a service: p2p_admin deploy services/web_check"));
+                    .with("hint", "specify the folder of a service: p2p_admin deploy services/web_check"));
   return folder;
 }
 
@@ -209,8 +209,8 @@ Result<Value> post_deployment(const Invocation& args, CliContext& cli, P2PClient
   if (begun || begun.error().detail()["reason"] != Value("by_hand") || !cli.terminal.info().in_is_terminal ||
       args.has("dry-run"))
     return begun;
-  if (auto agreed =
-          confirm_risk(args, cli, begun.error().message() + "; it is replaced, and kept for a rollback");
+  if (auto agreed = confirm_risk(
+          args, cli, begun.error().message() + "; it will be replaced, and a copy is kept for rollback");
       !agreed)
     return fail(agreed.error());
   body.set("replace", true);
@@ -225,7 +225,8 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
   plan = estimate_plan(args, client, cell_text(body["service"]));
   if (plan || plan.error().code() != Errc::forbidden) return plan;
   cli.terminal.err(
-      "warning: this token cannot read the plan; nodes that are not selected lose the service\n");
+      "warning: this token cannot read the plan; the service will be removed from nodes that are not "
+      "selected\n");
   return Value{{"nodes", Value::array()}};
 }
 
@@ -242,7 +243,7 @@ void show_contents(const Invocation& args, CliContext& cli, const Package& packa
   std::string line = "package: " + quantity(package.file_count, "file");
   if (!names.empty()) line += fmt::format("; left out: {}", fmt::join(names, ", "));
   if (names.size() < left_out.size())
-    line += fmt::format(" and {} more (--dry-run names all)", left_out.size() - names.size());
+    line += fmt::format(" and {} more (--dry-run lists all of them)", left_out.size() - names.size());
   if (is_dry_run && is_machine_readable(cli.output))
     plan.set("file_count", package.file_count).set("left_out", std::move(left_out));
   else if (is_dry_run)
@@ -311,7 +312,7 @@ Result<int> deploy_service(const Invocation& args, CliContext& cli) {
     return fail(
         Errc::invalid_params,
         service +
-            ": no name for a service: rename the folder to a-z, 0-9, '_' and '-', beginning with a letter");
+            ": invalid service name; rename the folder using a-z, 0-9, '_' and '-', starting with a letter");
   Result<Value> body = deployment_body(args, service, *package);
   if (!body) return fail(body.error());
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
@@ -350,7 +351,7 @@ Result<int> watch_deployment(const Invocation& args, CliContext& cli, NodeSessio
     for (const Value& deployment : (*all)["deployments"].as_array())
       if (service.empty() && is_rolling(deployment)) service = cell_text(deployment["service"]);
     if (service.empty()) {
-      cli.terminal.note("no rollout is running; p2p_admin deploy ls shows what runs where\n");
+      cli.terminal.note("no rollout is running; list the deployments with p2p_admin deploy ls\n");
       return 0;
     }
   }
@@ -409,9 +410,9 @@ Result<int> remove_deployment(const Invocation& args, CliContext& cli, NodeSessi
 constexpr Option require_all_option{.names = "--require-all",
                                     .purpose = "exit with status 7 if a selected machine is off"};
 constexpr Argument deployed_service{
-    .name = "NAME", .purpose = "name of the service", .required = true, .value_kind = ValueKind::service};
+    .name = "NAME", .purpose = "the name of the service", .required = true, .value_kind = ValueKind::service};
 constexpr Option detach_option{.names = "--detach",
-                               .purpose = "return at once; `deploy watch` shows the rest"};
+                               .purpose = "return immediately; follow the rollout later with `deploy watch`"};
 constexpr Option plan_only_option{.names = "--dry-run", .purpose = "print the plan and change nothing"};
 
 }  // namespace
@@ -423,25 +424,27 @@ Command deploy_command() {
                    .option_sets = request_options,
                    .examples = {"p2p_admin deploy ls"},
                    .any_node = true};
-  const Command watch{.name = "watch",
-                      .purpose = "show the steps of a rollout until its end",
-                      .run = &connected<watch_deployment, false>,
-                      .arguments = {{.name = "NAME",
-                                     .purpose = "name of the service; default: what is going on",
-                                     .value_kind = ValueKind::service}},
-                      .options = {require_all_option},
-                      .option_sets = request_options,
-                      .examples = {"p2p_admin deploy watch web_check"},
-                      .any_node = true};
-  const Command rollback{.name = "rollback",
-                         .purpose = "undo the canaries, or else the last deployment and its selection",
-                         .run = &connected<roll_back_deployment, false>,
-                         .arguments = {deployed_service},
-                         .options = {detach_option, plan_only_option, require_all_option},
-                         .option_sets = request_options | confirmation_options,
-                         .examples = {"p2p_admin deploy rollback web_check"}};
+  const Command watch{
+      .name = "watch",
+      .purpose = "follow a rollout until it ends",
+      .run = &connected<watch_deployment, false>,
+      .arguments = {{.name = "NAME",
+                     .purpose = "the name of the service; by default, the one that is being rolled out",
+                     .value_kind = ValueKind::service}},
+      .options = {require_all_option},
+      .option_sets = request_options,
+      .examples = {"p2p_admin deploy watch web_check"},
+      .any_node = true};
+  const Command rollback{
+      .name = "rollback",
+      .purpose = "undo the canaries or, without any, the last deployment and node selection",
+      .run = &connected<roll_back_deployment, false>,
+      .arguments = {deployed_service},
+      .options = {detach_option, plan_only_option, require_all_option},
+      .option_sets = request_options | confirmation_options,
+      .examples = {"p2p_admin deploy rollback web_check"}};
   const Command rm{.name = "rm",
-                   .purpose = "remove the service from all nodes",
+                   .purpose = "remove a deployed service from all nodes",
                    .run = &connected<remove_deployment, false>,
                    .arguments = {deployed_service},
                    .options = {plan_only_option, require_all_option},
@@ -449,20 +452,21 @@ Command deploy_command() {
                    .examples = {"p2p_admin deploy rm web_check"}};
   return {
       .name = "deploy",
-      .purpose = "bring a service to many nodes; ls | watch | rollback | rm",
+      .purpose = "deploy a service to many nodes (also: ls, watch, rollback, rm)",
       .run = &deploy_service,
       .arguments = {{.name = "FOLDER",
-                     .purpose = "of the service: services/web_check",
+                     .purpose = "the service's folder, such as services/web_check",
                      .required = true,
                      .value_kind = ValueKind::folder}},
       .options = {{.names = "--canary",
                    .purpose = "update only the selected nodes and leave the others alone"},
-                  {"--batch", "N|N%", "number of nodes that get it in one step", "25%"},
+                  {"--batch", "N|N%", "update this many nodes in each step", "25%"},
                   {"--max-failures", "N|N%", "stop and roll back when more than N nodes have failed", "0"},
-                  {"--healthy-for", "DUR", "how long it must run on each node before the next step", "10s"},
-                  {.names = "--no-rollback", .purpose = "when it stops, leave the nodes as they are"},
+                  {"--healthy-for", "DUR",
+                   "how long the service must run on each node before the next step starts", "10s"},
+                  {.names = "--no-rollback", .purpose = "do not roll back if the rollout stops"},
                   {.names = "--replace", .purpose = "overwrite a manually installed copy (keeps a backup)"},
-                  {.names = "--watch", .purpose = "show the steps until the end, which is the default"},
+                  {.names = "--watch", .purpose = "follow the rollout until it ends (the default)"},
                   detach_option,
                   plan_only_option,
                   require_all_option},
@@ -472,11 +476,10 @@ Command deploy_command() {
                    "p2p_admin deploy rollback web_check"},
       .subcommands = {ls, watch, rollback, rm},
       .description =
-          "Installs the folder on the selected nodes (all without selectors) in batches, and removes it "
-          "from\n"
-          "all other nodes unless --canary is given. Nodes that are off or join later catch up. Ctrl-C "
-          "leaves\n"
-          "the rollout running. Exits with status 7 when a node failed.\n"};
+          "Installs the service on the selected nodes in batches, and removes it from all other nodes unless "
+          "you pass --canary. Without selectors, it is installed on all nodes. Nodes that are off or join "
+          "later are updated when they connect. Ctrl-C leaves the rollout running.\n"
+          "Exits with status 7 if a node failed."};
 }
 
 }  // namespace p2p

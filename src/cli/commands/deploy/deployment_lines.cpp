@@ -151,7 +151,7 @@ std::string rolled_back_text(const Value& deployment) {
   std::string text =
       fmt::format("rolled back on {}: {}\n", quantity(returned.size(), "node"),
                   returned != on_package || deployment["package"].is_null()
-                      ? std::string(is_one ? "it has" : "they have") + " what was there before"
+                      ? std::string("the previous state is restored")
                       : (is_one ? "it runs " : "they run ") + short_hash(deployment["package"]) + " again");
   if (const auto behind = not_rolled_back(deployment); !behind.empty())
     text += fmt::format("not rolled back on {}; see p2p_admin deploy ls\n", counted_nodes(behind));
@@ -161,7 +161,7 @@ std::string rolled_back_text(const Value& deployment) {
 std::string done_text(const Value& deployment) {
   const Value& rollout = deployment["rollout"];
   const std::string service = cell_text(deployment["service"]);
-  if (deployment["package"].is_null()) return service + " is to run nowhere\n";
+  if (deployment["package"].is_null()) return service + " is no longer deployed on any node\n";
   const auto running = nodes_where(deployment, [&](const Value& node) {
     return node["state"] == Value("running") && node["running"] == rollout["package"] &&
            node["wanted"] == node["running"];
@@ -171,8 +171,8 @@ std::string done_text(const Value& deployment) {
   if (rollout["canary"] == Value(true))
     text += fmt::format(" as a canary; {}: p2p_admin deploy rollback {}",
                         running.empty() || number_at(rollout, "failed_count") > 0
-                            ? "it has not passed on all of its nodes; to undo it"
-                            : "deploy it without --canary to update the others, or",
+                            ? "it did not succeed on all selected nodes; to undo it"
+                            : "deploy it without --canary to update the others, or undo it with",
                         service);
   if (const auto removed = removed_nodes(deployment); !removed.empty())
     text += ", and is being removed from " + counted_nodes(removed);
@@ -229,7 +229,7 @@ std::string pending_line(const Value& deployment) {
   std::vector<std::string> following = pending_nodes(deployment);
   std::erase_if(following, [&](const std::string& name) { return std::ranges::count(losing, name) > 0; });
   return line(following, "it catches up when it returns", "they catch up when they return") +
-         line(losing, "it loses the service when it returns", "they lose the service when they return");
+         line(losing, "the service is removed when it returns", "the service is removed when they return");
 }
 
 std::vector<std::string> pending_removals(const Value& deployment) {

@@ -98,8 +98,8 @@ class RolloutView {
   Result<int> leave() {
     clear_progress();
     cli_.terminal.note(
-        fmt::format("the rollout continues; watch it: p2p_admin deploy watch {0}   end it: p2p_admin deploy "
-                    "rollback {0}\n",
+        fmt::format("the rollout continues; to watch it: p2p_admin deploy watch {0}   to undo it: p2p_admin "
+                    "deploy rollback {0}\n",
                     service_));
     return fail(Errc::cancelled, "stopped watching");
   }
@@ -131,7 +131,8 @@ Result<int> watch_or_leave(const Invocation& args, CliContext& cli, NodeSession&
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, begun);
   else
-    cli.terminal.out(fmt::format("begun; watch it: p2p_admin deploy watch {}\n", service));
+    cli.terminal.out(
+        fmt::format("the rollout has started; to watch it: p2p_admin deploy watch {}\n", service));
   return args.has("require-all") && is_incomplete(begun) ? exit_partial : 0;
 }
 

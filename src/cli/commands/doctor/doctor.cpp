@@ -24,7 +24,7 @@ constexpr std::uint16_t default_ports[] = {8001, 8002, 8003};
 void check_program(const Config& config, DoctorReport& report) {
   const std::string text = "p2p_admin " + std::string(product_version);
   if (config.sdk_include.empty())
-    return report.warn("program", text + ", without the SDK for C++: services in C++ cannot be compiled",
+    return report.warn("program", text + ", without the SDK for C++: C++ services cannot be compiled",
                        "install the package p2p-admin-dev of the same version");
   report.ok("program", text + ", SDK in " + config.sdk_include);
 }
@@ -130,7 +130,7 @@ Result<int> run_doctor(const Invocation& args, CliContext& cli) {
 
 Command doctor_command() {
   return {.name = "doctor",
-          .purpose = "find problems on this machine and how to fix them",
+          .purpose = "find problems on this machine and suggest fixes",
           .run = &run_doctor,
           .options = {{.names = "--services-dir",
                        .value = "DIR",
@@ -140,7 +140,8 @@ Command doctor_command() {
           .option_sets = request_options | state_dir_options,
           .examples = {"p2p_admin doctor", "p2p_admin doctor --coord 127.0.0.1:9001 -o json"},
           .description =
-              "Checks this machine and the node, without changing anything. Exit 1 when a line says FAIL.\n"};
+              "Checks this machine and the node without changing anything. Exits with status 1 if any check "
+              "reports FAIL."};
 }
 
 }  // namespace p2p

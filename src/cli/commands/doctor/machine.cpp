@@ -13,6 +13,7 @@
 
 #include "auth/secret_check.hpp"
 #include "base/user_name.hpp"
+#include "cli/output/cells.hpp"
 #include "hosting/folder_check.hpp"
 #include "hosting/folder_listing.hpp"
 #include "net/port_holder.hpp"
@@ -67,7 +68,7 @@ void check_state_dir(const std::string& path, DoctorReport& report) {
   }
   if (const uid_t user = user_of_node(path); user != ::geteuid()) {
     if ((facts.st_mode & 077) == 0) return report.ok(name, path + ", private to " + user_in_words(user));
-    return report.fail(name, path + ": others than " + user_in_words(user) + " have access to it",
+    return report.fail(name, path + ": users other than " + user_in_words(user) + " have access to it",
                        "chmod 700 " + quoted_for_shell(path));
   }
   const Result<StateDir> state = StateDir::open(path);
@@ -85,7 +86,8 @@ void report_space(const std::string& path, std::uint64_t bytes, std::uint64_t fi
   const std::string repair = "free some space; see what uses it: du -xsh " + quoted_for_shell(path) + "/*";
   if (bytes < least_space) return report.fail(name, text + ": builds and the audit log will fail", repair);
   if (files < least_files)
-    return report.fail(name, fmt::format("only {} more files can be created in {}", files, path), repair);
+    return report.fail(name, fmt::format("only {} can be created in {}", quantity(files, "more file"), path),
+                       repair);
   if (bytes < enough_space) return report.warn(name, text, repair);
   report.ok(name, text);
 }
@@ -112,7 +114,7 @@ void report_audit_log(const AuditUsage& usage, std::uint64_t disk_bytes, DoctorR
   report.warn(
       name,
       text + fmt::format(": {} % of the disk", usage.bytes * 100 / std::max<std::uint64_t>(disk_bytes, 1)),
-      "let old records go: set audit.max_size or audit.max_age, and send the node SIGHUP");
+      "to delete old records, set audit.max_size or audit.max_age, and send the node SIGHUP");
 }
 
 void check_audit_log(const std::string& state_dir, const std::string& file, DoctorReport& report) {
@@ -145,11 +147,12 @@ void check_services_dir(const std::string& path, DoctorReport& report, uid_t use
   if (!all.unreadable.empty())
     return report.fail(name, path + " cannot be read: " + all.unreadable, "ls -ld " + quoted_for_shell(path));
   if (!all.exists)
-    return report.warn(
-        name, path + " does not exist: nodes will only have the built-in services",
-        "mkdir -p " + quoted_for_shell(path) + ", or name another one: --services-dir DIR or SERVICES_DIR");
+    return report.warn(name, path + " does not exist: nodes will only have the built-in services",
+                       "mkdir -p " + quoted_for_shell(path) +
+                           ", or choose another folder: --services-dir DIR or SERVICES_DIR");
   if (const auto way = check_path_permissions(path, user); !way)
-    return report.fail(name, way.error().message, "correct this: until then no service is loaded from it");
+    return report.fail(name, way.error().message,
+                       "fix this; no service is loaded from the folder until then");
   std::size_t services = 0, invalid = 0;
   for (const FolderListing& folder : all.folders) {
     if (!folder.has_program()) continue;
@@ -162,8 +165,7 @@ void check_services_dir(const std::string& path, DoctorReport& report, uid_t use
   for (const std::string& folder : all.invalid_names)
     report.warn(name, quoted_for_shell(path + '/' + folder) + " is not loaded: invalid name for a service",
                 "rename the folder: lower-case letters, digits, _ and -, starting with a letter");
-  if (invalid == 0)
-    report.ok(name, fmt::format("{}, {} service{}", path, services, services == 1 ? "" : "s"));
+  if (invalid == 0) report.ok(name, path + ", " + quantity(services, "service"));
 }
 
 void check_ports(const std::string& address, std::span<const std::uint16_t> ports, DoctorReport& report) {
@@ -190,7 +192,7 @@ void check_proxies(std::span<const std::uint16_t> ports, DoctorReport& report) {
   for (const std::uint16_t port : ports)
     if (const auto proxy = public_client_of({.port = port}))
       report.warn("proxy", proxy_warning(*proxy),
-                  "let it send X-Forwarded-For, or set auth.local_trust = false");
+                  "configure the proxy to send X-Forwarded-For, or set auth.local_trust = false");
 }
 
 void check_secret_strength(const std::optional<Secret>& secret, DoctorReport& report) {
@@ -210,7 +212,7 @@ void report_open_files(std::uint64_t limit, DoctorReport& report) {
           : fmt::format("{} for a node started here: about {} connections", limit,
                         std::min(limit / 10 * 9, limit - std::min<std::uint64_t>(limit, reserve)));
   const std::string repair =
-      "run ulimit -n 16384 before the start, or set LimitNOFILE=16384 in the systemd unit";
+      "run ulimit -n 16384 before starting the node, or set LimitNOFILE=16384 in the systemd unit";
   if (limit < least_descriptors) return report.fail(name, text, repair);
   if (limit < enough_descriptors) return report.warn(name, text, repair);
   report.ok(name, text);

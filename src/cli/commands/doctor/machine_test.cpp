@@ -56,11 +56,12 @@ TEST_F(DoctorTest, an_audit_log_that_takes_much_of_the_disk_is_a_warning) {
   report_audit_log({.bytes = 5000, .oldest = oldest}, 20 * mebibyte, report);
   report_audit_log({.bytes = 99 * mebibyte, .oldest = oldest}, 1000 * mebibyte, report);
   report_audit_log({.bytes = 250 * mebibyte, .oldest = oldest}, 1000 * mebibyte, report);
-  EXPECT_EQ(output(),
-            "ok audit log: less than 1 MiB, records since 2026-03-01\n"
-            "ok audit log: 99 MiB, records since 2026-03-01\n"
-            "warn audit log: 250 MiB, records since 2026-03-01: 25 % of the disk -> let old records go: set "
-            "audit.max_size or audit.max_age, and send the node SIGHUP\n");
+  EXPECT_EQ(
+      output(),
+      "ok audit log: less than 1 MiB, records since 2026-03-01\n"
+      "ok audit log: 99 MiB, records since 2026-03-01\n"
+      "warn audit log: 250 MiB, records since 2026-03-01: 25 % of the disk -> to delete old records, set "
+      "audit.max_size or audit.max_age, and send the node SIGHUP\n");
 }
 
 TEST_F(DoctorTest, disk_space_of_a_missing_directory_is_that_of_its_parent) {
@@ -77,7 +78,7 @@ TEST_F(DoctorTest, services_are_counted_and_a_missing_folder_is_a_warning) {
   EXPECT_EQ(output(),
             "ok services dir: /services, 1 service\n"
             "warn services dir: /nope does not exist: nodes will only have the built-in services -> mkdir -p "
-            "/nope, or name another one: --services-dir DIR or SERVICES_DIR\n");
+            "/nope, or choose another folder: --services-dir DIR or SERVICES_DIR\n");
 }
 
 TEST_F(DoctorTest, a_services_folder_that_others_may_write_fails) {
@@ -86,7 +87,7 @@ TEST_F(DoctorTest, a_services_folder_that_others_may_write_fails) {
   check_services_dir(path("services"), report);
   EXPECT_EQ(output(),
             "FAIL services dir: /services is writable by group and others; run: chmod go-w /services -> "
-            "correct this: until then no service is loaded from it\n");
+            "fix this; no service is loaded from the folder until then\n");
 }
 
 TEST_F(DoctorTest, untrusted_services_and_invalid_names_are_listed) {

@@ -57,7 +57,7 @@ void report_node(const Value& row, const std::string& self, const Value& nodes, 
         name, text, fmt::format("start it again, on {}: p2p_admin {}", id, role.empty() ? "worker" : role));
   }
   if (status == "dead" && closed.tcp && closed.udp)
-    return report.warn(name, text, "if it runs, " + open_port_on(id, address, closed));
+    return report.warn(name, text, "if it is running, " + open_port_on(id, address, closed));
   if (status == "alive" && !state.empty() && state != "ready")
     return report.warn(name, text + "; it is " + state, "p2p_admin nodes " + id);
   report.fail(name, text, open_port_on(id, address, closed));
@@ -115,7 +115,8 @@ void report_reachability(const Value& found, const Value& nodes, DoctorReport& r
   report.ok(name, fmt::format("{} and {} reach each other over TCP and UDP{}", self,
                               quantity(reached, "other node"),
                               omitted.kind() == Value::Kind::integer && omitted.as_int() > 0
-                                  ? fmt::format("; {} more were not tested", omitted.as_int())
+                                  ? fmt::format("; {} more {} not tested", omitted.as_int(),
+                                                omitted.as_int() == 1 ? "was" : "were")
                                   : ""));
 }
 
@@ -139,8 +140,9 @@ void report_clocks(const Value& found, DoctorReport& report) {
                               is_known ? "most nodes" : reference.id),
                   fmt::format("on {}: timedatectl set-ntp true", is_known ? clock.id : "both machines"));
   if (report.lines().size() == lines)
-    report.ok(name, fmt::format("those of {} differ by {:.1f} s at most", quantity(clocks.size(), "node"),
-                                seconds(sorted.back().ahead - sorted.front().ahead)));
+    report.ok(name,
+              fmt::format("the clocks of {} differ by {:.1f} s at most", quantity(clocks.size(), "node"),
+                          seconds(sorted.back().ahead - sorted.front().ahead)));
 }
 
 void report_certificates(const Value& found, WallTime now, DoctorReport& report) {
@@ -154,23 +156,26 @@ void report_certificates(const Value& found, WallTime now, DoctorReport& report)
   const std::size_t lines = report.lines().size();
   const std::string self = string_or_empty(found["node_id"]);
   if (*own <= now)
-    report.fail(name,
-                fmt::format("that of {} has expired on {}: other nodes refuse its calls", self, day(*own)),
-                "check its clock; it renews its certificate as soon as it reaches a coordinator");
+    report.fail(
+        name,
+        fmt::format("the certificate of {} expired on {}; other nodes refuse its calls", self, day(*own)),
+        "check its clock; it renews its certificate as soon as it reaches a coordinator");
   else if (now >= renewal_deadline(*own - certificate_lifetime, *own))
-    report.warn(name, fmt::format("that of {} ends on {} and could not be renewed", self, day(*own)),
+    report.warn(name,
+                fmt::format("the certificate of {} expires on {} and could not be renewed", self, day(*own)),
                 "start the coordinator; the reason is in p2p_admin logs --level warn");
   if (*ca - ca_warning_time <= now)
-    report.warn(name, fmt::format("the cluster's CA ends on {}", day(*ca)),
-                "the coordinator renews it 30 days before; then replace your copies: p2p_admin ca");
+    report.warn(
+        name, fmt::format("the cluster's CA certificate expires on {}", day(*ca)),
+        "the coordinator renews it 30 days before it expires; then replace your copies: p2p_admin ca");
   if (const std::string problem = string_or_empty(ends["public_problem"]); !problem.empty())
     report.fail(name, problem, "correct it; the node reads the files again within a minute");
   else if (browsers && ends["public_ends_soon"] == Value(true))
-    report.warn(name, fmt::format("that for browsers ends on {}", day(*browsers)),
-                "renew the file of tls.cert");
+    report.warn(name, fmt::format("the certificate for browsers expires on {}", day(*browsers)),
+                "renew the certificate in the tls.cert file");
   if (report.lines().size() == lines)
-    report.ok(name, fmt::format("{}'s until {}, the CA's until {}{}", self, day(*own), day(*ca),
-                                browsers ? ", for browsers until " + day(*browsers) : ""));
+    report.ok(name, fmt::format("{} is valid until {}, the CA until {}{}", self, day(*own), day(*ca),
+                                browsers ? ", the browser certificate until " + day(*browsers) : ""));
 }
 
 void check_network(P2PClient& node, const Value& nodes, DoctorReport& report) {

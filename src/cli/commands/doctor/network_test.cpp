@@ -56,7 +56,7 @@ TEST_F(DoctorTest, a_dead_or_degraded_node_may_have_other_reasons_than_a_firewal
   const std::string text = output();
   EXPECT_TRUE(
       text.starts_with("warn network: web2 at 10.0.0.6:8001 does not respond to web1 over TCP and UDP -> if "
-                       "it runs, on web2: ufw allow 8001/tcp; ufw allow 8001/udp "))
+                       "it is running, on web2: ufw allow 8001/tcp; ufw allow 8001/udp "))
       << text;
   EXPECT_TRUE(
       text.ends_with("warn network: web3 at 10.0.0.6:8001 does not respond to web1 over TCP; it is degraded "
@@ -97,10 +97,9 @@ TEST_F(DoctorTest, of_two_clocks_either_may_be_wrong) {
   report_clocks(found({row("web2", both, both, -7'200'000)}), report);
   report_clocks(found({row("web2", both, both, 120)}), report);
   EXPECT_EQ(output(),
-            "FAIL clocks: web2's clock is 2 h behind, compared with web1 -> on both machines: "
-            "timedatectl set-ntp "
-            "true\n"
-            "ok clocks: those of 2 nodes differ by 0.1 s at most\n");
+            "FAIL clocks: web2's clock is 2 h behind, compared with web1 -> on both machines: timedatectl "
+            "set-ntp true\n"
+            "ok clocks: the clocks of 2 nodes differ by 0.1 s at most\n");
 }
 
 TEST_F(DoctorTest, certificates_are_reported_before_they_end) {
@@ -117,17 +116,17 @@ TEST_F(DoctorTest, certificates_are_reported_before_they_end) {
   judge("2026-11-29T00:00:00.000Z", "2027-01-01T00:00:00.000Z", true);
   judge("2026-11-21T00:00:00.000Z", "2036-12-20T00:00:00.000Z", false);
   report_certificates(found({}), now, report);  // local mode
-  EXPECT_EQ(
-      output(),
-      "ok certificates: web1's until 2026-12-20, the CA's until 2036-12-20, for browsers until 2026-12-01\n"
-      "warn certificates: that of web1 ends on 2026-11-29 and could not be renewed -> start the coordinator; "
-      "the "
-      "reason is in p2p_admin logs --level warn\n"
-      "warn certificates: the cluster's CA ends on 2027-01-01 -> the coordinator renews it 30 days before; "
-      "then replace your copies: p2p_admin ca\n"
-      "warn certificates: that for browsers ends on 2026-12-01 -> renew the file of tls.cert\n"
-      "FAIL certificates: that of web1 has expired on 2026-11-21: other nodes refuse its calls -> check its "
-      "clock; it renews its certificate as soon as it reaches a coordinator\n");
+  EXPECT_EQ(output(),
+            "ok certificates: web1 is valid until 2026-12-20, the CA until 2036-12-20, the browser "
+            "certificate until 2026-12-01\n"
+            "warn certificates: the certificate of web1 expires on 2026-11-29 and could not be renewed -> "
+            "start the coordinator; the reason is in p2p_admin logs --level warn\n"
+            "warn certificates: the cluster's CA certificate expires on 2027-01-01 -> the coordinator renews "
+            "it 30 days before it expires; then replace your copies: p2p_admin ca\n"
+            "warn certificates: the certificate for browsers expires on 2026-12-01 -> renew the certificate "
+            "in the tls.cert file\n"
+            "FAIL certificates: the certificate of web1 expired on 2026-11-21; other nodes refuse its calls "
+            "-> check its clock; it renews its certificate as soon as it reaches a coordinator\n");
 }
 
 }  // namespace

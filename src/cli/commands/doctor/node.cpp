@@ -27,7 +27,7 @@ std::string request_failure(const Error& error) {
 std::string repair_for(const std::string& check) {
   if (check == "services") return "p2p_admin services";
   if (check == "gossip")
-    return "start the coordinator, or name another with worker --coord; see p2p_admin logs --logger Gossip";
+    return "start the coordinator, or choose another with worker --coord; see p2p_admin logs --logger Gossip";
   return "p2p_admin logs --level warn";
 }
 
@@ -41,8 +41,8 @@ std::string repair_unreachable(const ServerAddress& node, std::string_view cause
   const std::string host = node.endpoint.text().substr(0, node.endpoint.text().rfind(':'));
   if (cause.contains("refused"))
     return fmt::format(
-        "on {}: start the node; if it runs, only its own machine reaches it: start it with --listen "
-        "0.0.0.0",
+        "on {}: start the node; if it is already running, it accepts only local connections, so restart it "
+        "with --listen 0.0.0.0",
         host);
   return fmt::format("check that {} is on, and that its firewall lets port {} through", host, port);
 }
@@ -94,7 +94,8 @@ void report_ready(const std::string& lines, DoctorReport& report) {
     report.fail(name, check + (colon == line.npos ? " failed" : ": " + line.substr(colon + 2)),
                 repair_for(check));
   }
-  if (problems == 0 && passing > 0) report.ok(name, fmt::format("{} checks pass", passing));
+  if (problems == 0 && passing > 0)
+    report.ok(name, quantity(passing, "check") + (passing == 1 ? " passes" : " pass"));
   if (problems == 0 && passing == 0)
     report.warn(name, "the node reports no readiness checks", "see GET /readyz?verbose=1");
 }
@@ -125,17 +126,18 @@ void report_services(const Value& services, DoctorReport& report) {
     ++problems;
     report.warn(name,
                 service.first +
-                    (update == nullptr ? " is " + status : " runs its old version, the new one fails") +
+                    (update == nullptr ? " is in the state " + status
+                                       : " runs its old version because the new one fails") +
                     ": " + text_of_reason(reason),
                 names_transient_error(text_of_reason(reason))
-                    ? "remove this cause: the node then loads it by itself"
-                    : "correct its files, they are loaded again at once; p2p_admin lint lists all errors");
+                    ? "fix this cause; the node then loads the service automatically"
+                    : "fix its files, which the node reloads immediately; p2p_admin lint lists all errors");
   }
   const Value& of_folder = services["problems"];
   for (std::size_t i = 0; i < of_folder.size(); ++i) {  // of the folder as a whole
     ++problems;
     report.warn(name, text_of_reason(of_folder[i]),
-                "correct the services folder; the node notices it at once");
+                "fix the services folder; the node detects the change immediately");
   }
   if (problems == 0) report.ok(name, fmt::format("{} running", running));
 }

@@ -66,7 +66,7 @@ TEST_F(DoctorTest, each_ready_check_that_fails_is_a_line) {
             "FAIL ready: services: some are starting -> p2p_admin services\n"
             "FAIL ready: cluster: alone -> p2p_admin logs --level warn\n"
             "FAIL ready: gossip: not joined: 127.0.0.1:9: connection refused (attempt 3) -> start the "
-            "coordinator, or name another with worker --coord; see p2p_admin logs --logger Gossip\n");
+            "coordinator, or choose another with worker --coord; see p2p_admin logs --logger Gossip\n");
 }
 
 TEST_F(DoctorTest, a_node_that_is_ready_says_how_many_checks_pass) {
@@ -86,13 +86,12 @@ TEST_F(DoctorTest, a_service_that_does_not_match_its_folder_is_a_warning_with_th
                                {"d", Value{{"status", "starting"}, {"reason", nullptr}}}}}},
       report);
   const std::string text = output();
-  EXPECT_TRUE(
-      text.starts_with("warn services: b is failed: compile: b/main.cpp:3: expected ; -> correct its files"))
+  EXPECT_TRUE(text.starts_with(
+      "warn services: b is in the state failed: compile: b/main.cpp:3: expected ; -> fix its files"))
       << text;
-  EXPECT_NE(
-      text.find(
-          "warn services: c runs its old version, the new one fails: folder: may be written by others -> "),
-      text.npos);
+  EXPECT_NE(text.find("warn services: c runs its old version because the new one fails: folder: may be "
+                      "written by others -> "),
+            text.npos);
   EXPECT_EQ(report.lines().size(), 2U);
 }
 
@@ -113,7 +112,8 @@ TEST_F(DoctorTest, problems_of_the_services_folder_are_named) {
   report_services(Value{{"services", Value::object()}, {"problems", Value::array({"it cannot be read"})}},
                   report);
   EXPECT_EQ(output(),
-            "warn services: it cannot be read -> correct the services folder; the node notices it at once\n");
+            "warn services: it cannot be read -> fix the services folder; the node detects the change "
+            "immediately\n");
 }
 
 TEST_F(DoctorTest, services_that_all_run_are_one_line) {
@@ -136,8 +136,8 @@ TEST_F(DoctorTest, a_port_without_listener_fails_with_the_command_that_starts_a_
 TEST(RepairUnreachable, a_node_of_another_machine_is_not_started_here) {
   const ServerAddress remote(*Endpoint::parse("10.0.0.5", 8001));
   EXPECT_EQ(repair_unreachable(remote, "connection refused"),
-            "on 10.0.0.5: start the node; if it runs, only its own machine reaches it: start it with "
-            "--listen 0.0.0.0");
+            "on 10.0.0.5: start the node; if it is already running, it accepts only local connections, so "
+            "restart it with --listen 0.0.0.0");
   EXPECT_EQ(repair_unreachable(remote, "no route to host"),
             "check that 10.0.0.5 is on, and that its firewall lets port 8001 through");
   EXPECT_EQ(repair_unreachable(ServerAddress(*Endpoint::parse("127.0.0.1", 8001)), ""),

@@ -17,7 +17,7 @@ constexpr std::chrono::seconds version_timeout{10};  // for `program --version`
 void check_linker(Loop& loop, DoctorReport& report) {
   if (const auto linker = output_of(loop, {"ld.lld-19", "--version"}))
     return report.ok("linker", first_line(*linker));
-  report.warn("linker", "ld.lld-19 is not installed: services in C++ cannot be linked", "apt install lld-19");
+  report.warn("linker", "ld.lld-19 is not installed: C++ services cannot be linked", "apt install lld-19");
 }
 
 /// `note` ends the line.
@@ -72,8 +72,7 @@ void check_compiler(Loop& loop, const std::string& program, DoctorReport& report
   const auto version = output_of(loop, {program, "--version"});
   if (!version && version.error().code() == Errc::not_found)
     return report.warn(
-        name,
-        program + " is not installed: services in C++ cannot be compiled; compiled .so files still work",
+        name, program + " is not installed: C++ services cannot be compiled; compiled .so files still work",
         "apt install clang-19 lld-19");
   if (!version)
     return report.warn(name, version.error().message(), "set services.compiler to a C++ compiler");

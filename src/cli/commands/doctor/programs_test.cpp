@@ -65,7 +65,7 @@ TEST_F(DoctorTest, a_missing_or_failing_compiler_is_a_warning) {
   check_compiler(loop, "no-such-compiler", report);
   check_compiler(loop, "false", report);
   EXPECT_TRUE(
-      output().starts_with("warn compiler: no-such-compiler is not installed: services in C++ cannot be "
+      output().starts_with("warn compiler: no-such-compiler is not installed: C++ services cannot be "
                            "compiled; compiled .so files still work -> apt install clang-19 lld-19\n"
                            "warn compiler: false failed: "))
       << output();

@@ -107,9 +107,10 @@ Result<int> show_capabilities(const Invocation&, CliContext& cli) {
 
 Command capabilities_command() {
   return {.name = "capabilities",
-          .purpose = "all commands, options and exit codes as JSON",
+          .purpose = "describe all commands, options and exit statuses as JSON",
           .run = &show_capabilities,
-          .option_sets = message_options | output_options};
+          .option_sets = message_options | output_options,
+          .examples = {"p2p_admin capabilities | jq .exit_codes"}};
 }
 
 }  // namespace p2p

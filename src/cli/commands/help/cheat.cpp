@@ -11,70 +11,77 @@ constexpr Recipe recipes[] = {
     {"start", R"(Start a node
   p2p_admin coordinator --verbose
   p2p_admin worker --coord 127.0.0.1:8001
-  p2p_admin coordinator --port 0 --state-dir /tmp/try       any free port, separate keys
-  p2p_admin client                                          a short tour, then a prompt
-  p2p_admin test                                            self-test with a temporary cluster
+  p2p_admin coordinator --port 0 --state-dir /tmp/try       use any free port and separate keys
+  p2p_admin client                                          take a tour, then open a prompt
+  p2p_admin test                                            test a temporary cluster
 )"},
-    {"look", R"(Look
-  p2p_admin status                                          one screen, problems first
+    {"look", R"(Inspect the cluster
+  p2p_admin status                                          show an overview, problems first
   p2p_admin nodes -w                                        update on every change
-  p2p_admin top                                             load, and the busiest methods
-  p2p_admin trace --slow 100ms                              then: p2p_admin trace ID
-  p2p_admin services broken                                 why it does not run
-  p2p_admin methods system                                  what can be called
-  p2p_admin methods system.execute_command                  its parameters, and an example
+  p2p_admin top                                             show load and the busiest methods
+  p2p_admin trace --slow 100ms                              list slow calls, for `trace ID`
+  p2p_admin services broken                                 show why a service is not running
+  p2p_admin methods system                                  list the methods of a service
+  p2p_admin methods system.execute_command                  show parameters and an example
 )"},
-    {"call", R"(Call
+    {"run", R"(Run shell commands
+  p2p_admin run --node 'web-*' -- uptime
+  p2p_admin run --group -- uname -r                         group nodes with identical output
+  p2p_admin run --script patch.sh --batch 25%               stop at the first failure
+  p2p_admin jobs attach k7m2xq                              reattach to a job
+  p2p_admin jobs retry k7m2xq                               run it again where it failed
+)"},
+    {"call", R"(Call a method
   p2p_admin call system.get_system_info
   p2p_admin call system.execute_command command='uname -a'
   p2p_admin call deploy.run version=007 tags:='["a","b"]' notes=@notes.txt
   p2p_admin call deploy.run -d @parameters.json
   p2p_admin call system.get_system_metrics | jq .cpu_percent
-  p2p_admin call system.ping --target worker                where: a node, a role, tag:KEY=VALUE
-  p2p_admin explain system.ping                             which node would run it, and why
+  p2p_admin call system.ping --target worker                choose a node, role or tag:KEY=VALUE
+  p2p_admin explain system.ping                             show which node would run it, and why
   p2p_admin call system.ping --repeat 10
   p2p_admin bench system.ping -c 64 --duration 10s
 )"},
     {"broadcast", R"(Call many nodes
-  p2p_admin broadcast system.get_system_info                every other node
+  p2p_admin broadcast system.get_system_info                call every other node
   p2p_admin broadcast system.ping --role worker --min-ok 2
   p2p_admin broadcast deploy.run version=1.2 --batch 25% --max-failures 0
-  p2p_admin broadcast deploy.run version=1.2 --dry-run      which nodes would it reach?
+  p2p_admin broadcast deploy.run version=1.2 --dry-run      list the nodes it would call
 )"},
-    {"logs", R"(Logs
+    {"logs", R"(Read logs
   p2p_admin logs --since 5m --level warn
   p2p_admin logs -f --service hello
   p2p_admin logs -f -o ndjson | jq -r .message
 )"},
-    {"nodes", R"(Nodes
-  p2p_admin events                                          nodes join and leave, services change
-  p2p_admin drain web-1 --wait                              then stop it without losing calls
+    {"nodes", R"(Manage nodes
+  p2p_admin events                                          follow changes of nodes and services
+  p2p_admin drain web-1 --wait                              let calls finish before you stop it
   p2p_admin forget web-1                                    remove a dead node from the list
-  p2p_admin unit restart nginx --node 'web-*' --batch 25%   stops at the first failure
-  p2p_admin audit --since 2h --user alice                   who did what
+  p2p_admin unit restart nginx --node 'web-*' --batch 25%   stop at the first failure
+  p2p_admin audit --since 2h --user alice                   show what a user did
 )"},
-    {"services", R"(Services
-  p2p_admin service reload hello                            load its files again
+    {"services", R"(Manage services
+  p2p_admin service reload hello                            reload the service's files
   p2p_admin service disable hello                           stop it until it is enabled
-  p2p_admin cache invalidate prices.get item=tea            the next call runs it
+  p2p_admin cache invalidate prices.get item=tea            make the next call run the method
   p2p_admin services -o name | xargs -n 1 p2p_admin services
 )"},
-    {"contexts", R"(Clusters by name
+    {"contexts", R"(Save clusters under a name
   p2p_admin context add prod --coord 10.0.0.5:8001 --token-file ~/.prod-token --protected
   p2p_admin nodes --context prod
   p2p_admin context use prod
 )"},
-    {"access", R"(Access to a cluster
-  p2p_admin login 10.0.0.5:8001 --claim-file claim.txt      once on each machine
+    {"access", R"(Manage access to a cluster
+  p2p_admin login 10.0.0.5:8001 --claim-file claim.txt      log in, once on each machine
   p2p_admin whoami
-  p2p_admin user add eve --role operator                    prints the line with which eve logs in
-  p2p_admin user add ci --api-key > ci.key                  for a program
-  p2p_admin user rm eve                                     keys and tokens end at once
-  p2p_admin token join --uses 40 --ttl 24h                  for machines
-  p2p_admin forget web-1 --remove                           this machine may not return
+  p2p_admin user add eve --role operator                    print a login command for eve
+  p2p_admin user add ci --api-key > ci.key                  create an API key for a program
+  p2p_admin user rm eve                                     revoke eve's keys and tokens
+  p2p_admin token join --uses 40 --ttl 24h                  create a join token for 40 machines
+  p2p_admin forget web-1 --remove                           also revoke the machine's certificate
 )"},
-    {"scripts", R"(Scripts
-  p2p_admin health --ready --timeout 2s                     exit 0 or 3, prints nothing
+    {"scripts", R"(Use p2p_admin in scripts
+  p2p_admin health --ready --timeout 2s                     print nothing; exit with status 0 or 3
   p2p_admin nodes -o json | jq -r '.nodes[] | select(.status != "alive") | .node_id'
   p2p_admin token issue --role viewer --ttl 1h --subject dashboard
   p2p_admin capabilities | jq .exit_codes
@@ -90,7 +97,7 @@ Result<int> show_cheat(const Invocation& args, CliContext& cli) {
     if (topic.empty() || topic == recipe.topic) text += (text.empty() ? "" : "\n") + std::string(recipe.text);
   }
   if (!text.empty()) return cli.terminal.out(text), 0;
-  return fail(Errc::invalid_params, "no examples about " + topic,
+  return fail(Errc::invalid_params, "no examples for the topic " + topic,
               Value{{"hint", suggest(topic, std::move(known), "p2p_admin cheat")}});
 }
 
@@ -99,13 +106,14 @@ Result<int> show_cheat(const Invocation& args, CliContext& cli) {
 std::span<const Recipe> cheat_sheet() noexcept { return recipes; }
 
 Command cheat_command() {
-  return {
-      .name = "cheat",
-      .purpose = "short examples by topic",
-      .run = &show_cheat,
-      .arguments = {
-          {.name = "TOPIC",
-           .purpose = "start, look, call, broadcast, logs, nodes, services, contexts, access or scripts"}}};
+  return {.name = "cheat",
+          .purpose = "show short examples by topic",
+          .run = &show_cheat,
+          .arguments =
+              {{.name = "TOPIC",
+                .purpose =
+                    "start, look, run, call, broadcast, logs, nodes, services, contexts, access or scripts"}},
+          .examples = {"p2p_admin cheat run"}};
 }
 
 }  // namespace p2p

@@ -150,7 +150,7 @@ Result<int> show_completions(const Invocation& args, CliContext& cli) {
 
 Command completions_command() {
   return {.name = "completions",
-          .purpose = "shell completion for bash, zsh or fish",
+          .purpose = "print the completion script for bash, zsh or fish",
           .run = &show_completions,
           .arguments = {{.name = "SHELL",
                          .purpose = "bash, zsh or fish",

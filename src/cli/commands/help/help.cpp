@@ -35,17 +35,19 @@ Command version_command() {
   return {.name = "version",
           .purpose = "show the version",
           .run = &show_version,
-          .option_sets = message_options | output_options};
+          .option_sets = message_options | output_options,
+          .examples = {"p2p_admin version"}};
 }
 
 Command help_command() {
   return {.name = "help",
-          .purpose = "show this help, or that of a command",
+          .purpose = "list the commands, or show the help for one",
           .run = &show_help,
           .arguments = {{.name = "COMMAND",
-                         .purpose = "name of a command",
+                         .purpose = "the name of a command",
                          .takes_rest = true,
                          .value_kind = ValueKind::command}},
+          .examples = {"p2p_admin help jobs retry"},
           .label = "help [COMMAND]"};
 }
 

@@ -17,7 +17,7 @@ constexpr std::chrono::minutes time_for_reconnect{5};  // a machine that reboots
 constexpr std::chrono::seconds max_silence{35};        // the node sends a keep-alive every 15 s
 
 Error lost_error(const std::string& job, Error why) {
-  return std::move(why).with("hint", "the job continues; to see it again: p2p_admin jobs attach " + job);
+  return std::move(why).with("hint", "the job continues; to reattach: p2p_admin jobs attach " + job);
 }
 
 JobView view_of(const Invocation& args) {
@@ -87,10 +87,10 @@ bool JobReader::take_row(const ByteRow& stored) {
     return true;  // of the stream: the node stops, the token has expired
   if (const Value& why = (*row)["error"]; why.is_string() && row->find("node_id") == nullptr) {
     keeper_error_ =
-        Error(Errc::node_unreachable, "the node that keeps the job does not respond: " + why.as_string());
+        Error(Errc::node_unreachable, "the node that stores the job does not respond: " + why.as_string());
     return true;
   }
-  if (std::exchange(lost_since_, std::nullopt)) cli_.terminal.note("--- connected again ---\n");
+  if (std::exchange(lost_since_, std::nullopt)) cli_.terminal.note("--- reconnected ---\n");
   if (const Value& ended = (*row)["job"]; ended.is_object()) end_ = ended;
   output_.show(*row, stored.bytes);
   return !cli_.terminal.reader_has_gone();
@@ -135,13 +135,12 @@ Result<Value> JobReader::follow(NodeSession& session) {
     if (!read && !may_pass(read.error())) return fail(read.error());
     const Instant now = cli_.clock.now();
     if (!lost_since_)
-      cli_.terminal.note(fmt::format("--- {} does not respond; the job continues, connecting again ---\n",
-                                     client.address()));
+      cli_.terminal.note(
+          fmt::format("--- {} does not respond; the job continues, reconnecting ---\n", client.address()));
     // A silent job shows no row, but a connection that lasted has received keep-alives.
     if (!lost_since_ || now - began > 2 * max_silence) lost_since_ = now;
     if (now - *lost_since_ > time_for_reconnect)
-      return fail(
-          lost_error(id_, Error(Errc::node_unreachable, client.address() + " does not respond any more")));
+      return fail(lost_error(id_, Error(Errc::node_unreachable, client.address() + " no longer responds")));
     if (!client.wait(pause_before_reconnect)) return fail(interrupted_error());
   }
 }
@@ -162,7 +161,7 @@ Result<void> JobReader::read_log(NodeSession& session) {
 
 /// After Ctrl-C: ends the job and shows the rest. A second Ctrl-C leaves at once.
 int cancel_and_finish(const Invocation& args, CliContext& cli, const std::string& job, JobReader& reader) {
-  cli.terminal.err(fmt::format("cancelling job {}; Ctrl-C again leaves at once\n", job));
+  cli.terminal.err(fmt::format("cancelling job {}; press Ctrl-C again to exit immediately\n", job));
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   const Result<Value> cancelled =
       session ? (*session)->client().remove(job_path(job)) : fail(session.error());
@@ -190,7 +189,7 @@ int finish_without_reader(CliContext& cli, const std::string& id, const Value& j
   if (job["status"] == Value("done")) return 0;
   if (job.is_null() || job["status"] == Value("running"))
     cli.terminal.err(fmt::format(
-        "the output was closed before the job ended; its result: p2p_admin jobs attach {}\n", id));
+        "the output was closed before the job ended; to see its result: p2p_admin jobs attach {}\n", id));
   else
     cli.terminal.err(job_summary_text(job));
   return exit_partial;
@@ -234,7 +233,7 @@ Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& ses
     return finish_without_reader(cli, id, leave_job(args, cli, id, reader, std::chrono::seconds(1)));
   if (!end && session.client().cancelled()) {
     if (on_interrupt == OnInterrupt::cancel_job) return cancel_and_finish(args, cli, id, reader);
-    cli.terminal.err(fmt::format("the job continues; to end it: p2p_admin jobs cancel {}\n", id));
+    cli.terminal.err(fmt::format("the job continues; to cancel it: p2p_admin jobs cancel {}\n", id));
     (void)leave_job(args, cli, id, reader, {});
   }
   if (!end) return reader.output().abort(end.error());

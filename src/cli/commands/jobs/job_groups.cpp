@@ -71,7 +71,7 @@ Result<void> JobGroups::print(const Value& job, Terminal& terminal) {
     constexpr std::size_t max_named_on_terminal = 20;
     const std::string head =
         fmt::format("{}: {}", quantity(names.size(), "node"),
-                    joined_nodes(names, terminal.info().out_is_terminal ? max_named_on_terminal : SIZE_MAX));
+                    names_text(names, terminal.info().out_is_terminal ? max_named_on_terminal : all_names));
     terminal.out(terminal.paint_out(Colour::bold, head) + '\n');
     print_output(outputs_[names.front()], terminal);
   }

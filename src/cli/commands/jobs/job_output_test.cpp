@@ -107,10 +107,10 @@ TEST(JobSummary, names_every_node_that_did_not_succeed_with_those_of_the_same_re
                              {{"return_code", 3}, {"last_line", "no space left"}}));
   nodes.push_back(job_node("web-99", "skipped"));
   EXPECT_EQ(job_summary_text(Value{{"nodes", nodes}, {"stopped_by", "max_failures"}}),
-            "1 of 10 ok, 7 failed, 1 unknown, 1 not begun\n"
+            "1 of 10 ok, 7 failed, 1 unknown, 1 not started\n"
             "  db-1: outcome unknown\n"
             "  web-1, web-2, web-3, web-4, web-5, web-6, web-7: exit code 3: no space left\n"
-            "  web-99: not begun: too many nodes had failed\n");
+            "  web-99: not started: too many nodes had failed\n");
 }
 
 }  // namespace

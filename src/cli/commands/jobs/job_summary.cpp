@@ -16,10 +16,10 @@ namespace {
 constexpr std::size_t max_shown_line = 200;
 
 std::string why_not_begun(const Value& job) {
-  if (job["stopped_by"] == Value("max_failures")) return "not begun: too many nodes had failed";
-  if (job["stopped_by"] != Value("write_failed")) return "not begun";
+  if (job["stopped_by"] == Value("max_failures")) return "not started: too many nodes had failed";
+  if (job["stopped_by"] != Value("write_failed")) return "not started";
   const Value& error = job["write_error"];
-  return "not begun: the job could not be saved" + (error.is_string() ? ": " + cell_text(error) : "");
+  return "not started: the job could not be saved" + (error.is_string() ? ": " + cell_text(error) : "");
 }
 
 std::string why_node_failed(const Value& node, const Value& job) {
@@ -28,7 +28,7 @@ std::string why_node_failed(const Value& node, const Value& job) {
   if (const Value& error = node["error"]; error.is_string())
     text = job_line_text(first_line(error.as_string()));
   if (const Value& code = node["return_code"]; code.kind() == Value::Kind::integer) {
-    const std::string how = code.as_int() < 0 ? fmt::format("ended by signal {}", -code.as_int())
+    const std::string how = code.as_int() < 0 ? fmt::format("killed by signal {}", -code.as_int())
                                               : fmt::format("exit code {}", code.as_int());
     text += (text.empty() ? "" : ", ") + how;
   }
@@ -47,13 +47,6 @@ std::string counted_as(const Value& node) {
 
 }  // namespace
 
-std::string joined_nodes(const std::vector<std::string>& nodes, std::size_t most) {
-  std::string text;
-  const std::size_t shown = nodes.empty() || nodes.size() - 1 <= most ? nodes.size() : most;
-  for (std::size_t i = 0; i < shown; ++i) text += (i > 0 ? ", " : "") + escape_control(nodes[i]);
-  return shown == nodes.size() ? text : fmt::format("{} and {} more", text, nodes.size() - shown);
-}
-
 std::string job_failure_lines(const Value& job) {
   std::vector<std::pair<std::string, std::vector<std::string>>> reasons;  // in the order of the nodes
   const Value& nodes = job["nodes"];
@@ -66,7 +59,8 @@ std::string job_failure_lines(const Value& job) {
     same->second.push_back(cell_text(nodes[i]["node_id"]));
   }
   std::string text;
-  for (const auto& [reason, names] : reasons) text += fmt::format("  {}: {}\n", joined_nodes(names), reason);
+  for (const auto& [reason, names] : reasons)
+    text += fmt::format("  {}: {}\n", names_text(names, all_names), reason);
   return text;
 }
 
@@ -80,7 +74,7 @@ std::string job_summary_text(const Value& job) {
                                      {"refused", "could not start"},
                                      {"unreachable", "unreachable"},
                                      {"cancelled", "cancelled"},
-                                     {"skipped", "not begun"},
+                                     {"skipped", "not started"},
                                      {"running", "still running"},
                                      {"waiting", "waiting"}})
     if (const std::size_t count = counts[status]; count > 0) text += fmt::format(", {} {}", count, word);

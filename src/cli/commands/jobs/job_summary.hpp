@@ -16,7 +16,4 @@ namespace p2p {
 /// For --dry-run; `plan` is the response of POST /jobs.
 [[nodiscard]] std::string job_plan_text(const Value& plan);
 
-/// "web-1, web-2 and 98 more"
-[[nodiscard]] std::string joined_nodes(const std::vector<std::string>& nodes, std::size_t most = SIZE_MAX);
-
 }  // namespace p2p

@@ -68,7 +68,7 @@ Result<std::string> find_job_id(P2PClient& client, const std::string& typed) {
   if (matches.size() == 1) return matches.front();
   if (matches.empty()) return fail(Errc::not_found, "no job " + typed, Value{{"hint", "p2p_admin jobs"}});
   return fail(Errc::invalid_params, fmt::format("{} jobs begin with {}", matches.size(), typed),
-              Value{{"cause", joined_nodes(matches, 5)}, {"hint", "type more of the id"}});
+              Value{{"cause", names_text(matches, 5)}, {"hint", "type more of the id"}});
 }
 
 /// Takes earlier retries into account, so that a node where one of them succeeded does not run the command again. conflict
@@ -89,7 +89,7 @@ Result<JobRetry> plan_retry(P2PClient& client, const std::string& typed, bool in
     if (!attempt) return fail(attempt.error());
     if ((*attempt)["status"] == Value("running"))
       return fail(Errc::conflict, "jobs retry: job " + each + " is still running",
-                  Value{{"hint", "wait for its end: p2p_admin jobs attach " + each}});
+                  Value{{"hint", "wait for it to finish: p2p_admin jobs attach " + each}});
     add_outcomes(*attempt, outcomes);
   }
   JobRetry retry{Value((*job)["request"]).set("retry_of", first), {}, {}};
@@ -166,7 +166,7 @@ void note_missing_jobs(CliContext& cli, const Value& document) {
     if (node["outcome"] != Value("ok"))
       silent.push_back(fmt::format("{} ({})", cell_text(node["node_id"]), cell_text(node["outcome"])));
   if (!silent.empty())
-    cli.terminal.err(fmt::format("not included: the jobs that are kept by {}\n", joined_nodes(silent)));
+    cli.terminal.err(fmt::format("not included: the jobs stored on {}\n", names_text(silent, all_names)));
   const std::size_t shown = document["jobs"].size(), total = document["total"].get<std::size_t>();
   if (total > shown)
     cli.terminal.err(fmt::format("not shown: {}; use --limit {}\n", quantity(total - shown, "older job"),
@@ -207,14 +207,14 @@ Result<int> cancel_job(const Invocation& args, CliContext& cli) {
   else if (unconfirmed.empty())
     cli.terminal.out(has_stopped_it
                          ? job->id + " is cancelled\n"
-                         : fmt::format("{} has ended already: {}\n", job->id, cell_text((*after)["status"])));
+                         : fmt::format("{} has already ended: {}\n", job->id, cell_text((*after)["status"])));
   if (const Value& error = (*after)["write_error"]; error.is_string())
-    cli.terminal.err("warning: the cancel cannot be saved yet: " + cell_text(error) + '\n');
+    cli.terminal.err("warning: the cancellation cannot be saved yet: " + cell_text(error) + '\n');
   if (unconfirmed.empty()) return 0;
-  cli.terminal.err(fmt::format(
-      "{}: the cancel is not confirmed, and the command may still be running on {}; it is repeated "
-      "until it arrives\n",
-      job->id, joined_nodes(unconfirmed)));
+  cli.terminal.err(
+      fmt::format("{}: the cancellation is not confirmed, and the command may still be running on {}; the "
+                  "request is retried until it is delivered\n",
+                  job->id, names_text(unconfirmed, all_names)));
   return exit_partial;
 }
 
@@ -245,8 +245,8 @@ Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& sess
   if (!retry) return fail(retry.error());
   if (!retry->unknown.empty())
     cli.terminal.err(fmt::format(
-        "{}: not retried, because the command may have run there; check, and then add --unknown\n",
-        joined_nodes(retry->unknown)));
+        "{}: not retried, because the command may have run there; check those nodes, then add --unknown\n",
+        names_text(retry->unknown, all_names)));
   const int least_status = retry->unknown.empty() || args.has("dry-run") ? 0 : exit_partial;
   if (retry->nodes.empty()) {
     if (retry->unknown.empty())
@@ -257,7 +257,7 @@ Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& sess
   if (!args.has("dry-run"))
     if (auto agreed =
             confirm(args, cli, session,
-                    fmt::format("jobs retry {} on {}", args.text("ID"), joined_nodes(retry->nodes, 5)));
+                    fmt::format("jobs retry {} on {}", args.text("ID"), names_text(retry->nodes, 5)));
         !agreed)
       return fail(agreed.error());
   select_exactly(retry->request, retry->nodes);
@@ -265,45 +265,46 @@ Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& sess
   return status == 0 ? least_status : status;
 }
 
-constexpr Option jobs_ls_options{"--limit", "N", "number of jobs; running ones are always listed", "100"};
+constexpr Option jobs_ls_options{"--limit", "N", "list at most N jobs; running jobs are always listed",
+                                 "100"};
 constexpr Argument known_job{
-    .name = "ID", .purpose = "of the job; its first letters are enough", .required = true};
+    .name = "ID", .purpose = "the job id, or a unique prefix of it", .required = true};
 
 }  // namespace
 
 Command jobs_command() {
   const Command ls{.name = "ls",
-                   .purpose = "the jobs of all nodes, newest first",
+                   .purpose = "list the jobs of all nodes, newest first",
                    .run = &list_jobs,
                    .options = {jobs_ls_options},
                    .option_sets = request_options,
                    .examples = {"p2p_admin jobs ls -o wide"}};
-  const Command attach{
-      .name = "attach",
-      .purpose = "show its output from the beginning, and follow it",
-      .run = &attach_job,
-      .arguments = {known_job},
-      .options = {group_option, raw_option},
-      .option_sets = request_options,
-      .examples = {"p2p_admin jobs attach k7m2xq"},
-      .description = "Ends with the job, with the exit code of `run`. Ctrl-C leaves the job alone.\n"};
-  const Command cancel{
-      .name = "cancel",
-      .purpose = "end it on all nodes",
-      .run = &cancel_job,
-      .arguments = {known_job},
-      .option_sets = request_options | confirmation_options,
-      .examples = {"p2p_admin jobs cancel k7m2xq"},
-      .description =
-          "Waits until the nodes confirm. Exits with 7 if one does not; it gets the cancel when it "
-          "returns.\n"};
+  const Command attach{.name = "attach",
+                       .purpose = "print a job's output from the beginning and follow it",
+                       .run = &attach_job,
+                       .arguments = {known_job},
+                       .options = {group_option, raw_option},
+                       .option_sets = request_options,
+                       .examples = {"p2p_admin jobs attach k7m2xq"},
+                       .description =
+                           "Returns when the job ends, with the same exit status as `run`. Ctrl-C detaches "
+                           "and leaves the job running."};
+  const Command cancel{.name = "cancel",
+                       .purpose = "cancel a job on all nodes",
+                       .run = &cancel_job,
+                       .arguments = {known_job},
+                       .option_sets = request_options | confirmation_options,
+                       .examples = {"p2p_admin jobs cancel k7m2xq"},
+                       .description =
+                           "Waits until the nodes confirm the cancellation. Exits with status 7 if a node "
+                           "does not confirm; that node cancels the job when it reconnects."};
   const Command retry{
       .name = "retry",
-      .purpose = "run it again where it failed or did not run",
+      .purpose = "run a job again on the nodes where it failed or did not run",
       .run = &connected<retry_job, false>,
       .arguments = {known_job},
       .options = {{.names = "--unknown",
-                   .purpose = "also where the outcome is unknown; the command may then run twice"},
+                   .purpose = "also retry on nodes whose outcome is unknown; the command may then run twice"},
                   plan_job_option,
                   group_option,
                   raw_option,
@@ -311,19 +312,19 @@ Command jobs_command() {
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin jobs retry k7m2xq --dry-run", "p2p_admin jobs retry k7m2xq"},
       .description =
-          "Starts a new job with the same command and options. Nodes where an earlier retry "
-          "succeeded are\nleft out. Variables of --env are read from your environment again.\n"
-          "The exit status is that of `run`.\n"};
+          "Starts a new job with the same command and options. Nodes where an earlier retry succeeded are "
+          "skipped. Variables that were passed with --env are read from your environment again. The exit "
+          "status is the same as for `run`."};
   const Command log{.name = "log",
-                    .purpose = "its output so far",
+                    .purpose = "print the output that a job has produced so far",
                     .run = &show_job_log,
                     .arguments = {known_job},
                     .options = {group_option, raw_option},
                     .option_sets = request_options,
                     .examples = {"p2p_admin jobs log k7m2xq --group"},
-                    .description = "Exits with 7 when part of the output is missing.\n"};
+                    .description = "Exits with status 7 if part of the output is missing."};
   return {.name = "jobs",
-          .purpose = "ls | attach | cancel | retry | log: what `run` has started",
+          .purpose = "manage the jobs that `run` started (ls, attach, cancel, retry, log)",
           .run = &list_jobs,
           .options = {jobs_ls_options},
           .option_sets = request_options,

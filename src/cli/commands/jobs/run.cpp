@@ -70,7 +70,7 @@ Result<void> check_line_endings(const LineEndings& counts) {
       {"hint", "add --line-endings lf to convert them, or --line-endings keep to send the exact bytes"}};
   if (counts.lf > 0 && counts.crlf > 0)
     return fail(Errc::invalid_params,
-                fmt::format("--script: it has mixed line endings, {} CRLF and {} LF, and the shell takes a "
+                fmt::format("--script: it has mixed line endings, {} CRLF and {} LF, and the shell treats a "
                             "CR as part of a word",
                             counts.crlf, counts.lf),
                 hint);
@@ -101,7 +101,7 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
   const std::vector<std::string>& words = args.all("COMMAND");
   if (!std::ranges::all_of(words, is_utf8) || !is_utf8(args.text("dir")))
     return fail(Errc::invalid_params,
-                "run: the command line is not valid UTF-8, so the nodes would get other bytes",
+                "run: the command line is not valid UTF-8, so the nodes would receive different bytes",
                 Value{{"hint", "put the command into a file and use --script"}});
   if (args.has("script")) {
     Result<std::string> script = read_file_or_stdin(args.text("script"), max_script_bytes);
@@ -157,7 +157,7 @@ Error with_start_hint(Error error, const Value& body) {
   const bool is_response_lost = error.code() == Errc::timeout || error.code() == Errc::cancelled ||
                                 (error.code() == Errc::node_unreachable && error.detail()["hint"].is_null());
   if (is_response_lost && body["dry_run"].is_null())
-    error.with("hint", "the job may have started; look before you repeat it: p2p_admin jobs");
+    error.with("hint", "the job may have started; check before you run it again: p2p_admin jobs");
   return error;
 }
 
@@ -186,7 +186,7 @@ int print_detached(CliContext& cli, const Value& job) {
     print_document(cli.terminal, cli.output, job);
   else
     cli.terminal.out(id + '\n');
-  cli.terminal.note("its output: p2p_admin jobs attach " + id + '\n');
+  cli.terminal.note("to see its output: p2p_admin jobs attach " + id + '\n');
   if (failures.empty()) return 0;
   cli.terminal.err("the job cannot run on all selected nodes:\n" + failures);
   return exit_partial;
@@ -204,7 +204,7 @@ bool report_left_out(CliContext& cli, P2PClient& client, const Value& job, const
   std::vector<std::string> off;
   for (const Value& row : (*rows)["nodes"].as_array())
     if (is_off(row)) off.push_back(cell_text(row["node_id"]));
-  if (!off.empty()) cli.terminal.err(joined_nodes(off) + ": not run: the machine is off\n");
+  if (!off.empty()) cli.terminal.err(names_text(off, all_names) + ": not run: the machine is off\n");
   return !off.empty();
 }
 
@@ -229,7 +229,8 @@ Result<Value> env_member(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     const std::string shown = escape_control(name.substr(0, name.find('=')));
     if (name.empty() || name.contains('='))
-      return fail(Errc::invalid_params, "--env: expected only a name, because others can read a command line",
+      return fail(Errc::invalid_params,
+                  "--env: expected only a name, because other users can read command lines",
                   Value{{"hint", "export NAME=VALUE; p2p_admin run --env NAME -- COMMAND"}});
     if (name.find_first_of(", ") != name.npos)
       return fail(Errc::invalid_params, fmt::format("--env {}: expected one name", shown),
@@ -296,7 +297,7 @@ Result<Value> job_body(const Invocation& args, CliContext& cli) {
   for (const char* key : {"max-failures", "batch-wait"})
     if (args.has(key) && !args.has("batch"))
       cli.terminal.err(
-          fmt::format("warning: --{} has no effect without --batch: all nodes begin at once\n", key));
+          fmt::format("warning: --{} has no effect without --batch: all nodes start at once\n", key));
   // --batch implies --max-failures 0.
   if (args.has("max-failures") || args.has("batch"))
     body->set("max_failures", parse_amount(args.text("max-failures", "0")));
@@ -332,7 +333,7 @@ Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSessio
   const bool is_partial = report_left_out(cli, session.client(), *job, body);
   const std::string id = cell_text((*job)["job_id"]);
   if (!args.has("detach"))
-    cli.terminal.note(fmt::format("job {} on {}; if this terminal is lost: p2p_admin jobs attach {}\n", id,
+    cli.terminal.note(fmt::format("job {} on {}; to reattach: p2p_admin jobs attach {}\n", id,
                                   quantity((*job)["nodes"].size(), "node"), id));
   const Result<int> status = args.has("detach")
                                  ? print_detached(cli, *job)
@@ -343,35 +344,38 @@ Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSessio
 Command run_command() {
   return {
       .name = "run",
-      .purpose = "a shell command on many nodes:  run -- uptime",
+      .purpose = "run a shell command or a script on many nodes",
       .run = &run_job,
       .arguments = {{.name = "COMMAND",
-                     .purpose = "for the shell of each node; write -- before it",
+                     .purpose = "the command that each node's shell runs; put -- before it",
                      .takes_rest = true}},
-      .options = {{"--batch", "N|N%", "number of nodes at the same time; stops at the first failure", "all"},
-                  {"--batch-wait", "DUR", "pause before the next nodes begin"},
-                  {"--max-failures", "N|N%", "begin on no further nodes when more than N have failed"},
-                  plan_job_option,
-                  {.names = "--exec",
-                   .purpose = "pass the words of COMMAND exactly; no shell interprets them"},
-                  group_option,
-                  raw_option,
-                  {"--timeout", "DUR", "time limit on each node: 10m, 2h", "none"},
-                  detach_job_option,
-                  {.names = "--script",
-                   .value = "FILE|-",
-                   .purpose = "run this script, by its #! line; COMMAND is its arguments",
-                   .value_kind = ValueKind::file},
-                  {.names = "--line-endings",
-                   .value = "auto|lf|keep",
-                   .purpose = "of the script; auto converts CRLF and refuses a mix",
-                   .default_value = "auto",
-                   .choices = "auto|lf|keep"},
-                  {.names = "--env",
-                   .value = "NAME",
-                   .purpose = "pass this variable of your environment; its value is not stored",
-                   .repeatable = true},
-                  {"--dir", "PATH", "folder in which it runs", "/"}},
+      .options =
+          {{"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0", "all"},
+           {"--batch-wait", "DUR", "wait this long between batches"},
+           {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed"},
+           plan_job_option,
+           {.names = "--exec",
+            .purpose = "pass the arguments exactly as given, without shell interpretation"},
+           group_option,
+           raw_option,
+           {"--timeout", "DUR", "time limit on each node, such as 10m or 2h", "none"},
+           detach_job_option,
+           {.names = "--script",
+            .value = "FILE|-",
+            .purpose =
+                "run this local script with the interpreter in its #! line; COMMAND becomes its arguments",
+            .value_kind = ValueKind::file},
+           {.names = "--line-endings",
+            .value = "auto|lf|keep",
+            .purpose =
+                "how to treat the script's line endings; auto converts CRLF to LF and rejects mixed endings",
+            .default_value = "auto",
+            .choices = "auto|lf|keep"},
+           {.names = "--env",
+            .value = "NAME",
+            .purpose = "pass this environment variable to the command; its value is not stored",
+            .repeatable = true},
+           {"--dir", "PATH", "the working directory on each node", "/"}},
       .option_sets = fleet_change_options,
       .examples = {"p2p_admin run --node 'web-*' -- systemctl is-active nginx",
                    "p2p_admin run --role worker --batch 25% -- 'apt-get update && apt-get -y upgrade'",
@@ -381,11 +385,13 @@ Command run_command() {
                    "p2p_admin run --node db-1 --env PGPASSWORD -- pg_dump -f /srv/shop.sql shop",
                    "p2p_admin run --script patch.sh --timeout 2h -- --reboot"},
       .description =
-          "Prints each line as it comes, with its node in front, and then the nodes that did not succeed.\n"
-          "Without selectors it runs on all machines; add --status alive to leave out those that are off.\n"
-          "The job continues if this terminal is lost: reattach with `jobs attach`. Ctrl-C cancels it.\n"
-          "Exits with 0 when it succeeded on every selected machine and all output was printed, else with "
-          "7.\n"};
+          "Prints each line of output as it arrives, prefixed with the name of its node, and then lists the "
+          "nodes that did not succeed. Without selectors, the command runs on all machines; add --status "
+          "alive to skip those that are off.\n"
+          "The job continues if you lose this terminal; reattach from any node with `jobs attach`. Ctrl-C "
+          "cancels the job.\n"
+          "Exits with status 0 if the command succeeded on every selected machine and all output was "
+          "printed, and with status 7 otherwise."};
 }
 
 }  // namespace p2p

@@ -12,11 +12,12 @@
 namespace p2p {
 
 inline constexpr Option group_option{.names = "--group", .purpose = "group nodes that have identical output"};
-inline constexpr Option raw_option{.names = "--raw", .purpose = "write the exact bytes of one node's output"};
+inline constexpr Option raw_option{.names = "--raw",
+                                   .purpose = "write the output of a single node byte for byte"};
 inline constexpr Option detach_job_option{.names = "--detach",
-                                          .purpose = "print the id of the job and return"};
+                                          .purpose = "print the job id and return without waiting"};
 inline constexpr Option plan_job_option{.names = "--dry-run",
-                                        .purpose = "print the nodes and batches, and run nothing"};
+                                        .purpose = "print the nodes and batches without running anything"};
 
 inline constexpr std::chrono::seconds time_for_request{30};  ///< --timeout of `run` is for the nodes
 

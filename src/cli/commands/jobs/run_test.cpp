@@ -64,7 +64,7 @@ TEST(RunCommand, our_options_between_its_words_are_refused) {
         Words{"run", "--script", "F", "a", "--dry-run", "b"}}) {
     const ParsedCommandLine line = parse_command_line(words);
     ASSERT_TRUE(line.error) << testing::PrintToString(words);
-    EXPECT_TRUE(line.error->message().contains("between the words")) << line.error->message();
+    EXPECT_TRUE(line.error->message().contains("is inside the command")) << line.error->message();
   }
 }
 
@@ -72,7 +72,7 @@ TEST(RunCommand, our_options_after_its_words_still_apply_and_cause_a_warning) {
   const ParsedCommandLine line = parse_command_line({"run", "apt-get", "upgrade", "-y", "--node", "web-1"});
   EXPECT_FALSE(line.error);
   EXPECT_TRUE(line.invocation.has("yes"));
-  EXPECT_TRUE(line.warning.starts_with("warning: -y was taken by run")) << line.warning;
+  EXPECT_TRUE(line.warning.starts_with("warning: -y was read as an option of run")) << line.warning;
   EXPECT_EQ(parse_command_line({"-o", "json", "run", "-y", "--batch", "1", "uptime"}).warning, "");
   EXPECT_EQ(parse_command_line({"run", "-y", "--", "grep", "-v", "x", "-y"}).warning, "");
 }

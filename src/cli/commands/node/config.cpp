@@ -174,10 +174,11 @@ Result<int> config_path(const Invocation& args, CliContext& cli) {
   return 0;
 }
 
-constexpr Option config_file{.names = "--config",
-                             .value = "FILE",
-                             .purpose = "settings that override /etc/p2p_admin/config.toml (env P2P_CONFIG)",
-                             .value_kind = ValueKind::file};
+constexpr Option config_file{
+    .names = "--config",
+    .value = "FILE",
+    .purpose = "read settings that override /etc/p2p_admin/config.toml (env P2P_CONFIG)",
+    .value_kind = ValueKind::file};
 
 }  // namespace
 
@@ -187,21 +188,22 @@ Command config_command() {
       .purpose = "print the settings that a node started here would use",
       .run = &config_show,
       .arguments = {{.name = "KEY",
-                     .purpose = "a setting or a section; for one setting, only its value is printed",
+                     .purpose = "a setting or a section; for a single setting, only the value is printed",
                      .value_kind = ValueKind::setting}},
       .options = {{.names = "--origin", .purpose = "show where each value comes from"}, config_file},
       .option_sets = message_options | output_options,
       .examples = {"p2p_admin config show --origin", "p2p_admin config show http",
                    "p2p_admin config show node.port"}};
-  const Command check{.name = "check",
-                      .purpose = "list all errors with file and line; exit 2 when there are any",
-                      .run = &config_check,
-                      .arguments = {{.name = "FILE",
-                                     .purpose = "check only this file; default: all files a node would read",
-                                     .value_kind = ValueKind::file}},
-                      .options = {config_file},
-                      .option_sets = message_options | output_options,
-                      .examples = {"p2p_admin config check ./p2p_admin.toml"}};
+  const Command check{
+      .name = "check",
+      .purpose = "check the configuration and list all errors with their file and line",
+      .run = &config_check,
+      .arguments = {{.name = "FILE",
+                     .purpose = "check only this file instead of all files that a node would read",
+                     .value_kind = ValueKind::file}},
+      .options = {config_file},
+      .option_sets = message_options | output_options,
+      .examples = {"p2p_admin config check ./p2p_admin.toml"}};
   const Command init{.name = "init",
                      .purpose = "write a configuration file with all settings, commented out",
                      .run = &config_init,
@@ -210,9 +212,11 @@ Command config_command() {
   const Command path{.name = "path",
                      .purpose = "list the configuration files, highest priority first",
                      .run = &config_path,
-                     .options = {config_file}};
+                     .options = {config_file},
+                     .examples = {"p2p_admin config path"}};
   return {.name = "config",
-          .purpose = "show | check | init | path: settings of a node",
+          .purpose = "manage a node's settings (show, check, init, path)",
+          .examples = {"p2p_admin config show --origin"},
           .subcommands = {show, check, init, path}};
 }
 

@@ -49,9 +49,10 @@ Result<void> check_room(const StateDir& state) {
 }
 
 std::unexpected<Error> not_saved(const Error& error) {
-  return fail(error.code(),
-              error.message() + "; this machine has not joined, but one use of the join token is spent",
-              error.detail());
+  return fail(
+      error.code(),
+      error.message() + "; this machine has not joined, but one use of the join token has been consumed",
+      error.detail());
 }
 
 /// The decoded bytes; empty when the text is none.
@@ -67,7 +68,7 @@ Result<JoinedCluster> read_cluster(const Value& response, const EnrolmentToken& 
   joined.ca_certificate = string_or_empty(response["ca_certificate"]);
   joined.access_table = Secret(string_or_empty(response["access_table"]));
   if (public_key_hash(joined.ca_certificate).value_or("") != token.ca_key_hash)
-    return invalid("its CA is not that of the join token");
+    return invalid("its CA does not match the join token");
   const Result<AccessTable> access = AccessStore::verify(joined.access_table.reveal(), joined.ca_certificate);
   if (!access) return invalid(access.error().message());
   for (const std::string& key : access->gossip_keys) joined.gossip_keys.emplace_back(key);
@@ -82,8 +83,9 @@ struct JoinResponse {
 
 /// What to do when the server has a certificate that does not belong to the token.
 Error other_cluster(const std::string& coordinator, const Value& cause) {
-  return Error(Errc::unauthenticated,
-               coordinator + ": is not the coordinator that issued this join token, so it was sent nothing")
+  return Error(
+             Errc::unauthenticated,
+             coordinator + ": is not the coordinator that issued this join token, so nothing was sent to it")
       .with("cause", cause)
       .with("hint", "check --coord, or copy the whole token again");
 }

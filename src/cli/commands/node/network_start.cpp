@@ -79,9 +79,9 @@ Result<void> check_other_workers(const Config& config) {
   const bool has_joined =
       !config.node_id.empty() && own && *own;  // and has not started yet, without a folder
   if (running.empty() || (has_joined && !own_runs)) return {};
-  return fail(Errc::conflict, "a worker of this machine is running already: " + running,
+  return fail(Errc::conflict, "a worker is already running on this machine: " + running,
               Value{{"hint",
-                     "stop it first, to start it with other options; a second worker needs a join token: "
+                     "stop it before starting it with other options; a second worker needs a join token: "
                      "--join-token TOKEN --node-id NAME"}});
 }
 
@@ -107,7 +107,8 @@ Result<std::string> copy_notice(const StateDir& state, const Config& config) {
   const std::string difference = *last ? (*last)->difference(own_traits(state, config)) : "";
   if (difference.empty()) return std::string();
   return fmt::format(
-      "the name {} belongs to another machine ({} at {}): this one has its state directory, with {}",
+      "the name {} belongs to another machine ({} at {}): this machine has a copy of its state directory, "
+      "with {}",
       config.node_id, (*last)->hostname, (*last)->address, difference);
 }
 
@@ -125,16 +126,15 @@ Error copy_not_joined(const std::string& notice, const std::string& original, co
                       const Error& refusal) {
   // The coordinator takes a machine that was just switched off for a running one, which is not the cause.
   const bool is_name_taken = refusal.code() == Errc::conflict && order.node_id == original;
-  return {
-      refusal.code(),
-      notice + (is_name_taken ? "; it cannot join under the same name"
-                              : "; it cannot join as " + order.node_id + ": " + refusal.message()),
-      Value{{"refused", true},
-            {"hint",
-             "to add this machine, give it a host name or --node-id of its own and a valid join token. To "
-             "take the place of the other one, wait until 'p2p_admin nodes' shows that as off, and use a "
-             "token from: p2p_admin token join --replace " +
-                 original}}};
+  return {refusal.code(),
+          notice + (is_name_taken ? "; it cannot join under the same name"
+                                  : "; it cannot join as " + order.node_id + ": " + refusal.message()),
+          Value{{"refused", true},
+                {"hint",
+                 "to add this machine, give it its own host name or --node-id and a valid join token. To "
+                 "replace the other machine, wait until 'p2p_admin nodes' shows it as off, and use a token "
+                 "from: p2p_admin token join --replace " +
+                     original}}};
 }
 
 /// For a start without a join token.
@@ -145,13 +145,12 @@ Result<void> check_same_machine(Config& config) {
   const Result<std::string> copy = copy_notice(*state, config);
   if (!copy) return fail(Error(copy.error()).with("refused", true));
   if (!copy->empty())
-    return fail(
-        Errc::conflict, *copy,
-        Value{{"refused", true},
-              {"hint",
-               "to add this machine, start it with --join-token TOKEN --node-id NEW_NAME. If it takes "
-               "the place of the other one, use a token from: p2p_admin token join --replace " +
-                   config.node_id}});
+    return fail(Errc::conflict, *copy,
+                Value{{"refused", true},
+                      {"hint",
+                       "to add this machine, start it with --join-token TOKEN --node-id NEW_NAME. If it "
+                       "replaces the other machine, use a token from: p2p_admin token join --replace " +
+                           config.node_id}});
   remember_machine(*state, config);
   return {};
 }
@@ -222,7 +221,7 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
     return check_same_machine(config);
   }
   if (config.role != "worker")
-    return fail(Errc::invalid_params, "a coordinator has a cluster of its own and cannot join another",
+    return fail(Errc::invalid_params, "a coordinator runs its own cluster and cannot join another",
                 Value{{"hint", "p2p_admin worker --coord HOST:PORT --join-token TOKEN"}});
   const Result<StateDir> state = StateDir::open(config.state_dir);
   if (!state) return fail(state.error());

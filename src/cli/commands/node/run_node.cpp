@@ -75,7 +75,7 @@ void introduce(const std::string& text, const std::string& state_dir, CliContext
   const std::string path = state_dir + "/first-start.txt";
   if (auto written = write_secret_file(path, text); !written)
     return cli.terminal.err(written.error().message() + '\n');
-  cli.terminal.err("how other machines join: " + path + '\n');
+  cli.terminal.err("instructions for joining other machines: " + path + '\n');
 }
 
 Result<int> run_node(const Invocation& args, CliContext& cli) {
@@ -115,41 +115,42 @@ Result<int> run_node(const Invocation& args, CliContext& cli) {
 }
 
 std::vector<Option> node_options() {
-  return {{"--port", "N", "for HTTP and gossip (TCP and UDP); 0: any free port",
+  return {{"--port", "N", "the port for HTTP and gossip (TCP and UDP); 0 picks any free port",
            "8001; worker: first free from 8002"},
           {"--address,--listen", "ADDR",
-           "listen address; 0.0.0.0: all, so that other machines reach it, over TLS", "127.0.0.1"},
+           "the address to listen on; use 0.0.0.0 to accept other machines, over TLS", "127.0.0.1"},
           {"--node-id,--name", "NAME", "unique node id, kept across restarts", "<role>-<port>"},
           {"--advertise", "HOST[:PORT]", "address that other nodes connect to", "the listen address"},
           {.names = "--tag",
            .value = "KEY=VALUE",
-           .purpose = "tag by which nodes can be selected; repeatable",
+           .purpose = "add a tag that selectors can match; repeatable",
            .repeatable = true},
-          {"--threads", "N", "event loops; with 1, services need no locks", "1"},
+          {"--threads", "N", "number of event loops; with 1, services need no locks", "1"},
           {.names = "--services-dir",
            .value = "DIR",
            .purpose = "services directory (env SERVICES_DIR)",
            .default_value = "./services",
            .value_kind = ValueKind::folder},
-          {"--redis-url", "URL", "Redis as a second cache beside memory; empty: none (env REDIS_URL)",
+          {"--redis-url", "URL",
+           "use this Redis as a second cache level; an empty value disables it (env REDIS_URL)",
            "redis://localhost:6379"},
           {.names = "--ui-dir",
            .value = "DIR",
-           .purpose = "serve the page at /ui/ from this folder",
-           .default_value = "the program's own files",
+           .purpose = "serve the dashboard at /ui/ from this folder",
+           .default_value = "built in",
            .value_kind = ValueKind::folder},
           {.names = "--config",
            .value = "FILE",
-           .purpose = "settings that override /etc/p2p_admin/config.toml (env P2P_CONFIG)",
+           .purpose = "read settings that override /etc/p2p_admin/config.toml (env P2P_CONFIG)",
            .value_kind = ValueKind::file},
           {.names = "--log-level",
            .value = "LEVEL",
-           .purpose = "trace debug info warn error",
+           .purpose = "trace, debug, info, warn or error",
            .default_value = "info",
            .choices = "trace|debug|info|warn|error"},
           {.names = "--log-format",
            .value = "text|json",
-           .purpose = "readable lines, or one JSON object per line",
+           .purpose = "write readable lines, or one JSON object per line",
            .default_value = "text",
            .choices = "text|json"},
           {.names = "--log-file",
@@ -196,16 +197,17 @@ Command worker_command() {
   std::vector<Option> options{
       {.names = "--coord,--coordinator",
        .value = "HOST:PORT",
-       .purpose = "coordinators; repeatable or comma-separated",
+       .purpose = "coordinator addresses; repeatable or comma-separated",
        .default_value = "127.0.0.1:8001",
        .repeatable = true,
        .list = true},
-      {"--join-token", "TOKEN", "join the cluster on another machine (env P2P_JOIN_TOKEN)"},
+      {"--join-token", "TOKEN", "token for joining a cluster on another machine (env P2P_JOIN_TOKEN)"},
       {.names = "--join-token-file",
        .value = "FILE",
-       .purpose = "the same, from a file (env P2P_JOIN_TOKEN_FILE)",
+       .purpose = "read the join token from a file (env P2P_JOIN_TOKEN_FILE)",
        .value_kind = ValueKind::file},
-      {"--join-timeout", "DUR", "exit 3 when none responds by then; 0: never", "0"}};
+      {"--join-timeout", "DUR",
+       "exit with status 3 if no coordinator responds within this time; 0 waits forever", "0"}};
   std::ranges::copy(node_options(), std::back_inserter(options));
   return {.name = "worker",
           .purpose = "run a worker and join a coordinator",

@@ -4,6 +4,7 @@
 #include <map>
 
 #include <fmt/format.h>
+#include <p2p/convert.hpp>
 
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/calls/broadcast.hpp"
@@ -140,11 +141,11 @@ std::string verdict_text(const Value& result) {
   if (result["unchecked"].is_string())
     notes += "; the end of the log is not confirmed: " + cell_text(result["unchecked"]);
   else if (!result["witnesses"].is_array())
-    notes += "; the end of the log is not confirmed: this release has no witnesses";
+    notes += "; the end of the log is not confirmed: the node runs a release without witnesses";
   const bool is_complete = notes.empty();
   if (result["earlier_installation"] == Value(true))
     notes += "; an earlier installation with this name had another log";
-  return fmt::format("{} records, {}unchanged{}", cell_text(result["records"]),
+  return fmt::format("{}, {}unchanged{}", quantity(result["records"].get<std::size_t>(), "record"),
                      is_complete ? "complete and " : "", notes);
 }
 
@@ -153,7 +154,7 @@ Result<int> verify_file(CliContext& cli, const std::string& file) {
   const Result<AuditVerdict> verdict = verify_audit_log(file);
   if (!verdict) return fail(verdict.error());
   Value result = verdict->document();
-  result.set("unchecked", "no witness is asked about a file");
+  result.set("unchecked", "witnesses are not consulted when checking a file");
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, result);
   else
@@ -212,15 +213,16 @@ Result<int> verify_audit_logs(const Invocation& args, CliContext& cli) {
     const Value& result = results->row(at)["result"];
     if (result["success"] != Value(true)) status = exit_partial;
     if (result["success"] == Value(false) && result["witnesses"].is_array())
-      cli.terminal.note(fmt::format("when you know the cause: p2p_admin audit acknowledge {} --reason TEXT\n",
-                                    cell_text(results->row(at)["node_id"])));
+      cli.terminal.note(
+          fmt::format("once you know the cause, run: p2p_admin audit acknowledge {} --reason TEXT\n",
+                      cell_text(results->row(at)["node_id"])));
   }
   return status;
 }
 
 Result<int> acknowledge_audit_gap(const Invocation& args, CliContext& cli) {
   if (!args.has("reason"))
-    return fail(Errc::invalid_params, "--reason: is missing; say why records are missing or changed");
+    return fail(Errc::invalid_params, "--reason: is missing; explain why records are missing or changed");
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
@@ -239,59 +241,62 @@ Result<int> acknowledge_audit_gap(const Invocation& args, CliContext& cli) {
   }
   if (const Value& unchecked = (*done)["unchecked"]; unchecked.is_string())
     cli.terminal.err(fmt::format("the end of the log is not confirmed: {}\n", cell_text(unchecked)));
-  if (has_more) cli.terminal.err("the log has further faults; run the command again\n");
+  if (has_more) cli.terminal.err("the log has more faults; run the command again\n");
   return has_more ? exit_partial : 0;
 }
 
 }  // namespace
 
 Command audit_command() {
-  const Command verify{
-      .name = "verify",
-      .purpose = "check on each node that no record was changed or removed",
-      .run = &verify_audit_logs,
-      .arguments = {{.name = "FILE",
-                     .purpose = "check this audit.jsonl of this machine instead",
-                     .value_kind = ValueKind::file}},
-      .option_sets = request_options | selector_options,
-      .examples = {"p2p_admin audit verify --node 'web-*'"},
-      .description =
-          "Each record has the hash of the one before it, and other nodes remember the last one. Files\n"
-          "that audit.max_age, audit.max_size or logrotate removed are named, and are no fault. Exit 7\n"
-          "when a log is broken.\n"};
+  const Command verify{.name = "verify",
+                       .purpose = "check on each node that no record was changed or removed",
+                       .run = &verify_audit_logs,
+                       .arguments = {{.name = "FILE",
+                                      .purpose = "check this local audit.jsonl file instead of the nodes",
+                                      .value_kind = ValueKind::file}},
+                       .option_sets = request_options | selector_options,
+                       .examples = {"p2p_admin audit verify --node 'web-*'"},
+                       .description =
+                           "Each record contains the hash of the previous one, and other nodes remember the "
+                           "latest hash. Files that were removed by audit.max_age, audit.max_size or "
+                           "logrotate are listed, but do not count as faults.\n"
+                           "Exits with status 7 if a log fails the check."};
   const Command acknowledge{
       .name = "acknowledge",
-      .purpose = "accept the faults that verify has found in a node's log",
+      .purpose = "acknowledge the faults that `audit verify` found in a node's log",
       .run = &acknowledge_audit_gap,
-      .arguments =
-          {{.name = "NODE", .purpose = "whose log it is", .required = true, .value_kind = ValueKind::node}},
-      .options = {{"--reason", "TEXT", "why records are missing or changed; required"}},
+      .arguments = {{.name = "NODE",
+                     .purpose = "the node whose audit log has the faults",
+                     .required = true,
+                     .value_kind = ValueKind::node}},
+      .options = {{"--reason", "TEXT", "why records are missing or changed (required)"}},
       .option_sets = request_options,
       .examples = {"p2p_admin audit acknowledge web-1 --reason 'restored from the backup of 3 May'"},
       .description =
-          "Records your name, the reason and the faults in that log. Afterwards verify passes and mentions\n"
-          "the gap. Any later change of the log is a new fault.\n"};
+          "Records your name, the reason and the faults in the node's audit log. After that, `audit verify` "
+          "passes and mentions the gap. Any later change to the log is reported as a new fault."};
   return {.name = "audit",
-          .purpose = "who did what, on all nodes; verify: is the record complete?",
+          .purpose = "show who did what on all nodes (also: verify, acknowledge)",
           .run = &show_audit,
           .options = {{.names = "-f,--follow", .purpose = "keep printing new records until Ctrl-C"},
-                      {"--since", "DUR|TIME", "start 30m or 2d ago, today, or at '2026-11-22 14:30'"},
+                      {"--since", "DUR|TIME",
+                       "show records since this time: 30m, 2d, today or '2026-11-22 14:30'"},
                       {.names = "--user",
                        .value = "NAME",
-                       .purpose = "only what this user did; 'al*'",
+                       .purpose = "show only the actions of this user; globs such as 'al*' are allowed",
                        .value_kind = ValueKind::user},
-                      {"--action", "GLOB", "only 'deploy*', token.issue, system.execute_command, ..."},
-                      {"--tail", "N", "the last N records", "50; with --since all"}},
+                      {"--action", "GLOB",
+                       "show only these actions, such as 'deploy*', token.issue or system.execute_command"},
+                      {"--tail", "N", "show the last N records", "50; with --since all"}},
           .option_sets = request_options | selector_options,
           .examples = {"p2p_admin audit --since 2h --user alice",
                        "p2p_admin audit --action 'deploy*' --node web-1 -o json", "p2p_admin audit verify"},
           .subcommands = {verify, acknowledge},
           .description =
-              "One line for each act that needs the rights of an operator or administrator, the newest last: "
-              "the\n"
-              "command that was run, the unit that was restarted. -o wide adds role, address and trace. Exit "
-              "7 when\n"
-              "the records of a node are missing.\n"};
+              "Prints one line for each action that requires the operator or admin role, such as running a "
+              "command or restarting a unit. The newest record is last. -o wide adds the role, address and "
+              "trace id.\n"
+              "Exits with status 7 if the records of a node are missing."};
 }
 
 }  // namespace p2p

@@ -87,7 +87,8 @@ std::string text_of_outcome(const Value& record) {
   std::string text = cell_text(record["outcome"]);
   if (record["state"] == Value("unknown")) text += ", outcome unknown";
   if (record["decision"] == Value("deny")) text = "denied: " + text;
-  if (!record["count"].is_null()) text += fmt::format(" ({} times)", record["count"].as_int());
+  if (const Value& count = record["count"]; !count.is_null())
+    text += " (" + quantity(static_cast<std::size_t>(count.as_int()), "time") + ')';
   return text;
 }
 
@@ -121,7 +122,8 @@ std::string text_of_act(const Value& record) {
   if (const std::size_t at = object.rfind('@'); action == "broadcast" && at != object.npos) {
     std::string method = object.substr(0, at);  // system/ping@3
     std::ranges::replace(method, '/', '.');
-    return fmt::format("broadcast {} on {} nodes", method, object.substr(at + 1));
+    const std::string count = object.substr(at + 1);
+    return fmt::format("broadcast {} on {} {}", method, count, count == "1" ? "node" : "nodes");
   }
   const Value& reason = record["params"][action == "deploy.end" ? "error" : "reason"];
   const bool has_reason = (action == "deploy.end" || action == "audit.acknowledge") && reason.is_string();

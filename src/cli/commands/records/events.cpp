@@ -79,9 +79,10 @@ class EventFollower {
         return fail(Errc::timeout, "stopped after --timeout");
       if (!response && !may_come_back(response.error())) return fail(response.error());
       if (end_ == "token_expired" || end_ == "token_revoked")
-        return fail(Errc::unauthenticated,
-                    end_ == "token_expired" ? "the token has expired" : "the token was revoked",
-                    Value{{"hint", "run the command again; it gets a new token unless you gave one"}});
+        return fail(
+            Errc::unauthenticated,
+            end_ == "token_expired" ? "the token has expired" : "the token was revoked",
+            Value{{"hint", "run the command again; it requests a new token unless you supplied one"}});
       if (!std::exchange(lost_, true))
         cli_.terminal.note("--- " + place() + (end_ == "node_stops" ? " is stopping" : " is not reachable") +
                            ", reconnecting ---\n");
@@ -118,7 +119,7 @@ class EventFollower {
   }
 
   bool handle_line(std::string_view line) {
-    if (std::exchange(lost_, false)) cli_.terminal.note("--- " + place() + " responds again ---\n");
+    if (std::exchange(lost_, false)) cli_.terminal.note("--- " + place() + " is responding again ---\n");
     seen_any_ = true;
     const Result<std::optional<ServerSentEvent>> event = reader_.feed(line);
     if (!event) parse_error_ = event.error();
@@ -130,7 +131,7 @@ class EventFollower {
       end_ = event.data["end"].is_string() ? event.data["end"].as_string() : "";
     } else if (event.name == "reset") {
       cli_.terminal.note(event.data["reset"] == Value("too_old")
-                             ? "--- too many events since the connection was lost: some are missing ---\n"
+                             ? "--- too many events occurred while disconnected; some are missing ---\n"
                              : "--- the node was restarted: events may be missing ---\n");
     } else if (event.name == "dropped") {
       cli_.terminal.note("--- events arrived faster than they were read: some are missing ---\n");
@@ -203,17 +204,18 @@ Value event_document(const ServerSentEvent& event) {
 
 Command events_command() {
   return {.name = "events",
-          .purpose = "follow changes: nodes join and leave, services start and fail",
+          .purpose = "follow cluster events, such as nodes joining and services failing",
           .run = &show_events,
           .options = {{.names = "-f,--follow",
                        .purpose = "has no effect: events are always followed, until Ctrl-C"},
                       {.names = "--topic",
                        .value = "TOPIC",
-                       .purpose = "nodes, services, samples, calls, logs; repeatable",
+                       .purpose = "nodes, services, samples, calls or logs; repeatable",
                        .default_value = "nodes,services",
                        .repeatable = true,
                        .list = true},
-                      {"--since", "DUR|TIME", "start with past events: 5m, today, '2026-11-22 14:30'"}},
+                      {"--since", "DUR|TIME",
+                       "also show past events since this time: 5m, today or '2026-11-22 14:30'"}},
           .option_sets = request_options | selector_options,
           .examples = {"p2p_admin events --since 10m", "p2p_admin events --topic services --node web-1",
                        "p2p_admin events --topic nodes -o ndjson | jq -r .change"},

@@ -240,16 +240,18 @@ class LogPrinter {
   void show_notice(const Value& row) {
     const std::string node = cell_text(row["node"]), outcome = cell_text(row["outcome"]);
     if (!row["dropped"].is_null())
-      return note(fmt::format("{} lines{} are missing: they arrived faster than they were read",
-                              cell_text(row["dropped"]), row["node"].is_null() ? "" : " of " + node));
+      return note(fmt::format(
+          "{} {}{} missing: the log was written faster than it was read", cell_text(row["dropped"]),
+          row["dropped"] == Value(1) ? "line" : "lines",
+          (row["node"].is_null() ? "" : " of " + node) + (row["dropped"] == Value(1) ? " is" : " are")));
     if (row["outcome"].is_null()) return;
     if (outcome != "ok") {
       silent_.insert(node);
       return note(node + (outcome == "dead" || outcome == "draining" ? " is " + outcome : ": " + outcome) +
-                  ", its lines are missing");
+                  "; its log lines are missing");
     }
-    note(silent_.erase(node) > 0 ? node + " responds again, its lines follow"
-                                 : node + " has joined, its lines follow too");
+    note(silent_.erase(node) > 0 ? node + " is responding again; following its log"
+                                 : node + " has joined; following its log too");
   }
   void note(const std::string& text) { cli_.terminal.note("--- " + text + " ---\n"); }
 
@@ -293,7 +295,7 @@ Result<int> follow_one(const Invocation& args, CliContext& cli, P2PClient& clien
   if (!nodes) return fail(nodes.error());
   if (nodes->size() != 1)
     return fail(Errc::invalid_params,
-                fmt::format("{} nodes match, and {} can follow only one: its version is too old",
+                fmt::format("{} nodes match, and {} runs an older release that can follow only one",
                             nodes->size(), client.address()),
                 Value{{"hint", "choose it with --node NAME"}});
   Result<std::vector<NodeTarget>> targets = log_targets(*nodes, args, cli);
@@ -366,20 +368,22 @@ Command logs_command() {
           .options = {{.names = "-f,--follow", .purpose = "keep printing new lines until Ctrl-C"},
                       {.names = "--level",
                        .value = "LEVEL",
-                       .purpose = "this level and above",
+                       .purpose = "show only lines of this level or higher",
                        .choices = "trace|debug|info|warn|error"},
-                      {"--since", "DUR|TIME", "start 5m or 1h30m ago, today, or at '2026-11-22 14:30'"},
-                      {"--tail", "N", "the last N lines", "100; with -f 10"},
-                      {"--grep", "TEXT", "only lines whose message contains the text"},
+                      {"--since", "DUR|TIME",
+                       "show lines since this time: 5m, 1h30m, today or '2026-11-22 14:30'"},
+                      {"--tail", "N", "show the last N lines", "100; with -f 10"},
+                      {"--grep", "TEXT", "show only lines whose message contains this text"},
                       {.names = "--logger",
                        .value = "GLOB",
-                       .purpose = "only these loggers: Http, 'Service.*'; repeatable",
+                       .purpose = "show only these loggers, such as Http or 'Service.*'; repeatable",
                        .repeatable = true}},
           .option_sets = request_options | selector_options,
           .examples = {"p2p_admin logs --since 5m --level warn",
                        "p2p_admin logs -f --node 'web-*' --grep timeout",
                        "p2p_admin logs -f --service hello -o ndjson"},
-          .description = "Lines of all nodes are merged by time. Nodes that join are followed too.\n",
+          .description =
+              "Merges the lines of all nodes by time. With --follow, nodes that join later are included.",
           .any_node = true};
 }
 

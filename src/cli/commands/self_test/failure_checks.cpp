@@ -127,7 +127,8 @@ Result<void> restarted_node(SelfTestCluster& cluster) {
 Result<void> exits_cleanly(SelfTestNode& node) {
   node.signal(SIGTERM);
   const Result<int> code = node.wait_for_exit();
-  return code ? expect(*code == 0, fmt::format("{} ended with {}", node.id(), *code)) : fail(code.error());
+  return code ? expect(*code == 0, fmt::format("{} exited with status {}", node.id(), *code))
+              : fail(code.error());
 }
 
 Result<void> leaves(SelfTestCluster& cluster) {

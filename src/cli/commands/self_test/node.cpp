@@ -61,11 +61,11 @@ Result<void> SelfTestNode::wait_ready(const std::string& output) {
     for (std::size_t at = 0, end = 0; (end = text.find('\n', at)) != text.npos; at = end + 1)
       if (auto line = json::parse(std::string_view(text).substr(at, end - at)); line && line->is_object())
         ready = *std::move(line);
-    return ready.is_null() && !ended_ ? "a node does not get ready: " + last_line(read_text(log_)) : "";
+    return ready.is_null() && !ended_ ? "a node did not become ready: " + last_line(read_text(log_)) : "";
   });
   if (!waited) return waited;
   if (ready.is_null())
-    return fail(Errc::unavailable, fmt::format("a node exited with {}: {}", ended_->exit_code,
+    return fail(Errc::unavailable, fmt::format("a node exited with status {}: {}", ended_->exit_code,
                                                last_line(read_text(output) + read_text(log_))));
   id_ = ready["node_id"].as_string();
   port_ = static_cast<std::uint16_t>(ready["port"].as_int());

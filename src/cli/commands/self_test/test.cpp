@@ -88,16 +88,16 @@ Result<int> run_self_test(const Invocation& args, CliContext& cli) {
 
 Command test_command() {
   return {.name = "test",
-          .purpose = "self-test: start a temporary cluster on this machine and check it",
+          .purpose = "start a temporary cluster on this machine and test it",
           .run = &run_self_test,
-          .options = {{"--timeout", "DUR", "longest wait for a single step", "60s"},
+          .options = {{"--timeout", "DUR", "time limit for each step", "60s"},
                       {.names = "--keep", .purpose = "keep the logs of the nodes even if all checks passed"}},
           .option_sets = message_options | output_options,
           .examples = {"p2p_admin test", "p2p_admin test -o json | jq .failed"},
           .description =
-              "Starts a coordinator and two workers on free ports, with temporary state; nodes that already "
-              "run are\n"
-              "not affected. Exit 1 when a check failed, 3 when the nodes do not start.\n"};
+              "Starts a coordinator and two workers on free ports, with temporary state. Nodes that are "
+              "already running are not affected.\n"
+              "Exits with status 1 if a check failed, and with status 3 if the nodes do not start."};
 }
 
 }  // namespace p2p

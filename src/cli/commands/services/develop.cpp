@@ -89,8 +89,7 @@ Result<int> lint_service(const Invocation& args, CliContext& cli) {
   if (!config) return fail(config.error());
   const LintReport report = lint(lint_request_for(args, *config));
   if (report.interrupted)
-    return fail(Errc::cancelled, "interrupted before the end of the checks of " + report.folder,
-                {{"interrupted", true}});
+    return fail(Errc::cancelled, "interrupted while checking " + report.folder, {{"interrupted", true}});
   if (args.has("verbose")) cli.terminal.note(report.build_log);
   print_lint_report(report, cli);
   return report.ok() ? 0 : 1;
@@ -109,11 +108,11 @@ Command new_command() {
       .purpose = "create services/NAME/ with code, a test and a README",
       .run = &new_service,
       .arguments = {{.name = "NAME",
-                     .purpose = "name of the service and its folder: [a-z][a-z0-9_-]{0,63}",
+                     .purpose = "the name of the service and its folder; must match [a-z][a-z0-9_-]{0,63}",
                      .required = true}},
       .options = {{.names = "--lang",
                    .value = "LANG",
-                   .purpose = "language: cpp, python, or node for Node.js",
+                   .purpose = "the language: cpp, python, or node for Node.js",
                    .default_value = "cpp",
                    .choices = template_languages},
                   {.names = "--dir",
@@ -126,27 +125,28 @@ Command new_command() {
                    "p2p_admin new service prices --dir /srv/services"}};
   return {.name = "new",
           .purpose = "create services/NAME/ with code, a test and a README",
+          .examples = {"p2p_admin new service hello"},
           .subcommands = {service},
           .label = "new service NAME"};
 }
 
 Command lint_command() {
-  return {
-      .name = "lint",
-      .purpose = "check a service folder before a node loads it",
-      .run = &lint_service,
-      .arguments = {{.name = "DIR",
-                     .purpose = "folder of the service",
-                     .required = true,
-                     .value_kind = ValueKind::folder}},
-      .option_sets = message_options | output_options,
-      .examples = {"p2p_admin lint services/hello", "p2p_admin lint . -o json"},
-      .description =
-          "Checks names, file owners and modes, whether it compiles, and the methods it declares. C++ is\n"
-          "compiled as on a node, but in a temporary folder. The service is loaded in a separate process "
-          "and\n"
-          "not initialized. Exit 1 when a node would reject it; 0 when there are only warnings.\n",
-      .label = "lint DIR"};
+  return {.name = "lint",
+          .purpose = "check a service folder before a node loads it",
+          .run = &lint_service,
+          .arguments = {{.name = "DIR",
+                         .purpose = "the service's folder",
+                         .required = true,
+                         .value_kind = ValueKind::folder}},
+          .option_sets = message_options | output_options,
+          .examples = {"p2p_admin lint services/hello", "p2p_admin lint . -o json"},
+          .description =
+              "Checks the service's names, the owners and modes of its files, whether it compiles, and the "
+              "methods that it declares. C++ is compiled as on a node, but in a temporary folder. The "
+              "service is loaded in a separate process and is not initialized.\n"
+              "Exits with status 1 if a node would reject the service, and with status 0 if there are only "
+              "warnings.",
+          .label = "lint DIR"};
 }
 
 }  // namespace p2p

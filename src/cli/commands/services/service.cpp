@@ -47,7 +47,7 @@ Result<int> run_service_operation(const Invocation& args, CliContext& cli, NodeS
 }
 
 constexpr Argument acted_service{
-    .name = "NAME", .purpose = "name of the service", .required = true, .value_kind = ValueKind::service};
+    .name = "NAME", .purpose = "the name of the service", .required = true, .value_kind = ValueKind::service};
 
 }  // namespace
 
@@ -60,15 +60,17 @@ Command service_command() {
                    .option_sets = fleet_change_options,
                    .examples = {example}};
   };
-  return {.name = "service",
-          .purpose = "reload | restart | enable | disable",
-          .subcommands = {
-              action("reload", "load its files again without interruption; also when it has failed",
-                     "p2p_admin service reload hello"),
-              action("restart", "stop it, then start the same version; also when it has failed",
-                     "p2p_admin service restart hello"),
-              action("enable", "start it again after disable", "p2p_admin service enable hello"),
-              action("disable", "stop it until it is enabled again", "p2p_admin service disable hello")}};
+  return {
+      .name = "service",
+      .purpose = "manage loaded services (reload, restart, enable, disable)",
+      .examples = {"p2p_admin service reload hello"},
+      .subcommands = {
+          action("reload", "reload a service's files without downtime, even if it has failed",
+                 "p2p_admin service reload hello"),
+          action("restart", "restart the same version of a service, even if it has failed",
+                 "p2p_admin service restart hello"),
+          action("enable", "start a service that was disabled", "p2p_admin service enable hello"),
+          action("disable", "stop a service until it is enabled again", "p2p_admin service disable hello")}};
 }
 
 }  // namespace p2p
