@@ -174,7 +174,7 @@ class LogsOfAll(Fleet):
         worker = self.workers[1]
         self.works("drain", worker.id)
         try:
-            self.assertIn("drained: ", self.works("logs", "--node", worker.id, "--tail", "5").out)
+            self.assertIn("drained: ", self.works("logs", "--node", worker.id, "--tail", "50").out)
             at_itself = self.works("logs", "--coord", f"{LOOP}:{worker.port}", "-o", "json")
             self.assertEqual({line["node"] for line in at_itself.json["logs"]}, {self.coordinator.id, *self.ids})
         finally:

@@ -53,7 +53,7 @@ std::string_view odd_part(const ConfigKey& key, std::string_view text) {
   if (quotes == 0 && (text.contains(" #") || text.contains("\t#")))
     return "the trailing comment is part of the value; move it to its own line";
   if (key.kind == ConfigKind::table && text.contains(';'))
-    return "';' is part of the value: separate members by commas";
+    return "';' is part of the value: separate members with commas";
   return {};
 }
 

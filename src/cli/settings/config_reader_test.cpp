@@ -242,7 +242,7 @@ TEST_F(ConfigReaderTest, what_was_hardly_meant_as_part_of_a_variable_is_named) {
            1;
   };
   EXPECT_EQ(warnings.size(), 3U);
-  for (const char* odd : {"typographic quotes", "separate members by commas", "the trailing comment"})
+  for (const char* odd : {"typographic quotes", "separate members with commas", "the trailing comment"})
     EXPECT_TRUE(are_named(odd)) << odd;
   invalid.merge_environment(Environment().set("P2P_NODE_PORT", "8001 # ours"));
   EXPECT_EQ(mistakes(invalid.finish()),

@@ -59,7 +59,7 @@ class Claim {
       const Result<CertificateIdentity> node = CertificateIdentity::parse(peer.uri);
       if (node && node->role == "coordinator") return {};
       is_worker = node.has_value();
-      return fail(Errc::unavailable, address + " is a worker, and users log in at the coordinator",
+      return fail(Errc::unavailable, address + " is a worker; users must log in at the coordinator",
                   Value{{"hint", "use the address of the coordinator"}});
     });
   }

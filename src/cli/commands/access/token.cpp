@@ -120,8 +120,9 @@ Result<void> check_subject(const std::string& wanted, const Value& response) {
   return fail(
       Errc::forbidden,
       fmt::format("--subject {}: the node issues tokens for you only under the name {}", wanted, claims->sub),
-      Value{{"hint", fmt::format("leave out --subject, or give {0} a key: p2p_admin user add {0} --api-key",
-                                 wanted)}});
+      Value{{"hint",
+             fmt::format("omit --subject, or create an API key for {0}: p2p_admin user add {0} --api-key",
+                         wanted)}});
 }
 
 /// The token from the given file or stdin, otherwise the one that a call would use.
@@ -207,7 +208,7 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   }
   cli.terminal.out((*issued)["token"].as_string() + '\n');
   cli.terminal.note(fmt::format(
-      "valid for {} and {}; to join, run:  p2p_admin worker --coord {} --join-token TOKEN{}\n",
+      "for {}, valid for {}; to join, run: p2p_admin worker --coord {} --join-token TOKEN{}\n",
       quantity(static_cast<std::size_t>(*uses), "machine"), rounded_text(*ttl), coordinator_address(client),
       args.has("replace") ? " --node-id " + args.text("replace") : ""));
   return 0;

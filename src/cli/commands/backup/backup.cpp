@@ -71,7 +71,7 @@ Result<BackupResult> write_as_owner(const std::filesystem::path& folder, int fil
 
 std::unexpected<Error> backup_exists(const std::string& path) {
   return fail(Errc::conflict, path + ": already exists",
-              Value{{"hint", "choose another name, or add --force"}});
+              Value{{"hint", "choose another name, or add --force to overwrite it"}});
 }
 
 Result<void> check_backup_path(const std::string& path, const std::filesystem::path& folder,

@@ -51,8 +51,7 @@ Result<void> add_entry(Contents& contents, const std::string& name, Entry entry)
   for (auto slash = name.find('/'); slash != name.npos; slash = name.find('/', slash + 1)) {
     const auto folder =
         contents.entries.try_emplace(name.substr(0, slash), Entry{.name = {}, .type = Type::folder});
-    if (folder.first->second.type != Type::folder)
-      return bad_entry(entry.name, "lies below a file or a link");
+    if (folder.first->second.type != Type::folder) return bad_entry(entry.name, "is inside a file or a link");
   }
   if (contents.entries.size() > max_entries)
     return bad_entry(entry.name, "exceeds the limit on the number of entries");

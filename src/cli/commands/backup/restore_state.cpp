@@ -262,7 +262,7 @@ Result<void> move_all(const Moves& moves, int folder) {
         return fail(Errc::unavailable,
                     error.message() + "; the state directory is incomplete now, so restore again");
     }
-    return fail(Errc::unavailable, error.message() + "; the earlier state is in place again");
+    return fail(Errc::unavailable, error.message() + "; the previous state was put back");
   }
   return {};
 }

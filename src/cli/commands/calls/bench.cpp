@@ -72,7 +72,7 @@ std::string risk_text(const std::string& method, const Value& known, const Bench
   return fmt::format(
       "bench calls {} {}, and {}", method,
       options.calls > 0 ? quantity(options.calls, "time") : std::string("many times"),
-      known.is_null() ? "this token cannot read whether it is idempotent" : "it is not idempotent");
+      known.is_null() ? "this token cannot check whether it is idempotent" : "it is not idempotent");
 }
 
 /// CPU seconds that the node has used so far; none when its metrics cannot be read.

@@ -99,7 +99,7 @@ Result<CallTarget> resolve_target(const Invocation& args, P2PClient& client) {
   }
   std::string listed, any;
   if (query.text() == "/cluster/nodes?role=" + args.text("role") + "&status=alive")
-    any = ", or let any of them be chosen: --target " + args.text("role");
+    any = ", or accept any of them: --target " + args.text("role");
   for (const Value& node : nodes.as_array())
     listed += (listed.empty() ? "" : ", ") + cell_text(node["node_id"]);
   return fail(

@@ -39,7 +39,7 @@ Result<Value> parse(const ParameterWord& word, const std::string& text) {
   if (value) return value;
   return fail(
       Errc::invalid_params, fmt::format("{}: {}", word.name, value.error().message()),
-      Value{{"hint", fmt::format("'{}:=' takes JSON; for text write {}=TEXT", word.name, word.name)}});
+      Value{{"hint", fmt::format("'{}:=' expects JSON; for text, write {}=TEXT", word.name, word.name)}});
 }
 
 /// The first number outside of quotes whose digits would change: "1.10 would arrive as 1.1". Empty when there is none.
@@ -136,7 +136,7 @@ Error not_utf8(const std::string& name, const std::string& text) {
                fmt::format("{}: byte {} is 0x{:02X}, which is not UTF-8, and would arrive as another "
                            "character",
                            name, at + 1, static_cast<unsigned char>(text[at])))
-      .with("hint", "set the terminal to UTF-8; a file whose name has another encoding needs a new name");
+      .with("hint", "set the terminal to UTF-8; if this is a file name in another encoding, rename the file");
 }
 
 /// -d '"{...}"' and -d "'{...}'": quotes that a shell has left around the document.

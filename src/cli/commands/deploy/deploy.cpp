@@ -435,14 +435,13 @@ Command deploy_command() {
       .option_sets = request_options,
       .examples = {"p2p_admin deploy watch web_check"},
       .any_node = true};
-  const Command rollback{
-      .name = "rollback",
-      .purpose = "undo the canaries or, without any, the last deployment and node selection",
-      .run = &connected<roll_back_deployment, false>,
-      .arguments = {deployed_service},
-      .options = {detach_option, plan_only_option, require_all_option},
-      .option_sets = request_options | confirmation_options,
-      .examples = {"p2p_admin deploy rollback web_check"}};
+  const Command rollback{.name = "rollback",
+                         .purpose = "undo the canaries, or else the last deployment and node selection",
+                         .run = &connected<roll_back_deployment, false>,
+                         .arguments = {deployed_service},
+                         .options = {detach_option, plan_only_option, require_all_option},
+                         .option_sets = request_options | confirmation_options,
+                         .examples = {"p2p_admin deploy rollback web_check"}};
   const Command rm{.name = "rm",
                    .purpose = "remove a deployed service from all nodes",
                    .run = &connected<remove_deployment, false>,

@@ -82,7 +82,7 @@ void check_state_dir(const std::string& path, DoctorReport& report) {
 
 void report_space(const std::string& path, std::uint64_t bytes, std::uint64_t files, DoctorReport& report) {
   constexpr std::string_view name = "disk";
-  const std::string text = fmt::format("{} free for the state dir ({})", free_space_text(bytes), path);
+  const std::string text = fmt::format("{} free for the state directory ({})", free_space_text(bytes), path);
   const std::string repair = "free some space; see what uses it: du -xsh " + quoted_for_shell(path) + "/*";
   if (bytes < least_space) return report.fail(name, text + ": builds and the audit log will fail", repair);
   if (files < least_files)
@@ -198,7 +198,8 @@ void check_proxies(std::span<const std::uint16_t> ports, DoctorReport& report) {
 void check_secret_strength(const std::optional<Secret>& secret, DoctorReport& report) {
   constexpr std::string_view name = "secret";
   if (!secret)
-    return report.ok(name, "JWT_SECRET_KEY is not set: tokens are signed with a key from the state dir");
+    return report.ok(name,
+                     "JWT_SECRET_KEY is not set: tokens are signed with a key from the state directory");
   if (const auto strong = check_secret(secret->reveal()); !strong)
     return report.fail(name, strong.error().message(), hint_of(strong.error()));
   report.ok(name, fmt::format("JWT_SECRET_KEY is set ({} bytes)", secret->size()));

@@ -46,7 +46,7 @@ TEST_F(DoctorTest, low_disk_space_is_a_warning_and_a_full_disk_a_failure) {
   EXPECT_EQ(report.lines()[1].level, DoctorLine::Level::warn);
   EXPECT_EQ(report.lines()[2].level, DoctorLine::Level::fail);
   EXPECT_EQ(report.lines()[3].level, DoctorLine::Level::fail);
-  EXPECT_EQ(report.lines()[1].text, "511 MiB free for the state dir (/)");
+  EXPECT_EQ(report.lines()[1].text, "511 MiB free for the state directory (/)");
 }
 
 TEST_F(DoctorTest, an_audit_log_that_takes_much_of_the_disk_is_a_warning) {
@@ -67,7 +67,7 @@ TEST_F(DoctorTest, an_audit_log_that_takes_much_of_the_disk_is_a_warning) {
 TEST_F(DoctorTest, disk_space_of_a_missing_directory_is_that_of_its_parent) {
   check_space(path("not/yet"), report);
   ASSERT_EQ(report.lines().size(), 1U);
-  EXPECT_NE(output().find("free for the state dir ()"), std::string::npos) << output();
+  EXPECT_NE(output().find("free for the state directory ()"), std::string::npos) << output();
 }
 
 TEST_F(DoctorTest, services_are_counted_and_a_missing_folder_is_a_warning) {

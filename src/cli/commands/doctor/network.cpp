@@ -80,7 +80,7 @@ void report_own_port(const Value& found, const std::string& self, DoctorReport& 
   report.fail("network",
               fmt::format("{} at {} does not respond to {} {}", self, address, from, closed.text()),
               open_port_on(self, address, closed) +
-                  (closed.tcp && closed.udp ? "; or the address is wrong: --advertise ADDRESS" : ""));
+                  (closed.tcp && closed.udp ? "; if the address is wrong, set --advertise ADDRESS" : ""));
 }
 
 struct ClockOf {

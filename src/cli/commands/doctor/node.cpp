@@ -69,7 +69,7 @@ void report_clock(const Value& health, WallTime sent_at, std::chrono::nanosecond
   const auto node_time = parse_wall_time(string_or_empty(health["timestamp"]));
   if (!node_time)
     return report.warn(name, "the node does not report its time",
-                       "compare p2p_admin version on both machines");
+                       "compare the output of p2p_admin version on both machines");
   const double apart = seconds(*node_time - sent_at) -
                        seconds(took) / 2;  // the node took its time about halfway through the request
   const std::string text =

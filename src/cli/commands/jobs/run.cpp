@@ -106,7 +106,8 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
   if (args.has("script")) {
     Result<std::string> script = read_file_or_stdin(args.text("script"), max_script_bytes);
     if (script && has_misplaced_interpreter(*script))
-      cli.terminal.err("warning: the script's #! is not at its very start, so /bin/sh runs it instead\n");
+      cli.terminal.err(
+          "warning: the script's #! line is not at the very start of the file, so /bin/sh runs it instead\n");
     Result<Value> members =
         script ? script_members(*std::move(script), args.text("line-endings", "auto")) : fail(script.error());
     if (members) members->set("arguments", Value(Array(words.begin(), words.end())));
