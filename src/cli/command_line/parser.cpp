@@ -177,7 +177,7 @@ Result<void> CommandLineParser::collect_values(Invocation& args, const CommandAp
   return {};
 }
 
-std::string help_command(const CommandApp& at) {
+std::string help_hint(const CommandApp& at) {
   return at.command == nullptr ? "p2p_admin help" : "p2p_admin help " + full_name(*at.command);
 }
 
@@ -186,7 +186,7 @@ Error CommandLineParser::unknown_option(const CommandApp& at, const std::string&
   std::vector<std::string> known;
   for (const auto& [option, made] : at.options)
     for (const std::string& each : made->get_lnames()) known.push_back("--" + each);
-  std::string hint = suggest(name, known, help_command(at));
+  std::string hint = suggest(name, known, help_hint(at));
   const bool takes_parameters = at.command != nullptr && !at.command->arguments.empty() &&
                                 at.command->arguments.back().value_kind == ValueKind::parameter;
   const bool can_be_parameter =
@@ -215,7 +215,7 @@ std::string corrected_line(const CommandApp& at, const std::string& word) {
   const bool chooses_nodes =
       std::ranges::any_of(at.options, [](const auto& option) { return option.first->key() == "node"; });
   if (at.arguments.empty() && chooses_nodes) return line + " --node " + shell_quote(word);
-  return help_command(at);
+  return help_hint(at);
 }
 
 Error CommandLineParser::unknown_word(const CommandApp& at, const std::string& extra) const {
@@ -234,7 +234,7 @@ Error CommandLineParser::unknown_word(const CommandApp& at, const std::string& e
   std::vector<std::string> known;
   for (const Command& command : available) known.push_back(family + std::string(command.name));
   return Error(Errc::invalid_params, "unknown command " + family + word,
-               Value{{"hint", suggest(family + word, known, help_command(at))}});
+               Value{{"hint", suggest(family + word, known, help_hint(at))}});
 }
 
 /// Replaces CLI11's message "--port: 1 required TEXT missing".
@@ -251,7 +251,7 @@ std::optional<Error> misplaced_option(const CommandApp& root, const CommandApp& 
     if (std::ranges::none_of(at.options, has))
       return Error(Errc::invalid_params,
                    fmt::format("{} has no option --{}", full_name(*at.command), option->key()),
-                   Value{{"hint", help_command(at)}});
+                   Value{{"hint", help_hint(at)}});
   }
   return std::nullopt;
 }
@@ -282,7 +282,7 @@ ParsedCommandLine CommandLineParser::parse(std::vector<std::string> words) {
     result.error = extras.front().starts_with('-') ? unknown_option(at, extras.front())
                                                    : unknown_word(at, extras.front());
   else if (syntax_error)
-    result.error = Error(Errc::invalid_params, *syntax_error, Value{{"hint", help_command(at)}});
+    result.error = Error(Errc::invalid_params, *syntax_error, Value{{"hint", help_hint(at)}});
   else if (const auto misplaced = misplaced_option(*root_, at); misplaced && !result.error)
     result.error = misplaced;
   return result;

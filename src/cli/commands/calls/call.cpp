@@ -43,13 +43,13 @@ bool may_be_loading(const Error& error) {
          error.code() == Errc::unavailable;
 }
 
-enum class Progress { none, loading, loaded };
+enum class LoadingState { none, loading, loaded };
 
-Progress progress_of(P2PClient& client, const std::string& service) {
+LoadingState progress_of(P2PClient& client, const std::string& service) {
   const Result<Value> row = client.get("/local/services/" + service);
-  if (!row && (!may_be_loading(row.error()) || !is_new_folder(service))) return Progress::none;
-  if (!row || (*row)["status"] == Value("starting")) return Progress::loading;
-  return (*row)["status"] == Value("running") ? Progress::loaded : Progress::none;
+  if (!row && (!may_be_loading(row.error()) || !is_new_folder(service))) return LoadingState::none;
+  if (!row || (*row)["status"] == Value("starting")) return LoadingState::loading;
+  return (*row)["status"] == Value("running") ? LoadingState::loaded : LoadingState::none;
 }
 
 /// fetch_method_info, repeated while the node loads the service. `has_limit`: the user has set a time limit; else the
@@ -61,9 +61,9 @@ Result<Value> fetch_loading_method(CliContext& cli, P2PClient& client, const std
   if (known || !path || !may_be_loading(known.error())) return known;
   const std::string service(path->service);
   for (bool is_first = true; !known && may_be_loading(known.error()); is_first = false) {
-    const Progress progress = progress_of(client, service);
-    if (progress == Progress::none) break;
-    if (progress == Progress::loaded) return fetch_method_info(client, method);  // since the last attempt
+    const LoadingState progress = progress_of(client, service);
+    if (progress == LoadingState::none) break;
+    if (progress == LoadingState::loaded) return fetch_method_info(client, method);  // since the last attempt
     if (is_first) cli.terminal.note("waiting until the node has loaded " + service + '\n');
     if (is_first && !has_limit) client.set_timeout(compile_wait);
     if (!client.wait(pause)) break;

@@ -1,6 +1,7 @@
 #include "cli/commands/doctor/node.hpp"
 
 #include "cli/commands/doctor/kit_test.hpp"
+#include "cli/output/cells.hpp"
 #include "client/client_harness_test.hpp"
 #include "node/version.hpp"
 
