@@ -1,4 +1,5 @@
-# Every command of docs/guide and of the README is executed, each page with a node of its own.
+# Each page of the manual and each README is a test, which runs the page's commands against nodes of its own.
+# docs/guide/install.md is guide.install, docs/reference/metrics.md is guide.reference.metrics.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 set(seconds 300)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # the node is slower, and so is what it compiles
@@ -6,10 +7,12 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # the node is slower, and so is what 
 endif()
 add_test(NAME guide.self COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_guide_test.py)
 set_tests_properties(guide.self PROPERTIES LABELS check COST 1000 TIMEOUT 60)
-file(GLOB guides CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/docs/guide/*.md)
-foreach(guide ${guides} ${PROJECT_SOURCE_DIR}/README.md)
-  cmake_path(GET guide STEM name)
-  cmake_path(RELATIVE_PATH guide BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+file(GLOB readmes CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/README*.md)
+file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/docs/*.md)
+list(FILTER pages EXCLUDE REGEX "^docs/(adr/|README)")   # the decisions and the index have no examples
+foreach(guide ${pages} ${readmes})
+  string(REGEX REPLACE "^docs/(guide/)?|\\.md$" "" name ${guide})
+  string(REPLACE "/" "." name ${name})
   add_test(NAME guide.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_guide.py
            ${guide} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(guide.${name} PROPERTIES LABELS guide COST 0 TIMEOUT ${seconds}   # COST: see cmake/Checks.cmake

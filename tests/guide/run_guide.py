@@ -1,31 +1,39 @@
 #!/usr/bin/env python3
-"""Runs a guide as its reader would: every command in it is executed, what it shows is compared, every service in it is
-compiled and loaded.
+"""Runs a page of the manual as a test: executes its commands, compares their output, and compiles and loads its services.
 
     tests/guide/run_guide.py docs/guide/first-steps.md [--verbose]
 
-A guide has a folder of its own, which is also its home and holds the link ./p2p_admin that `./run build` makes, and nodes
-that it starts itself: a coordinator first, and workers, on ports that are free; where it says 8001 to 8003, those ports are
-meant. Blocks are taken in order; what is indented instead of fenced is not looked at:
+Each page gets a temporary folder, which is also its home directory and contains the link ./p2p_admin. The page starts its
+own nodes: a coordinator first, then any workers. The ports 8001 to 8003 are replaced by free ones. Fenced blocks are
+processed in order, and indented blocks are ignored:
 
-    ```console   lines that begin with `$ ` are commands (one that ends with \\ goes on in the next line), the others are
-                 what they print, compared to the letter but for `...`, which stands for anything. What is printed to
-                 stderr may be left out, or stands before or behind the rest. With nothing shown, nothing is compared. A
-                 command must end with 0; `; echo $?` shows another code
-    ```sh        one script; each of its commands must end with 0
-    ```cpp       a whole service (with EXPORT_SERVICE) becomes services/<SERVICE_NAME>/main.cpp and must run, if there
-                 is a node, or pass `p2p_admin lint`; anything else is the inside of a class Run, and must pass it too
-    ```python    a main.py, which must pass `p2p_admin lint`
-    ```toml      must be TOML
-    ```text      is not looked at
+    ```console   Lines that start with `$ ` are commands (a trailing \\ continues one); the others are the expected output.
+                 Each command must exit with status 0, so append `; echo $?` to show another status.
+    ```sh        A script in which every command must succeed.
+    ```cpp       A whole service (with EXPORT_SERVICE) becomes services/<SERVICE_NAME>/main.cpp. It must run if there is a
+                 node, and otherwise pass `p2p_admin lint`. Other code is linted as the body of a class Run.
+    ```python    A main.py, which must pass `p2p_admin lint`.
+    ```toml      Must be valid TOML; likewise ```json.
+    ```text      Is not checked.
 
-A comment line before a block says more of it:
+The expected output must match exactly, with these exceptions:
 
-    <!-- guide: background -->              the command starts a node and goes on running: the next block runs once it is
-                                            ready, and a worker is ready once all nodes that run know of it
-    <!-- guide: file services/a/x.toml -->  the block is this file; a service that is there is waited for
+  * If a command shows no output, its output is not compared.
+  * `...` matches any text, including line breaks.
+  * The number of spaces between columns may differ, and so may clock times, timestamps, measured durations (`0.3 ms`,
+    `2.1 s`) and process ids.
+  * Standard error may be omitted, or shown before, after or between the lines of standard output.
 
-A block in another language, or a comment that is none of these, is an error, so nothing is passed over by mistake.
+A comment on the line before a block changes how it is treated:
+
+    <!-- guide: background -->              The command starts a node, which keeps running. The next block runs when the
+                                            node is ready and all running nodes know about it.
+    <!-- guide: file services/a/x.toml -->  The block is written to this file. If that changes a service, the next block
+                                            runs when the node has loaded it.
+    <!-- guide: varies k7m2xq "4s ago" -->  These values in the expected output differ from run to run. Each matches any
+                                            text within a line.
+
+Any other language or directive is an error, so that nothing is skipped by mistake.
 """
 
 import argparse
@@ -38,6 +46,7 @@ import pathlib
 import re
 import secrets
 import select
+import shlex
 import shutil
 import signal
 import socket
@@ -56,6 +65,7 @@ COMMAND_SECONDS, READY_SECONDS, SETTLE_SECONDS, NOTICED_SECONDS = 120, 90, 180, 
 FENCE = re.compile(r"^(?P<mark>```|~~~)(?P<language>[^\n]*)\n(?P<text>.*?)^(?P=mark)[ \t]*$", re.M | re.S)
 DIRECTIVE = re.compile(r"^<!-- guide: (?P<words>.*?) -->\s*\Z", re.M)
 STATED = re.compile(r"(?<![\w.])800[123](?!\w)|(?<=coordinator-)8001|(?<=worker-)800[23]")
+VOLATILE = (r"\d{4}-\d\d-\d\dT[\d:.]+Z", r"\d\d:\d\d:\d\d", r"(?:\d+(?:\.\d+)? ms|\d+\.\d s)\b", r"pid \d+")
 KEPT = ("PATH", "LANG", "LC_ALL", "TERM", "TMPDIR", "ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS", "LSAN_OPTIONS")
 
 
@@ -70,7 +80,7 @@ class Block:
         self.language = match["language"].strip()
         self.text = match["text"]
         found = DIRECTIVE.search(before[before.rfind("\n\n") + 1 :])
-        self.words = found["words"].split() if found else []
+        self.words = shlex.split(found["words"]) if found else []
 
     @property
     def background(self):
@@ -80,11 +90,18 @@ class Block:
     def file(self):
         return self.words[1] if len(self.words) == 2 and self.words[0] == "file" else None
 
+    @property
+    def varying(self):
+        return self.words[1:] if self.words[:1] == ["varies"] else []
+
     def check(self):
         if self.language not in ("console", "sh", "cpp", "python", "toml", "text", "json") and not self.file:
             raise Wrong(f"a block in '{self.language}' is none of console, sh, cpp, python, toml, json, text")
-        if self.words and not self.background and not self.file:
+        if self.words and not (self.background or self.file or self.varying):
             raise Wrong(f"'guide: {' '.join(self.words)}' is not known")
+        for value in self.varying:
+            if value not in self.text:
+                raise Wrong(f"'guide: varies' names '{value}', which is not in the block")
 
 
 def blocks_of(page):
@@ -106,10 +123,28 @@ def steps_of(text):
     return [(command, "\n".join(shown).strip("\n")) for command, shown in steps]
 
 
-def fits(shown, printed):
-    """`...` stands for anything, also for nothing."""
-    parts = [re.escape(part) for part in shown.split("...")]
-    return re.fullmatch(r"[\s\S]*?".join(parts), printed) is not None
+def fits(shown, printed, varying=()):
+    """Whether a text is the expected one, with the exceptions listed at the top of this file."""
+    rules = [(r"\.\.\.", r"[\s\S]*?")]  # (what the page shows, what may be printed in its place)
+    rules += [(rf"(?<![\w.]){re.escape(value)}(?!\w)", r".+?") for value in varying]
+    rules += [(pattern, pattern) for pattern in (*VOLATILE, r"(?<=\S)  +")]
+    pieces = re.compile("|".join(f"({pattern})" for pattern, _ in rules) + "|.", re.S)
+    expected = pieces.sub(lambda piece: rules[piece.lastindex - 1][1] if piece.lastindex else re.escape(piece[0]), shown)
+    return re.fullmatch(expected, printed) is not None
+
+
+def interleaves(shown, first, second, varying):
+    """Whether the lines `shown` are those of two streams, each in its own order."""
+    if not shown:
+        return not first and not second
+    return any(one and fits(shown[0], one[0], varying) and interleaves(shown[1:], one[1:], other, varying)
+               for one, other in ((first, second), (second, first)))
+
+
+def shows(shown, output, talk, varying):
+    """Whether the page shows what a command wrote to stdout (`output`) and stderr (`talk`)."""
+    return (any(fits(shown, printed, varying) for printed in (output, joined(output, talk), joined(talk, output)))
+            or interleaves(shown.splitlines(), output.splitlines(), talk.splitlines(), varying))
 
 
 def joined(*texts):
@@ -228,7 +263,7 @@ class Guide:
             self.start(block)
         elif block.language == "console":
             for command, shown in steps_of(block.text):
-                self.step(command, shown)
+                self.step(command, shown, varying=block.varying)
         elif block.language == "sh":
             self.step(block.text, "", script=True)
         elif block.language == "cpp":
@@ -248,7 +283,7 @@ class Guide:
 
     # ---- commands
 
-    def step(self, command, shown, script=False):
+    def step(self, command, shown, script=False, varying=()):
         before, seen = self.programs(), self.versions()
         code, output, talk = self.shell.run(self.meant(command), script)
         output, talk = self.as_written(output), self.as_written(talk)
@@ -256,9 +291,9 @@ class Guide:
             print(f"$ {command}\n{joined(output, talk)}")
         if code != 0:
             raise Wrong(f"ended with {code}: {command}\n{joined(output, talk)}")
-        if shown and not any(fits(shown, p) for p in (output, joined(output, talk), joined(talk, output))):
+        if shown and not shows(shown, output, talk, varying):
             printed = joined(output, talk)
-            diff = difflib.unified_diff(shown.splitlines(), printed.splitlines(), "the guide", "is so", lineterm="")
+            diff = difflib.unified_diff(shown.splitlines(), printed.splitlines(), "expected", "printed", lineterm="")
             raise Wrong(f"{command}\n" + "\n".join(diff))
         after = self.programs()
         self.settle({name for name, stamp in after.items() if before.get(name) != stamp},
@@ -480,7 +515,7 @@ def main():
         sys.exit(str(wrong))
     finally:
         guide.close()
-    print(f"{asked.guide}: {count} blocks are so")
+    print(f"{asked.guide}: {count} blocks passed")
 
 
 if __name__ == "__main__":

@@ -30,7 +30,7 @@ class Pages(unittest.TestCase):
 
     def test_the_shown_output_must_match(self):
         self.assertEqual(self.run_page("```console\n$ echo a; echo b\na\nb\n```\n"), 1)
-        self.assertWrong("x\n\n```console\n$ echo a\nb\n```\n", ":3: echo a\n--- the guide\n+++ is so")
+        self.assertWrong("x\n\n```console\n$ echo a\nb\n```\n", ":3: echo a\n--- expected\n+++ printed")
 
     def test_dots_match_anything(self):
         self.assertEqual(self.run_page("```console\n$ echo {a..z}\na b ... z\n$ seq 100\n1\n...\n100\n```\n"), 1)
@@ -45,7 +45,28 @@ class Pages(unittest.TestCase):
     def test_output_on_stderr_may_be_omitted_or_stand_before_or_after_stdout(self):
         for shown in ("a\n", "a\nb\n", "b\na\n"):
             self.assertEqual(self.run_page(f"```console\n$ echo a; echo b >&2\n{shown}```\n"), 1)
-        self.assertWrong("```console\n$ echo a; echo b >&2\nb\n```\n", "is so")
+        self.assertWrong("```console\n$ echo a; echo b >&2\nb\n```\n", "+++ printed")
+
+    def test_stderr_may_stand_between_the_lines_of_stdout_if_each_stream_keeps_its_order(self):
+        command = "```console\n$ echo 1 >&2; echo a; echo 2 >&2; echo b\n"
+        self.assertEqual(self.run_page(command + "1\na\n2\nb\n```\n"), 1)
+        self.assertWrong(command + "2\na\n1\nb\n```\n", "+++ printed")
+        self.assertWrong(command + "1\na\n2\n```\n", "+++ printed")
+
+    def test_column_widths_times_and_process_ids_may_differ(self):
+        self.assertTrue(fits("a  10:00:00  0.3 ms  pid 7", "a    23:59:01   2.1 s  pid 812"))
+        self.assertTrue(fits('"2026-01-01T10:00:00.000Z"', '"2027-02-03T04:05:06.789Z"'))
+        self.assertFalse(fits("a  0.3 ms", "a  failed"))
+        self.assertFalse(fits("  a", "    a"))
+        self.assertFalse(fits("2 of 2 ok", "1 of 2 ok"))
+
+    def test_a_value_that_varies_matches_any_text_within_its_line(self):
+        page = '<!-- guide: varies "4s ago" -->\n```console\n$ printf "%s"\nseen 4s ago\n```\n'
+        self.assertEqual(self.run_page(page % "seen now"), 1)
+        self.assertWrong(page % "lost now", "+++ printed")
+        self.assertWrong(page % "seen a\\nb", "+++ printed")
+        self.assertFalse(fits("18 records", "19 records", ["8"]))
+        self.assertWrong("<!-- guide: varies x1 -->\n```console\n$ true\n```\n", "not in the block")
 
     def test_working_directory_and_variables_persist_between_blocks(self):
         self.assertEqual(self.run_page("```sh\nmkdir a\ncd a\nX=1\n```\n```console\n$ echo ${PWD##*/} $X\na 1\n```\n"), 2)
