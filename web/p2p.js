@@ -23,7 +23,7 @@
     call(method, params = {}) {
       return new Promise((resolve, reject) => {
         if (parent === window)
-          return reject(failure({code: "unavailable", message: "open this page from the services of the node's page, /ui/"}));
+          return reject(failure({code: "unavailable", message: "this page only works inside the dashboard; open /ui/ and select the service"}));
         const id = ++last;
         parent.postMessage({p2p: 1, id, method, params}, location.origin);  // throws when `params` cannot be copied
         waiting.set(id, {resolve, reject});

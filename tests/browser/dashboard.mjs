@@ -8,12 +8,12 @@ import { base, browser, close, faultsOf, open, row, testLooks } from './page.mjs
 
 const { P2P_NODE: node, P2P_WORKER: worker, P2P_WORKER_PID: workerPid, P2P_SERVICES: services } = process.env;
 
-test('a browser is sent to the page, which shows all nodes and that all is well', async () => {
+test('a browser is sent to the page, which shows all nodes and that there are no problems', async () => {
   const page = await open('');
   await page.goto(`${base}/`);
   assert.match(page.url(), /\/ui\/$/);
   for (const name of [node, worker]) await row(page, name).getByText('alive').waitFor();
-  await page.getByText('All is well.').waitFor();
+  await page.getByText('No problems detected.').waitFor();
   await close(page);
 });
 
@@ -52,7 +52,7 @@ test('a wrong parameter is marked on its field', async () => {
   await page.context().close();
 });
 
-test('the log goes on by itself and can be filtered', async () => {
+test('the log updates by itself and can be filtered', async () => {
   const page = await open('logs');
   await page.getByLabel('Text').fill('greeted');
   await page.evaluate(() =>
@@ -63,7 +63,7 @@ test('the log goes on by itself and can be filtered', async () => {
   await close(page);
 });
 
-test('a viewer sees what takes another role', async () => {
+test('a viewer sees what requires another role', async () => {
   const page = await open('');
   await page.evaluate(async () => {
     await fetch('/auth/session', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{"role":"viewer"}' });
@@ -71,16 +71,16 @@ test('a viewer sees what takes another role', async () => {
   });
   await page.reload();
   await page.goto(`${base}/ui/#/services/greeter/secret`);
-  await page.getByText('This method needs the role admin.').waitFor();
+  await page.getByText('This method requires the admin role.').waitFor();
   assert.equal(await page.getByRole('button', { name: 'Call', exact: true }).isDisabled(), true);
   await page.goto(`${base}/ui/#/logs`);
-  await page.getByText('Logs need the role operator.').waitFor();
+  await page.getByText('Viewing logs requires the operator role.').waitFor();
   await close(page);
 });
 
 test('an administrator issues a token for somebody else, which is shown once', async () => {
   const page = await open('access', { locale: 'en-US' });
-  await page.getByLabel('For', { exact: true }).fill('visitor');
+  await page.getByLabel('Subject', { exact: true }).fill('visitor');
   await page.getByLabel('Role').selectOption('operator');
   await page.getByLabel('Valid for').selectOption('600');
   await page.getByLabel('Scopes').fill('read:cluster');
@@ -134,18 +134,18 @@ test('on a network tokens, users and machines are revoked after a question', asy
   const answer = async (effect) => {
     await page.getByRole('dialog').getByText(effect).waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Revoke' }).click();
-    await page.getByText('Out of reach, and told when they return: web3').waitFor();
+    await page.getByText('will be updated when they return: web3').waitFor();
   };
   await tokens.getByText('0a1b2c3d').waitFor();
   assert.equal(await tokens.getByText('ffffffff').count(), 0, 'it was revoked');
   assert.deepEqual(await faultsOf(page), []);
-  for (const [id, effect] of [['0a1b2c3d', 'refuse the token 0a1b2c3d'], ['1234567890ab', 'refuse the token'], ['ba0987654321', 'Nobody can use the token']]) {
+  for (const [id, effect] of [['0a1b2c3d', 'reject the token 0a1b2c3d'], ['1234567890ab', 'reject the token'], ['ba0987654321', 'can no longer be used']]) {
     await tokens.getByRole('row').filter({ hasText: id }).getByRole('button', { name: 'Revoke' }).click();
     await answer(effect);
   }
-  for (const [what, name, effect] of [['user', 'eve', 'refuse every token that eve has'], ['machine', 'web2', 'The certificate of web2 ends']]) {
+  for (const [what, name, effect] of [['user', 'eve', 'reject every existing token of eve'], ['machine', 'web2', 'The certificate of web2 will be revoked']]) {
     await page.getByLabel('What to revoke').selectOption(what);
-    await page.getByLabel('Id or name').fill(name);
+    await page.getByLabel('ID or name').fill(name);
     await page.locator('form').filter({ hasText: 'What to revoke' }).getByRole('button').click();
     await answer(effect);
   }
@@ -173,7 +173,7 @@ test('favourites and the last calls are kept in the browser, without secrets', a
   assert.doesNotMatch(kept, /hidden/);
   await page.getByLabel('user').fill('adam');
   assert.deepEqual(await faultsOf(page), []);
-  await page.getByRole('button', { name: 'Take up again' }).click();
+  await page.getByRole('button', { name: 'Reuse' }).click();
   assert.equal(await page.getByLabel('user').inputValue(), 'eve');
   await page.getByRole('link', { name: 'Services' }).click();
   await page.locator('.names').getByRole('link', { name: 'greeter.enter' }).waitFor();
@@ -237,7 +237,7 @@ class Run(BaseService):
   await page.goto(`${base}/ui/#/`);
   await page.getByRole('link', { name: new RegExp(`halved.*${worker}.*no printer`) }).waitFor();
   rmSync(folder, { recursive: true });
-  await page.getByText('All is well.').waitFor();
+  await page.getByText('No problems detected.').waitFor();
   await close(page);
 });
 
@@ -245,7 +245,7 @@ test('a node that dies while one watches is named, and a broadcast tells who did
   const page = await open('');
   await row(page, worker).getByText('alive').waitFor();
   process.kill(Number(workerPid), 'SIGKILL');
-  await page.getByRole('link', { name: new RegExp(`${worker} (does not respond|is dead)`) }).waitFor();
+  await page.getByRole('link', { name: new RegExp(`${worker} (is not responding|is dead)`) }).waitFor();
   await page.goto(`${base}/ui/#/broadcast?method=system/ping`);
   await page.getByRole('button', { name: 'Call on 2 nodes' }).click();
   await row(page, node).getByText('ok').waitFor();

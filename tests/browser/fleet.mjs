@@ -31,7 +31,7 @@ test('a command shows its output with the nodes, and who failed', async () => {
   await page.getByText('0 of 3 ok, 3 failed, 0 not run or unknown.').waitFor();
   await page.locator('.line', { hasText: 'web-2 | same' }).waitFor();
   assert.match(await row(page, 'web-1').innerText(), /failed\s+3\s.*same/);
-  await button(page, 'Equal outputs together').click();
+  await button(page, 'Group identical output').click();
   await page.getByText('3 nodes: control, web-1, web-2').waitFor();
   assert.deepEqual(await faultsOf(page), []);
   job = new URL(page.url()).hash.slice(2).split('?')[0];
@@ -41,7 +41,7 @@ test('a command shows its output with the nodes, and who failed', async () => {
   await close(page);
 });
 
-test('a job goes on without the page, which takes it up again, and is cancelled', async () => {
+test('a job continues without the page, which reattaches to it, and is cancelled', async () => {
   const page = await open('run');
   await run(page, 'echo begun; exec sleep 600', 'web-*');
   await page.locator('.line', { hasText: 'web-1 | begun' }).waitFor();
@@ -69,7 +69,7 @@ test('a script gets its arguments', async () => {
 
 test('a command needs no mouse', async () => {
   const page = await open('');
-  await page.getByText('All is well.').waitFor();
+  await page.getByText('No problems detected.').waitFor();
   await page.keyboard.press('g');
   await page.keyboard.press('r');
   await page.getByText('3 nodes: control, web-1, web-2').waitFor();
@@ -91,7 +91,7 @@ test('a unit is restarted in batches, and says why it does not run', async () =>
   await page.getByRole('link', { name: 'web-shop.service' }).click();
   await page.getByText('Last log lines: control, web-1, web-2').waitFor();
   await page.getByLabel('Nodes').first().fill('web-*');
-  await page.getByLabel('At the same time').fill('1');
+  await page.getByLabel('Batch size').fill('1');
   await button(page, 'Restart').click();
   await dialog(page).getByText('Restarts the unit web-shop.service.').waitFor();
   await dialog(page).getByText('2 nodes: web-1, web-2').waitFor();
@@ -108,7 +108,7 @@ test('ranges select nodes, and an exclusion that matches nothing is named', asyn
   const page = await open('units/nginx.service');
   await page.getByLabel('Nodes').first().fill('WEB-[1,2] !wbe-2');
   await page.getByText('2 nodes: web-1, web-2').waitFor();
-  await page.getByText('No node matches: !wbe-2').waitFor();
+  await page.getByText('No nodes match: !wbe-2').waitFor();
   await page.getByLabel('Nodes').first().fill('!web-[1-25]');
   await page.getByText('Invalid or ambiguous range').waitFor();
   assert.equal(await button(page, 'Reload').isDisabled(), true);
@@ -128,11 +128,11 @@ async function deploy(word, ...options) {
 
 test('a rollout shows its steps, goes back and is removed', async () => {
   const page = await open('deployments');
-  await page.getByText('No service was deployed yet.').waitFor();
+  await page.getByText('No services have been deployed yet.').waitFor();
   await deploy('one');
   await page.getByRole('link', { name: 'clock' }).click();
   await page.getByRole('heading', { name: 'clock done' }).waitFor({ timeout: 60_000 });
-  await page.getByText('There is no version before this one.').waitFor();
+  await page.getByText('There is no previous version.').waitFor();
   const first = (await row(page, 'web-1').locator('code').first().innerText()).trim();
   await deploy('two');
   const steps = page.locator('.steps li');
@@ -142,12 +142,12 @@ test('a rollout shows its steps, goes back and is removed', async () => {
   assert.notEqual(first, second);
   assert.deepEqual(await faultsOf(page), []);
   await button(page, 'Roll back').click();
-  await dialog(page).getByText(`These nodes run ${first} again instead of ${second}.`).waitFor();
+  await dialog(page).getByText(`These nodes will return from version ${second} to version ${first}.`).waitFor();
   await dialog(page).getByText('3 nodes: control, web-1, web-2').waitFor();
   await button(dialog(page), 'Roll back').click();
   for (const name of ['control', 'web-1', 'web-2']) await row(page, name).getByText(first).nth(1).waitFor({ timeout: 60_000 });
   await button(page, 'Remove').click();
-  await dialog(page).getByText('The service clock stops').waitFor();
+  await dialog(page).getByText('The service clock will be stopped').waitFor();
   await button(dialog(page), 'Remove').click();
   await page.getByText(/^Removed by/).waitFor();
   await close(page);
@@ -163,7 +163,7 @@ test('a rollout that fails says why, and which nodes run another version', async
   await page.getByText(/web-2 runs \w{7} instead of \w{7}/).waitFor();
   await page.locator('.steps li').filter({ hasText: 'Step 3' }).getByText('skipped').waitFor();
   await button(page, 'Roll back').click();
-  await dialog(page).getByText('these nodes return to what they had before').waitFor();
+  await dialog(page).getByText('these nodes will return to their previous state').waitFor();
   await dialog(page).getByText('Node: control').waitFor();
   await button(dialog(page), 'Roll back').click();
   await page.getByRole('heading', { name: 'clock rolled back' }).waitFor();
@@ -184,18 +184,18 @@ test('who did what is found by user, action, node and time', async () => {
   await row(page, 'job.cancel').waitFor();
   await page.getByLabel('User').fill('nobody');
   await button(page, 'Show').click();
-  await page.getByText('No record matches.').waitFor();
+  await page.getByText('No records match.').waitFor();
   await close(page);
 });
 
-test('the pages say what takes an administrator', async () => {
+test('the pages say what requires an administrator', async () => {
   const page = await open('');
   await page.evaluate(async () => {
     await fetch('/auth/session', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{"role":"operator"}' });
     localStorage.setItem('p2p.logged_in', 'yes');
   });
   await page.reload();
-  for (const [path, text] of [['run', 'Only administrators run commands'], ['audit', 'Only administrators see what others did'], ['units/nginx.service', 'needs the role admin'], ['deployments/clock', 'clock']]) {
+  for (const [path, text] of [['run', 'Running commands requires the admin role'], ['audit', 'Viewing the audit log requires the admin role'], ['units/nginx.service', 'requires the admin role'], ['deployments/clock', 'clock']]) {
     await page.goto(`${base}/ui/#/${path}`);
     await page.getByText(text).first().waitFor();
   }

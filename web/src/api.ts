@@ -47,7 +47,7 @@ export async function send(verb: string, path: string, body?: unknown, options: 
     response = await fetch(path, { method: verb, headers, body: content, signal: options.signal ?? null });
   } catch (error) {
     if (options.signal?.aborted) throw error;
-    throw new ApiError({ title: 'The node does not respond', status: 0, detail: String(error) });
+    throw new ApiError({ title: 'The node is not responding', status: 0, detail: String(error) });
   }
   if (response.ok) return response;
   const problem = await problemOf(response);

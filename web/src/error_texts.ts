@@ -19,6 +19,6 @@ export const russianErrors: Record<string, string> = {
   cancelled: 'Вызов отменён.',
   rate_limited: 'Слишком много запросов. Повторите позже.',
   unavailable: 'Сейчас это недоступно.',
-  audit_unavailable: 'Журнал действий не записывается, поэтому действие отклонено.',
-  not_found: 'Такого нет.',
+  audit_unavailable: 'Журнал аудита не записывается, поэтому действие отклонено.',
+  not_found: 'Объект не найден.',
 };

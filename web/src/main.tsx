@@ -35,14 +35,14 @@ import { clock } from './units.ts';
 const t = texts({
   en: {
     overview: 'Overview', nodes: 'Nodes', services: 'Services', broadcast: 'Broadcast', logs: 'Logs', traces: 'Traces', access: 'Access', settings: 'Settings', api: 'API',
-    run: 'Run', units: 'Units', deployments: 'Deployments', audit: 'Audit', look: 'Look', act: 'Act', setUp: 'Set up',
-    skip: 'Skip to content', filter: 'Filter tables ( / )', live: 'live', lost: 'No connection, data of {time}', pages: 'Pages', unknown: 'There is no such page.', keys: 'Keys', close: 'Close',
-    slash: 'filter tables', question: 'this list', go: 'go to a page: overview, nodes, services, logs, traces, audit, run, units, deployments, broadcast', trouble: { one: '{n} problem', other: '{n} problems' },
+    run: 'Run', units: 'Units', deployments: 'Deployments', audit: 'Audit', look: 'View', act: 'Manage', setUp: 'Configure',
+    skip: 'Skip to content', filter: 'Filter tables ( / )', live: 'live', lost: 'Disconnected; showing data from {time}', pages: 'Pages', unknown: 'This page does not exist.', keys: 'Keyboard shortcuts', close: 'Close',
+    slash: 'filter tables', question: 'show this list', go: 'go to a page: overview, nodes, services, logs, traces, audit, run, units, deployments, broadcast', trouble: { one: '{n} problem', other: '{n} problems' },
   },
   ru: {
     overview: 'Обзор', nodes: 'Узлы', services: 'Сервисы', broadcast: 'Рассылка', logs: 'Логи', traces: 'Трассировка', access: 'Доступ', settings: 'Настройки', api: 'API',
-    run: 'Команды', units: 'Юниты', deployments: 'Развёртывания', audit: 'Журнал', look: 'Смотреть', act: 'Действовать', setUp: 'Настроить',
-    skip: 'К содержанию', filter: 'Фильтр таблиц ( / )', live: 'на связи', lost: 'Нет связи, данные на {time}', pages: 'Страницы', unknown: 'Такой страницы нет.', keys: 'Клавиши', close: 'Закрыть',
+    run: 'Команды', units: 'Юниты', deployments: 'Развёртывания', audit: 'Журнал', look: 'Просмотр', act: 'Управление', setUp: 'Настройка',
+    skip: 'К содержанию', filter: 'Фильтр таблиц ( / )', live: 'на связи', lost: 'Нет связи, данные на {time}', pages: 'Страницы', unknown: 'Такой страницы нет.', keys: 'Горячие клавиши', close: 'Закрыть',
     slash: 'фильтр таблиц', question: 'этот список', go: 'перейти: обзор, узлы, сервисы, логи, трассировка, журнал, команды, юниты, развёртывания, рассылка',
     trouble: { one: '{n} проблема', few: '{n} проблемы', many: '{n} проблем', other: '{n} проблемы' },
   },

@@ -1,4 +1,4 @@
-// The documents of the API that the page shows; docs/guide/http-api.md describes them.
+// The documents of the API that the page shows; docs/reference/http-api.md describes them.
 import type { Json } from './api.ts';
 
 export interface Node {

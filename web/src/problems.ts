@@ -12,10 +12,10 @@ import { ago } from './units.ts';
 const t = texts({
   en: {
     dead: '{name} is dead, last seen {when}',
-    left: '{name} has left, last seen {when}',
-    suspected: '{name} does not respond, last seen {when}',
-    degraded: '{name} has a problem: {why}',
-    draining: '{name} is drained and takes no new calls',
+    left: '{name} has left the cluster, last seen {when}',
+    suspected: '{name} is not responding, last seen {when}',
+    degraded: '{name} is degraded: {why}',
+    draining: '{name} is drained and does not accept new calls',
     service: 'Service {name} on {where}: {why}',
     folder: 'Services folder: {why}',
     versions: 'Nodes run different versions: {why}',

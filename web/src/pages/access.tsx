@@ -17,16 +17,16 @@ import { Tokens } from './tokens.tsx';
 
 const t = texts({
   en: {
-    title: 'Access', me: 'You are {name} with the role {role}, until {until}.', out: 'Log out', users: 'Users', name: 'Name', role: 'Role', since: 'Since', add: 'Add a user', remove: 'Remove',
-    removeEffect: 'All nodes refuse the tokens of this user from now on.', admin: 'Users and tokens need the role admin.', join: 'Add a machine', joinAbout: 'This line starts a worker there. It works once, for an hour:',
-    use: 'For', person: 'a person, who logs in', program: 'a program, with an API key', apiKey: 'The API key of the program. It is shown once:',
-    login: 'This line logs the user in. It is shown once:', audit: 'Who did what', local: 'This cluster runs on one machine, whose own user needs no token. Others on it can use one that you issue.',
+    title: 'Access', me: 'You are logged in as {name} with the {role} role until {until}.', out: 'Log out', users: 'Users', name: 'Name', role: 'Role', since: 'Created', add: 'Add a user', remove: 'Remove',
+    removeEffect: 'All nodes will reject this user’s tokens.', admin: 'Managing users and tokens requires the admin role.', join: 'Add a machine', joinAbout: 'Run this command on the new machine to start a worker. It can be used once and expires in one hour:',
+    use: 'User type', person: 'person (logs in)', program: 'program (uses an API key)', apiKey: 'Copy the API key now. It will not be shown again:',
+    login: 'Give this login command to the user. It will not be shown again:', audit: 'Audit log', local: 'This cluster runs on one machine. The user who runs the node needs no token. You can issue tokens for other users of this machine.',
   },
   ru: {
-    title: 'Доступ', me: 'Вы — {name}, роль {role}, до {until}.', out: 'Выйти', users: 'Пользователи', name: 'Имя', role: 'Роль', since: 'С', add: 'Добавить пользователя', remove: 'Удалить',
-    removeEffect: 'Все узлы перестанут принимать токены этого пользователя.', admin: 'Для пользователей и токенов нужна роль admin.', join: 'Добавить машину', joinAbout: 'Эта строка запускает там worker. Она действует один раз, в течение часа:',
+    title: 'Доступ', me: 'Вы — {name}, роль {role}, до {until}.', out: 'Выйти', users: 'Пользователи', name: 'Имя', role: 'Роль', since: 'Создан', add: 'Добавить пользователя', remove: 'Удалить',
+    removeEffect: 'Все узлы перестанут принимать токены этого пользователя.', admin: 'Для пользователей и токенов нужна роль admin.', join: 'Добавить машину', joinAbout: 'Выполните эту команду на новой машине, чтобы запустить worker. Она одноразовая и действует один час:',
     use: 'Для кого', person: 'человек, который войдёт', program: 'программа с ключом API', apiKey: 'Ключ API для программы. Он показывается один раз:',
-    login: 'С этой строкой пользователь входит. Она показывается один раз:', audit: 'Кто что делал', local: 'Кластер работает на одной машине, и её пользователю токен не нужен. Другим на ней можно выдать токен.',
+    login: 'Передайте пользователю эту команду для входа. Она показывается один раз:', audit: 'Журнал аудита', local: 'Кластер работает на одной машине, и её пользователю токен не нужен. Другим на ней можно выдать токен.',
   },
 });
 

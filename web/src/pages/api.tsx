@@ -11,7 +11,7 @@ import { parameter, setParameters } from '../route.ts';
 import { texts } from '../texts.ts';
 
 const t = texts({
-  en: { title: 'API', about: 'Every request that this page, the command line and your programs can send. The whole description:', send: 'Send', body: 'Body', answer: 'Answers', find: 'Find', none: 'Nothing matches.' },
+  en: { title: 'API', about: 'These are all routes of the HTTP API, which the dashboard and the command line also use. OpenAPI document:', send: 'Send', body: 'Body', answer: 'Responses', find: 'Search', none: 'No routes match.' },
   ru: { title: 'API', about: 'Все запросы, которые посылают эта страница, командная строка и ваши программы. Полное описание:', send: 'Отправить', body: 'Тело', answer: 'Ответы', find: 'Найти', none: 'Ничего не найдено.' },
 });
 

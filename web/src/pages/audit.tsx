@@ -15,12 +15,12 @@ import { clockOrDate } from '../units.ts';
 
 const t = texts({
   en: {
-    title: 'Who did what', role: 'Only administrators see what others did: this needs the role admin.', user: 'User', action: 'Action', node: 'Node', since: 'Since', show: 'Show', when: 'Time', who: 'Who', outcome: 'Outcome', what: 'What',
-    none: 'No record matches.', earlier: 'Show earlier records', denied: 'denied', unknown: 'outcome unknown', times: '{n} times', trace: 'trace', records: 'Records', hint: 'User, action and node may have a *: deploy*, system.*, web-*. Since: 2h, 7d or a date.', loading: 'Asking the nodes …',
+    title: 'Audit log', role: 'Viewing the audit log requires the admin role.', user: 'User', action: 'Action', node: 'Node', since: 'Since', show: 'Show', when: 'Time', who: 'User', outcome: 'Outcome', what: 'Action',
+    none: 'No records match.', earlier: 'Show earlier records', denied: 'denied', unknown: 'outcome unknown', times: '{n} times', trace: 'trace', records: 'Records', hint: 'User, action and node accept wildcards, such as deploy*, system.* or web-*. Since accepts 2h, 7d or a date.', loading: 'Loading records from the nodes …',
   },
   ru: {
-    title: 'Кто что делал', role: 'Действия других видят только администраторы: нужна роль admin.', user: 'Пользователь', action: 'Действие', node: 'Узел', since: 'С', show: 'Показать', when: 'Время', who: 'Кто', outcome: 'Итог', what: 'Что',
-    none: 'Нет подходящих записей.', earlier: 'Показать более ранние', denied: 'отказано', unknown: 'итог неизвестен', times: 'раз: {n}', trace: 'трассировка', records: 'Записи', hint: 'В пользователе, действии и узле можно писать *: deploy*, system.*, web-*. С: 2h, 7d или дата.', loading: 'Спрашиваем узлы …',
+    title: 'Журнал аудита', role: 'Действия других видят только администраторы: нужна роль admin.', user: 'Пользователь', action: 'Действие', node: 'Узел', since: 'С', show: 'Показать', when: 'Время', who: 'Кто', outcome: 'Итог', what: 'Что',
+    none: 'Нет подходящих записей.', earlier: 'Показать более ранние', denied: 'отказано', unknown: 'итог неизвестен', times: 'раз: {n}', trace: 'трассировка', records: 'Записи', hint: 'В пользователе, действии и узле можно писать *: deploy*, system.*, web-*. С: 2h, 7d или дата.', loading: 'Загрузка записей с узлов …',
   },
 });
 

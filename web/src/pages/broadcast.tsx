@@ -22,8 +22,8 @@ import { number, texts } from '../texts.ts';
 const t = texts({
   en: {
     title: 'Broadcast', method: 'Method', run: { one: 'Call on {n} node', other: 'Call on {n} nodes' }, stop: 'Cancel',
-    node: 'Node', state: 'State', time: 'Time', answer: 'Answer', retry: { one: 'Retry the failed one', other: 'Retry the {n} that failed' }, answers: 'Answers',
-    same: { one: '{n} node: {names}', other: '{n} nodes with the same answer: {names}' }, role: 'Calls on many nodes need the role operator, and this method {role}.', rows: 'Nodes and their answers',
+    node: 'Node', state: 'State', time: 'Duration', answer: 'Result', retry: { one: 'Retry the failed node', other: 'Retry the {n} failed nodes' }, answers: 'Results',
+    same: { one: '{n} node: {names}', other: '{n} nodes with the same result: {names}' }, role: 'Broadcasts require the operator role, and this method requires the {role} role.', rows: 'Results by node',
   },
   ru: {
     title: 'Рассылка', method: 'Метод', run: { one: 'Вызвать на {n} узле', other: 'Вызвать на {n} узлах' }, stop: 'Отменить', node: 'Узел', state: 'Состояние', time: 'Время', answer: 'Ответ',

@@ -16,12 +16,12 @@ import { dateAndTime, duration } from '../units.ts';
 
 const t = texts({
   en: {
-    title: 'Deployments', role: 'Deployments need the role operator.', none: 'No service was deployed yet. This brings the folder of one to all nodes:', service: 'Service', version: 'Version', runs: 'Runs on', of: '{n} of {total}',
-    rollout: 'Rollout', by: 'By', at: 'When', all: 'All deployments', about: '{version}, deployed by {by}, {at}', removed: 'Removed by {by}, {at}', where: 'On the nodes', everywhere: 'all', before: 'Version before', back: 'Roll back', remove: 'Remove',
-    backEffect: 'These nodes run {before} again instead of {version}.', stopEffect: 'The rollout stops, and these nodes return to what they had before.', removeEffect: 'The service {service} stops, and its folder is removed from these nodes. Its calls fail then.',
-    noBefore: 'There is no version before this one.', steps: 'Steps', step: 'Step {n}', running: '{n} of {total} running', healthy: ', healthy for {time}', node: 'Node', wanted: 'Should run', has: 'Runs', state: 'State', why: 'Reason', nodes: 'Nodes',
+    title: 'Deployments', role: 'Viewing deployments requires the operator role.', none: 'No services have been deployed yet. To deploy a service folder to all nodes, run:', service: 'Service', version: 'Version', runs: 'Running on', of: '{n} of {total}',
+    rollout: 'Rollout', by: 'User', at: 'Time', all: 'All deployments', about: 'Version {version}, deployed by {by} on {at}', removed: 'Removed by {by} on {at}', where: 'Target nodes', everywhere: 'all', before: 'Previous version', back: 'Roll back', remove: 'Remove',
+    backEffect: 'These nodes will return from version {version} to version {before}.', stopEffect: 'The rollout will stop, and these nodes will return to their previous state.', removeEffect: 'The service {service} will be stopped and its folder removed from these nodes. Calls to it will fail.',
+    noBefore: 'There is no previous version.', steps: 'Steps', step: 'Step {n}', running: '{n} of {total} running', healthy: ', healthy for {time}', node: 'Node', wanted: 'Desired version', has: 'Running version', state: 'State', why: 'Reason', nodes: 'Nodes',
     other: '{node} runs {has} instead of {wanted}', nothing: 'no version', going: 'Rolling back',
-    edited: '{node} has edited files: {files}', canary: '{node} runs the canary {version}', loses: 'The service is removed from {nodes}.',
+    edited: 'Files were edited on {node}: {files}', canary: '{node} runs the canary version {version}', loses: 'This rollout removes the service from {nodes}.',
   },
   ru: {
     title: 'Развёртывания', role: 'Для развёртываний нужна роль operator.', none: 'Пока ничего не развёрнуто. Так папка сервиса попадёт на все узлы:', service: 'Сервис', version: 'Версия', runs: 'Работает', of: '{n} из {total}',

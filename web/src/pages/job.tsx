@@ -16,11 +16,11 @@ import { draft } from './run.tsx';
 
 const t = texts({
   en: {
-    all: 'All jobs', job: 'Job {id}', about: '{ok} of {total} ok, {failed} failed, {other} not run or unknown. Started by {by}, {at}.', cancel: 'Cancel', cancelEffect: 'The command ends on all nodes where it runs, and begins on no further one.',
-    again: 'Run again', failed: 'Run again where it failed or did not run', node: 'Node', state: 'State', code: 'Exit code', time: 'Time', last: 'Last line', nodes: 'Nodes', output: 'Output', view: 'View of the output',
-    coming: 'As it comes', together: 'Equal outputs together', of: 'Output of', every: 'all nodes', none: 'No output yet.', silent: 'It has printed nothing.', same: { one: '{n} node: {names}', other: '{n} nodes: {names}' },
-    cut: 'The beginning is left out here. All that the job has kept:', stopped: 'More nodes failed than allowed, so the others were left out.',
-    incomplete: 'The output is incomplete: part of it was dropped.', unsaved: 'The job could not be saved, so it began on no further nodes.', unknown: 'The outcome is unknown on {names}. The command may have run there.',
+    all: 'All jobs', job: 'Job {id}', about: '{ok} of {total} ok, {failed} failed, {other} not run or unknown. Started by {by} on {at}.', cancel: 'Cancel', cancelEffect: 'The command will be stopped on all nodes where it is running, and will not start on any others.',
+    again: 'Run again', failed: 'Run again where it failed or did not run', node: 'Node', state: 'State', code: 'Exit status', time: 'Duration', last: 'Last line', nodes: 'Nodes', output: 'Output', view: 'Output view',
+    coming: 'In order of arrival', together: 'Group identical output', of: 'Output from', every: 'all nodes', none: 'No output yet.', silent: 'The command produced no output.', same: { one: '{n} node: {names}', other: '{n} nodes: {names}' },
+    cut: 'Earlier output is not shown here. To see all stored output, run:', stopped: 'The failure limit was exceeded, so the remaining nodes were skipped.',
+    incomplete: 'The output is incomplete: part of it was dropped.', unsaved: 'The job could not be saved, so it was not started on the remaining nodes.', unknown: 'The outcome is unknown on {names}. The command may have run there.',
   },
   ru: {
     all: 'Все задания', job: 'Задание {id}', about: 'Успешно {ok} из {total}, сбоев {failed}, не выполнено или неизвестно {other}. Начато: {by}, {at}.', cancel: 'Отменить', cancelEffect: 'Команда завершится на всех узлах, где она выполняется, и не начнётся на других.',

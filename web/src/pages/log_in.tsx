@@ -8,8 +8,8 @@ import { logIn } from '../session.ts';
 import { texts } from '../texts.ts';
 
 const t = texts({
-  en: { title: 'Log in', about: 'Paste a token. Where you are logged in on the command line, this prints one:', token: 'Token', role: 'For users, settings and the audit log take the role admin, only to look viewer.', go: 'Log in' },
-  ru: { title: 'Вход', about: 'Вставьте токен. Его напечатает эта команда там, где вы уже вошли:', token: 'Токен', role: 'Для пользователей, настроек и журнала действий нужна роль admin, только для просмотра — viewer.', go: 'Войти' },
+  en: { title: 'Log in', about: 'Paste an access token. To create one, run this command on a machine where you are already logged in:', token: 'Token', role: 'Use the admin role to manage users and to see settings and the audit log. Use the viewer role for read-only access.', go: 'Log in' },
+  ru: { title: 'Вход', about: 'Вставьте токен. Его напечатает эта команда там, где вы уже вошли:', token: 'Токен', role: 'Для пользователей, настроек и журнала аудита нужна роль admin, только для просмотра — viewer.', go: 'Войти' },
 });
 
 export function LogIn() {

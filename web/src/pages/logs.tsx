@@ -17,7 +17,7 @@ import { clockOrDate, dateAndTime } from '../units.ts';
 
 const t = texts({
   en: {
-    title: 'Logs', level: 'Level', nodes: 'Nodes', logger: 'Logger', text: 'Text', role: 'Logs need the role operator.', none: 'No line matches.', lines: 'Log lines',
+    title: 'Logs', level: 'Level', nodes: 'Nodes', logger: 'Logger', text: 'Text', role: 'Viewing logs requires the operator role.', none: 'No lines match.', lines: 'Log lines',
     later: { one: '{n} new line', other: '{n} new lines' }, end: 'Follow', save: 'Download', dropped: '{n} lines were dropped here',
     earlier: 'Show earlier lines', trace: 'trace',
   },

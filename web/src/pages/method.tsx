@@ -22,9 +22,9 @@ import { duration } from '../units.ts';
 
 const t = texts({
   en: {
-    call: 'Call', calling: 'Running …', stop: 'Stop', target: 'Run on', auto: 'this node, else one that has it', form: 'Form', json: 'JSON', entry: 'Entry of the parameters',
-    params: 'Parameters as JSON', ran: 'ran on {node} in {time}', cached: 'cached result of {node}', trace: 'trace', role: 'This method needs the role {role}.',
-    many: 'Call on many nodes', items: { one: '{n} item so far', other: '{n} items so far' }, python: 'as Python', curl: 'as curl', none: 'It takes no parameters.',
+    call: 'Call', calling: 'Running …', stop: 'Stop', target: 'Run on', auto: 'this node, or another that has the method', form: 'Form', json: 'JSON', entry: 'Input format',
+    params: 'Parameters as JSON', ran: 'ran on {node} in {time}', cached: 'cached result from {node}', trace: 'trace', role: 'This method requires the {role} role.',
+    many: 'Call on many nodes', items: { one: '{n} item so far', other: '{n} items so far' }, python: 'Copy as Python', curl: 'Copy as curl', none: 'This method has no parameters.',
   },
   ru: {
     call: 'Вызвать', calling: 'Выполняется …', stop: 'Остановить', target: 'Где выполнить', auto: 'здесь, а если метода нет — на другом узле', form: 'Форма', json: 'JSON',

@@ -19,10 +19,10 @@ import { stateOf } from './nodes.tsx';
 
 const t = texts({
   en: {
-    all: 'All nodes', drain: 'Drain', resume: 'Resume', forget: 'Forget', drainEffect: 'The node finishes running calls and takes no new ones until it is resumed.',
-    resumeEffect: 'The node takes calls again.', forgetEffect: 'The machine is removed from the inventory and its name is free again. If it comes back, it appears again.',
-    usage: 'CPU and memory', cpu: 'CPU', memory: 'memory', traffic: 'Calls and their duration', calls: 'calls', errors: 'errors', slow: '95th percentile', services: 'Services',
-    address: 'Address', role: 'Role', version: 'Version', started: 'Started', seen: 'Last seen', tags: 'Tags', problem: 'Problem', logs: 'Its log', reach: 'Can the nodes reach each other?', about: 'About this node',
+    all: 'All nodes', drain: 'Drain', resume: 'Resume', forget: 'Forget', drainEffect: 'The node will finish its running calls and reject new ones until you resume it.',
+    resumeEffect: 'The node will accept calls again.', forgetEffect: 'The machine will be removed from the inventory, and its name can be reused. If it reconnects, it will be listed again.',
+    usage: 'CPU and memory', cpu: 'CPU', memory: 'memory', traffic: 'Call rate and duration', calls: 'calls', errors: 'errors', slow: '95th percentile', services: 'Services',
+    address: 'Address', role: 'Role', version: 'Version', started: 'Started', seen: 'Last seen', tags: 'Tags', problem: 'Problem', logs: 'View log', reach: 'Check connectivity between nodes', about: 'About this node',
   },
   ru: {
     all: 'Все узлы', drain: 'Вывести', resume: 'Вернуть', forget: 'Забыть', drainEffect: 'Узел закончит текущие вызовы и не примет новых, пока его не вернут.',

@@ -12,8 +12,8 @@ import { ago, percent } from '../units.ts';
 const t = texts({
   en: {
     nodes: 'Nodes', node: 'Node', status: 'Status', role: 'Role', address: 'Address', cpu: 'CPU', memory: 'Memory', services: 'Services',
-    rtt: 'Round trip', seen: 'Seen', version: 'Version', tags: 'Tags', all: 'all', filter: 'Filter by status',
-    alone: 'This is the only node so far. Start another one:',
+    rtt: 'Round trip', seen: 'Last seen', version: 'Version', tags: 'Tags', all: 'all', filter: 'Filter by status',
+    alone: 'This is the only node in the cluster. To add a worker, run:',
   },
   ru: {
     nodes: 'Узлы', node: 'Узел', status: 'Состояние', role: 'Роль', address: 'Адрес', cpu: 'ЦП', memory: 'Память', services: 'Сервисы',

@@ -13,10 +13,10 @@ import { AddNode, NodeTable, stateOf } from './nodes.tsx';
 
 const t = texts({
   en: {
-    overview: 'Overview', well: 'All is well.', attention: { one: '1 problem', other: '{n} problems' }, more: 'and {n} more', nodes: 'Nodes alive',
-    services: 'Services running', calls: 'Calls a second', slow: '95th percentile', median: 'Median', traffic: 'Calls, last two minutes',
-    latency: '95th percentile of durations', errors: 'errors', events: 'Latest changes', quiet: 'Nothing has changed since this page was opened.', of: 'of {n}',
-    duration: 'duration of calls', all: 'All nodes', rate: 'calls',
+    overview: 'Overview', well: 'No problems detected.', attention: { one: '1 problem', other: '{n} problems' }, more: 'and {n} more', nodes: 'Live nodes',
+    services: 'Running services', calls: 'Calls per second', slow: '95th percentile', median: 'Median', traffic: 'Calls in the last two minutes',
+    latency: 'Call duration, 95th percentile', errors: 'errors', events: 'Recent changes', quiet: 'Nothing has changed since you opened this page.', of: 'of {n}',
+    duration: 'call duration', all: 'All nodes', rate: 'calls',
   },
   ru: {
     overview: 'Обзор', well: 'Всё в порядке.', attention: { one: '{n} проблема', few: '{n} проблемы', many: '{n} проблем', other: '{n} проблемы' },

@@ -20,12 +20,12 @@ import { ago } from '../units.ts';
 
 const t = texts({
   en: {
-    title: 'Run', what: 'What runs', command: 'Command', script: 'Script', arguments: 'Arguments, one a line', timeout: 'Time limit on each node', folder: 'Folder',
-    run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, role: 'Only administrators run commands: this needs the role admin.', jobs: 'Jobs', job: 'Job', status: 'Status', ok: 'Ok',
-    of: '{ok} of {total}', by: 'By', started: 'Started', none: 'Nothing was run yet.', effect: 'Runs this as the node’s user: {text}', about: 'It runs as the node’s user, goes on when this page is closed, and is recorded with its text.',
+    title: 'Run', what: 'Command or script', command: 'Command', script: 'Script', arguments: 'Arguments, one per line', timeout: 'Time limit per node', folder: 'Working directory',
+    run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, role: 'Running commands requires the admin role.', jobs: 'Jobs', job: 'Job', status: 'Status', ok: 'Succeeded',
+    of: '{ok} of {total}', by: 'User', started: 'Started', none: 'No jobs have been run yet.', effect: 'This will run as the node’s user: {text}', about: 'The command runs as the node’s user and continues if you close this page. Its text is recorded in the audit log.',
   },
   ru: {
-    title: 'Команды', what: 'Что выполнить', command: 'Команда', script: 'Скрипт', arguments: 'Аргументы, по одному в строке', timeout: 'Предел времени на каждом узле', folder: 'Папка',
+    title: 'Команды', what: 'Что выполнить', command: 'Команда', script: 'Скрипт', arguments: 'Аргументы, по одному в строке', timeout: 'Предел времени на каждом узле', folder: 'Рабочий каталог',
     run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, role: 'Команды выполняют только администраторы: нужна роль admin.', jobs: 'Задания', job: 'Задание', status: 'Состояние', ok: 'Успешно',
     of: '{ok} из {total}', by: 'Кто', started: 'Начато', none: 'Пока ничего не выполнялось.', effect: 'Выполнит от имени пользователя узла: {text}', about: 'Выполняется от имени пользователя узла, продолжается и без этой страницы, текст записывается в журнал.',
   },

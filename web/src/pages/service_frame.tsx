@@ -20,7 +20,7 @@ export function ServiceFrame({ service }: { service: string }) {
       if (event.source !== frame.current?.contentWindow || asked?.p2p !== 1) return;
       const reply = (content: object) => (event.source as Window).postMessage({ p2p: 1, id: asked.id, ...content }, '*');
       const [owner, name] = String(asked.method).split(/[./]/);
-      if (owner !== service || !name) return reply({ error: { code: 'forbidden', message: `this page may call methods of ${service} only` } });
+      if (owner !== service || !name) return reply({ error: { code: 'forbidden', message: `this page can only call methods of the service ${service}` } });
       const { result, problem } = await callMethod(`${owner}/${name}`, asked.params ?? {}, '');
       reply(problem ? { error: { ...problem, message: problem.detail ?? problem.title } } : { result: result ?? null });
     };

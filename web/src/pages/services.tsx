@@ -18,9 +18,9 @@ import { duration } from '../units.ts';
 const t = texts({
   en: {
     services: 'Services', service: 'Service', status: 'Status', version: 'Version', methods: 'Methods', calls: 'Calls', nodes: 'Nodes', why: 'Reason',
-    none: 'No service yet. Create one:', method: 'Method', about: 'Description', role: 'Role', cache: 'Cached for', reload: 'Reload', disable: 'Disable',
-    enable: 'Enable', reloadEffect: 'Loads the service again from its folder. Calls wait meanwhile.', disableEffect: 'The service stops, and its methods cannot be called, until it is enabled.',
-    enableEffect: 'Starts the service.', page: 'Page of this service', all: 'All services', log: 'Its log', noMethods: 'Its methods appear here when it runs.',
+    none: 'There are no services yet. To create one, run:', method: 'Method', about: 'Description', role: 'Role', cache: 'Cached for', reload: 'Reload', disable: 'Disable',
+    enable: 'Enable', reloadEffect: 'The service will be reloaded from its folder. Calls will wait until the reload is complete.', disableEffect: 'The service will stop, and its methods will be unavailable until you enable it.',
+    enableEffect: 'The service will start.', page: 'Service page', all: 'All services', log: 'View log', noMethods: 'Methods are listed once the service is running.',
   },
   ru: {
     services: 'Сервисы', service: 'Сервис', status: 'Состояние', version: 'Версия', methods: 'Методы', calls: 'Вызовы', nodes: 'Узлы', why: 'Причина',

@@ -11,12 +11,12 @@ import { chosenLanguage, type Language, languages, store, stored, texts } from '
 
 const t = texts({
   en: {
-    title: 'Settings', page: 'This page', language: 'Language', theme: 'Colours', system: 'as the system', light: 'light', dark: 'dark', node: 'This node', key: 'Setting', value: 'Value',
-    origin: 'Comes from', byDefault: 'Default', admin: 'The settings of the node need the role admin. On its machine this shows them:',
+    title: 'Settings', page: 'Dashboard', language: 'Language', theme: 'Theme', system: 'system default', light: 'light', dark: 'dark', node: 'This node', key: 'Setting', value: 'Value',
+    origin: 'Source', byDefault: 'Default', admin: 'Viewing the node’s settings requires the admin role. You can also run this command on the node’s machine:',
   },
   ru: {
-    title: 'Настройки', page: 'Эта страница', language: 'Язык', theme: 'Цвета', system: 'как в системе', light: 'светлые', dark: 'тёмные', node: 'Этот узел', key: 'Настройка', value: 'Значение',
-    origin: 'Откуда', byDefault: 'По умолчанию', admin: 'Для настроек узла нужна роль admin. На его машине их показывает эта команда:',
+    title: 'Настройки', page: 'Эта страница', language: 'Язык', theme: 'Тема', system: 'как в системе', light: 'светлая', dark: 'тёмная', node: 'Этот узел', key: 'Настройка', value: 'Значение',
+    origin: 'Источник', byDefault: 'По умолчанию', admin: 'Для настроек узла нужна роль admin. На его машине их показывает эта команда:',
   },
 });
 

@@ -16,24 +16,24 @@ import { dateAndTime, duration } from '../units.ts';
 
 const t = texts({
   en: {
-    issue: 'Issue a token', subject: 'For', role: 'Role', life: 'Valid for', longest: 'as long as possible', scopes: 'Scopes', scopesHint: 'none: all that the role may', go: 'Issue',
-    issued: 'Token for {name} with the role {role}. It is shown only once:', own: 'On a network a token belongs to who issues it. For other people and programs, add a user.',
-    tokens: 'Tokens', kind: 'Kind', access: 'access token', key: 'API key', join: 'join token', claim: 'claim token', id: 'Id', rights: 'Rights', until: 'Valid until', by: 'Issued by', node: 'Node', ever: 'no end',
-    about: 'Nodes store no access tokens: these are known from their audit logs.', local: 'On one machine tokens cannot be revoked: they end with their time.',
-    revoke: 'Revoke', what: 'What to revoke', which: 'Id or name', token: 'one token', user: 'all tokens of a user', machine: 'the access of a machine',
-    tokenEffect: 'All nodes refuse the token {name} from now on. What was done with it stays.', userEffect: 'All nodes refuse every token that {name} has now. The user can log in again.',
-    machineEffect: 'The certificate of {name} ends, its connections close, and the other nodes change their keys. It can return only with a new join token.',
-    joinEffect: 'Nobody can use the token {name} any more. Who has joined or logged in with it stays.', done: '{name} was revoked.', late: '{name} was revoked. Out of reach, and told when they return: {nodes}',
+    issue: 'Issue a token', subject: 'Subject', role: 'Role', life: 'Valid for', longest: 'maximum allowed', scopes: 'Scopes', scopesHint: 'leave empty for no restriction', go: 'Issue',
+    issued: 'This token for {name} has the {role} role. Copy it now, because it will not be shown again:', own: 'In a cluster of several machines, you can issue tokens only for yourself. To give access to another person or a program, add a user.',
+    tokens: 'Tokens', kind: 'Type', access: 'access token', key: 'API key', join: 'join token', claim: 'claim token', id: 'ID', rights: 'Permissions', until: 'Valid until', by: 'Issued by', node: 'Node', ever: 'no expiry',
+    about: 'Nodes do not store access tokens. The ones listed here were found in the audit logs.', local: 'In a cluster on one machine, tokens cannot be revoked. They remain valid until they expire.',
+    revoke: 'Revoke', what: 'What to revoke', which: 'ID or name', token: 'one token', user: 'all tokens of a user', machine: 'a machine’s access',
+    tokenEffect: 'All nodes will reject the token {name}. Actions that were already taken with it are not undone.', userEffect: 'All nodes will reject every existing token of {name}. The user can log in again.',
+    machineEffect: 'The certificate of {name} will be revoked, its connections will be closed, and the other nodes will rotate their keys. The machine will need a new join token to return.',
+    joinEffect: 'The token {name} can no longer be used. Machines and users that have already used it keep their access.', done: '{name} was revoked.', late: '{name} was revoked. These nodes are unreachable and will be updated when they return: {nodes}',
   },
   ru: {
     issue: 'Выдать токен', subject: 'Кому', role: 'Роль', life: 'Срок', longest: 'наибольший', scopes: 'Области', scopesHint: 'пусто — всё, что может роль', go: 'Выдать',
     issued: 'Токен для {name} с ролью {role}. Он показывается только один раз:', own: 'В сети токен принадлежит тому, кто его выдал. Для других людей и программ добавьте пользователя.',
-    tokens: 'Токены', kind: 'Вид', access: 'токен доступа', key: 'ключ API', join: 'токен для машины', claim: 'токен для входа', id: 'Номер', rights: 'Права', until: 'Действует до', by: 'Кто выдал', node: 'Узел', ever: 'без срока',
-    about: 'Узлы не хранят токены доступа: эти известны из журналов действий.', local: 'На одной машине токены нельзя отозвать: они действуют до конца срока.',
-    revoke: 'Отозвать', what: 'Что отозвать', which: 'Номер или имя', token: 'один токен', user: 'все токены пользователя', machine: 'доступ машины',
+    tokens: 'Токены', kind: 'Вид', access: 'токен доступа', key: 'ключ API', join: 'токен для машины', claim: 'токен для входа', id: 'ID', rights: 'Права', until: 'Действует до', by: 'Кто выдал', node: 'Узел', ever: 'без срока',
+    about: 'Узлы не хранят токены доступа: этот список составлен по журналам аудита.', local: 'На одной машине токены нельзя отозвать: они действуют до конца срока.',
+    revoke: 'Отозвать', what: 'Что отозвать', which: 'ID или имя', token: 'один токен', user: 'все токены пользователя', machine: 'доступ машины',
     tokenEffect: 'Все узлы перестанут принимать токен {name}. Сделанное с ним останется.', userEffect: 'Все узлы перестанут принимать нынешние токены {name}. Пользователь может войти снова.',
-    machineEffect: 'Сертификат {name} прекратится, соединения закроются, остальные узлы сменят ключи. Машина вернётся только с новым токеном.',
-    joinEffect: 'Токен {name} больше никто не использует. Кто с ним уже вошёл, останется.', done: '{name}: отозвано.', late: '{name}: отозвано. Недоступны и узнают, когда вернутся: {nodes}',
+    machineEffect: 'Сертификат {name} будет отозван, соединения закроются, остальные узлы сменят ключи. Машина вернётся только с новым токеном.',
+    joinEffect: 'Токен {name} станет недействительным. Машины и пользователи, которые уже им воспользовались, сохранят доступ.', done: '{name}: отозвано.', late: '{name}: отозвано. Эти узлы недоступны и получат изменение, когда вернутся: {nodes}',
   },
 });
 

@@ -12,8 +12,8 @@ import { clockOrDate, duration } from '../units.ts';
 
 const t = texts({
   en: {
-    title: 'Traces', all: 'All calls', failed: 'Failed', slow: 'Over 100 ms', filter: 'Which calls', refresh: 'Refresh', when: 'Time', method: 'Method', node: 'Node', caller: 'Caller',
-    outcome: 'Outcome', time: 'Duration', none: 'No call yet', one: 'Trace', back: 'All calls', log: 'Log lines of this trace', span: 'Calls in order', forgotten: 'No node knows this trace any more: each keeps its last thousand calls.',
+    title: 'Traces', all: 'All calls', failed: 'Failed', slow: 'Over 100 ms', filter: 'Filter calls', refresh: 'Refresh', when: 'Time', method: 'Method', node: 'Node', caller: 'Caller',
+    outcome: 'Outcome', time: 'Duration', none: 'No calls yet', one: 'Trace', back: 'All calls', log: 'View log lines for this trace', span: 'Call timeline', forgotten: 'This trace is no longer available. Each node keeps only its last 1,000 calls.',
   },
   ru: {
     title: 'Трассировка', all: 'Все вызовы', failed: 'Со сбоем', slow: 'Дольше 100 мс', filter: 'Какие вызовы', refresh: 'Обновить', when: 'Время', method: 'Метод', node: 'Узел', caller: 'Кто',

@@ -17,11 +17,11 @@ import { texts } from '../texts.ts';
 
 const t = texts({
   en: {
-    all: 'All units', restart: 'Restart', start: 'Start', stop: 'Stop', status: 'Show its state', node: 'Node', state: 'State', why: 'Reason', nodes: 'Nodes', log: 'Last log lines', cancel: 'Cancel',
-    restartEffect: 'Restarts the unit {unit}. Each node waits until it runs.', startEffect: 'Starts the unit {unit}. Each node waits until it runs.', stopEffect: 'Stops the unit {unit}. It may start again with the machine.',
-    reload: 'Reload', enable: 'Enable', disable: 'Disable', reloadEffect: 'Makes the unit {unit} read its configuration again, without a restart.',
-    enableEffect: 'Starts the unit {unit} at boot. Does not start it now.', disableEffect: 'No longer starts the unit {unit} at boot. Does not stop it now.',
-    batches: ' {batch} at the same time; it ends after more than {failures} failures.', looks: 'The reason and the log of a unit need the role admin.',
+    all: 'All units', restart: 'Restart', start: 'Start', stop: 'Stop', status: 'Check status', node: 'Node', state: 'State', why: 'Reason', nodes: 'Nodes', log: 'Last log lines', cancel: 'Cancel',
+    restartEffect: 'Restarts the unit {unit}. Each node waits until the unit is running.', startEffect: 'Starts the unit {unit}. Each node waits until the unit is running.', stopEffect: 'Stops the unit {unit}. If it is enabled, it will start again at the next boot.',
+    reload: 'Reload', enable: 'Enable', disable: 'Disable', reloadEffect: 'Reloads the configuration of the unit {unit} without restarting it.',
+    enableEffect: 'Makes the unit {unit} start at boot. This does not start it now.', disableEffect: 'Prevents the unit {unit} from starting at boot. This does not stop it now.',
+    batches: ' The batch size is {batch}. The action stops if the number of failures exceeds {failures}.', looks: 'Viewing a unit’s failure reason and log requires the admin role.',
   },
   ru: {
     all: 'Все юниты', restart: 'Перезапустить', start: 'Запустить', stop: 'Остановить', status: 'Показать состояние', node: 'Узел', state: 'Состояние', why: 'Причина', nodes: 'Узлы', log: 'Последние строки лога', cancel: 'Отменить',

@@ -15,13 +15,13 @@ import { texts } from '../texts.ts';
 
 const t = texts({
   en: {
-    title: 'Units', role: 'Units need the role operator.', unit: 'Unit', nodes: 'State and nodes', about: 'Description', every: { one: '{n} node', other: 'all {n} nodes' }, again: 'Load again', loading: 'Asking the nodes …',
-    none: 'No node has told of a unit.', missing: '{node} does not answer: {why}', truncated: '{node}: only {listed} of {total} units are listed.',
+    title: 'Units', role: 'Viewing units requires the operator role.', unit: 'Unit', nodes: 'State and nodes', about: 'Description', every: { one: '{n} node', other: 'all {n} nodes' }, again: 'Refresh', loading: 'Loading units from the nodes …',
+    none: 'No node reported any units.', missing: '{node} did not respond: {why}', truncated: '{node}: only {listed} of {total} units are listed.',
   },
   ru: {
     title: 'Юниты', role: 'Для юнитов нужна роль operator.', unit: 'Юнит', nodes: 'Состояние и узлы', about: 'Описание',
-    every: { one: 'все узлы ({n})', few: 'все узлы ({n})', many: 'все узлы ({n})', other: 'все узлы ({n})' }, again: 'Загрузить снова', loading: 'Спрашиваем узлы …',
-    none: 'Ни один узел не назвал юнитов.', missing: '{node} не отвечает: {why}', truncated: '{node}: показано только {listed} из {total} юнитов.',
+    every: { one: 'все узлы ({n})', few: 'все узлы ({n})', many: 'все узлы ({n})', other: 'все узлы ({n})' }, again: 'Загрузить снова', loading: 'Загрузка юнитов с узлов …',
+    none: 'На узлах не найдено юнитов.', missing: '{node} не отвечает: {why}', truncated: '{node}: показано только {listed} из {total} юнитов.',
   },
 });
 

@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { may, type Role } from '../session.ts';
 import { texts } from '../texts.ts';
 
-const t = texts({ en: { needs: 'needs the role {role}' }, ru: { needs: 'нужна роль {role}' } });
+const t = texts({ en: { needs: 'requires the {role} role' }, ru: { needs: 'нужна роль {role}' } });
 
 export function ActButton(props: { needs: Role; onClick: () => void; children: ComponentChildren; disabled?: boolean }) {
   const allowed = may(props.needs);

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { texts } from '../texts.ts';
 
 const t = texts({
-  en: { copy: 'Copy', copied: 'Copied', command: 'The same on the command line' },
+  en: { copy: 'Copy', copied: 'Copied', command: 'Equivalent command' },
   ru: { copy: 'Копировать', copied: 'Скопировано', command: 'То же в командной строке' },
 });
 

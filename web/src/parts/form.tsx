@@ -9,7 +9,7 @@ import { kindOf, typeText, withObjects } from '../schema.ts';
 import { texts } from '../texts.ts';
 
 const t = texts({
-  en: { required: 'required', unset: '(not set)', lines: 'one a line', bad: 'This is not JSON: {why}', byDefault: 'default {value}' },
+  en: { required: 'required', unset: '(not set)', lines: 'one per line', bad: 'Invalid JSON: {why}', byDefault: 'default {value}' },
   ru: { required: 'обязательно', unset: '(не задано)', lines: 'по одному в строке', bad: 'Это не JSON: {why}', byDefault: 'по умолчанию {value}' },
 });
 

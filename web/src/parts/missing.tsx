@@ -2,7 +2,7 @@
 import type { Account } from '../model.ts';
 import { texts } from '../texts.ts';
 
-const t = texts({ en: { missing: '{node} does not answer: {why}' }, ru: { missing: '{node} не отвечает: {why}' } });
+const t = texts({ en: { missing: '{node} did not respond: {why}' }, ru: { missing: '{node} не отвечает: {why}' } });
 
 export function Missing({ nodes }: { nodes: Account[] | undefined }) {
   return (

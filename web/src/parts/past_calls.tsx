@@ -7,7 +7,7 @@ import { Status } from './status.tsx';
 
 const t = texts({
   en: {
-    favourite: 'Favourite', favourites: 'Favourites', calls: 'Last calls', clear: 'Clear', again: 'Take up again', about: 'Only this browser keeps them, without secrets.', plain: 'no parameters',
+    favourite: 'Favourite', favourites: 'Favourites', calls: 'Recent calls', clear: 'Clear', again: 'Reuse', about: 'Calls are stored only in this browser, with secrets removed.', plain: 'no parameters',
   },
   ru: {
     favourite: 'В избранном', favourites: 'Избранное', calls: 'Последние вызовы', clear: 'Очистить', again: 'Повторить', about: 'Их хранит только этот браузер, без секретов.', plain: 'без параметров',

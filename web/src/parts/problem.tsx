@@ -7,7 +7,7 @@ import { language, texts } from '../texts.ts';
 import { Copy } from './copy.tsx';
 
 const t = texts({
-  en: { trace: 'Trace', empty: 'Nothing here', failed: 'That did not work' },
+  en: { trace: 'Trace', empty: 'Nothing to show', failed: 'The request failed' },
   ru: { trace: 'Трассировка', empty: 'Здесь пусто', failed: 'Не получилось' },
 });
 

@@ -8,12 +8,12 @@ import { quoted } from './copy.tsx';
 
 const t = texts({
   en: {
-    nodes: 'Nodes', hint: 'names, *, ranges and ! work: web-* db-[1-10] !web-3; empty: all', batch: 'At the same time', failures: 'Stop after so many failures', none: 'No node matches.',
+    nodes: 'Nodes', hint: 'Enter names, globs, ranges or exclusions, such as web-* db-[1-10] !web-3. Leave empty for all nodes.', batch: 'Batch size', failures: 'Maximum failures', none: 'No nodes match.',
     match: { one: '{n} node: {names}', other: '{n} nodes: {names}' }, all: 'all',
-    unmatched: 'No node matches: {names}', invalid: 'Invalid or ambiguous range: {names}. Write [1:35] or [1,3,5-7].', off: 'Off, will not be reached: {names}',
+    unmatched: 'No nodes match: {names}', invalid: 'Invalid or ambiguous range: {names}. Write [1:35] or [1,3,5-7].', off: 'These machines are off and cannot be reached: {names}',
   },
   ru: {
-    nodes: 'Узлы', hint: 'имена, можно *, диапазоны и !: web-* db-[1-10] !web-3; пусто — все', batch: 'Одновременно', failures: 'Остановить после стольких сбоев', none: 'Нет подходящих узлов.',
+    nodes: 'Узлы', hint: 'имена, можно *, диапазоны и !: web-* db-[1-10] !web-3; пусто — все', batch: 'Одновременно', failures: 'Допустимое число сбоев', none: 'Нет подходящих узлов.',
     match: { one: '{n} узел: {names}', few: '{n} узла: {names}', many: '{n} узлов: {names}', other: '{n} узла: {names}' }, all: 'все',
     unmatched: 'Нет таких узлов: {names}', invalid: 'Неверный или неоднозначный диапазон: {names}. Пишите [1:35] или [1,3,5-7].', off: 'Выключены и не будут затронуты: {names}',
   },

@@ -8,7 +8,7 @@ import { Copy } from './copy.tsx';
 import { type Column, Table } from './table.tsx';
 
 const t = texts({
-  en: { table: 'Table', tree: 'Tree', json: 'JSON', view: 'View of the result', result: 'Result' },
+  en: { table: 'Table', tree: 'Tree', json: 'JSON', view: 'Result view', result: 'Result' },
   ru: { table: 'Таблица', tree: 'Дерево', json: 'JSON', view: 'Вид результата', result: 'Результат' },
 });
 
