@@ -2,6 +2,8 @@
 
 import contextlib
 import os
+import pathlib
+import re
 import resource
 import shutil
 import socket
@@ -14,6 +16,7 @@ from probe import PROBE
 from wire import LOOP, until
 
 PROMTOOL = shutil.which("promtool", path=os.environ.get("PATH", "") + ":/usr/sbin:/sbin")
+REFERENCE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/metrics.md"
 FAMILIES = """
 p2p_build_info p2p_uptime_seconds p2p_nodes p2p_services p2p_methods p2p_rpc_requests_total
 p2p_rpc_request_duration_seconds_bucket p2p_rpc_inflight p2p_rpc_cancelled_total p2p_http_requests_total
@@ -42,6 +45,12 @@ class Metrics(NodeCase):
         answer = self.node.request("GET", "/metrics", headers={"Accept": accept} if accept else None)
         self.assertEqual(answer.status, 200, answer)
         return answer.headers["content-type"], answer.body.decode()
+
+    def test_the_reference_page_lists_every_metric(self):
+        exported = set(re.findall(r"^# TYPE (\w+)", self.text()[1], re.M))
+        self.assertIn("p2p_build_info", exported)
+        documented = set(re.findall(r"`(\w+)`", REFERENCE.read_text(encoding="utf-8")))
+        self.assertEqual(exported - documented, set(), f"add these to {REFERENCE}")
 
     def test_promtool_reports_no_problems(self):
         self.assertIsNotNone(PROMTOOL, "promtool is missing: apt install prometheus")
