@@ -6,7 +6,7 @@
  * docs/adr/README.md lists every decision of its folder, and they are numbered without a gap
  * a page or decision that a comment in C++, Python, JavaScript, a shell script or CMake cites is in the repository; a
    section that is named with it by its number is a heading there
- * the table of routes in docs/guide/http-api.md has those of the *_routes.cpp in src (their roles and scopes are
+ * the table of routes in docs/reference/http-api.md has those of the *_routes.cpp in src (their roles and scopes are
    compared by src/node/route_roles_test.cpp)
 """
 import pathlib
@@ -87,7 +87,7 @@ def findings():
     yield from decision_findings(ROOT / "docs/adr")
     for source in files(*SOURCES):
         yield from citation_findings(source)
-    yield from route_findings(ROOT / "docs/guide/http-api.md", ROOT / "src")
+    yield from route_findings(ROOT / "docs/reference/http-api.md", ROOT / "src")
 
 
 def decision_findings(folder):

@@ -8,7 +8,8 @@ TREE is configured without batches. The default of BASE is the first of these th
 origin/main, the commit in .ci/tidy_base, the parent of the last commit.
 
 Most of clang-tidy's time goes to the headers of libraries, so the changed files of a target are checked as one
-translation unit. The newest changes go first, and files that the time limit leaves out are named.
+translation unit. Changed includes do not count. The newest changes go first,
+and files that the time limit leaves out are named.
 
 Exits with 1 on an error, and with 77 when there is nothing to compare with.
 """
@@ -55,7 +56,8 @@ def default_base() -> str:
 def changed_lines(base: str) -> Lines:
     lines: Lines = {}
     file = ""
-    for row in git("diff", "-U0", "--no-prefix", "--no-ext-diff", "--no-color", "-M", base, "--", *CPP).splitlines():
+    options = ["-U0", "--no-prefix", "--no-ext-diff", "--no-color", "-M", "-l0", "-I^#include "]
+    for row in git("diff", *options, base, "--", *CPP).splitlines():
         if row.startswith("+++ "):
             file = row[4:].rstrip("\t")
         elif (hunk := re.match(r"@@ \S+ \+(\d+)(?:,(\d+))? @@", row)) and hunk[2] != "0":

@@ -1,9 +1,9 @@
 // NodeRecords: what a node has recorded about itself: its log, its audit log, its last calls and the counters
-// of its calls. The node implements it (src/node/own_records.hpp); the service `system` reads it for the
+// of its calls. The node implements it (src/records/own_records.hpp); the service `system` reads it for the
 // methods with which other nodes get at these records.
 //
 // Each row has a `position`, a text that only its node understands. `before` reads on behind a page that may have rows
-// of other nodes too: it is the text of PageEnd (src/service_layer/cluster_cursor.hpp), empty for the first page.
+// of other nodes too: it is the text of PageEnd (src/records/cluster_cursor.hpp), empty for the first page.
 //
 // Threads: the main loop, unless a function says otherwise.
 #pragma once

@@ -53,12 +53,7 @@ inline constexpr RoutePolicy run_jobs{
     .min_role = Role::admin, .scope = "admin:broadcast", .runs_commands = true};
 
 /// Between nodes only; users have no access, whatever their role.
-constexpr RoutePolicy peer_with_scope(std::string_view scope) {
-  return {.access = Access::peer, .min_role = Role::node, .allows_nodes = true, .scope = scope};
-}
-inline constexpr RoutePolicy peer = peer_with_scope({});
-inline constexpr RoutePolicy returning_peer{
-    .access = Access::peer, .min_role = Role::node, .allows_nodes = true, .accepts_returning = true};
+inline constexpr RoutePolicy peer{.access = Access::peer, .min_role = Role::node, .allows_nodes = true};
 
 }  // namespace policies
 

@@ -180,16 +180,21 @@ struct FakeCluster {
   TraceRing traces;
   CatalogueViewPtr catalogue;
   Value rows;
-  CallRouter router{CallRouter::Parts{.home = node.executor,
-                                      .placement = placement,
-                                      .remote = remote,
-                                      .catalogue = [this] { return catalogue; },
-                                      .nodes = [this] { return rows; },
-                                      .rpc = node.rpc,
-                                      .stats = away.loop(0),
-                                      .traces = traces,
-                                      .self = LocalNode{"node-1", "worker"}},
-                    {1, 2}};
+  decltype(CallRouter::Parts::make_broadcast) make_broadcast;
+  CallRouter router{
+      CallRouter::Parts{.home = node.executor,
+                        .placement = placement,
+                        .remote = remote,
+                        .catalogue = [this] { return catalogue; },
+                        .make_broadcast =
+                            [this](CallRunner& caller, CallRecord& record, RemoteCallRequest request) {
+                              return make_broadcast(caller, record, std::move(request));
+                            },
+                        .rpc = node.rpc,
+                        .stats = away.loop(0),
+                        .traces = traces,
+                        .self = LocalNode{"node-1", "worker"}},
+      {1, 2}};
 };
 
 }  // namespace p2p

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "bridge/routed_broadcast.hpp"
 #include "bridge/routed_remote_call.hpp"
 
 namespace p2p {
@@ -96,8 +95,7 @@ std::shared_ptr<OutstandingCall> CallRouter::make_call(CallRunner& caller, CallR
   if (request.broadcast_options["explain"] == Value(true))
     return std::make_shared<RoutedExplain>(parts_.home, parts_.placement, caller, record, request,
                                            *parts_.catalogue());
-  if (!request.broadcast_options.is_null())
-    return std::make_shared<RoutedBroadcast>(*this, caller, record, std::move(request));
+  if (!request.broadcast_options.is_null()) return parts_.make_broadcast(caller, record, std::move(request));
   return std::make_shared<RoutedRemoteCall>(*this, caller, record, std::move(request));
 }
 

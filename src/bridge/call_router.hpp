@@ -33,9 +33,11 @@ class CallRouter final : public RemoteRouter {
     Placement& placement;
     RemoteCaller& remote;
     std::function<CatalogueViewPtr()> catalogue;  ///< any thread
-    std::function<Value()> nodes;                 ///< returns the rows of /cluster/nodes
-    RPCMethods& rpc;                              ///< of the home loop: for broadcasts
-    CallStats& stats;                             ///< of calls that run on other nodes
+        /// Creates the call with which a service starts a broadcast.
+    std::function<std::shared_ptr<OutstandingCall>(CallRunner&, CallRecord&, RemoteCallRequest)>
+        make_broadcast;
+    RPCMethods& rpc;   ///< of the home loop
+    CallStats& stats;  ///< of calls that run on other nodes
     TraceRing& traces;
     LocalNode self;
   };
@@ -56,7 +58,6 @@ class CallRouter final : public RemoteRouter {
 
  private:
   friend class RoutedRemoteCall;
-  friend class RoutedBroadcast;
 
   /// The statistics entry for calls of this method.
   [[nodiscard]] CallStats::MethodId stats_of(const std::string& path, const MethodPath& names);

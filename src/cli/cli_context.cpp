@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "config/written_path.hpp"
 #include "net/local_login.hpp"
-#include "node/written_path.hpp"
 
 namespace p2p {
 namespace {

@@ -34,7 +34,7 @@ struct ClusterMember {
   Instant last_seen;
   bool is_self = false;
 
-  // From the inventory (node/inventory.hpp); gossip does not know them.
+  // From the inventory (access/inventory.hpp); gossip does not know them.
   std::string hostname;       ///< empty: unknown
   bool is_ephemeral = false;  ///< joined with `token join --ephemeral`
   bool is_dropped = false;    ///< forgotten or removed, although gossip still lists it

@@ -8,9 +8,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "bridge/broadcast.hpp"
 #include "deploy/package.hpp"
 #include "deploy/rollout.hpp"
+#include "fleet/broadcast.hpp"
 #include "model/method_path.hpp"
 #include "model/protocol_level.hpp"
 
@@ -247,13 +247,12 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
   next.by = author.by;
   next.at = author.at;
   const auto live = static_cast<std::size_t>(std::ranges::count(*chosen, false, &FleetNode::is_off));
-  next.rollout = {
-      .package = request.package,
-      .max_failures = request.options.max_failures ? request.options.max_failures->limit(live) : 0,
-      .healthy_for = request.healthy_for,
-      .may_roll_back = request.may_roll_back,
-      .nodes = steps_for(*chosen, request.service, request.options.batch),
-      .is_canary = is_canary};
+  next.rollout = {.package = request.package,
+                  .max_failures = request.options.max_failures ? request.options.allowed_failures(live) : 0,
+                  .healthy_for = request.healthy_for,
+                  .may_roll_back = request.may_roll_back,
+                  .nodes = steps_for(*chosen, request.service, request.options.batch),
+                  .is_canary = is_canary};
   if (current != nullptr && !is_canary) next.rollout.removes = losing(*current, next, fleet);
   if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
     return fail(checked.error());

@@ -7,8 +7,8 @@
 #include <chrono>
 #include <string>
 
-#include "bridge/broadcast_options.hpp"
 #include "deploy/fleet.hpp"
+#include "fleet/broadcast_options.hpp"
 
 namespace p2p {
 

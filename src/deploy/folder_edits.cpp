@@ -9,10 +9,10 @@
 #include <sys/stat.h>
 
 #include "base/digest.hpp"
+#include "base/file_io.hpp"
 #include "base/text_encoding.hpp"
 #include "base/unique_fd.hpp"
 #include "deploy/ignore_rules.hpp"
-#include "state/file_io.hpp"
 
 namespace p2p {
 namespace {

@@ -11,9 +11,9 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 
+#include "base/file_io.hpp"
 #include "base/text_encoding.hpp"
 #include "base/unique_fd.hpp"
-#include "state/file_io.hpp"
 
 namespace p2p {
 namespace {

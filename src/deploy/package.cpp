@@ -16,9 +16,9 @@
 #include <unistd.h>
 
 #include "base/digest.hpp"
+#include "base/file_io.hpp"
 #include "base/unique_fd.hpp"
 #include "deploy/ignore_rules.hpp"
-#include "state/file_io.hpp"
 
 namespace p2p {
 namespace {

@@ -14,10 +14,10 @@ using testing::HasSubstr;
 using namespace test_deploy;
 
 /// A package of three pieces, and nodes that respond as a test says.
-struct Peers {
+struct FakeSources {
   using Read = std::function<Result<std::string>(std::uint64_t offset)>;
 
-  Peers() {
+  FakeSources() {
     put(temp / "a/main.py", std::string(5 * package_piece / 2, 'x'));
     package = packed(temp / "a");
     fs::create_directories(temp / "store");
@@ -67,7 +67,7 @@ Result<std::string> has_none(std::uint64_t) { return fail(Errc::not_found, "no s
 Result<std::string> is_gone(std::uint64_t) { return fail(Errc::node_unreachable, "b cannot be reached"); }
 
 TEST(PackageFetches, gets_a_package_from_the_first_node_that_has_it) {
-  Peers at;
+  FakeSources at;
   at.add("a", &has_none);
   at.add_good("b");
   EXPECT_EQ(at.get(), "");
@@ -75,7 +75,7 @@ TEST(PackageFetches, gets_a_package_from_the_first_node_that_has_it) {
 }
 
 TEST(PackageFetches, goes_on_at_another_node_when_one_is_lost) {
-  Peers at;
+  FakeSources at;
   at.add("a", [&](std::uint64_t offset) { return offset == 0 ? at.piece(0) : is_gone(offset); });
   at.add_good("b");
   EXPECT_EQ(at.get(), "");
@@ -83,7 +83,7 @@ TEST(PackageFetches, goes_on_at_another_node_when_one_is_lost) {
 }
 
 TEST(PackageFetches, says_why_no_node_could_send_it) {
-  Peers at;
+  FakeSources at;
   at.add("a", &has_none);
   EXPECT_THAT(at.get(), HasSubstr("no node that can be reached has it"));
   at.add("b", &is_gone);
@@ -91,7 +91,7 @@ TEST(PackageFetches, says_why_no_node_could_send_it) {
 }
 
 TEST(PackageFetches, wrong_bytes_of_one_node_do_not_keep_the_right_ones_out) {
-  Peers at;
+  FakeSources at;
   at.add("liar", [&](std::uint64_t offset) {
     return offset == 0 ? std::string(package_piece, '?') : is_gone(offset);
   });
@@ -101,7 +101,7 @@ TEST(PackageFetches, wrong_bytes_of_one_node_do_not_keep_the_right_ones_out) {
 }
 
 TEST(PackageFetches, a_node_that_never_ends_is_left) {
-  Peers at;
+  FakeSources at;
   at.add("endless", [](std::uint64_t) { return std::string(package_piece, 'x'); });
   at.add("empty", [](std::uint64_t) { return std::string(); });
   at.add_good("b");
@@ -109,7 +109,7 @@ TEST(PackageFetches, a_node_that_never_ends_is_left) {
 }
 
 TEST(PackageFetches, one_fetch_serves_all_who_wait_for_a_package) {
-  Peers at;
+  FakeSources at;
   at.add_good("a");
   int done = 0;
   for (int i = 0; i < 3; ++i)
@@ -120,7 +120,7 @@ TEST(PackageFetches, one_fetch_serves_all_who_wait_for_a_package) {
 }
 
 TEST(PackageFetches, few_run_at_a_time_and_the_others_follow) {
-  Peers at;
+  FakeSources at;
   at.add("a", &has_none);
   std::size_t done = 0;
   const std::size_t all = PackageFetches::max_running + 3;

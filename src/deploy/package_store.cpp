@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/digest.hpp"
+#include "base/file_io.hpp"
 #include "base/unique_fd.hpp"
-#include "deploy/disk_full.hpp"
 
 namespace p2p {
 namespace {
@@ -35,7 +35,7 @@ void set_time(const fs::path& file, WallTime now) {
 Result<UniqueFd> lock_packages(const fs::path& directory) {
   const fs::path file = directory / "lock";
   UniqueFd lock(::open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
-  if (!lock) return write_failure(file.native(), "open");
+  if (!lock) return system_failure(file.native(), "open");
   if (!lock_file(lock.get(), package_lock_timeout))
     return fail(Errc::unavailable, file.native() + ": another node holds the lock; try again later");
   return lock;
@@ -93,12 +93,11 @@ Result<PackageStore::Progress> PackageStore::add(std::string_view hash, std::uin
     return too_large();
   }
   const UniqueFd file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
-  if (!file) return write_failure(path.native(), "open");
+  if (!file) return system_failure(path.native(), "open");
   const std::uint64_t known = before.received - offset;
   if (known < piece.size()) {
     ::lseek(file.get(), 0, SEEK_END);
-    const auto written =
-        check_write(write_all(file.get(), piece.substr(known), path.native()), directory_.native());
+    const auto written = write_all(file.get(), piece.substr(known), path.native());
     if (!written) return give_up(path, written.error());
   }
   const std::uint64_t received = std::max(before.received, offset + piece.size());
@@ -119,10 +118,9 @@ Result<PackageStore::Progress> PackageStore::finish(std::string_view hash, int p
                 "package " + std::string(short_hash(hash)) +
                     ": the bytes do not have this hash, and were discarded; send them from the beginning");
   }
-  if (auto synced = check_write(sync_file(part, path.native()), directory_.native()); !synced)
-    return give_up(path, synced.error());
+  if (auto synced = sync_file(part, path.native()); !synced) return give_up(path, synced.error());
   if (::rename(path.c_str(), complete_file(hash).c_str()) != 0)
-    return give_up(path, write_failure(path.native(), "rename").error());
+    return give_up(path, system_failure(path.native(), "rename").error());
   if (const UniqueFd folder(::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)); folder)
     (void)sync_file(folder.get(), directory_.native());
   return Progress{size, size, true};

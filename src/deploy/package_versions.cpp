@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/pool_job.hpp"
-#include "deploy/disk_full.hpp"
+#include "base/transient_error.hpp"
 
 namespace p2p {
 namespace {
@@ -76,7 +76,7 @@ void PackageVersions::run_next() {
     Change change = package.empty() ? folders.remove(service)
                                     : folders.install(service, package, replace, store, restore);
     // A package that fits but cannot be unpacked would keep the disk full. Another node has it.
-    if (!change && was_fetched && is_disk_full(change.error())) store.discard(package);
+    if (!change && was_fetched && is_full_disk(change.error())) store.discard(package);
     return Outcome{std::move(change), folders.installed()};
   };
   run_on_pool(loop_, alive_, std::move(work), [this, task = std::move(task)](Outcome outcome) mutable {

@@ -17,9 +17,9 @@
 #include <vector>
 
 #include "base/clock.hpp"
-#include "bridge/broadcast_options.hpp"
 #include "deploy/deployment.hpp"
 #include "deploy/service_report.hpp"
+#include "fleet/broadcast_options.hpp"
 
 namespace p2p {
 

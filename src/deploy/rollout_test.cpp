@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "deploy/deployments.hpp"
+
 namespace p2p {
 namespace {
 
@@ -182,6 +184,17 @@ TEST(Rollout, nodes_with_one_services_folder_are_in_one_step) {
   EXPECT_EQ(nodes[1].step, 2U);
   EXPECT_EQ(nodes[2].step, 1U);
   EXPECT_EQ(nodes[3].step, 3U);
+}
+
+TEST(RolloutEnd, it_is_recorded_for_the_user_who_began_it) {
+  Deployment deployment{.service = "web", .package = "a1"};
+  deployment.by = "alice";
+  deployment.rollout = {.status = RolloutStatus::rolled_back, .package = "b2", .error = "1 of 5 failed"};
+  const AuditRecord record = rollout_end_record(deployment);
+  EXPECT_EQ(record.actor, "alice");
+  EXPECT_EQ(record.object, "web@b2");
+  EXPECT_EQ(record.outcome, "rolled_back");
+  EXPECT_EQ(record.params, (Value{{"error", "1 of 5 failed"}}));
 }
 
 }  // namespace

@@ -16,9 +16,9 @@
 #include <unistd.h>
 
 #include "base/digest.hpp"
+#include "base/file_io.hpp"
 #include "base/json.hpp"
 #include "base/user_name.hpp"
-#include "deploy/disk_full.hpp"
 #include "model/method_path.hpp"
 
 namespace p2p {
@@ -37,7 +37,7 @@ bool is_there(const fs::path& path) {
 
 std::unexpected<Error> not_writable(const fs::path& services, int error) {
   errno = error;
-  if (is_out_of_space(error)) return write_failure(services.native(), "write");
+  if (error == ENOSPC || error == EDQUOT) return system_failure(services.native(), "write");
   return fail(Errc::unavailable, "services folder " + services.string() +
                                      ": cannot be written: " + std::generic_category().message(error) +
                                      "; make it writable for " + user_in_words(::geteuid()));
@@ -55,7 +55,7 @@ std::unexpected<Error> move_failure(const fs::path& path) {
   const fs::path parent = path.parent_path();
   if (::faccessat(AT_FDCWD, parent.c_str(), W_OK | X_OK, AT_EACCESS) != 0) return not_writable(parent, error);
   errno = error;
-  if (error != EXDEV) return write_failure(path.native(), "rename");
+  if (error != EXDEV) return system_failure(path.native(), "rename");
   return fail(Errc::unavailable,
               path.string() +
                   ": cannot be moved, since it belongs to the image of a container; mount a "
@@ -69,7 +69,7 @@ Result<void> move(const fs::path& from, const fs::path& to) {
 
 Result<void> make_private_folder(const fs::path& path) {
   if (::mkdir(path.c_str(), 0700) == 0 || errno == EEXIST) return {};
-  return write_failure(path.native(), "mkdir");
+  return system_failure(path.native(), "mkdir");
 }
 
 /// Not syncfs, which waits for what other programs write.
@@ -82,8 +82,7 @@ Result<void> sync_folder(const fs::path& folder) {
   for (const fs::path& path : paths) {
     const UniqueFd open(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     if (!open) return system_failure(path.native(), "open");
-    if (auto synced = check_write(sync_file(open.get(), path.native()), path.native()); !synced)
-      return synced;
+    if (auto synced = sync_file(open.get(), path.native()); !synced) return synced;
   }
   return {};
 }
@@ -111,13 +110,13 @@ Result<void> back_up(const fs::path& folder, const std::string& path, const fs::
   if (backup.empty()) {
     if (auto made = make_private_folder(kept); !made) return made;
     std::string name = kept / "edited-XXXXXX";
-    if (::mkdtemp(name.data()) == nullptr) return write_failure(name, "mkdir");
+    if (::mkdtemp(name.data()) == nullptr) return system_failure(name, "mkdir");
     backup = name;
   }
   std::error_code error;
   fs::create_directories((backup / path).parent_path(), error);
   errno = error.value();
-  if (error) return write_failure(backup.native(), "mkdir");
+  if (error) return system_failure(backup.native(), "mkdir");
   return move(folder / path, backup / path);
 }
 
@@ -133,7 +132,7 @@ Result<fs::path> restore_paths(const std::vector<FolderEdit>& edits, const fs::p
     if (edit.kind == FolderEdit::Kind::mode) {
       struct stat facts{};
       if (::lstat(original.c_str(), &facts) != 0 || ::chmod(path.c_str(), facts.st_mode & ALLPERMS) != 0)
-        return write_failure(path.native(), "chmod");
+        return system_failure(path.native(), "chmod");
       continue;
     }
     Result<void> done = is_there(path) ? back_up(folder, edit.path, kept, backup) : Result<void>();
@@ -192,10 +191,9 @@ Result<void> ServiceFolders::write_mark(const fs::path& folder, const Mark& mark
   const fs::path file = place("mark");
   ::unlink(file.c_str());
   const UniqueFd open(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
-  if (!open) return write_failure(file.native(), "open");
-  Result<void> done =
-      check_write(write_all(open.get(), json::dump(text) + '\n', file.native()), services_.native());
-  if (done) done = check_write(sync_file(open.get(), file.native()), services_.native());
+  if (!open) return system_failure(file.native(), "open");
+  Result<void> done = write_all(open.get(), json::dump(text) + '\n', file.native());
+  if (done) done = sync_file(open.get(), file.native());
   if (done) done = move(file, place_of_mark);
   if (!done) ::unlink(file.c_str());
   return done;

@@ -5,7 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "deploy/disk_full.hpp"
+#include "base/backoff.hpp"
+#include "base/transient_error.hpp"
 #include "deploy/package.hpp"
 
 namespace p2p {
@@ -131,12 +132,12 @@ void ServiceKeeper::end_work(const std::string& name, const std::string& what, c
   }
   const Errc code = done.error().code();
   service.is_final = code == Errc::conflict || code == Errc::invalid_params;
-  const auto pause = service.is_final ? longest_pause
-                                      : std::min<std::chrono::seconds>(
-                                            first_pause * (1 << std::min(service.tries, 10)), longest_pause);
+  const auto pause = service.is_final
+                         ? longest_pause
+                         : Backoff{first_pause, longest_pause}.pause(static_cast<unsigned>(service.tries));
   ++service.tries;
   service.is_final =
-      service.is_final || is_disk_full(done.error());  // reported at once, and retried as usual
+      service.is_final || is_full_disk(done.error());  // reported at once, and retried as usual
   service.next_try = loop_.clock().now() + pause;
   service.error = first_line(done.error().message());
   log_.warn("Deploy", "{}: {}: {}; next try in {} s", name, what, service.error, pause.count());

@@ -18,9 +18,9 @@
 #include <unistd.h>
 
 #include "base/digest.hpp"
+#include "base/file_io.hpp"
 #include "base/text_encoding.hpp"
 #include "base/unique_fd.hpp"
-#include "deploy/disk_full.hpp"
 #include "deploy/package.hpp"
 
 namespace p2p {
@@ -176,8 +176,8 @@ Result<void> unpack_folders(const std::vector<PackageEntry>& entries, const fs::
     if (entry.type != S_IFDIR) continue;
     const fs::path path = folder / entry.path;
     if (!entry.path.empty() && ::mkdir(path.c_str(), S_IRWXU) != 0)
-      return write_failure(path.native(), "mkdir");
-    if (::chmod(path.c_str(), entry.mode) != 0) return write_failure(path.native(), "chmod");
+      return system_failure(path.native(), "mkdir");
+    if (::chmod(path.c_str(), entry.mode) != 0) return system_failure(path.native(), "chmod");
   }
   return {};
 }
@@ -188,13 +188,11 @@ Result<void> unpack_files(std::string_view archive, const fs::path& folder) {
     if (::archive_entry_filetype(entry) != AE_IFREG) return {};
     const std::string path = folder / name;
     const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
-    if (!file) return write_failure(path, "open");
-    const auto write = [&](std::string_view piece) {
-      return check_write(write_all(file.get(), piece, path), path);
-    };
+    if (!file) return system_failure(path, "open");
+    const auto write = [&](std::string_view piece) { return write_all(file.get(), piece, path); };
     if (auto written = reader.each_piece(write); !written) return written;
     if (::fchmod(file.get(), package_mode(::archive_entry_mode(entry))) != 0)
-      return write_failure(path, "chmod");
+      return system_failure(path, "chmod");
     return {};
   });
 }
@@ -203,7 +201,7 @@ Result<void> unpack_links(const std::vector<PackageEntry>& entries, const fs::pa
   for (const PackageEntry& entry : entries) {
     if (entry.type != S_IFLNK) continue;
     const fs::path path = folder / entry.path;
-    if (::symlink(entry.content.c_str(), path.c_str()) != 0) return write_failure(path.native(), "symlink");
+    if (::symlink(entry.content.c_str(), path.c_str()) != 0) return system_failure(path.native(), "symlink");
   }
   std::error_code error;
   const fs::path root = fs::canonical(folder, error);

@@ -190,15 +190,14 @@ std::size_t JobRecord::reachable_count() const {
 }
 
 std::size_t JobRecord::batch_size() const {
-  return request.has_batch ? request.nodes.batch.resolve(reachable_count(), 1)
+  return request.has_batch ? request.nodes.batch_size(reachable_count())
                            : std::max<std::size_t>(1, reachable_count());
 }
 
 std::vector<std::size_t> JobRecord::apply_stop_rules() {
   const auto failed = static_cast<std::size_t>(std::ranges::count_if(
       nodes, [](const JobNode& each) { return each.has_failed() && each.certainty != Certainty::was_off; }));
-  const std::optional<Amount>& allowed = request.nodes.max_failures;
-  if (stopped_by.empty() && allowed && failed > allowed->limit(reachable_count()))
+  if (stopped_by.empty() && failed > request.nodes.allowed_failures(reachable_count()))
     stopped_by = "max_failures";
   std::vector<std::size_t> changed;
   if (stopped_by.empty()) return changed;

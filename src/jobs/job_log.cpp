@@ -8,9 +8,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/file_io.hpp"
 #include "base/unique_fd.hpp"
 #include "model/byte_rows.hpp"
-#include "state/file_io.hpp"
 
 namespace p2p {
 namespace {

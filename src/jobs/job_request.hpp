@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/result.hpp"
-#include "bridge/broadcast_options.hpp"
+#include "fleet/broadcast_options.hpp"
 
 namespace p2p {
 

@@ -52,7 +52,7 @@ JobRun::JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_p
       feed_(std::make_shared<JobFeed>(log_)),
       hooks_(std::move(hooks)),
       by_(without_credential(job_.by)),
-      revocation_(calls.rpc.revocations().watch(job_.by.credential, [this] { on_revoked(); })),
+      revocation_(calls.peers.revocations().watch(job_.by.credential, [this] { on_revoked(); })),
       commands_(job_.nodes.size()),
       is_end_published_(!job_.ended_at.empty()) {
   if (is_end_published_) feed_->end(document(true));

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "jobs/jobs_feature.hpp"
+
 namespace p2p {
 namespace {
 
@@ -99,6 +101,20 @@ TEST(Job, is_the_same_after_it_was_saved) {
   EXPECT_EQ(read->by.role, Role::admin);
   EXPECT_EQ(read->by.scopes.size(), 1U);
   EXPECT_TRUE(read->due().empty()) << "the first node still runs";
+}
+
+TEST(JobEnd, its_audit_record_says_where_the_command_failed) {
+  JobRecord job;
+  job.id = "k7m2xq-web-1";
+  job.by.subject = "alice";
+  job.request = *JobRequest::read(Value{{"command", "uptime"}});
+  job.nodes = {{.id = "web-1", .status = JobNodeStatus::done},
+               {.id = "web-2", .status = JobNodeStatus::failed}};
+  job.end("2026-12-24T17:42:44.000Z");
+  const AuditRecord record = job_end_record(job);
+  EXPECT_EQ(record.actor, "alice");
+  EXPECT_EQ(record.outcome, "failed");
+  EXPECT_EQ(record.params, (Value{{"nodes", 2}, {"ok", 1}, {"failed", Value::array({"web-2"})}}));
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 
 #include <system/command_environment.hpp>
 
-#include "bridge/broadcast.hpp"
+#include "fleet/broadcast.hpp"
 #include "jobs/job_reading.hpp"
 #include "model/protocol_level.hpp"
 
@@ -28,7 +28,7 @@ Jobs::Jobs(Parts parts, std::string node_id, std::string folder)
       node_id_(std::move(node_id)),
       folder_(std::move(folder)),
       files_(JobFiles::open(parts_.state, folder_)),
-      calls_{parts_.loop, parts_.rpc, [this](const std::string& node) { return known(node).is_up; },
+      calls_{parts_.loop, parts_.peers, [this](const std::string& node) { return known(node).is_up; },
              [this](const std::string& node) { return known(node).protocol_level; }} {
   if (!files_) {
     parts_.log.error("Jobs", "no jobs can be kept: {}", files_.error().message());
@@ -161,7 +161,7 @@ void Jobs::start(JobStart start) {
                  if (!recorded) return done(fail(recorded.error()));
                  if (alive.expired() || is_stopping_)
                    return done(fail(Errc::unavailable, "the node is stopping"));
-                 if (parts_.rpc.revocations().is_revoked(job.by))
+                 if (parts_.peers.revocations().is_revoked(job.by))
                    return done(fail(Errc::unauthenticated, "revoked"));
                  save_and_start(std::move(job), std::move(done));
                });
@@ -220,7 +220,7 @@ Value Jobs::cancel(const std::string& job) {
 
 std::shared_ptr<const void> Jobs::when_revoked(const Context& call, std::function<void()> end) {
   const CallerPtr caller = static_cast<const CallRecord*>(call.owner)->identity();
-  return parts_.rpc.revocations().watch(caller->credential, std::move(end));
+  return parts_.peers.revocations().watch(caller->credential, std::move(end));
 }
 
 void Jobs::add_hooks(const void* instance, system_service::CommandHooks hooks) {

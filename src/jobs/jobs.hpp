@@ -19,10 +19,20 @@
 #include "base/log.hpp"
 #include "base/random.hpp"
 #include "jobs/job_run.hpp"
-#include "model/job_start.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
+
+/// A request to start a job.
+struct JobStart {
+  Value body;
+  Caller by;
+  TraceId chance{};  ///< the seed for a random choice
+  /// Writes the audit record of the job with this document. Nothing is started unless it reports success.
+  std::function<void(const Value& job, Value what_runs, std::function<void(Result<void>)> recorded)> record;
+  /// Gets the job's document once the job is on disk, or the plan of a dry run. After an error nothing was started.
+  std::function<void(Result<Value> job)> done;
+};
 
 class Jobs final : public system_service::NodeJobs {
  public:
@@ -33,7 +43,7 @@ class Jobs final : public system_service::NodeJobs {
 
   struct Parts {
     Executor& loop;
-    RPCMethods& rpc;
+    Peers& peers;
     const StateDir& state;
     Log& log;
     Random& random;

@@ -18,9 +18,8 @@ class JobsTest : public testing::Test {
 
   void open() {
     jobs_.reset();
-    jobs_.emplace(
-        Jobs::Parts{executor_, cluster_.node.rpc, *state_, log_, random_, [this] { return cluster_.rows; }},
-        "node-1", "jobs");
+    jobs_.emplace(Jobs::Parts{executor_, peers_, *state_, log_, random_, [this] { return cluster_.rows; }},
+                  "node-1", "jobs");
   }
   void begin(Value body, const Result<void>& recorded = {}) {
     Caller ann;
@@ -57,6 +56,7 @@ class JobsTest : public testing::Test {
   Result<StateDir> state_ = StateDir::open(folder_ / "state");
   FakeCluster cluster_;
   ManualExecutor& executor_ = cluster_.node.executor;
+  Peers peers_{executor_, "node-1", {.rpc = &cluster_.node.rpc}};
   CaptureLog log_;
   SystemRandom random_;
   Result<Value> response_;

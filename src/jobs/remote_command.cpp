@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "bridge/broadcast.hpp"
 #include "model/may_have_run.hpp"
 
 namespace p2p {
@@ -59,13 +58,6 @@ CommandEnd reported_end(const Value& ended) {
   return end;
 }
 
-/// A call whose result does not matter; deletes itself.
-class UnawaitedCall final : public RpcCall {
- public:
-  void on_result(Result<Value>) override { const std::unique_ptr<UnawaitedCall> self(this); }
-  [[nodiscard]] std::string peer() const override { return "job"; }
-};
-
 }  // namespace
 
 RemoteCommand::RemoteCommand(CommandCalls& calls, Where where, const JobNode& node,
@@ -85,7 +77,7 @@ RemoteCommand::~RemoteCommand() {
   state_ = State::ended;
   calls_.loop.cancel(timer_);
   while (is_calling_)
-    calls_.rpc.cancel(*this);  // the second time it does not wait for the audit record either
+    calls_.peers.cancel(*this);  // the second time it does not wait for the audit record either
 }
 
 void RemoteCommand::start(Value params) {
@@ -128,7 +120,7 @@ CallRequest RemoteCommand::request(const char* method, Value params, std::chrono
 void RemoteCommand::call(const char* method, Value params, std::chrono::nanoseconds timeout) {
   is_calling_ = true;
   called_at_ = now();
-  calls_.rpc.call(request(method, std::move(params), timeout), *this);
+  calls_.peers.call(request(method, std::move(params), timeout), *this);
 }
 
 void RemoteCommand::send_start() {
@@ -145,8 +137,8 @@ void RemoteCommand::send_start() {
 /// The command's end is the confirmation. Until then the stop is repeated with the reads.
 void RemoteCommand::send_stop() {
   stop_sent_at_ = now();
-  calls_.rpc.call(request("stop_command", Value{{"job", where_.job}}, stop_time),
-                  *std::make_unique<UnawaitedCall>().release());
+  calls_.peers.call(request("stop_command", Value{{"job", where_.job}}, stop_time), "job",
+                    [](const Result<Value>&) {});
 }
 
 void RemoteCommand::read() {
@@ -178,7 +170,8 @@ void RemoteCommand::schedule_items() {
 
 void RemoteCommand::take_items() {
   Value item;
-  while (is_calling_ && state_ == State::reading && listener_.room() > 0 && calls_.rpc.take_item(*this, item))
+  while (is_calling_ && state_ == State::reading && listener_.room() > 0 &&
+         calls_.peers.take_item(*this, item))
     on_item(item);
 }
 

@@ -18,8 +18,8 @@
 #include <string>
 
 #include "base/executor.hpp"
+#include "fleet/peers.hpp"
 #include "jobs/job.hpp"
-#include "registry/rpc_methods.hpp"
 
 namespace p2p {
 
@@ -50,7 +50,7 @@ class RemoteCommandListener {
 /// What commands on other nodes need, for all jobs.
 struct CommandCalls {
   Executor& loop;
-  RPCMethods& rpc;
+  Peers& peers;
   /// Whether gossip knows the node as alive or suspected.
   std::function<bool(const std::string& node)> is_up;
   std::function<std::int64_t(const std::string& node)> protocol_level;

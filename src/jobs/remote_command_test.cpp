@@ -59,7 +59,8 @@ class RemoteCommandTest : public testing::Test {
   FakeCluster cluster_;
   FakeNode& node_ = cluster_.node;
   bool is_up_ = true;
-  CommandCalls calls_{node_.executor, node_.rpc, [this](const std::string&) { return is_up_; }, {}};
+  Peers peers_{node_.executor, "node-1", {.rpc = &node_.rpc}};
+  CommandCalls calls_{node_.executor, peers_, [this](const std::string&) { return is_up_; }, {}};
   RecordingCommand listener_;
   RemoteCommand command_{
       calls_, {"job-1", 0, FakeNode::request("a/b").caller}, {.id = "web-1", .protocol_level = 2}, listener_};

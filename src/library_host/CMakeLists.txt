@@ -1,6 +1,4 @@
-p2p_folder(library_host
-  HEADERS forwarding_log.hpp incoming_call.hpp library_host.hpp node_calls.hpp node_results.hpp
-  SOURCES incoming_call.cpp library_host.cpp node_calls.cpp)
+p2p_folder(library_host)
 
 add_executable(p2p_service_host main.cpp)
 target_link_libraries(p2p_service_host PRIVATE p2p_library_host)

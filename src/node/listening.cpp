@@ -3,7 +3,6 @@
 #include <poll.h>
 
 #include "net/port_holder.hpp"
-#include "net/unix_socket.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {
@@ -71,10 +70,6 @@ Result<BoundPort> listen_on(HttpServer& server, const Config& config, const Cloc
        next.port < last_worker_port; ++next.port)
     if (Result<BoundPort> bound = listen_once(server, next); !is_taken(bound)) return bound;
   return listen_once(server, next);
-}
-
-bool is_node_running(const StateDir& state, std::uint16_t port) {
-  return port != 0 && connect_unix(state.path() / api_socket(port)).has_value();
 }
 
 }  // namespace p2p

@@ -5,10 +5,9 @@
 
 #include "base/clock.hpp"
 #include "base/log.hpp"
+#include "config/config.hpp"
 #include "net/http_server.hpp"
 #include "net/udp_socket.hpp"
-#include "node/config.hpp"
-#include "state/state_dir.hpp"
 
 namespace p2p {
 
@@ -23,8 +22,5 @@ struct BoundPort {
 /// then it returns `conflict`, which names the process that uses the port.
 [[nodiscard]] Result<BoundPort> listen_on(HttpServer& server, const Config& config, const Clock& clock,
                                           Log& log);
-
-/// Whether a node of this state directory runs at this port.
-[[nodiscard]] bool is_node_running(const StateDir& state, std::uint16_t port);
 
 }  // namespace p2p

@@ -6,14 +6,11 @@
 #include "base/json.hpp"
 #include "base/pool_job.hpp"
 #include "cluster/catalogue_document.hpp"
-#include "deploy/deployment.hpp"
+#include "cluster/degraded_state.hpp"
+#include "config/gossip_timing.hpp"
 #include "model/protocol_level.hpp"
 #include "net/host_port.hpp"
 #include "net/local_address.hpp"
-#include "node/access_sync.hpp"
-#include "node/degraded_state.hpp"
-#include "node/gossip_timing.hpp"
-#include "node/token_keys.hpp"
 
 namespace p2p {
 namespace {
@@ -110,13 +107,13 @@ Result<std::unique_ptr<NodeCluster>> NodeCluster::make(const Config& config, con
   const Result<Endpoint> advertise = advertised_address(config, facts.listen);
   if (!advertise) return fail(advertise.error());
   std::unique_ptr<NodeCluster> cluster(new NodeCluster(
-      parts, std::move(hooks), instance_tag(facts.started_wall, parts.random),
+      parts, std::move(hooks),
       facts.listen.is_loopback() && advertise->is_loopback() ? PeerReach::loopback : PeerReach::everywhere));
   cluster->base_tags_ = {{"role", facts.role},
                          {"ver", facts.version},
                          {"proto_level", std::to_string(protocol_level)},
                          {"scheme", cluster->hooks_.address_of ? "https" : "http"},
-                         {"inst", cluster->instance_}};
+                         {"inst", facts.instance}};
   cluster->use_operator_tags(config.tags);
   cluster->announced_tags_ = cluster->base_tags_;
   cluster->announced_tags_.insert(cluster->own_tags_.begin(), cluster->own_tags_.end());
@@ -147,10 +144,9 @@ Result<std::unique_ptr<NodeCluster>> NodeCluster::make(const Config& config, con
   return cluster;
 }
 
-NodeCluster::NodeCluster(Parts parts, Hooks hooks, std::string inst, PeerReach reach)
+NodeCluster::NodeCluster(Parts parts, Hooks hooks, PeerReach reach)
     : parts_(parts),
       hooks_(std::move(hooks)),
-      instance_(std::move(inst)),
       fetcher_(
           parts.loop, parts.log,
           [this](const CatalogueTracker::FetchRequest& request, CatalogueFetcher::FetchCallback done) {
@@ -200,21 +196,8 @@ void NodeCluster::set_tags(const std::map<std::string, std::string>& tags) {
   announce_tags();
 }
 
-void NodeCluster::use_access_table(const AccessTable& table, std::string version_tag) {
-  base_tags_[std::string(access_version_tag)] = std::move(version_tag);
-  std::vector<Secret> keys;
-  for (const std::string& key : table.gossip_keys) keys.emplace_back(key);
-  driver_->set_keys(std::move(keys));
-  announce_tags();
-}
-
-void NodeCluster::announce_deployments(std::string tag) {
-  base_tags_[std::string(deployments_tag)] = std::move(tag);
-  announce_tags();
-}
-
-void NodeCluster::announce_token_keys(std::string marks) {
-  base_tags_[std::string(token_keys_tag)] = std::move(marks);
+void NodeCluster::set_tag(std::string_view key, std::string value) {
+  base_tags_[std::string(key)] = std::move(value);
   announce_tags();
 }
 

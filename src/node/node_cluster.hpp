@@ -14,17 +14,16 @@
 #include <string>
 #include <vector>
 
-#include "auth/access_table.hpp"
 #include "base/secret.hpp"
 #include "cluster/catalogue_fetcher.hpp"
 #include "cluster/gossip_driver.hpp"
 #include "cluster/peer_http_client.hpp"
+#include "config/config.hpp"
+#include "feature/node_facts.hpp"
 #include "net/http_server.hpp"
 #include "net/loop.hpp"
 #include "net/udp_socket.hpp"
-#include "node/config.hpp"
 #include "node/loop_pulse.hpp"
-#include "node/node_facts.hpp"
 
 namespace p2p {
 
@@ -76,12 +75,9 @@ class NodeCluster final : private GossipListener {
   void announce_services(std::vector<std::string> services, const CatalogueDocumentPtr& document,
                          std::string whole_hash, bool complete);
   void set_draining(bool draining) { driver_->set_draining(draining); }
-  /// Announces the version of the access table and uses its gossip keys.
-  void use_access_table(const AccessTable& table, std::string version_tag);
-  /// Announces the version of the table of deployments (node/deployments.hpp).
-  void announce_deployments(std::string tag);
-  /// Announces which tokens this node accepts (node/token_keys.hpp).
-  void announce_token_keys(std::string marks);
+  void set_keys(std::vector<Secret> keys) { driver_->set_keys(std::move(keys)); }
+  /// Sets a tag of a feature.
+  void set_tag(std::string_view key, std::string value);
   /// Sets the tag `deg`, the reasons why this node is degraded; empty: none. Any thread.
   void set_degraded_reasons(std::string reasons) { driver_->set_degraded_reasons(std::move(reasons)); }
   /// As GossipDriver::forget_node.
@@ -108,8 +104,6 @@ class NodeCluster final : private GossipListener {
     driver_->stop();
   }
 
-  /// The tag `inst`, which is different after each start of the node.
-  [[nodiscard]] std::string_view instance() const noexcept { return instance_; }
   [[nodiscard]] ClusterViewPtr view() const { return driver_->view(); }
   /// The address that is announced to other nodes.
   [[nodiscard]] const Endpoint& advertised() const noexcept { return advertised_; }
@@ -125,7 +119,7 @@ class NodeCluster final : private GossipListener {
   [[nodiscard]] const GossipCounters& counters() const noexcept { return driver_->counters(); }
 
  private:
-  NodeCluster(Parts parts, Hooks hooks, std::string inst, PeerReach reach);
+  NodeCluster(Parts parts, Hooks hooks, PeerReach reach);
 
   void on_cluster_changed(const ClusterViewPtr& view,
                           const std::vector<gossip::MemberEvent>& events) override;
@@ -145,7 +139,6 @@ class NodeCluster final : private GossipListener {
   std::string self_id_;
   ClusterViewPtr last_view_;  ///< that on_cluster_changed got last
   Hooks hooks_;
-  const std::string instance_;
   gossip::Tags base_tags_, own_tags_, announced_tags_;
   std::vector<std::string> services_;
   std::chrono::milliseconds join_timeout_{0};

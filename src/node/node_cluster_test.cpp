@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "cluster/catalogue_document.hpp"
-#include "node/config_values.hpp"
-#include "node/degraded_state.hpp"
+#include "cluster/degraded_state.hpp"
+#include "config/config_values.hpp"
 #include "testing/capture_log.hpp"
 #include "testing/manual_clock.hpp"
 

@@ -14,7 +14,7 @@
 #include "cluster/cluster_view.hpp"
 #include "framework/service_registry.hpp"
 #include "gossip/action.hpp"
-#include "service_layer/events/live_events.hpp"
+#include "service_layer/live_events.hpp"
 
 namespace p2p {
 

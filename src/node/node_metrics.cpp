@@ -8,17 +8,11 @@
 
 #include "base/memory_budget.hpp"
 #include "node/cache_metrics.hpp"
-#include "node/node_audit.hpp"
 #include "node/node_cluster.hpp"
 #include "node/node_counters.hpp"
 #include "node/node_state.hpp"
-#include "node/trace_exporter.hpp"
 #include "node/version.hpp"
-#include "service_layer/cluster_follow.hpp"
-#include "service_layer/commands/broadcasts.hpp"
-#include "service_layer/events/event_follow.hpp"
-#include "service_layer/log_follow.hpp"
-#include "service_layer/log_query.hpp"
+#include "service_layer/rpc/broadcasts.hpp"
 #include "telemetry/metrics_text.hpp"
 
 namespace p2p {
@@ -111,20 +105,6 @@ void add_routes(MetricsText& text, const std::vector<const P2PServiceLayer*>& la
   }
 }
 
-void add_trace_export(MetricsText& text, const TraceExporter::Stats& stats) {
-  const auto spans = [&](const char* outcome, std::uint64_t count) {
-    text.counter("p2p_trace_spans_total", "Spans for the OpenTelemetry collector, by what became of them",
-                 static_cast<double>(count), {{"outcome", outcome}});
-  };
-  spans("exported", stats.exported);
-  spans("rejected", stats.rejected);
-  spans("dropped", stats.dropped);
-  text.gauge("p2p_trace_spans_waiting", "Spans that wait for their export",
-             static_cast<double>(stats.waiting));
-  text.counter("p2p_trace_export_failures_total", "Requests to the OpenTelemetry collector that failed",
-               static_cast<double>(stats.failures));
-}
-
 /// Tags come from other nodes: an unknown role must not become a label.
 std::string known_role(std::string_view role) {
   return role == "coordinator" || role == "worker" ? std::string(role) : "other";
@@ -187,17 +167,6 @@ void add_gossip(MetricsText& text, const GossipCounters& counters) {
   text.histogram("p2p_gossip_rtt_seconds", "Round-trip times of gossip probes", counters.round_trips.all());
 }
 
-/// As Unix time: an alert compares it with time().
-void add_certificates(MetricsText& text, const NodeTls& tls) {
-  const auto add = [&text](const char* which, WallTime valid_until) {
-    text.gauge("p2p_certificate_expiry_timestamp_seconds", "When a certificate of this node ends",
-               seconds(valid_until.time_since_epoch()), {{"certificate", which}});
-  };
-  add("cluster", tls.certificate().valid_until);
-  add("ca", tls.ca_validity().until);
-  if (const auto end = tls.public_valid_until()) add("public", *end);
-}
-
 void add_links(MetricsText& text, const PeerLinks::Stats& links) {
   const char* help = "Connections to other nodes";
   text.gauge("p2p_peer_links", help, static_cast<double>(links.links), {{"state", "open"}});
@@ -215,24 +184,6 @@ void add_counters(MetricsText& text, const NodeCounters& counters) {
   for (const auto& [key, count] : counters.reloads())
     text.counter("p2p_service_reloads_total", "New versions of services, loaded or failed",
                  static_cast<double>(count), {{"service", key.first}, {"outcome", key.second}});
-}
-
-void add_refusals(MetricsText& text, const NodeAudit::Refusals& refusals) {
-  for (const auto& [reason, count] : refusals)
-    text.counter("p2p_auth_failures_total", "Requests and calls refused for missing rights",
-                 static_cast<double>(count), {{"reason", reason}});
-}
-
-void add_audit(MetricsText& text, const NodeAudit& audit) {
-  const AuditCounters counters = audit.counters();
-  text.counter("p2p_audit_records_total", "Audit records on disk", static_cast<double>(counters.written));
-  text.counter("p2p_audit_failures_total", "Audit records that could not be written",
-               static_cast<double>(counters.failed));
-  const AuditUsage usage = audit.usage();
-  text.gauge("p2p_audit_bytes", "Size of the audit log", static_cast<double>(usage.bytes));
-  if (const Result<WallTime> oldest = read_since(usage.oldest, {}); oldest)
-    text.gauge("p2p_audit_oldest_timestamp_seconds", "Time of the oldest audit record",
-               seconds(oldest->time_since_epoch()));
 }
 
 void add_http_limits(MetricsText& text, const HttpCounters& http,
@@ -256,20 +207,11 @@ void add_http_limits(MetricsText& text, const HttpCounters& http,
   hits("calls_in_flight", refused_for_room);
   hits("batch", limits.batch);
   hits("result", limits.result);
-  const auto refused = [&](const StreamKind& kind) {  // side loops forward requests for streams
-    return layers.empty() ? 0 : layers.front()->streams().counts(kind).refused;
-  };
-  hits("log_streams", refused(log_streams) + refused(cluster_log_streams));
-  hits("event_streams", refused(event_streams) + refused(event_log_streams));
   hits("idempotency_keys", limits.idempotency_keys);
   hits("rate_per_user", limits.rate_per_user);
   text.counter("p2p_log_dropped_total", "Lines that could not be written to stderr or the file",
                static_cast<double>(log.dropped()));
   if (layers.empty()) return;
-  const FollowedStreams& streams = layers.front()->streams();
-  text.gauge("p2p_log_followers", "Open log streams", static_cast<double>(streams.open(log_streams).size()));
-  text.gauge("p2p_event_followers", "Open event streams",
-             static_cast<double>(streams.open(event_streams).size()));
   const Broadcasts& broadcasts = layers.front()->broadcasts();
   for (const auto& [end, count] : broadcasts.counts_by_stop_reason())
     text.counter("p2p_broadcasts_total", "Broadcasts that ended, by what stopped them early",
@@ -277,8 +219,6 @@ void add_http_limits(MetricsText& text, const HttpCounters& http,
   for (const auto& [outcome, count] : broadcasts.counts_by_outcome())
     text.counter("p2p_broadcast_rows_total", "Nodes called by broadcasts, by outcome",
                  static_cast<double>(count), {{"outcome", outcome}});
-  text.counter("p2p_log_missed_total", "Log lines that slow clients of log streams missed",
-               static_cast<double>(streams.counts(log_streams).missed));
 }
 
 void add_cells(MetricsText& text, const ServiceMetrics& cells) {
@@ -302,20 +242,20 @@ std::string NodeState::metrics(MetricsFormat format) const {
   text.gauge("p2p_uptime_seconds", "Seconds since the start", uptime());
   add_nodes(text, *fleet(), facts_.role);
   add_missing_nodes(text, *fleet(), clock_);
-  if (cluster_ != nullptr) add_gossip(text, cluster_->counters());
+  if (connected_.cluster != nullptr) add_gossip(text, connected_.cluster->counters());
   for (const auto status : {ServiceStatus::starting, ServiceStatus::running, ServiceStatus::stopping,
                             ServiceStatus::stopped, ServiceStatus::error, ServiceStatus::failed})
-    text.gauge("p2p_services", "Services of this node", static_cast<double>(services_.count(status)),
+    text.gauge("p2p_services", "Services of this node", static_cast<double>(parts_.services.count(status)),
                {{"status", std::string(status_name(status))}});
   text.gauge("p2p_methods", "Public methods of this node",
-             static_cast<double>(methods_.public_paths().size()));
-  for (const std::string& name : services_.names())
-    if (const ServiceSlot* slot = services_.find(name); slot != nullptr && slot->restarts > 0)
+             static_cast<double>(parts_.methods.public_paths().size()));
+  for (const std::string& name : parts_.services.names())
+    if (const ServiceSlot* slot = parts_.services.find(name); slot != nullptr && slot->restarts > 0)
       text.counter("p2p_service_restarts_total",
                    "Restarts of services, by an operator or after a failed start",
                    static_cast<double>(slot->restarts), {{"service", name}});
   text.gauge("p2p_services_leaked_generations", "Libraries that could not be unloaded",
-             static_cast<double>(services_.leaked()));
+             static_cast<double>(parts_.services.leaked()));
   HttpCounters http;
   std::vector<const P2PServiceLayer*> layers;
   for (const LoopParts& loop : loops_) {
@@ -329,21 +269,18 @@ std::string NodeState::metrics(MetricsFormat format) const {
     text.gauge("p2p_node_degraded", "Whether this node announces that it is degraded, by reason",
                degraded_reasons().has(reason) ? 1 : 0,
                {{"reason", std::string(degraded_reason_name(reason))}});
-  add_calls(text, calls_, "local");
-  if (links_) add_calls(text, links_->calls, "remote");
-  if (tls_ != nullptr) add_certificates(text, *tls_);
-  if (links_) add_links(text, links_->links.stats());
-  if (cache_ != nullptr) add_cache_metrics(text, cache_->stats());
-  if (trace_exporter_ != nullptr) add_trace_export(text, trace_exporter_->stats());
-  add_running(text, calls_);
+  add_calls(text, parts_.calls, "local");
+  add_calls(text, *connected_.remote_calls, "remote");
+  add_links(text, connected_.links->stats());
+  add_cache_metrics(text, parts_.cache.stats());
+  add_running(text, parts_.calls);
   add_http(text, http);
   add_memory(text, MemoryBudget::process());
   add_routes(text, layers);
-  add_cells(text, cells_);
-  add_audit(text, audit_);
-  add_counters(text, counters_);
-  add_refusals(text, audit_.refusals());
-  add_http_limits(text, http, layers, log_);
+  add_cells(text, parts_.cells);
+  add_counters(text, parts_.counters);
+  add_http_limits(text, http, layers, parts_.log);
+  for (const auto& feature : parts_.features) feature->add_metrics(text);
   text.process_metrics();
   return format == MetricsFormat::open_metrics ? text.open_metrics() : text.text();
 }

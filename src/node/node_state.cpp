@@ -7,11 +7,10 @@
 #include <functional>
 #include <iterator>
 
+#include "config/config_text.hpp"
 #include "model/protocol_level.hpp"
 #include "node/cache_metrics.hpp"
-#include "node/config_text.hpp"
 #include "node/machine_usage.hpp"
-#include "service_layer/trace_rows.hpp"
 
 namespace p2p {
 namespace {
@@ -69,28 +68,22 @@ std::string epoch_of(WallTime start) {
   return {digits.data(), end};
 }
 
-bool NodeState::services_have_started() const { return scanned_ && scanned_() && services_.is_settled(); }
+bool NodeState::services_have_started() const { return parts_.is_scanned() && parts_.services.is_settled(); }
 
 NodePhase NodeState::phase() const {
   NodePhase now = services_have_started() ? NodePhase::ready : NodePhase::starting;
   if (facts_.role == "worker" && !cluster()->joined) now = NodePhase::starting;
   if (stopping_ || drained_) now = NodePhase::draining;
-  const auto usage = MachineUsage::read(cells_, clock_.now());
-  samples_are_old_.store(usage && usage->age > 3 * config_.system.sample_interval, std::memory_order_relaxed);
+  const auto usage = MachineUsage::read(parts_.cells, clock_.now());
+  samples_are_old_.store(usage && usage->age > 3 * parts_.live.current().system.sample_interval,
+                         std::memory_order_relaxed);
   phase_seen_.store(now, std::memory_order_relaxed);
   return now;
 }
 
-ClusterViewPtr NodeState::cluster() const {
-  return cluster_ == nullptr ? std::make_shared<const ClusterView>() : cluster_->view();
-}
-
-ClusterViewPtr NodeState::fleet() const {
-  return cluster_ == nullptr || inventory_ == nullptr ? cluster() : inventory_->view();
-}
-
 CatalogueViewPtr NodeState::catalogue() const {
-  return cluster_ == nullptr ? std::make_shared<const CatalogueView>() : cluster_->catalogue();
+  return connected_.cluster == nullptr ? std::make_shared<const CatalogueView>()
+                                       : connected_.cluster->catalogue();
 }
 
 std::chrono::nanoseconds NodeState::longest_stall() const {
@@ -101,7 +94,7 @@ std::chrono::nanoseconds NodeState::longest_stall() const {
 }
 
 std::string_view NodeState::state() const {
-  const NodePhase now = loop_.on_loop() ? phase() : phase_seen_.load(std::memory_order_relaxed);
+  const NodePhase now = parts_.loop.on_loop() ? phase() : phase_seen_.load(std::memory_order_relaxed);
   return now != NodePhase::draining && !degraded_reasons().empty() ? "degraded" : phase_name(now);
 }
 
@@ -123,67 +116,17 @@ Value NodeState::health() const {
                {"state", state()}};
 }
 
-std::string NodeState::peer_audience() const {
-  return p2p::peer_audience(facts_.node_id, cluster_ == nullptr ? std::string_view() : cluster_->instance());
-}
-
-Result<CallerPtr> NodeState::identify_peer(const TlsPeer& peer, bool accepts_returning) {
-  if (tls_ == nullptr) return fail(Errc::unauthenticated, "this node uses no certificates");
-  const Result<CertificateIdentity> identity = tls_->identify(peer);
-  if (!identity) return fail(identity.error());
-  if (is_removed_(identity->node_id, peer))
-    return fail(Errc::forbidden, identity->node_id + " was removed from the cluster",
-                Value{{"hint", "it returns with a new join token: p2p_admin token join"}});
-  if (peer.is_early && !accepts_returning)
-    return fail(
-        Errc::unauthenticated,
-        "the certificate of " + identity->node_id + " is not valid yet by the clock of " + facts_.node_id,
-        Value{{"hint", "compare the clocks of the nodes: p2p_admin doctor"}});
-  if (peer.is_expired && !accepts_returning)
-    return fail(Errc::unauthenticated, "the certificate of " + identity->node_id + " has expired",
-                Value{{"hint", "it is renewed as soon as the node reaches a coordinator; check its clock"}});
-  auto caller = std::make_shared<Caller>();
-  caller->subject = identity->node_id;
-  caller->role = Role::node;
-  caller->amr = "certificate";
-  caller->expires = WallTime::max();
-  if (identity->role != "coordinator") {
-    caller->scopes = {{"read:cluster"}};
-    caller->role_hint = identity->node_id +
-                        " is a worker, and only a coordinator gives orders to other nodes: send "
-                        "the command to the coordinator, or to the node itself (--coord)";
-  }
-  if (accepts_returning) return caller;
-  if (auto admitted = check_member(*caller); !admitted) return fail(std::move(admitted.error()));
-  return caller;
-}
-
-Result<void> NodeState::admit_peer(const Caller& peer) {
-  if (auto member = check_member(peer); !member) return member;
-  return used_tokens_.use(peer.jti, clock_.now());
-}
-
-Result<void> NodeState::check_member(const Caller& peer) const {
-  if (peer.subject == facts_.node_id)
-    return fail(Errc::forbidden, "the token was signed by this node itself");
-  const ClusterViewPtr view = cluster();
-  const ClusterMember* member = view->find(peer.subject);
-  if (member == nullptr || member->status == MemberStatus::dead || member->status == MemberStatus::left)
-    return fail(Errc::forbidden, "the token's node is not an alive member of the cluster");
-  return {};
-}
-
 Value NodeState::cluster_status() const {
   Value active = Value::object();
-  for (const CallStats::Method& method : calls_.methods())
+  for (const CallStats::Method& method : parts_.calls.methods())
     if (method.running() > 0) active.set(method.service + '/' + method.method, method.running());
-  const auto ended = static_cast<double>(calls_.ended());
-  Value requests{
-      {"total_requests", calls_.ended()},
-      {"successful_requests", calls_.succeeded()},
-      {"success_rate", ended == 0 ? 1.0 : rounded(static_cast<double>(calls_.succeeded()) / ended, 1e4)},
-      {"average_duration_ms", rounded(calls_.mean_ns() / 1e6, 1e4)},
-      {"active_request_counts", std::move(active)}};
+  const auto ended = static_cast<double>(parts_.calls.ended());
+  Value requests{{"total_requests", parts_.calls.ended()},
+                 {"successful_requests", parts_.calls.succeeded()},
+                 {"success_rate",
+                  ended == 0 ? 1.0 : rounded(static_cast<double>(parts_.calls.succeeded()) / ended, 1e4)},
+                 {"average_duration_ms", rounded(parts_.calls.mean_ns() / 1e6, 1e4)},
+                 {"active_request_counts", std::move(active)}};
   const ClusterViewPtr view = fleet();
   const std::size_t total =
       std::max<std::size_t>(1, view->members().size() - view->count(MemberStatus::left));
@@ -204,7 +147,7 @@ Value NodeState::cluster_status() const {
                {"uptime", rounded(uptime(), 1e3)},
                {"request_stats", std::move(requests)},
                {"network_health", std::move(network)},
-               {"cache", cache_ == nullptr ? Value() : cache_status(cache_->stats())},
+               {"cache", cache_status(parts_.cache.stats())},
                {"cluster_size", total},
                {"cluster_id", facts_.cluster_id},
                {"self_node_id", facts_.node_id},
@@ -213,43 +156,42 @@ Value NodeState::cluster_status() const {
 
 Value NodeState::self() const {
   Value running = Value::array();
-  const auto snapshot = methods_.snapshot();
+  const auto snapshot = parts_.methods.snapshot();
   for (const auto& [name, entry] : snapshot->services)
     if (entry->status == ServiceStatus::running) running.push_back(name);
   Value capabilities = Value::array({"rpc"});
   if (facts_.role == "coordinator") capabilities.push_back("admin");
   Value tags = Value::object();
-  for (const auto& [key, value] : config_.tags) tags.set(key, value);
-  const Endpoint at = cluster_ == nullptr ? facts_.listen : cluster_->advertised();
-  Value row{
-      {"node_id", facts_.node_id},
-      {"address", at.address_text()},
-      {"port", at.port},
-      {"role", facts_.role},
-      {"capabilities", std::move(capabilities)},
-      {"last_seen", timestamp()},
-      {"metadata", Value{{"started_at", rfc3339(facts_.started_wall)},
-                         {"version", facts_.version},
-                         {"protocol_level", protocol_level},
-                         {"instance", cluster_ == nullptr ? std::string_view() : cluster_->instance()}}},
-      {"status", "alive"},
-      {"state", state()},
-      {"self", true},
-      {"tags", std::move(tags)},
-      {"services", std::move(running)},
-      {"rtt_ms", nullptr},
-      {"cpu_percent", nullptr},  // not sampled yet
-      {"memory_percent", nullptr},
-      {"facts_age_ms", nullptr}};
+  for (const auto& [key, value] : parts_.live.current().tags) tags.set(key, value);
+  const Endpoint at = connected_.cluster == nullptr ? facts_.listen : connected_.cluster->advertised();
+  Value row{{"node_id", facts_.node_id},
+            {"address", at.address_text()},
+            {"port", at.port},
+            {"role", facts_.role},
+            {"capabilities", std::move(capabilities)},
+            {"last_seen", timestamp()},
+            {"metadata", Value{{"started_at", rfc3339(facts_.started_wall)},
+                               {"version", facts_.version},
+                               {"protocol_level", protocol_level},
+                               {"instance", facts_.instance}}},
+            {"status", "alive"},
+            {"state", state()},
+            {"self", true},
+            {"tags", std::move(tags)},
+            {"services", std::move(running)},
+            {"rtt_ms", nullptr},
+            {"cpu_percent", nullptr},  // not sampled yet
+            {"memory_percent", nullptr},
+            {"facts_age_ms", nullptr}};
   if (const ClusterViewPtr view = cluster(); const ClusterMember* member = view->find(facts_.node_id)) {
     row.set("incarnation", member->incarnation);
   }
   add_inventory_facts(row, nullptr);
-  if (own_catalogue_ != nullptr && !own_catalogue_->hash().empty()) {
-    row.set("catalog", own_catalogue_->hash());
+  if (connected_.own_catalogue != nullptr && !connected_.own_catalogue->hash().empty()) {
+    row.set("catalog", connected_.own_catalogue->hash());
     row.set("catalog_known", true);
   }
-  if (const auto usage = MachineUsage::read(cells_, clock_.now())) {
+  if (const auto usage = MachineUsage::read(parts_.cells, clock_.now())) {
     row.set("cpu_percent", usage->cpu_percent);
     row.set("memory_percent", usage->memory_percent);
     row.set("facts_age_ms", usage->age.count());
@@ -260,49 +202,12 @@ Value NodeState::self() const {
 }
 
 Value NodeState::config() const {
-  Value all = config_document(config_);
+  Value all = config_document(parts_.live.current());
   for (Value& key : all.make_object().front().second.make_array()) {  // values that the node chose itself
     if (key["key"] == "node.id") key.set("value", facts_.node_id);
     if (key["key"] == "node.port") key.set("value", facts_.listen.port);
   }
   return all;
-}
-
-std::vector<TracedCall> NodeState::traces() const {
-  std::vector<TracedCall> all;
-  for (const TraceRing* ring : traces_) std::ranges::move(ring->all(), std::back_inserter(all));
-  if (traces_.size() > 1) std::ranges::sort(all, std::greater(), &TracedCall::started);
-  return all;
-}
-
-void NodeState::find_trace(const std::string& trace, std::move_only_function<void(Value spans)> done) {
-  Value own_spans = Value::array();
-  for (const TracedCall& call : traces())
-    if (trace_text({call.trace[0], call.trace[1]}) == trace)
-      own_spans.push_back(trace_row(call, facts_.node_id));
-  TraceCollector::find(facts_.node_id, trace, std::move(own_spans), links_->send_request, std::move(done));
-}
-
-/// Signed by this node: a user's token is never sent to another node.
-void NodeState::forward_service_command(const std::string& node_id, const std::string& service,
-                                        ServiceCommand command, const Caller& by,
-                                        std::move_only_function<void(Result<Value>)> done) {
-  constexpr std::chrono::minutes longest{4};  // the service may be compiled there
-  const Value order{{"service", service},
-                    {"act", service_command_name(command)},
-                    {"actor", Value{{"subject", by.subject}, {"role", role_name(by.role)}}}};
-  links_->send_request({.node = node_id,
-                        .purpose = "service " + service,
-                        .target = "/peer/service",
-                        .json = json::dump(order),
-                        .timeout = longest},
-                       [node_id, done = std::move(done)](const Result<std::string>& response) mutable {
-                         if (!response) return done(fail(response.error()));
-                         Result<Value> service_row = json::parse(*response);
-                         if (!service_row)
-                           return done(fail(Errc::unavailable, node_id + " sent an invalid response"));
-                         done(std::move(service_row));
-                       });
 }
 
 Value NodeState::cluster_nodes() const {
@@ -317,14 +222,14 @@ Value NodeState::cluster_nodes() const {
 }
 
 std::shared_ptr<const std::string> NodeState::catalogue_text(std::string_view hash) const {
-  return cluster_ == nullptr ? nullptr : cluster_->catalogue_text(hash);
+  return connected_.cluster == nullptr ? nullptr : connected_.cluster->catalogue_text(hash);
 }
 
 Value NodeState::local_services() const {
   Value paths = Value::array();
-  for (const std::string& path : methods_.public_paths()) paths.push_back(path);
-  Value services = services_.describe();
-  add_catalogue_problems(services, own_catalogue_);
+  for (const std::string& path : parts_.methods.public_paths()) paths.push_back(path);
+  Value services = parts_.services.describe();
+  add_catalogue_problems(services, connected_.own_catalogue);
   Value all{{"services", std::move(services)}, {"registry_methods", std::move(paths)}};
   if (Value problems = folder_problems(); problems.size() > 0) all.set("problems", std::move(problems));
   if (Value progress = compiling(); !progress.is_null()) all.set("compiling", std::move(progress));
@@ -332,21 +237,21 @@ Value NodeState::local_services() const {
 }
 
 Value NodeState::compiling() const {
-  const auto [done, total] = services_.compiling();
+  const auto [done, total] = parts_.services.compiling();
   return total == 0 ? Value() : Value{{"done", done}, {"total", total}};
 }
 
 Value NodeState::folder_problems() const {
   Value problems = Value::array();
-  for (const std::string& problem : services_.folder_problems()) problems.push_back(problem);
+  for (const std::string& problem : parts_.services.folder_problems()) problems.push_back(problem);
   return problems;
 }
 
 Value NodeState::local_service(std::string_view name) const {
-  Value service = services_.describe(name);
+  Value service = parts_.services.describe(name);
   if (service.is_null()) return service;
   Value described{{std::string(name), std::move(service)}};
-  add_catalogue_problems(described, own_catalogue_);
+  add_catalogue_problems(described, connected_.own_catalogue);
   service = std::move(described.make_object().front().second);
   Value row{{"name", name}};
   for (Member& member : service.make_object()) row.set(member.first, std::move(member.second));
@@ -356,31 +261,33 @@ Value NodeState::local_service(std::string_view name) const {
 std::vector<ReadyCheck> NodeState::ready_checks() const {
   std::vector<ReadyCheck> checks;
   checks.push_back({"listen", true, facts_.listen.text()});
-  checks.push_back({"state_dir", audit_.writable(),
-                    audit_.writable() ? "" : "the audit log cannot be written: " + audit_.problem()});
-  const bool scanned = scanned_ && scanned_();
-  const std::size_t failed = services_.count(ServiceStatus::failed) + services_.count(ServiceStatus::error);
-  const std::size_t running = services_.count(ServiceStatus::running);
-  const std::size_t wanted = running + failed + services_.count(ServiceStatus::starting);
+  checks.push_back(
+      {"state_dir", parts_.audit.writable(),
+       parts_.audit.writable() ? "" : "the audit log cannot be written: " + parts_.audit.problem()});
+  const bool scanned = parts_.is_scanned();
+  const std::size_t failed =
+      parts_.services.count(ServiceStatus::failed) + parts_.services.count(ServiceStatus::error);
+  const std::size_t running = parts_.services.count(ServiceStatus::running);
+  const std::size_t wanted = running + failed + parts_.services.count(ServiceStatus::starting);
   std::string services = std::to_string(running) +
                          (running < wanted ? " of " + std::to_string(wanted) : std::string()) + " running, " +
                          std::to_string(failed) + " failed";
   if (!scanned)
     services = "the services folder has not been scanned yet";
-  else if (!services_.is_settled())
+  else if (!parts_.services.is_settled())
     services += ", some are starting";
-  if (const auto [done, total] = services_.compiling(); total > 0)
+  if (const auto [done, total] = parts_.services.compiling(); total > 0)
     services += ", " + std::to_string(done) + " of " + std::to_string(total) + " compiled";
-  checks.push_back({"services", scanned && services_.is_settled(), services});
-  if (own_catalogue_ != nullptr &&
-      !own_catalogue_->problems().empty()) {  // this node serves them all the same
-    const auto& [name, problem] = *own_catalogue_->problems().begin();
-    const std::size_t others = own_catalogue_->problems().size() - 1;
+  checks.push_back({"services", scanned && parts_.services.is_settled(), services});
+  if (connected_.own_catalogue != nullptr &&
+      !connected_.own_catalogue->problems().empty()) {  // this node serves them all the same
+    const auto& [name, problem] = *connected_.own_catalogue->problems().begin();
+    const std::size_t others = connected_.own_catalogue->problems().size() - 1;
     checks.push_back({"catalogue", true,
                       "other nodes cannot call " + name + ": " + problem +
                           (others == 0 ? "" : "; and " + std::to_string(others) + " more services")});
   }
-  if (cache_ != nullptr) checks.push_back(redis_check(cache_->stats()));
+  checks.push_back(redis_check(parts_.cache.stats()));
   add_degraded_checks(checks, degraded_reasons(), longest_stall());
   if (facts_.role == "worker") {
     const ClusterViewPtr view = cluster();

@@ -4,12 +4,10 @@
 #include <charconv>
 #include <cmath>
 
+#include "access/token_keys.hpp"
 #include "node/machine_usage.hpp"
 #include "node/node_state.hpp"
 #include "node/own_problems.hpp"
-#include "node/token_keys.hpp"
-#include "service_layer/access_view.hpp"
-#include "service_layer/deployment_view.hpp"
 
 namespace p2p {
 namespace {
@@ -53,7 +51,8 @@ int announced_level(std::string_view tag) {
 
 /// The round-trip time of this node's last probe, in milliseconds.
 Value NodeState::round_trip(std::string_view node_id) const {
-  const auto time = cluster_ == nullptr ? std::nullopt : cluster_->counters().round_trips.last(node_id);
+  const auto time =
+      connected_.cluster == nullptr ? std::nullopt : connected_.cluster->counters().round_trips.last(node_id);
   if (!time) return Value();
   return std::round(std::chrono::duration<double, std::micro>(*time).count()) / 1e3;
 }
@@ -74,7 +73,7 @@ void NodeState::add_inventory_facts(Value& row, const ClusterMember* member) con
   const ClusterMember* known = view->find(member == nullptr ? facts_.node_id : member->id);
   if (known == nullptr) known = member;
   // In local mode all nodes are on this machine.
-  const bool is_here = member == nullptr || (tls_ == nullptr && member->is_node());
+  const bool is_here = member == nullptr || (!parts_.leadership.is_networked() && member->is_node());
   const std::string& hostname = is_here ? facts_.hostname : known->hostname;
   row.set("hostname", hostname.empty() ? Value() : Value(hostname));
   row.set("in_inventory", known == nullptr || known->in_inventory());
@@ -138,10 +137,8 @@ Value NodeState::remote_row(const ClusterMember& member) const {
 
 /// Adds CPU and memory usage of living nodes. Members without a catalogue, such as Serf agents, have none.
 void NodeState::add_usage(Value& row) const {
-  if (!links_ || row["self"] == Value(true) || row["status"] != Value("alive") ||
-      row.find("catalog") == nullptr)
-    return;
-  const auto known = links_->peer_usage.get(row["node_id"].as_string());
+  if (row["self"] == Value(true) || row["status"] != Value("alive") || row.find("catalog") == nullptr) return;
+  const auto known = connected_.peer_usage->get(row["node_id"].as_string());
   if (!known) return;
   row.set("cpu_percent", known->cpu_percent);
   row.set("memory_percent", known->memory_percent);
@@ -152,35 +149,32 @@ Value NodeState::own_load() const {
   const auto decimals = [](double number, double scale) { return std::round(number * scale) / scale; };
   const CallActivity::Figures calls = activity_.read(clock_.now());
   Value load = Value::object();
-  if (const auto usage = MachineUsage::read(cells_, clock_.now()))
+  if (const auto usage = MachineUsage::read(parts_.cells, clock_.now()))
     load.set("cpu_percent", usage->cpu_percent).set("memory_percent", usage->memory_percent);
   load.set("calls_per_second", decimals(calls.per_second, 1e2));
   load.set("errors_per_second", decimals(calls.errors_per_second, 1e2));
   if (calls.has_durations)
     load.set("p50_ms", decimals(calls.median_ms, 1e4)).set("p95_ms", decimals(calls.p95_ms, 1e4));
-  if (Value failed = failed_services(*methods_.snapshot()); failed.size() > 0)
+  if (Value failed = failed_services(*parts_.methods.snapshot()); failed.size() > 0)
     load.set("failed_services", std::move(failed));
   return std::move(load.set("running", calls.running));
 }
 
-Value NodeState::own_problems(const std::string& refused_config) const {
-  Value services = services_.describe();
-  add_catalogue_problems(services, own_catalogue_);
-  std::vector<std::string> of_folder = services_.folder_problems();
-  if (deployments_ != nullptr) std::ranges::move(deployments_->problems(), std::back_inserter(of_folder));
-  return OwnProblems{services,
-                     of_folder,
-                     audit_.writable() ? std::string() : audit_.problem(),
-                     refused_config,
-                     inventory_ == nullptr ? std::string() : inventory_->problem(),
-                     access_ == nullptr ? std::vector<std::string>() : access_->problems()}
+Value NodeState::own_problems() const {
+  Value services = parts_.services.describe();
+  add_catalogue_problems(services, connected_.own_catalogue);
+  std::vector<FeatureProblem> of_features;
+  for (const auto& feature : parts_.features)
+    std::ranges::move(feature->problems(), std::back_inserter(of_features));
+  return OwnProblems{services, parts_.services.folder_problems(),
+                     parts_.audit.writable() ? std::string() : parts_.audit.problem(), parts_.live.refusal(),
+                     std::move(of_features)}
       .document();
 }
 
 std::vector<NodeLoad> NodeState::node_loads() {
   constexpr std::chrono::seconds recent{6};  // three samples
   std::vector<NodeLoad> loads{{self(), own_load()}};
-  if (!links_) return loads;
   const ClusterViewPtr view = cluster();
   std::vector<std::string> others;
   for (const ClusterMember& member : view->members())
@@ -188,9 +182,9 @@ std::vector<NodeLoad> NodeState::node_loads() {
       others.push_back(member.id);
   const auto rounds = static_cast<std::int64_t>(1 + others.size() / PeerUsage::max_refreshed);
   for (const std::string& id : others)
-    if (Value figures = links_->peer_usage.figures(id, recent * rounds); !figures.is_null())
+    if (Value figures = connected_.peer_usage->figures(id, recent * rounds); !figures.is_null())
       loads.push_back({remote_row(*view->find(id)), std::move(figures)});
-  links_->peer_usage.refresh(std::move(others));
+  connected_.peer_usage->refresh(std::move(others));
   return loads;
 }
 
@@ -228,8 +222,8 @@ Value NodeState::node_detail(std::string_view node_id) const {
     checks.push_back(Value{{"name", check.name}, {"ok", check.ok}, {"text", check.text}});
   node.set("running_calls", running_calls());
   node.set("ready_checks", std::move(checks));
-  Value services = services_.describe();
-  add_catalogue_problems(services, own_catalogue_);
+  Value services = parts_.services.describe();
+  add_catalogue_problems(services, connected_.own_catalogue);
   node.set("service_details", std::move(services));
   return node;
 }

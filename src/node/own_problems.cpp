@@ -25,9 +25,8 @@ Value OwnProblems::document() const {
     problems.push_back(Value{
         {"kind", "config"},
         {"reason", "the configuration was refused (" + config + "), so the node would not start again"}});
-  if (!inventory.empty()) problems.push_back(Value{{"kind", "inventory"}, {"reason", inventory}});
-  for (const std::string& problem : access)
-    problems.push_back(Value{{"kind", "access"}, {"reason", problem}});
+  for (const FeatureProblem& problem : of_features)
+    problems.push_back(Value{{"kind", problem.kind}, {"reason", problem.reason}});
   for (const std::string& problem : of_folder)
     problems.push_back(Value{{"kind", "folder"}, {"reason", problem}});
   for (const auto& [name, service] : services.as_object()) {

@@ -6,18 +6,17 @@
 #include <string>
 #include <vector>
 
-#include <p2p/value.hpp>
+#include "feature/feature.hpp"
 
 namespace p2p {
 
 struct OwnProblems {
   const Value& services;  ///< ServiceRegistry::describe()
   const std::vector<std::string>&
-      of_folder;                      ///< what is wrong in the services folder and belongs to no service
-  std::string audit;                  ///< why the audit log cannot be written; empty: it can
-  std::string config{};               ///< where the configuration that was refused is wrong; empty: none was
-  std::string inventory{};            ///< InventorySync::problem
-  std::vector<std::string> access{};  ///< AccessSync::problems
+      of_folder;         ///< what is wrong in the services folder and belongs to no service
+  std::string audit;     ///< why the audit log cannot be written; empty: it can
+  std::string config{};  ///< where the configuration that was refused is wrong; empty: none was
+  std::vector<FeatureProblem> of_features{};
 
   /// {"problems": [...], "programs": {SERVICE: {"version", "program"}}}. A problem is
   ///   {"kind": "service", "service", "status", "reason", "update", "problem", "step", "waits_long"}, as in GET /services

@@ -5,13 +5,15 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "access/certificate_files.hpp"
 #include "auth/secret_check.hpp"
+#include "config/gossip_timing.hpp"
+#include "config/written_path.hpp"
 #include "hosting/crash_line.hpp"
-#include "node/certificate_files.hpp"
-#include "node/gossip_timing.hpp"
 #include "node/impl/parts.hpp"
 #include "node/listening.hpp"
-#include "node/written_path.hpp"
+#include "node/version.hpp"
+#include "state/machine_traits.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {
@@ -64,18 +66,8 @@ Result<void> P2PAdminSystem::start() {
   Parts& p = *parts_;
   const Config& config = p.live.current();
   if (auto opened = p.log.reopen(config.log_file); !opened) return opened;
-  Result<StateDir> state = StateDir::open(config.state_dir);
-  if (!state) return fail(state.error());
-  p.state.emplace(*std::move(state));
-  if (auto chosen = p.choose_mode(config); !chosen) return chosen;
-  Result<RunningNode> running = RunningNode::enter(*p.state);  // from here on the keys do not change
-  if (!running) return fail(running.error());
-  p.running.emplace(*std::move(running));
-  Result<ClusterKeys> cluster = load_cluster_keys(*p.state, p.random);
-  if (!cluster) return fail(cluster.error());
-  Result<KeyRing> keys = make_keys(config, *cluster, p.is_networked);
+  const Result<ClusterKeys> keys = p.open_state(config);
   if (!keys) return fail(keys.error());
-  p.authenticator.emplace(*std::move(keys), cluster->cluster_id, p.random);
 
   Result<BoundPort> listen = listen_on(p.server, config, p.clock, p.log);
   if (!listen) return fail(listen.error());
@@ -84,40 +76,39 @@ Result<void> P2PAdminSystem::start() {
   Result<ResolvedNodeId> settled = resolve_node_id(*p.state, p.listen.port, config.node_id, config.role);
   if (!settled) return fail(std::move(settled.error()));
   p.settled_id = *std::move(settled);
-  const std::string& node_id = p.settled_id.id;
-  p.log.set_node(node_id);
-  p.audit.emplace(node_id);
-  const Result<std::filesystem::path> home = p.state->directory(node_folder(p.listen.port));
-  if (!home) return fail(home.error());
-  const std::filesystem::path audit_file =
-      config.audit_file.empty() ? *home / "audit.jsonl" : std::filesystem::path(config.audit_file);
-  auto audit_log = AuditLog::open(audit_file, AuditSettings{.node = node_id}, p.loop, p.clock, p.log);
-  if (!audit_log) return fail(audit_log.error());
-  p.audit_log = *std::move(audit_log);
-  p.audit->open(*p.audit_log, audit_file, p.loop);
+  p.facts = {p.settled_id.id, config.role,    keys->cluster_id, std::string(product_version),
+             p.listen,        p.clock.wall(), p.clock.now(),    host_name()};
+  p.facts.instance = instance_tag(p.facts.started_wall, p.random);
+  p.log.set_node(p.facts.node_id);
+  if (auto opened = p.open_audit(config); !opened) return opened;
 
-  if (auto secured = p.make_network(config, *cluster); !secured) return secured;
-  if (p.enrolment) p.inventory->seed(audit_file);
-  p.make_trace_exporter(config, node_id);
-  p.make_call_path(config, node_id);
-  p.make_jobs(node_id);
-  p.make_cache(config, *cluster, node_id);
+  p.make_call_path();
+  p.make_peers();
+  p.make_cache(config, *keys);
   p.make_services(config);
-  p.make_api(config, node_id, cluster->cluster_id);
-  if (auto sides = p.make_side_loops(config, *cluster); !sides) return sides;
-  if (auto made = p.make_cluster(config, *std::move(cluster), std::move(listen->udp)); !made) return made;
-  if (auto made = p.make_audit_checks(); !made) return made;
+  p.make_state();
+  if (auto made = p.make_context(config); !made) return made;
+  if (auto installed = p.install_access(); !installed) return installed;
+  if (auto made = p.make_cluster(config, *keys, std::move(listen->udp)); !made) return made;
+  p.make_catalogue();
+  p.make_links();
+  if (auto installed = p.install_features(); !installed) return installed;
+  if (auto made = p.make_loops(config, *keys); !made) return made;
   p.make_watchdog();
+  p.node->connect({p.cluster.get(), &*p.own_catalogue, p.watchdog.get(), &*p.router, &*p.links,
+                   &p.remote_calls, &*p.peer_usage});
+  p.access->activate(*keys);
   p.apply(config);
   p.live.on_change([&p](const std::vector<ConfigChange>& changes) { p.config_changed(changes); });
   p.log_startup(config);
-  p.start_certificate_files();
   p.listen_on_api_socket();
   p.offer_builtin();  // last: nothing started before it, so an error above needs no cleanup
   return {};
 }
 
-std::string P2PAdminSystem::introduction() { return parts_->introduction(); }
+std::string P2PAdminSystem::introduction() { return parts_->access->introduction(); }
+
+std::span<const Route> P2PAdminSystem::routes() const { return parts_->layer->routes().all(); }
 
 void P2PAdminSystem::print_warnings(std::function<void(const std::string&)> print) {
   parts_->print_on_terminal = std::move(print);
@@ -130,8 +121,6 @@ int P2PAdminSystem::run() {
   install_crash_handler();
   p.folder->start();
   p.cluster->start();
-  p.renew_certificate();
-  p.start_access();
   p.tick();
   p.look_for_proxy();
   p.loop.post([&p] { p.write_ready_line(p.live.current().ready_fd); });
@@ -139,8 +128,7 @@ int P2PAdminSystem::run() {
   p.watchdog->start();
   p.loop.run();
   p.watchdog->main_loop_ended();
-  if (p.access_sync) p.access_sync->stop();
-  if (p.inventory) p.inventory->save();
+  p.access->save();
   p.cluster->stop();
   p.audit_log->stop();
   p.log.info("Main", "stopped");

@@ -9,12 +9,15 @@
 
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 
 #include "base/result.hpp"
-#include "node/live_config.hpp"
+#include "config/live_config.hpp"
 
 namespace p2p {
+
+struct Route;
 
 class P2PAdminSystem {
  public:
@@ -34,6 +37,8 @@ class P2PAdminSystem {
   /// After the first start in network mode: how other machines join. Contains a secret: for the terminal, not the
   /// log. Call it once.
   [[nodiscard]] std::string introduction();
+  /// All routes of the HTTP API, after `start`.
+  [[nodiscard]] std::span<const Route> routes() const;
 
   /// Prints warnings about the network on the terminal too, when the log is a file. Call it before `run`.
   void print_warnings(std::function<void(const std::string& line)> print);

@@ -4,14 +4,10 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-
 namespace p2p {
 namespace {
 
 constexpr std::chrono::seconds probe_time{2};
-constexpr std::chrono::seconds request_time{6};  // the other node probes as long
-constexpr std::size_t max_requests = PeerHttpClient::max_per_purpose;
 
 void add_probe(Value& document, const GossipProbe::Member& member) {
   document.set("address", member.at.text());
@@ -28,7 +24,7 @@ std::int64_t unix_ms(WallTime time) {
 }  // namespace
 
 void Reachability::probe(std::vector<GossipProbe::Member> members, GossipProbe::Done done) {
-  Result<std::vector<Secret>> keys = node_.gossip_keys();
+  Result<std::vector<Secret>> keys = gossip_keys_();
   auto made = keys ? GossipProbe::make(loop_, *std::move(keys), random_) : fail(keys.error());
   if (!made) {
     for (GossipProbe::Member& member : members) member.tcp_error = made.error().message();
@@ -45,7 +41,7 @@ void Reachability::probe(std::vector<GossipProbe::Member> members, GossipProbe::
 }
 
 void Reachability::check_one(std::string_view id, Done done) {
-  const ClusterViewPtr view = node_.view();
+  const ClusterViewPtr view = peers_.members();
   const ClusterMember* const member = view->find(id);
   if (member == nullptr) return done(fail(Errc::node_not_found, "no node " + std::string(id.substr(0, 64))));
   if (probes_.size() >= max_for_peers)
@@ -61,16 +57,27 @@ void Reachability::check_one(std::string_view id, Done done) {
 void Reachability::check_all(Done done) {
   waiting_.push_back(std::move(done));
   if (waiting_.size() > 1) return;
-  rows_ = choose_nodes(*node_.view());
-  next_ = 0;
-  pending_ = rows_.size() + 1;
+  rows_ = choose_nodes(*peers_.members());
+  pending_ = 2;  // this node's probes, and those of the others
   std::vector<GossipProbe::Member> members;
-  for (const Row& row : rows_) members.push_back(row.probed);
+  std::vector<std::string> ids;
+  for (const Row& row : rows_) {
+    members.push_back(row.probed);
+    ids.push_back(row.id);
+  }
   probe(std::move(members), [this](std::vector<GossipProbe::Member> probed) {
     for (std::size_t i = 0; i < probed.size(); ++i) rows_[i].probed = std::move(probed[i]);
     finish_one();
   });
-  for (std::size_t i = 0; i < max_requests; ++i) ask_next();
+  const auto ask = [this](std::size_t index, const std::string& id, NodeDone asked) {
+    peers_.request(route, {.node = id},
+                   [this, index, asked = std::move(asked)](Result<Value> response) mutable {
+                     on_response(index, std::move(response));
+                     asked(Value());
+                   });
+  };
+  fan_out(loop_, std::move(ids), Peers::request_rules, ask,
+          [this](const std::vector<BroadcastRow>&) { finish_one(); });
 }
 
 /// When there are too many, those that are not alive and a random part of the others.
@@ -96,23 +103,8 @@ std::vector<Reachability::Row> Reachability::choose_nodes(const ClusterView& vie
   return rows;
 }
 
-void Reachability::ask_next() {
-  if (next_ == rows_.size()) return;
-  const std::size_t index = next_++;
-  node_.send_request({.node = rows_[index].id,
-                      .purpose = "reachability",
-                      .target = "/peer/reachability",
-                      .timeout = request_time},
-                     [this, index](const Result<std::string>& response) {
-                       on_response(index, response);
-                       ask_next();
-                       finish_one();
-                     });
-}
-
-void Reachability::on_response(std::size_t index, const Result<std::string>& response) {
+void Reachability::on_response(std::size_t index, Result<Value> document) {
   Row& row = rows_[index];
-  Result<Value> document = response ? json::parse(*response) : fail(response.error());
   if (document && (*document)["time_ms"].kind() != Value::Kind::integer)
     document = fail(Errc::unavailable, row.id + " sent an invalid response");
   // The other node has read its clock at the end of its work, so this is wrong by half a round trip only.
@@ -129,8 +121,8 @@ void Reachability::finish_one() {
 }
 
 Value Reachability::result() const {
-  const ClusterViewPtr view = node_.view();
-  const ClusterMember* const self = view->find(node_.id);
+  const ClusterViewPtr view = peers_.members();
+  const ClusterMember* const self = view->find(peers_.self());
   Value nodes = Value::array();
   for (const Row& row : rows_) {
     Value shown{{"node_id", row.id}, {"status", row.status}};
@@ -147,7 +139,7 @@ Value Reachability::result() const {
     }
     nodes.push_back(std::move(shown));
   }
-  return Value{{"node_id", node_.id},
+  return Value{{"node_id", peers_.self()},
                {"address", self == nullptr ? Value() : Value(self->endpoint.text())},
                {"nodes", std::move(nodes)},
                {"omitted", omitted_}};

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "cluster/gossip_probe.hpp"
-#include "cluster/peer_http_client.hpp"
+#include "fleet/peers.hpp"
 
 namespace p2p {
 
@@ -27,16 +27,13 @@ class Reachability {
   static constexpr std::size_t max_for_peers = 16;  ///< probes at once that other nodes have asked for
 
   using Done = std::move_only_function<void(Result<Value>)>;
-  /// This node, as far as it is needed here.
-  struct Node {
-    std::string id;
-    std::function<ClusterViewPtr()> view;
-    std::function<Result<std::vector<Secret>>()> gossip_keys;
-    std::function<void(PeerHttpRequest, PeerHttpClient::Done)> send_request;
-  };
+  using GossipKeys = std::function<Result<std::vector<Secret>>()>;
+  /// The other node probes for two seconds before it responds.
+  static constexpr PeerRoute route{
+      .verb = "GET", .pattern = "/peer/reachability", .timeout = std::chrono::seconds(6)};
 
-  Reachability(Loop& loop, Random& random, Node node)
-      : loop_(loop), random_(random), node_(std::move(node)) {}
+  Reachability(Loop& loop, Random& random, Peers& peers, GossipKeys gossip_keys)
+      : loop_(loop), random_(random), peers_(peers), gossip_keys_(std::move(gossip_keys)) {}
   Reachability(const Reachability&) = delete;
   Reachability& operator=(const Reachability&) = delete;
 
@@ -56,19 +53,19 @@ class Reachability {
   };
   void probe(std::vector<GossipProbe::Member> members, GossipProbe::Done done);
   [[nodiscard]] std::vector<Row> choose_nodes(const ClusterView& view);
-  void ask_next();
-  void on_response(std::size_t index, const Result<std::string>& response);
+  void on_response(std::size_t index, Result<Value> document);
   void finish_one();
   [[nodiscard]] Value result() const;
 
   Loop& loop_;
   Random& random_;
-  const Node node_;
+  Peers& peers_;
+  const GossipKeys gossip_keys_;
   std::list<std::unique_ptr<GossipProbe>> probes_;
   // the run for check_all
   std::vector<Done> waiting_;
   std::vector<Row> rows_;
-  std::size_t omitted_ = 0, next_ = 0, pending_ = 0;
+  std::size_t omitted_ = 0, pending_ = 0;
 };
 
 /// The commands that open a port in the usual firewalls: "ufw allow 8001/udp   (firewalld: ...; nft: ...)".

@@ -34,16 +34,15 @@ struct ReachabilityTest : testing::Test {
   Loop loop{clock, nullptr};
   ClusterViewPtr view;
   std::vector<std::pair<PeerHttpRequest, PeerHttpClient::Done>> requests;
-  Reachability checks{
-      loop,
-      random,
-      {.id = "self",
-       .view = [this] { return view; },
-       .gossip_keys = []() -> Result<std::vector<Secret>> { return fail(Errc::not_found, "no key"); },
-       .send_request =
-           [this](PeerHttpRequest request, PeerHttpClient::Done done) {
-             requests.emplace_back(std::move(request), std::move(done));
-           }}};
+  Peers peers{loop,
+              "self",
+              {.members = [this] { return view; },
+               .send =
+                   [this](PeerHttpRequest request, PeerHttpClient::Done done) {
+                     requests.emplace_back(std::move(request), std::move(done));
+                   }}};
+  Reachability checks{loop, random, peers,
+                      []() -> Result<std::vector<Secret>> { return fail(Errc::not_found, "no key"); }};
 };
 
 TEST_F(ReachabilityTest, the_result_has_both_directions_and_the_clocks) {

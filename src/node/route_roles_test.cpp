@@ -7,17 +7,34 @@
 #include <gtest/gtest.h>
 
 #include "base/json.hpp"
+#include "node/p2p_admin_system.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/openapi/openapi_route.hpp"
+#include "state/state_test_kit.hpp"
 
 namespace p2p {
 namespace {
 
-const RouteTable node_routes{all_routes()};
+/// Those of a node that has installed its features. Their handlers cannot be called.
+const RouteTable& node_routes() {
+  static const RouteTable table = [] {
+    const test_state::TempFolder folder;
+    Config config;
+    config.port = 0;
+    config.state_dir = folder / "state";
+    config.services_dir = folder / "services";
+    config.log_level = LogLevel::off;
+    config.cache.redis_url.clear();
+    P2PAdminSystem node(std::move(config), {});
+    node.start().value();
+    return RouteTable({node.routes().begin(), node.routes().end()});
+  }();
+  return table;
+}
 
 /// A pattern matches itself.
 const Route* route_at(std::string_view verb, std::string_view pattern) {
-  return node_routes.match(verb, pattern).route;
+  return node_routes().match(verb, pattern).route;
 }
 
 Caller route_caller(Role role, std::vector<Scope> scopes = {}) {
@@ -152,10 +169,10 @@ TEST(Policy, each_route_has_the_expected_role) {
     EXPECT_NE(route->handler, nullptr) << want.pattern;
     EXPECT_EQ(role_letters(route->policy), want.access) << want.pattern;
   }
-  EXPECT_EQ(node_routes.all().size(), std::size(role_table)) << "a route that the table here does not have";
+  EXPECT_EQ(node_routes().all().size(), std::size(role_table)) << "a route that the table here does not have";
 }
 
-/// The first cells of the route's row in docs/guide/http-api.md.
+/// The first cells of the route's row in docs/reference/http-api.md.
 std::string documented_row(const Route& route) {
   std::string role(role_name(route.policy.min_role)), scope;
   if (!route.policy.scope.empty()) scope = '`' + std::string(route.policy.scope) + '`';
@@ -178,7 +195,7 @@ TEST(Policy, the_guide_lists_each_route_with_its_role) {
   std::ifstream file(P2P_API_GUIDE);
   const std::string guide{std::istreambuf_iterator<char>(file), {}};
   ASSERT_FALSE(guide.empty()) << P2P_API_GUIDE;
-  for (const Route& route : node_routes.all()) {
+  for (const Route& route : node_routes().all()) {
     EXPECT_TRUE(guide.contains('\n' + documented_row(route)))
         << route.verb << ' ' << route.pattern << ": the table of routes in " << P2P_API_GUIDE
         << " has no row that begins with\n"
@@ -187,7 +204,7 @@ TEST(Policy, the_guide_lists_each_route_with_its_role) {
 }
 
 TEST(Policy, a_caller_with_role_none_is_refused_everywhere) {
-  for (const Route& route : node_routes.all()) {
+  for (const Route& route : node_routes().all()) {
     if (route.policy.access == Access::role || route.policy.access == Access::by_method) {
       EXPECT_FALSE(check_access(route.policy, route_caller(Role::none))) << route.pattern;
     }
@@ -196,7 +213,7 @@ TEST(Policy, a_caller_with_role_none_is_refused_everywhere) {
 
 TEST(Policy, no_route_is_listed_twice) {
   std::set<std::string> seen;
-  for (const Route& route : node_routes.all()) {
+  for (const Route& route : node_routes().all()) {
     EXPECT_TRUE(seen.insert(std::string(route.verb) + " " + std::string(route.pattern)).second)
         << route.pattern;
   }
@@ -229,7 +246,7 @@ TEST(Policy, a_refusal_names_the_role_that_is_needed) {
 
 TEST(OpenApi, each_route_for_users_is_described) {
   const ApiTexts texts = ApiTexts::read();
-  for (const Route& route : node_routes.all()) {
+  for (const Route& route : node_routes().all()) {
     SCOPED_TRACE(std::string(route.verb) + ' ' + std::string(route.pattern));
     const bool is_page = route.pattern.starts_with("/ui") || route.pattern == "/docs";
     ASSERT_EQ(route.doc.id.empty(), route.policy.access == Access::peer || is_page);

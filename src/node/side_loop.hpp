@@ -9,11 +9,11 @@
 
 #include <memory>
 
+#include "audit/node_audit.hpp"
 #include "auth/authenticator.hpp"
 #include "net/http_relay.hpp"
 #include "net/loop_thread.hpp"
 #include "node/loop_pulse.hpp"
-#include "node/node_audit.hpp"
 #include "registry/rpc_methods.hpp"
 #include "service_layer/http/side_loop_handler.hpp"
 

@@ -2,8 +2,8 @@
 // service.toml.
 #pragma once
 
+#include "config/config.hpp"
 #include "framework/service_settings.hpp"
-#include "node/config.hpp"
 
 namespace p2p {
 

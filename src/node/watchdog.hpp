@@ -24,9 +24,9 @@
 #include <vector>
 
 #include "base/log.hpp"
+#include "cluster/degraded_state.hpp"
 #include "net/loop_thread.hpp"
 #include "net/signals.hpp"
-#include "node/degraded_state.hpp"
 #include "node/headroom.hpp"
 #include "node/loop_pulse.hpp"
 #include "node/loop_stall.hpp"

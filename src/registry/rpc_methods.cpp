@@ -68,6 +68,31 @@ bool RPCMethods::may_run(const MethodPath& path) {
   return method != nullptr && runner_.may_run(*method);
 }
 
+namespace {
+
+/// Deletes itself when it has ended.
+class CallWithCallback final : public RpcCall {
+ public:
+  CallWithCallback(std::string peer, std::move_only_function<void(Result<Value>)> done)
+      : peer_(std::move(peer)), done_(std::move(done)) {}
+  void on_result(Result<Value> result) override {
+    done_(std::move(result));
+    const std::unique_ptr<CallWithCallback> self(this);  // not after std::bad_alloc: then it is called again
+  }
+  [[nodiscard]] std::string peer() const override { return peer_; }
+
+ private:
+  const std::string peer_;
+  std::move_only_function<void(Result<Value>)> done_;
+};
+
+}  // namespace
+
+void RPCMethods::call(CallRequest request, std::string peer,
+                      std::move_only_function<void(Result<Value>)> done) {
+  call(std::move(request), *std::make_unique<CallWithCallback>(std::move(peer), std::move(done)).release());
+}
+
 void RPCMethods::call(CallRequest request, RpcCall& call) {
   call.rpc_ = this;
   call.reported_failure = false;

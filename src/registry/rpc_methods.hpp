@@ -118,6 +118,9 @@ class RPCMethods {
   [[nodiscard]] Revocations& revocations() noexcept { return runner_.revocations(); }
 
   void call(CallRequest request, RpcCall& call);
+  /// The same for a call that is neither cancelled nor read as a stream. `peer` and `done`: as RpcCall::peer and
+  /// RpcCall::on_result.
+  void call(CallRequest request, std::string peer, std::move_only_function<void(Result<Value>)> done);
   /// The caller disconnected or its deadline passed: `on_result` gets `why` now unless it was called already;
   /// the method is asked to stop.
   void cancel(RpcCall& call, Errc why = Errc::cancelled);

@@ -2,10 +2,10 @@
 
 #include "base/empty_buffer.hpp"
 #include "model/error_table.hpp"
-#include "service_layer/commands/broadcasts.hpp"
 #include "service_layer/http/gzip.hpp"
 #include "service_layer/openapi/openapi_documents.hpp"
 #include "service_layer/problem.hpp"
+#include "service_layer/rpc/broadcasts.hpp"
 #include "service_layer/rpc/rpc_exchange.hpp"
 
 namespace p2p {
@@ -135,48 +135,18 @@ std::string_view kind_of(const Request& request, const Error& error) {
 
 }  // namespace
 
-Error cannot_record(const ApiContext& api, std::string_view consequence) {
-  return Error(Errc::audit_unavailable,
-               fmt::format("audit log: it cannot be written: {}, so {}; see GET /readyz",
-                           api.node.recording_problem(), consequence));
+Responder responder(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  return [&api, &exchange, copy = copy_request(request)](const Result<Value>& result) {
+    result ? respond_json(api, **copy, exchange, *result)
+           : respond_error(api, **copy, exchange, result.error());
+  };
 }
 
-Error not_recorded(const ApiContext& api, std::string_view done) {
-  return Error(
-      Errc::audit_unavailable,
-      fmt::format("audit log: {}, but could not be recorded: {}", done, api.node.recording_problem()),
-      Value{{"sent", true}});
-}
-
-namespace {
-
-/// The result is not sent, since it may hold a secret that the audit log does not know of. But the nodes that have not
-/// confirmed the change must not get lost with it.
-Error change_not_recorded(const ApiContext& api, const Value& result) {
-  const Value& unconfirmed = result["unreachable"];
-  if (!unconfirmed.is_array() || unconfirmed.size() == 0) return not_recorded(api, "the change was made");
-  std::string names;
-  for (const Value& node : unconfirmed.as_array()) names += (names.empty() ? "" : ", ") + node.as_string();
-  return not_recorded(api, "the change was made here, and is not confirmed by " + names)
-      .with("unreachable", unconfirmed);
-}
-
-}  // namespace
-
-void respond_when_recorded(ApiContext& api, const std::shared_ptr<RequestCopy>& request,
-                           HttpExchange& exchange, AuditEvent event, Result<Value> result) {
-  if (!result)
-    event.outcome = errc_name(result.error().code());
-  else if (event.outcome.empty())
-    event.outcome = "ok";
-  // Of strangers only refusals are recorded, and equal ones once a second: they must not fill the disk.
-  if (!result && event.caller == nullptr) return respond_error(api, **request, exchange, result.error());
-  api.node.record(event, [&api, &exchange, request, result = std::move(result)](bool written) {
-    if (!written && result)  // the error of a request that failed says what was done
-      return respond_error(api, **request, exchange, change_not_recorded(api, *result));
-    result ? respond_json(api, **request, exchange, *result)
-           : respond_error(api, **request, exchange, result.error());
-  });
+Result<Value> read_body(const ApiContext& api, const Request& request) {
+  if (request.http.body.empty()) return Value::object();
+  Result<Value> body = json::parse(request.http.body, api.settings.json);
+  if (body && !body->is_object()) return fail(Errc::invalid_request, "body: expected an object");
+  return body;
 }
 
 void audit_refusal(ApiContext& api, const Request& request, std::string_view kind, std::string_view reason) {
@@ -187,7 +157,7 @@ void audit_refusal(ApiContext& api, const Request& request, std::string_view kin
     event.peer = request.http.client_name().text_without_port();
   event.kind = kind;
   event.outcome = reason;
-  api.node.record_denial(event);
+  api.node.audit().record_denial(event);
 }
 
 void respond_error(ApiContext& api, const Request& request, HttpExchange& exchange, const Error& error) {
@@ -201,6 +171,16 @@ void respond_error(ApiContext& api, const Request& request, HttpExchange& exchan
   json::write(problem(error, request.http.path, request.trace), api.response_body);
   respond(api, request, exchange, api.response_body, "application/problem+json",
           error_entry(error.code()).http_status);
+}
+
+std::optional<Result<CallerPtr>> authenticate_session(ApiContext& api, const Request& request) {
+  if (request.headers.cookie.empty()) return std::nullopt;
+  const Result<std::string_view> token = find_session(request.headers.cookie, api.settings.port);
+  if (!token) return fail(token.error());
+  if (token->empty()) return std::nullopt;
+  if (auto usable = check_session_use(request.http.method, request.headers.page()); !usable)
+    return fail(std::move(usable.error()));
+  return api.authenticator.authenticate(*token, api.clock.wall());
 }
 
 Result<void> check_no_body(const Request& request, const json::Limits& limits) {

@@ -12,6 +12,8 @@
 
 #include <sys/types.h>
 
+#include "audit/audit_readers.hpp"
+#include "audit/node_audit.hpp"
 #include "auth/authenticator.hpp"
 #include "auth/failed_logins.hpp"
 #include "auth/request_rates.hpp"
@@ -20,9 +22,9 @@
 #include "base/log.hpp"
 #include "base/tally.hpp"
 #include "bridge/target.hpp"
+#include "fleet/leadership.hpp"
 #include "net/http_server.hpp"
 #include "registry/rpc_methods.hpp"
-#include "service_layer/audit_readers.hpp"
 #include "service_layer/http/cross_origin.hpp"
 #include "service_layer/http/followed_stream.hpp"
 #include "service_layer/http/idempotency.hpp"
@@ -53,6 +55,9 @@ struct ApiSettings {
   std::size_t batch_limit = RequestRates::min_at_once;  ///< requests in one batch
   RequestRates* request_rates = nullptr;                ///< shared by all loops; outlives them
   TraceSampler trace_sampler;
+  /// Identify the node that sends a request: by its certificate, or in local mode by the token that it has signed.
+  std::function<Result<CallerPtr>(const TlsPeer& peer, bool accepts_returning)> identify_peer;
+  std::function<Result<CallerPtr>(const PeerRequest& request, std::string_view token)> authenticate_peer;
   std::vector<Route> routes;  ///< of features outside this folder; each loop gets a copy
 };
 
@@ -127,6 +132,10 @@ void begin_stream(ApiContext& api, const Request& request, HttpExchange& exchang
 /// Sends a problem document (RFC 9457). Refused access is recorded in the audit log.
 void respond_error(ApiContext& api, const Request& request, HttpExchange& exchange, const Error& error);
 
+using Responder = std::function<void(const Result<Value>&)>;
+/// Responds later, with the result as JSON or with its error.
+[[nodiscard]] Responder responder(ApiContext& api, const Request& request, HttpExchange& exchange);
+
 /// Whether the client may learn more than a probe needs: the version, addresses. In network mode it has sent a valid
 /// token, or uses the Unix socket.
 [[nodiscard]] inline bool is_known_client(const ApiContext& api, const Request& request) {
@@ -140,14 +149,6 @@ void respond_error(ApiContext& api, const Request& request, HttpExchange& exchan
 
 /// An audit event for the request; the caller of this function sets the outcome.
 [[nodiscard]] AuditEvent make_audit_event(const Request& request, std::string action, std::string object);
-/// Completes `event` with the outcome, and sends `result` when the record is on disk. Errors of callers without a token
-/// are sent at once.
-void respond_when_recorded(ApiContext& api, const std::shared_ptr<RequestCopy>& request,
-                           HttpExchange& exchange, AuditEvent event, Result<Value> result);
-/// The error of a request that is refused because it could not be recorded. `consequence`: "no token was issued".
-[[nodiscard]] Error cannot_record(const ApiContext& api, std::string_view consequence);
-/// The error when the record failed afterwards. `done`: "the command was run".
-[[nodiscard]] Error not_recorded(const ApiContext& api, std::string_view done);
 /// Records a refused request in the audit log and counts it under `kind`.
 void audit_refusal(ApiContext& api, const Request& request, std::string_view kind, std::string_view reason);
 
@@ -156,37 +157,26 @@ void audit_refusal(ApiContext& api, const Request& request, std::string_view kin
 [[nodiscard]] std::optional<Query> parse_query(ApiContext& api, const Request& request,
                                                HttpExchange& exchange);
 
+/// The body, which must be a JSON object; an empty one without a body.
+[[nodiscard]] Result<Value> read_body(const ApiContext& api, const Request& request);
 /// invalid_request unless the body is absent or {}.
 [[nodiscard]] Result<void> check_no_body(const Request& request, const json::Limits& limits);
 
-/// Responds with NodeView::check_reachability.
-void respond_reachability(ApiContext& api, const Request& request, HttpExchange& exchange,
-                          std::string_view node_id);
+/// The caller of the browser's session, which must be allowed to use it (auth/session.hpp); none without a cookie of
+/// this node.
+[[nodiscard]] std::optional<Result<CallerPtr>> authenticate_session(ApiContext& api, const Request& request);
 
+/// The HTTP routes for the requests that `peers` handles.
+[[nodiscard]] std::vector<Route> peer_routes(const Peers& peers);
 /// The routes of this folder, followed by `additional`.
 [[nodiscard]] std::vector<Route> all_routes(std::span<const Route> additional = {});
 // By source file.
 [[nodiscard]] std::vector<Route> status_routes();
 [[nodiscard]] std::vector<Route> catalogue_routes();
-[[nodiscard]] std::vector<Route> log_routes();
-[[nodiscard]] std::vector<Route> event_routes();
-[[nodiscard]] std::vector<Route> audit_routes();
-[[nodiscard]] std::vector<Route> service_command_routes();
-[[nodiscard]] std::vector<Route> node_command_routes();
-[[nodiscard]] std::vector<Route> deployment_routes();
-[[nodiscard]] std::vector<Route> enrolment_routes();
-[[nodiscard]] std::vector<Route> access_routes();
-[[nodiscard]] std::vector<Route> peer_routes();
 [[nodiscard]] std::vector<Route> broadcast_routes();
-[[nodiscard]] std::vector<Route> job_routes();
 [[nodiscard]] std::vector<Route> cache_routes();
-[[nodiscard]] std::vector<Route> trace_routes();
 [[nodiscard]] std::vector<Route> problem_routes();
-[[nodiscard]] std::vector<Route> token_routes();
-[[nodiscard]] std::vector<Route> session_routes();
 [[nodiscard]] std::vector<Route> page_routes();
-[[nodiscard]] std::vector<Route> service_page_routes();
-[[nodiscard]] std::vector<Route> package_routes();
 [[nodiscard]] std::vector<Route> rpc_routes();
 [[nodiscard]] std::vector<Route> json_rpc_routes();
 [[nodiscard]] std::vector<Route> openapi_routes();

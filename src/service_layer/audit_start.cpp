@@ -36,13 +36,13 @@ bool is_start_recorded(ApiContext& api, const Request& request, HttpExchange& ex
                        std::string object) {
   constexpr std::string_view consequence = "nothing was changed";
   if (request.audit_call != 0) return true;
-  if (!api.node.can_record()) {
-    respond_error(api, request, exchange, cannot_record(api, consequence));
+  if (!api.node.audit().writable()) {
+    respond_error(api, request, exchange, api.node.audit().cannot_record(consequence));
     return false;
   }
   if (request.caller == nullptr || request.caller->role != Role::admin) return true;
   auto copy = std::make_shared<WholeRequest>(request);
-  copy->request.audit_call = api.node.record_start(
+  copy->request.audit_call = api.node.audit().record_start(
       make_audit_event(request, std::move(action), std::move(object)),
       [&api, &exchange, copy, consequence](bool written) {
         const Request& again = copy->request;
@@ -50,7 +50,7 @@ bool is_start_recorded(ApiContext& api, const Request& request, HttpExchange& ex
         if (api.runner.revocations().is_revoked(*again.caller))
           return respond_error(api, again, exchange, Error(Errc::unauthenticated, "revoked"));
         if (written) return again.route->handler(api, again, exchange);
-        respond_error(api, again, exchange, cannot_record(api, consequence));
+        respond_error(api, again, exchange, api.node.audit().cannot_record(consequence));
       });
   return false;
 }

@@ -9,36 +9,13 @@
 #include "service_layer/http/gzip.hpp"
 #include "service_layer/http/request_rate.hpp"
 #include "service_layer/problem.hpp"
-#include "service_layer/token_issue.hpp"
 
 namespace p2p {
 
 std::vector<Route> all_routes(std::span<const Route> additional) {
   std::vector<Route> all = rpc_routes();  // first, since they are used most
-  for (auto more : {json_rpc_routes(),
-                    status_routes(),
-                    catalogue_routes(),
-                    log_routes(),
-                    event_routes(),
-                    audit_routes(),
-                    service_command_routes(),
-                    node_command_routes(),
-                    peer_routes(),
-                    broadcast_routes(),
-                    cache_routes(),
-                    trace_routes(),
-                    token_routes(),
-                    enrolment_routes(),
-                    access_routes(),
-                    page_routes(),
-                    openapi_routes(),
-                    mcp_routes(),
-                    session_routes(),
-                    service_page_routes(),
-                    deployment_routes(),
-                    package_routes(),
-                    job_routes(),
-                    problem_routes()})
+  for (const auto& more : {json_rpc_routes(), status_routes(), catalogue_routes(), broadcast_routes(),
+                           cache_routes(), page_routes(), openapi_routes(), mcp_routes(), problem_routes()})
     all.insert(all.end(), more.begin(), more.end());
   all.insert(all.end(), additional.begin(), additional.end());
   return all;
@@ -216,7 +193,7 @@ bool P2PServiceLayer::query_is_safe(const Request& request, HttpExchange& exchan
 Result<CallerPtr> P2PServiceLayer::authenticate(const Request& request) {
   const bool by_peer = request.route->policy.access == Access::peer;
   if (by_peer && request.http.tls != nullptr)
-    return api_.node.identify_peer(*request.http.tls, request.route->policy.accepts_returning);
+    return api_.settings.identify_peer(*request.http.tls, request.route->policy.accepts_returning);
   const auto with_token = [](Error error) { return fail(std::move(error).with("token_given", true)); };
   if (request.headers.authorization.empty()) {
     auto session = by_peer ? std::nullopt : authenticate_session(api_, request);
@@ -234,18 +211,11 @@ Result<CallerPtr> P2PServiceLayer::authenticate(const Request& request) {
     return with_token(Error(
         Errc::unauthenticated, "an API key is no token",
         Value{{"hint", "exchange it for one at the coordinator: POST /auth/token with the same header"}}));
-  Result<CallerPtr> caller = by_peer ? authenticate_peer(request, *token)
-                                     : api_.authenticator.authenticate(*token, api_.clock.wall());
+  Result<CallerPtr> caller = by_peer
+                                 ? api_.settings.authenticate_peer(
+                                       {request.http.method, request.http.target, request.http.body}, *token)
+                                 : api_.authenticator.authenticate(*token, api_.clock.wall());
   if (!caller && caller.error().code() == Errc::unauthenticated) return with_token(std::move(caller.error()));
-  return caller;
-}
-
-Result<CallerPtr> P2PServiceLayer::authenticate_peer(const Request& request, std::string_view token) {
-  const PeerRequest signed_request{request.http.method, request.http.target, request.http.body};
-  Result<CallerPtr> caller = api_.authenticator.authenticate_peer(
-      token, signed_request, api_.node.peer_audience(), api_.clock.wall());
-  if (!caller) return caller;
-  if (auto admitted = api_.node.admit_peer(**caller); !admitted) return fail(std::move(admitted.error()));
   return caller;
 }
 

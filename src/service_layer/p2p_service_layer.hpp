@@ -52,7 +52,6 @@ class P2PServiceLayer final : public HttpHandler {
   void run_idempotent(const Request& request, HttpExchange& exchange);
   [[nodiscard]] bool body_is_readable(const Request& request, HttpExchange& exchange);
   [[nodiscard]] Result<CallerPtr> authenticate(const Request& request);
-  [[nodiscard]] Result<CallerPtr> authenticate_peer(const Request& request, std::string_view token);
 
   ApiContext api_;
   RouteTable routes_;

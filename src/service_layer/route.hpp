@@ -21,6 +21,14 @@ class HttpExchange;
 
 using RouteHandler = std::function<void(ApiContext&, const Request&, HttpExchange&)>;
 
+/// A handler whose first parameter is an object of its feature, which must outlive the route.
+template <class Owner, class Given>
+[[nodiscard]] RouteHandler bound(void (*handler)(Owner, ApiContext&, const Request&, HttpExchange&),
+                                 Given& owner) {
+  return std::bind_front(
+      handler, std::conditional_t<std::is_pointer_v<Owner>, Owner, std::reference_wrapper<Given>>(owner));
+}
+
 /// How often a route responded with each HTTP status. Counting writes at most two numbers and takes no lock.
 /// One thread counts, any may read.
 class StatusCounts {

@@ -2,7 +2,7 @@
 //
 //   tls/ca.pem             the certificate of the cluster's CA; network mode is on when it exists
 //   tls/ca.key             its private key; only on the machine of the coordinator
-//   access.json            the access table, signed by the CA (node/access_store.hpp)
+//   access.json            the access table, signed by the CA (access/access_store.hpp)
 //   access.other-N.json    access tables that have diverged from it, until they are merged
 //   tls/node-<id>.pem      the certificate of a node of this directory
 //   tls/node-<id>.key      its private key

@@ -4,12 +4,13 @@
 #include <string>
 #include <thread>
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <sys/file.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "state/audit_store.hpp"
 #include "state/state_test_kit.hpp"
 
 namespace p2p {
@@ -73,8 +74,9 @@ TEST_F(RunningNodes, are_gone_when_their_process_is_killed) {
 TEST_F(RunningNodes, of_an_earlier_version_are_found_by_their_audit_log) {
   ASSERT_TRUE(state.directory("nodes/9711") && state.directory("nodes/9712"));
   {
-    const auto log = AuditFile::open(folder / "state/nodes/9712/audit.jsonl");
-    ASSERT_TRUE(log);
+    const UniqueFd log(
+        ::open((folder / "state/nodes/9712/audit.jsonl").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    ASSERT_EQ(::flock(log.get(), LOCK_EX), 0);
     EXPECT_NE(conflict().find("the node at port 9712"), std::string::npos) << conflict();
   }
   EXPECT_EQ(conflict(), "") << "the log is there, and nobody writes it";

@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "audit/audit_heads.hpp"
 #include "base/json.hpp"
-#include "state/audit_heads.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const auto document = p2p::json::parse(std::string_view(reinterpret_cast<const char*>(data), size));

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/json.hpp"
-#include "bridge/broadcast.hpp"
+#include "fleet/broadcast.hpp"
 
 namespace {
 

@@ -8,7 +8,7 @@
 
 #include "base/toml.hpp"
 #include "cli/settings/config_reader.hpp"
-#include "node/config_text.hpp"
+#include "config/config_text.hpp"
 
 namespace {
 

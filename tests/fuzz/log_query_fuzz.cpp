@@ -8,9 +8,9 @@
 
 #include <p2p/convert.hpp>
 
+#include "records/log_query.hpp"
 #include "service_layer/lists/list_query.hpp"
 #include "service_layer/lists/node_filter.hpp"
-#include "service_layer/log_query.hpp"
 
 namespace {
 

@@ -1,4 +1,4 @@
-"""People log in from their own machine, and administrators decide who may (docs/guide/network.md)."""
+"""People log in from their own machine, and administrators decide who may (docs/guide/users.md)."""
 
 import base64
 import concurrent.futures

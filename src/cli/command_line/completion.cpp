@@ -4,7 +4,7 @@
 
 #include "cli/command_line/command.hpp"
 #include "cli/output/cells.hpp"
-#include "node/config_keys.hpp"
+#include "config/config_keys.hpp"
 
 namespace p2p {
 namespace {

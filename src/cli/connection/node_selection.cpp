@@ -7,13 +7,13 @@
 
 #include "base/log.hpp"
 #include "base/lower_case.hpp"
-#include "bridge/broadcast.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/suggestions.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/lists.hpp"
 #include "cli/output/problem_texts.hpp"
+#include "fleet/broadcast.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {

@@ -13,8 +13,8 @@
 #include "base/staged_file.hpp"
 #include "base/text_encoding.hpp"
 #include "base/unique_fd.hpp"
-#include "node/guarded_file.hpp"
-#include "node/written_path.hpp"
+#include "config/guarded_file.hpp"
+#include "config/written_path.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {

@@ -9,7 +9,7 @@
 namespace p2p {
 
 /// The content without byte-order mark and last line end; "-" reads stdin. invalid_params when the file cannot be read,
-/// is over 64 KiB, or is readable by other users and not mounted by Docker or Kubernetes (node/guarded_file.hpp).
+/// is over 64 KiB, or is readable by other users and not mounted by Docker or Kubernetes (config/guarded_file.hpp).
 [[nodiscard]] Result<Secret> read_secret_file(const std::string& path);
 
 /// The same without white space around it, for a token that people copy.

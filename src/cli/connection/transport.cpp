@@ -2,9 +2,9 @@
 
 #include <filesystem>
 
+#include "access/node_tls.hpp"
 #include "base/read_text.hpp"
 #include "net/host_port.hpp"
-#include "node/node_tls.hpp"
 #include "pki/certificate_identity.hpp"
 #include "state/network_files.hpp"
 #include "state/node_id.hpp"

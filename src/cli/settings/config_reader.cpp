@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "config/config_values.hpp"
+#include "config/guarded_file.hpp"
+#include "config/written_path.hpp"
 #include "hosting/folder_check.hpp"
-#include "node/config_values.hpp"
-#include "node/guarded_file.hpp"
-#include "node/written_path.hpp"
 
 namespace p2p {
 namespace {

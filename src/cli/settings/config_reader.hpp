@@ -14,8 +14,8 @@
 #include "base/result.hpp"
 #include "base/toml.hpp"
 #include "cli/settings/environment.hpp"
-#include "node/config_keys.hpp"
-#include "node/guarded_file.hpp"
+#include "config/config_keys.hpp"
+#include "config/guarded_file.hpp"
 
 namespace p2p {
 

@@ -8,8 +8,8 @@
 #include "base/lower_case.hpp"
 #include "base/text_encoding.hpp"
 #include "cli/settings/config_reader.hpp"
-#include "node/config_values.hpp"
-#include "node/guarded_file.hpp"
+#include "config/config_values.hpp"
+#include "config/guarded_file.hpp"
 
 namespace p2p {
 namespace {

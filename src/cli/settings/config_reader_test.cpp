@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 
 #include "cli/settings/config_sources.hpp"
-#include "node/config_text.hpp"
-#include "node/live_config.hpp"
+#include "config/config_text.hpp"
+#include "config/live_config.hpp"
 
 namespace p2p {
 namespace {

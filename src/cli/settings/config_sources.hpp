@@ -11,7 +11,7 @@
 #include "base/result.hpp"
 #include "cli/settings/config_reader.hpp"
 #include "cli/settings/environment.hpp"
-#include "node/config.hpp"
+#include "config/config.hpp"
 
 namespace p2p {
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "node/written_path.hpp"
+#include "config/written_path.hpp"
 
 namespace p2p {
 namespace {

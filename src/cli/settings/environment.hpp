@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "base/secret.hpp"
-#include "node/config.hpp"
+#include "config/config.hpp"
 
 namespace p2p {
 

@@ -1,45 +1,105 @@
+#include "auth/bearer.hpp"
+#include "base/json.hpp"
+#include "fleet/routed_broadcast.hpp"
+#include "net/http_head.hpp"
 #include "node/impl/parts.hpp"
-#include "node/token_keys.hpp"
-#include "node/version.hpp"
 
 namespace p2p {
 namespace {
 
-/// What a node signs when it accepts GET /peer. The request's token identifies the request.
-PeerRequest proof_request(std::string_view token) { return {"101", "/peer", token}; }
-
-/// A call that the node makes for itself; deletes itself when it has ended.
-class NodeOwnCall final : public RpcCall {
- public:
-  explicit NodeOwnCall(std::function<void(const Result<Value>&)> done) : done_(std::move(done)) {}
-  void on_result(Result<Value> result) override {
-    done_(result);
-    const std::unique_ptr<NodeOwnCall> self(this);  // not after std::bad_alloc: then it is called again
+/// The other nodes. Members without the tag `inst` are not nodes of p2p_admin and have no services.
+std::vector<InvalidationSender::Node> others_in(const ClusterView& view) {
+  std::vector<InvalidationSender::Node> others;
+  for (const ClusterMember& member : view.members()) {
+    if (!member.is_self && !member.tag("inst").empty()) others.push_back({member.id, member.is_living()});
   }
-  [[nodiscard]] std::string peer() const override { return "this node"; }
-
- private:
-  std::function<void(const Result<Value>&)> done_;
-};
+  return others;
+}
 
 }  // namespace
 
-/// The caller gets only the role that the method requires.
-void P2PAdminSystem::Parts::call_system(SystemCall call, std::function<void(const Result<Value>&)> done) {
-  auto self = std::make_shared<Caller>();
-  self->subject = "service:node@" + node->facts().node_id;
-  self->role = call.role;
-  self->expires = WallTime::max();
-  CallRequest request;
-  request.path = {call.service, call.method};
-  request.target = call.node;
-  request.params = std::move(call.params);
-  request.caller = std::move(self);
-  request.options.timeout_ns = std::chrono::nanoseconds(call.timeout).count();
-  rpc->call(std::move(request), *std::make_unique<NodeOwnCall>(std::move(done)).release());
+/// Features get it before the cluster exists, and use it only afterwards.
+void P2PAdminSystem::Parts::make_peers() {
+  Peers::Network network{.rpc = &*rpc, .sockets = &loop};
+  network.members = [this] { return cluster ? cluster->view() : std::make_shared<const ClusterView>(); };
+  network.send = [this](PeerHttpRequest request, Peers::TextDone done) {
+    cluster->peer_client().send(std::move(request), std::move(done));
+  };
+  network.set_tag = [this](std::string_view key, std::string value) {
+    cluster->set_tag(key, std::move(value));
+  };
+  network.send_event = [this](std::string name) { cluster->send_event(std::move(name), {}); };
+  network.forget = [this](std::string id, auto done) { cluster->forget(std::move(id), std::move(done)); };
+  leadership.emplace(peers.emplace(loop, facts.node_id, std::move(network)));
 }
 
-void P2PAdminSystem::Parts::make_links(const Config& config) {
+Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, const ClusterKeys& keys,
+                                                 std::unique_ptr<UdpSocket> udp) {
+  const std::string peers_file = node_folder(listen.port) + "/peers.json";
+  NodeCluster::Hooks hooks;
+  hooks.join_failed = [this] { give_up_joining(); };
+  hooks.id_in_use = [this](const Endpoint& at) { stop_for_duplicate_id(at); };
+  hooks.save_members = [this, peers_file](const std::vector<std::string>& living) {
+    Value list = Value::array();
+    for (const std::string& at : living) list.push_back(at);
+    if (auto saved = state->write(peers_file, json::dump(Value{{"peers", std::move(list)}}) + '\n'); !saved)
+      log.warn("Cluster", "peers.json: the members could not be saved for the next start: {}",
+               saved.error().message());
+  };
+  if (!is_networked)  // else the access table has them
+    hooks.save_keys = [this, is_logged = false](const std::vector<Secret>& newest) mutable {
+      const Result<void> saved = write_gossip_keys(*state, newest);
+      if (!std::exchange(is_logged, !saved) && !saved)
+        log.error(
+            "Cluster",
+            "gossip.keys: the keys in use could not be saved, so nodes that start now cannot join: {}; it is "
+            "tried again each second",
+            saved.error().message());
+      return saved.has_value();
+    };
+  hooks.sign = [this](const PeerHttpClient::UnsignedRequest& request) {
+    return access->identity().sign({request.method, request.target, request.body}, request.node,
+                                   request.instance);
+  };
+  hooks.changed = std::bind_front(&Parts::cluster_changed, this);
+  hooks.fleet = [this] { return peers->machines(); };
+  hooks.moved = [this](const std::string& id) { links->address_changed(id); };
+  hooks.verify = std::bind_front(&PeerIdentity::check_proof, &access->identity());
+  if (is_networked) hooks.address_of = std::bind_front(&PeerIdentity::address_of, &access->identity());
+  std::vector<std::string> remembered;
+  if (const Result<Secret> text = state->read(peers_file))
+    if (const Result<Value> document = json::parse(text->reveal()))
+      if (const Value& saved_peers = (*document)["peers"]; saved_peers.is_array())
+        for (const Value& at : saved_peers.as_array())
+          if (at.is_string() && remembered.size() < 32) remembered.push_back(at.as_string());
+  std::vector<Secret> gossip_keys;
+  gossip_keys.reserve(keys.gossip_keys.size());
+  for (const Secret& key : keys.gossip_keys) gossip_keys.push_back(key.clone());
+  auto made = NodeCluster::make(config, facts, std::move(gossip_keys), std::move(remembered), std::move(udp),
+                                {loop, clock, random, pool, log}, std::move(hooks));
+  if (!made) return fail(made.error());
+  cluster = *std::move(made);
+  return {};
+}
+
+void P2PAdminSystem::Parts::cluster_changed(const ClusterViewPtr& view,
+                                            const std::vector<gossip::MemberEvent>& events) {
+  std::vector<std::string_view> names;
+  for (const gossip::MemberEvent& event : events)
+    if (event.kind == gossip::MemberEventKind::user_event) names.push_back(event.name);
+  for (const auto& feature : features) feature->cluster_changed(view, names);
+  node_events->cluster_changed(view, events);
+  stop_beside_other_coordinator(*view);
+  peer_usage->forget_except([&view](std::string_view id) {
+    const ClusterMember* const member = view->find(id);
+    return member != nullptr && member->is_living();
+  });
+  invalidation_sender->cluster_changed(others_in(*view));
+  links->update_health(
+      [&view](std::string_view id, std::string_view inst) { return peer_health(*view, id, inst); });
+}
+
+void P2PAdminSystem::Parts::make_links() {
   PeerLinks::Hooks hooks;
   hooks.connect = [this](const std::string& to, PeerLinks::Hooks::ConnectCallback done) {
     cluster->peer_client().connect(
@@ -51,81 +111,68 @@ void P2PAdminSystem::Parts::make_links(const Config& config) {
                        connection.error().message());  // nothing else would tell an administrator
             return done(fail(std::move(connection.error())));
           }
-          const Role limit = role_limit(connection->socket);
+          const Role limit = access->identity().role_limit(connection->socket);
           done(PeerConnection{std::move(connection->socket), std::move(connection->instance),
                               std::move(connection->read), limit});
         });
   };
   hooks.suspect_node = [this](const std::string& id) { cluster->probe_soon(id); };
-  const std::string& self = node->facts().node_id;
-  links.emplace(loop, PeerLink::Identity{self, std::string(product_version)}, *rpc, log, std::move(hooks));
-  LoadBalancer::Sources sources{[this] { return fleet(); }, [this] { return cluster->catalogue(); },
-                                LocalNode{self, config.role, &tags}};
+  const std::string& self = facts.node_id;
+  links.emplace(loop, PeerLink::Identity{self, facts.version}, *rpc, log, std::move(hooks));
+  LoadBalancer::Sources sources{[this] { return peers->machines(); }, [this] { return cluster->catalogue(); },
+                                LocalNode{self, facts.role, &tags}};
   load_balancer.emplace(std::move(sources), clock, random.next());
+  const auto make_broadcast = [this](CallRunner& caller, CallRecord& record, RemoteCallRequest request) {
+    RoutedBroadcast::Sources from{loop, *rpc, [this] { return cluster->catalogue(); },
+                                  [this] { return node->known_nodes(); }};
+    return std::make_shared<RoutedBroadcast>(std::move(from), caller, record, std::move(request));
+  };
   router.emplace(CallRouter::Parts{loop,
                                    *load_balancer,
                                    *links,
                                    [this] { return cluster->catalogue(); },
-                                   [this] { return node->known_nodes(); },
+                                   make_broadcast,
                                    *rpc,
                                    remote_calls.loop(0),
                                    traces.front(),
-                                   {self, config.role, &tags}},
+                                   {self, facts.role, &tags}},
                  std::array{random.next(), random.next()});
   runner->set_remote_router(&*router);
-  for (const auto& side : sides) side->runner().set_remote_router(&*router);
   peer_usage.emplace(clock, [this](const std::string& of, std::function<void(const Result<Value>&)> done) {
-    call_system({of, "get_activity"}, [this, of, done = std::move(done)](const Result<Value>& load) mutable {
-      const bool is_older_node = !load && load.error().code() == Errc::method_not_found;
-      if (!is_older_node) return done(load);
-      call_system({of, "get_system_metrics"}, std::move(done));
-    });
+    peers->call_as_node({of, "get_activity"},
+                        [this, of, done = std::move(done)](const Result<Value>& load) mutable {
+                          const bool is_older_node = !load && load.error().code() == Errc::method_not_found;
+                          if (!is_older_node) return done(load);
+                          peers->call_as_node({of, "get_system_metrics"}, std::move(done));
+                        });
   });
-  const auto send_request = [this](PeerHttpRequest request, PeerHttpClient::Done done) {
-    cluster->peer_client().send(std::move(request), std::move(done));
-  };
-  node->set_links(
-      {*router, *links, remote_calls, *peer_usage, send_request},
-      [this](std::string_view peer, std::string_view token) -> Result<std::string> {
-        const ClusterViewPtr view = cluster->view();
-        const ClusterMember* member = view->find(peer);
-        if (member == nullptr) return fail(Errc::forbidden, "the node is not a member of the cluster");
-        return authenticator->sign_for_peer(node->facts().node_id, proof_request(token),
-                                            peer_audience(peer, member->tag("inst")), clock.wall());
-      },
-      [this](const std::string& from, RawConnection connection) {
-        accept_link(from, std::move(connection));
-      });
+  context->add_routes({{.verb = "GET",
+                        .pattern = "/peer",
+                        .handler = std::bind_front(&Parts::open_link, this),
+                        .policy = policies::peer}});
 }
 
-Result<void> P2PAdminSystem::Parts::check_proof(const std::string& expected_id, std::string_view proof,
-                                                std::string_view token) const {
-  const Result<CallerPtr> peer =
-      authenticator->authenticate_peer(proof, proof_request(token), node->peer_audience(), clock.wall());
-  if (!peer) return fail(peer.error());
-  if ((*peer)->subject != expected_id)
-    return fail(Errc::unauthenticated, "connected to the wrong node, " + (*peer)->subject);
-  return {};
-}
-
-/// Once for each start of a node, as long as it is a member. The other one does the same, so both logs have it.
-void P2PAdminSystem::Parts::report_other_secrets(const ClusterView& view) {
-  const ClusterMember* const self = view.find(node->facts().node_id);
-  if (self == nullptr) return;
-  std::set<std::string, std::less<>> reported;
-  for (const ClusterMember& member : view.members()) {
-    if (!refuse_tokens(*self, member)) continue;
-    const std::string start(member.tag("inst"));
-    const bool is_known = other_secrets.contains(start);
-    if (!is_known && !member.is_living()) continue;
-    if (!is_known)
-      log.warn("Auth",
-               "{} does not have the JWT_SECRET_KEY of this node, so they refuse each other's calls; start "
-               "both with the same one ('p2p_admin config show --origin auth' says where it comes from)",
-               member.id);
-    reported.insert(start);
+/// GET /peer opens the connection on which two nodes call each other (docs/protocol/peer-rpc.md). The response proves this
+/// node's identity, since calls will carry users' names and parameters.
+void P2PAdminSystem::Parts::open_link(ApiContext& http, const Request& request, HttpExchange& exchange) {
+  if (!same_ignoring_case(request.http.header("upgrade"), "p2p-rpc/1")) {
+    exchange.set_extra_headers("Upgrade: p2p-rpc/1\r\nConnection: Upgrade\r\n");
+    return respond_error(
+        http, request, exchange,
+        Error(Errc::upgrade_required, "this path is for connections between nodes: send Upgrade: p2p-rpc/1"));
   }
-  other_secrets = std::move(reported);
+  const std::string& peer = request.caller->subject;
+  std::string headers = "Upgrade: p2p-rpc/1\r\nConnection: Upgrade\r\n";
+  if (request.http.tls == nullptr) {  // with TLS, the certificate is the proof
+    const Result<std::string_view> token = bearer_token(request.headers.authorization);
+    const Result<std::string> proof =
+        token ? access->identity().make_proof(peer, *token) : fail(token.error());
+    if (!proof) return respond_error(http, request, exchange, proof.error());
+    headers += "X-P2P-Proof: " + *proof + "\r\n";
+  }
+  record_response(http, request.route, 101, request.trace, "GET /peer", request.started);
+  exchange.upgrade(headers,
+                   [this, peer](RawConnection connection) { accept_link(peer, std::move(connection)); });
 }
 
 /// The link belongs to the current start of that node: the token for this request was signed by a living
@@ -134,13 +181,13 @@ void P2PAdminSystem::Parts::accept_link(const std::string& from, RawConnection c
   const ClusterViewPtr view = cluster->view();
   const ClusterMember* member = view->find(from);
   if (member == nullptr || stopping) return;
-  const Role limit = role_limit(connection.socket);
+  const Role limit = access->identity().role_limit(connection.socket);
   links->add_incoming(from, {std::move(connection.socket), std::string(member->tag("inst")),
                              std::move(connection.read), limit});
 }
 
 PeerHealth P2PAdminSystem::Parts::peer_health(const ClusterView& view, std::string_view id,
-                                              std::string_view inst) const {
+                                              std::string_view inst) {
   const ClusterMember* member = view.find(id);
   const bool gone = member == nullptr || member->status == MemberStatus::dead ||
                     member->status == MemberStatus::left || member->tag("inst") != inst;

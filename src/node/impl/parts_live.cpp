@@ -1,14 +1,14 @@
 #include <unistd.h>
 
+#include "access/network_mode.hpp"
 #include "base/json.hpp"
 #include "base/pool_job.hpp"
 #include "base/units.hpp"
+#include "config/config_text.hpp"
 #include "hosting/crash_line.hpp"
 #include "net/port_holder.hpp"
 #include "net/systemd.hpp"
-#include "node/config_text.hpp"
 #include "node/impl/parts.hpp"
-#include "node/listening.hpp"
 #include "node/system_settings.hpp"
 #include "state/service_data.hpp"
 
@@ -43,12 +43,13 @@ void P2PAdminSystem::Parts::config_changed(const std::vector<ConfigChange>& chan
   apply(live.current());
   cluster->set_tags(live.current().tags);
   own_catalogue->schedule_update();
-  if (certificate_files) certificate_files->reload(live.current());
+  for (const auto& feature : features) feature->config_changed();
   bool of_system = false;
   for (const ConfigChange& change : changes) {
     if (change.key->name == "log.file") reopen_log();
     of_system = of_system || change.key->section() == "system";
-    audit->setting_changed(std::string(change.key->name) + " = " + change.to, change.applied);
+    audit->record_own("config.reload", std::string(change.key->name) + " = " + change.to,
+                      change.applied ? "ok" : "after a restart");
   }
   if (of_system && !services->apply("system", system_settings(live.current().system), {}))
     services->request_reload("system");
@@ -70,7 +71,6 @@ void P2PAdminSystem::Parts::reload() {
 }
 
 void P2PAdminSystem::Parts::log_startup(const Config& config) {
-  const NodeFacts& facts = node->facts();
   log.info("Main", "p2p_admin {}, {} {}, pid {}, {} mode", facts.version, facts.role, facts.node_id, getpid(),
            is_networked ? "network" : "loopback");
   log.info("Config", "{} ('p2p_admin config show --origin' lists all)", config_origin_text(config));
@@ -92,16 +92,17 @@ void P2PAdminSystem::Parts::log_startup(const Config& config) {
            config.services_dir);
   if (is_networked)
     log.info("Main", "other machines connect to {}; certificate valid until {}", cluster->advertised().text(),
-             rfc3339(tls->certificate().valid_until));
+             access->certificates()["cluster"].as_string());
   else if (facts.role == "coordinator")
     log.info("Main", "next: p2p_admin worker --coord {}", listen.text());
-  audit->node_started(facts.role + ' ' + listen.text() + ' ' +
-                      std::string(authenticator->keys().signing().alg()) + "; " + config_origin_text(config));
+  audit->record_own("node.start", facts.role + ' ' + listen.text() + ' ' +
+                                      std::string(authenticator->keys().signing().alg()) + "; " +
+                                      config_origin_text(config));
 }
 
 /// Otherwise services seem to have lost their files.
 void P2PAdminSystem::Parts::report_data_at_other_port() {
-  const std::string& id = node->facts().node_id;
+  const std::string& id = facts.node_id;
   const std::optional<DataAtOtherPort> other = find_data_at_other_port(*state, id, listen.port);
   if (!other) return;
   const bool is_running = is_node_running(*state, other->port);
@@ -158,7 +159,6 @@ void P2PAdminSystem::Parts::drain(bool drained) {
 void P2PAdminSystem::Parts::refuse_calls(bool refuse) {
   const bool allows_maintenance = !stopping;
   rpc->set_draining(refuse, allows_maintenance);
-  if (stopping) records->end_log_readers();
   for (const auto& side : sides)
     side->loop().post([refuse, allows_maintenance, at = side.get()] {
       at->rpc().set_draining(refuse, allows_maintenance);
@@ -169,7 +169,7 @@ void P2PAdminSystem::Parts::refuse_calls(bool refuse) {
 void P2PAdminSystem::Parts::write_ready_line(int fd) const {
   if (fd < 0) return;
   std::string line =
-      json::dump(Value{{"node_id", node->facts().node_id}, {"port", listen.port}, {"pid", getpid()}}) + '\n';
+      json::dump(Value{{"node_id", facts.node_id}, {"port", listen.port}, {"pid", getpid()}}) + '\n';
   [[maybe_unused]] const ssize_t written =
       ::write(fd, line.data(), line.size());  // it does not matter if nobody reads it
   ::close(fd);
@@ -202,10 +202,7 @@ void P2PAdminSystem::Parts::tick() {
   log.tick();
   node->tick();
   live.tick();
-  if (inventory) inventory->tick();
-  if (access_control) access_control->forget_removed(cluster->view());
-  audit_witnesses->tick();
-  if (deployments && !stopping) deployments->tick();
+  for (const auto& feature : features) feature->tick();
   notify_systemd(live.current().notify_socket, "WATCHDOG=1");
   tell_systemd_when_ready();
   loop.post_at(clock.now() + std::chrono::seconds(1), [this] { tick(); });

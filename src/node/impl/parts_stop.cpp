@@ -16,9 +16,8 @@ void P2PAdminSystem::Parts::stop() {
   node->set_stopping();
   cluster->set_draining(true);
   refuse_calls(true);
-  jobs->stop();
+  for (const auto& feature : features) feature->begin_stop();
   links->send_go_away();
-  node_commands->stop();
   folder->stop();
   const auto drain_timeout = live.current().drain_timeout;
   drain_timer = loop.post_at(clock.now() + drain_timeout, [this] {
@@ -60,9 +59,9 @@ void P2PAdminSystem::Parts::give_up_joining() {
 
 /// Another node already uses this node's id: this one stops.
 void P2PAdminSystem::Parts::stop_for_duplicate_id(const Endpoint& to) {
-  log.error("Cluster", "node id \"{}\" is in use by {}; choose another with --node-id", node->facts().node_id,
+  log.error("Cluster", "node id \"{}\" is in use by {}; choose another with --node-id", facts.node_id,
             to.text());
-  if (auto undone = restore_node_id(*state, listen.port, settled_id, node->facts().role); !undone)
+  if (auto undone = restore_node_id(*state, listen.port, settled_id, facts.role); !undone)
     log.warn("Main",
              "the node id could not be removed from the state directory; start again with --node-id: {}",
              undone.error().message());
@@ -73,10 +72,10 @@ void P2PAdminSystem::Parts::stop_for_duplicate_id(const Endpoint& to) {
 /// Two coordinators would both change the access table, for example after one was moved to another machine and the old
 /// one is started again. The one that started later stops.
 void P2PAdminSystem::Parts::stop_beside_other_coordinator(const ClusterView& view) {
-  if (!tls || !enrolment || stopping) return;
+  if (!is_networked || facts.role != "coordinator" || stopping) return;
   for (const ClusterMember& member : view.members()) {
     const bool is_other = !member.is_self && member.role() == "coordinator" && member.is_living();
-    if (!is_other || !started_before(member.tag("inst"), cluster->instance())) continue;
+    if (!is_other || !started_before(member.tag("inst"), facts.instance)) continue;
     log.error("Cluster",
               "{} at {} is the coordinator of this cluster, and there can be only one: start this node as a "
               "worker, or "
@@ -91,8 +90,13 @@ void P2PAdminSystem::Parts::stop_services() {
   loop.cancel(drain_timer);
   services->stop_all([this] {
     links->stop();
-    audit_witnesses->flush([this] { cluster->leave([this] { loop.stop(); }); });
+    finish_features(0);
   });
+}
+
+void P2PAdminSystem::Parts::finish_features(std::size_t next) {
+  if (next == features.size()) return cluster->leave([this] { loop.stop(); });
+  features[next]->finish([this, next] { finish_features(next + 1); });
 }
 
 }  // namespace p2p

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "bridge/broadcast.hpp"
+#include "fleet/broadcast.hpp"
 #include "service_layer/node_view.hpp"
 
 namespace p2p {

@@ -7,9 +7,9 @@
 
 #include <p2p/detail/nearest.hpp>
 
-#include "service_layer/commands/broadcasts.hpp"
 #include "service_layer/mcp/mcp_reply.hpp"
 #include "service_layer/mcp/mcp_tools.hpp"
+#include "service_layer/rpc/broadcasts.hpp"
 #include "service_layer/rpc/rpc_exchange.hpp"
 
 namespace p2p {

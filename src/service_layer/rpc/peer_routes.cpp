@@ -1,61 +1,42 @@
-// GET /peer: opens the connection on which two nodes call each other (docs/protocol/peer-rpc.md). The client
-// has signed the request, and the response proves this node's identity: calls will carry users' names and
-// parameters.
-//
-// GET /peer/reachability: whether this node reaches the one that asks.
-#include "auth/bearer.hpp"
-#include "net/http_head.hpp"
+// The routes /peer/*: each passes a request of another node to the handler that a feature has registered with Peers.
 #include "service_layer/api_context.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::string_view protocol = "p2p-rpc/1";
-
-/// The header that proves this node's identity; with TLS its certificate has done that.
-Result<std::string> proof_header(ApiContext& api, const Request& request) {
-  if (request.http.tls != nullptr) return std::string();
-  const Result<std::string_view> token = bearer_token(request.headers.authorization);
-  if (!token) return fail(token.error());
-  const Result<std::string> proof = api.node.make_identity_proof(request.caller->subject, *token);
-  if (!proof) return proof;
-  return "X-P2P-Proof: " + *proof + "\r\n";
-}
-
-void open_link(ApiContext& api, const Request& request, HttpExchange& exchange) {
-  if (!same_ignoring_case(request.http.header("upgrade"), protocol)) {
-    exchange.set_extra_headers("Upgrade: p2p-rpc/1\r\nConnection: Upgrade\r\n");
-    return respond_error(
-        api, request, exchange,
-        Error(Errc::upgrade_required, "this path is for connections between nodes: send Upgrade: p2p-rpc/1"));
-  }
-  const std::string& peer = request.caller->subject;
-  const Result<std::string> proof = proof_header(api, request);
-  if (!proof) return respond_error(api, request, exchange, proof.error());
-  record_response(api, request.route, 101, request.trace, "GET /peer", request.started);
-  exchange.upgrade(
-      "Upgrade: p2p-rpc/1\r\nConnection: Upgrade\r\n" + *proof,
-      [&api, peer](RawConnection connection) { api.node.accept_link(peer, std::move(connection)); });
-}
-
-void probe_peer(ApiContext& api, const Request& request, HttpExchange& exchange) {
-  respond_reachability(api, request, exchange, request.caller->subject);
+void serve_peer(const Peers::Handled& handled, ApiContext& api, const Request& request,
+                HttpExchange& exchange) {
+  Result<Value> body = read_body(api, request);
+  if (!body) return respond_error(api, request, exchange, body.error());
+  const PeerCall call{.from = *request.caller,
+                      .body = *std::move(body),
+                      .path_params = request.path_params,
+                      .address = *request.http.client,
+                      .serial = request.http.tls == nullptr ? std::string_view() : request.http.tls->serial,
+                      .event = make_audit_event(request, {}, {})};
+  const std::string_view type = handled.route.content_type;
+  if (type.empty()) return handled.handler(call, responder(api, request, exchange));
+  handled.handler(call, [&api, &exchange, type, copy = copy_request(request)](const Result<Value>& text) {
+    text ? respond_text(api, **copy, exchange, text->as_string(), type)
+         : respond_error(api, **copy, exchange, text.error());
+  });
 }
 
 }  // namespace
 
-void respond_reachability(ApiContext& api, const Request& request, HttpExchange& exchange,
-                          std::string_view node_id) {
-  api.node.check_reachability(
-      node_id, [&api, &exchange, request_copy = copy_request(request)](const Result<Value>& found) {
-        if (found) return respond_json(api, **request_copy, exchange, *found);
-        respond_error(api, **request_copy, exchange, found.error());
-      });
-}
-
-std::vector<Route> peer_routes() {
-  return {{.verb = "GET", .pattern = "/peer", .handler = &open_link, .policy = policies::peer},
-          {.verb = "GET", .pattern = "/peer/reachability", .handler = &probe_peer, .policy = policies::peer}};
+std::vector<Route> peer_routes(const Peers& peers) {
+  std::vector<Route> routes;
+  for (const Peers::Handled& handled : peers.handlers()) {
+    RoutePolicy policy = policies::peer;
+    policy.scope = handled.route.scope;
+    policy.accepts_returning = handled.route.accepts_returning;
+    routes.push_back({.verb = handled.route.verb,
+                      .pattern = handled.route.pattern,
+                      .handler = std::bind_front(&serve_peer, handled),
+                      .policy = policy,
+                      .max_bytes_from_nodes = handled.route.max_request});
+  }
+  return routes;
 }
 
 }  // namespace p2p

@@ -82,10 +82,6 @@ void cluster_node(ApiContext& api, const Request& request, HttpExchange& exchang
                 Error(Errc::node_not_found, "no node " + std::string(request.path_params[0].substr(0, 64))));
 }
 
-void cluster_reachability(ApiContext& api, const Request& request, HttpExchange& exchange) {
-  respond_reachability(api, request, exchange, {});
-}
-
 void local_services(ApiContext& api, const Request& request, HttpExchange& exchange) {
   respond_json(api, request, exchange, api.node.local_services());
 }
@@ -156,15 +152,6 @@ std::vector<Route> status_routes() {
        .policy = policies::read_cluster,
        .doc = {.id = "getNode", .tag = "Cluster", .summary = "One node with its services and checks",
                .response = "Node", .errors = {Errc::node_not_found}}},
-      {.verb = "GET", .pattern = "/cluster/reachability", .handler = &cluster_reachability,
-       .policy = policies::read_cluster,
-       .doc = {.id = "checkReachability", .tag = "Cluster",
-               .summary = "Whether this node and the others reach each other",
-               .description = "Takes a few seconds.",
-               .response = R"({"type": "object", "required": ["node_id", "address", "nodes"], "properties": {
-                 "node_id": {"type": "string"}, "address": {"type": "string"},
-                 "nodes": {"type": "array", "items": {"type": "object"}},
-                 "omitted": {"type": "integer"}}})"}},
       {.verb = "GET", .pattern = "/local/services", .handler = &local_services,
        .policy = policies::read_cluster,
        .doc = {.id = "listLocalServices", .tag = "Services",

@@ -9,8 +9,8 @@
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
+#include "config/written_path.hpp"
 #include "net/host_port.hpp"
-#include "node/written_path.hpp"
 
 namespace p2p {
 namespace {

@@ -1,4 +1,5 @@
 // keys rotate: replaces a key of the cluster while it runs. ca: prints the certificate of its CA.
+#include "access/node_tls.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/node_session.hpp"
@@ -6,7 +7,6 @@
 #include "cli/connection/transport.hpp"
 #include "cli/connection/user_login.hpp"
 #include "cli/output/changes.hpp"
-#include "node/node_tls.hpp"
 
 namespace p2p {
 namespace {

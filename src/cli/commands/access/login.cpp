@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "access/node_tls.hpp"
 #include "auth/access_table.hpp"
 #include "auth/jwt_parts.hpp"
 #include "base/json.hpp"
@@ -23,7 +24,6 @@
 #include "client/p2p_client.hpp"
 #include "client/response_error.hpp"
 #include "net/host_port.hpp"
-#include "node/node_tls.hpp"
 #include "pki/certificate.hpp"
 #include "pki/enrolment_token.hpp"
 

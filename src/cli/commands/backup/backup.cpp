@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "audit/audit_store.hpp"
 #include "base/file_io.hpp"
 #include "base/staged_file.hpp"
 #include "cli/command_line/invocation.hpp"
@@ -17,8 +18,7 @@
 #include "cli/commands/backup/write_backup.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/settings/config_sources.hpp"
-#include "node/written_path.hpp"
-#include "state/audit_store.hpp"
+#include "config/written_path.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {

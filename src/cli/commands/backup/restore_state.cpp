@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "access/access_store.hpp"
 #include "base/file_io.hpp"
 #include "base/json.hpp"
 #include "base/random.hpp"
@@ -20,7 +21,6 @@
 #include "base/units.hpp"
 #include "cli/commands/backup/layout.hpp"
 #include "cli/output/cells.hpp"
-#include "node/access_store.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/network_files.hpp"
 #include "state/running_node.hpp"

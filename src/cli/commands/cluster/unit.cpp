@@ -6,7 +6,6 @@
 #include <fmt/ranges.h>
 #include <p2p/convert.hpp>
 
-#include "bridge/broadcast_options.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/calls/broadcast.hpp"
@@ -14,6 +13,7 @@
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
+#include "fleet/broadcast_options.hpp"
 
 namespace p2p {
 namespace {

@@ -11,9 +11,9 @@
 #include "cli/output/cells.hpp"
 #include "cli/settings/config_sources.hpp"
 #include "cli/settings/environment.hpp"
+#include "config/written_path.hpp"
 #include "node/p2p_admin_system.hpp"
 #include "node/version.hpp"
-#include "node/written_path.hpp"
 #include "state/network_files.hpp"
 
 namespace p2p {

@@ -9,10 +9,10 @@
 #include <sys/types.h>
 #include <unistd.h>
 
+#include "audit/audit_limits.hpp"
 #include "base/endpoint.hpp"
 #include "base/secret.hpp"
 #include "cli/commands/doctor/report.hpp"
-#include "state/audit_limits.hpp"
 
 namespace p2p {
 

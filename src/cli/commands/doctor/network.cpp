@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "access/certificate_files.hpp"
 #include "cli/output/cells.hpp"
 #include "client/p2p_client.hpp"
 #include "net/host_port.hpp"
-#include "node/certificate_files.hpp"
 #include "node/reachability.hpp"
 #include "pki/certificate.hpp"
 

@@ -16,7 +16,6 @@
 #include "base/log_line.hpp"
 #include "base/text_encoding.hpp"
 #include "base/utf8.hpp"
-#include "bridge/broadcast.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/jobs/job_following.hpp"
@@ -27,6 +26,7 @@
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
+#include "fleet/broadcast.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {

@@ -2,14 +2,14 @@
 
 #include <fmt/format.h>
 
+#include "access/access_store.hpp"
+#include "access/node_tls.hpp"
 #include "base/digest.hpp"
 #include "base/json.hpp"
 #include "cli/output/cells.hpp"
 #include "client/p2p_client.hpp"
 #include "client/response_error.hpp"
 #include "net/host_port.hpp"
-#include "node/access_store.hpp"
-#include "node/node_tls.hpp"
 #include "pki/certificate_request.hpp"
 #include "pki/enrolment_token.hpp"
 #include "state/joined_cluster.hpp"

@@ -6,10 +6,10 @@
 
 #include <fmt/format.h>
 
+#include "access/network_mode.hpp"
 #include "base/lower_case.hpp"
 #include "cli/commands/node/join_cluster.hpp"
 #include "cli/connection/secret_file.hpp"
-#include "node/listening.hpp"
 #include "node/node_cluster.hpp"
 #include "state/machine_traits.hpp"
 #include "state/network_files.hpp"

@@ -11,7 +11,7 @@
 #include "cli/cli_context.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/settings/environment.hpp"
-#include "node/config.hpp"
+#include "config/config.hpp"
 
 namespace p2p {
 

@@ -6,13 +6,13 @@
 #include <fmt/format.h>
 #include <p2p/convert.hpp>
 
+#include "audit/audit_chain.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/calls/broadcast.hpp"
 #include "cli/commands/records/audit_lines.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
-#include "state/audit_chain.hpp"
 
 namespace p2p {
 namespace {

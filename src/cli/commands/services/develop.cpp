@@ -6,12 +6,12 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/settings/config_sources.hpp"
+#include "config/written_path.hpp"
 #include "hosting/folder_check.hpp"
 #include "hosting/lint.hpp"
 #include "hosting/new_service.hpp"
 #include "hosting/service_description.hpp"
 #include "hosting/service_template.hpp"
-#include "node/written_path.hpp"
 
 namespace p2p {
 namespace {

@@ -1,0 +1,152 @@
+#include "access/access.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "access/token_keys.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::hours first_login_lifetime{1};
+
+}  // namespace
+
+void AccessFeature::activate(const ClusterKeys& keys) {
+  constexpr std::chrono::seconds until_others_are_known{10};
+  // By then, workers that the inventory lacks, or has under another address, have sent their tables by themselves.
+  constexpr auto until_workers_have_reported = Replication::poll_interval + std::chrono::seconds(2);
+  start_certificate_files();
+  if (!tls_)
+    return node_.peers.set_tag(token_keys_tag, token_key_marks(authenticator_.keys(), keys.cluster_key));
+  if (enrolment_ && !sync_->survey_before_start()) {
+    enrolment_->hold_tokens();
+    node_.loop.post_at(node_.clock.now() + until_workers_have_reported,
+                       [this] { enrolment_->release_tokens(); });
+  }
+  sync_->table().changed(false);
+  control_->replace_retired_signing_key();
+  node_.loop.post_at(node_.clock.now() + until_others_are_known, [this] { control_->resume(); });
+}
+
+/// The certificate of tls.cert, for browsers.
+void AccessFeature::start_certificate_files() {
+  if (!tls_) {
+    if (!node_.config.tls_cert.empty())
+      node_.log.warn(
+          "Main",
+          "tls.cert and tls.key have no effect: only this machine reaches this node, and without TLS; for "
+          "other machines start the coordinator with --listen 0.0.0.0");
+    return;
+  }
+  certificate_files_.emplace(node_.loop, node_.log, [this](const PublicCertificate* certificate) {
+    Result<void> used = tls_->set_public_certificate(certificate);
+    if (used) hooks_.use_tls(tls_->server());
+    return used;
+  });
+  certificate_files_->start(node_.config);
+}
+
+void AccessFeature::tick() {
+  if (!tls_) return;
+  if (const Instant now = node_.clock.now(); now >= drop_expired_at_) {
+    drop_expired_at_ = now + std::chrono::hours(1);
+    control_->drop_expired();
+  }
+  renewal_->tick();
+  sync_->tick();
+  inventory_->tick();
+  control_->forget_removed(node_.peers.members());
+}
+
+void AccessFeature::cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view> events) {
+  if (!tls_) return identity_->report_other_secrets(*view);
+  inventory_->cluster_changed(std::ranges::count(events, InventorySync::changed_event) > 0);
+  sync_->table().cluster_changed(*view);
+  renewal_->renew_at_coordinator(*view);
+  control_->cluster_changed(view);
+}
+
+void AccessFeature::config_changed() {
+  if (certificate_files_) certificate_files_->reload(node_.config);
+}
+
+void AccessFeature::save() {
+  if (inventory_) inventory_->save();
+}
+
+std::optional<ClusterMember> AccessFeature::unlisted_machine(const std::string& id) const {
+  const Machine* const machine = inventory_ ? inventory_->inventory().find(id) : nullptr;
+  if (machine == nullptr || machine->is_dropped()) return std::nullopt;
+  ClusterMember member;
+  member.id = id;
+  member.endpoint = machine->endpoint;
+  member.status = MemberStatus::dead;
+  member.status_since = member.last_seen = node_.clock.now();
+  return member;
+}
+
+/// Gossip refuses to forget a live member.
+void AccessFeature::forget_machine(std::string id, std::move_only_function<void(Result<void>)> done) {
+  const ClusterViewPtr view = node_.peers.members();
+  const ClusterMember* const member = view->find(id);
+  const Machine* const machine = inventory_ ? inventory_->inventory().find(id) : nullptr;
+  if (machine != nullptr && !machine->is_dropped() && (member == nullptr || !member->is_living())) {
+    if (!enrolment_) return done(fail(node_.leadership.not_leader()));
+    if (auto dropped = inventory_->drop(id, Machine::State::forgotten); !dropped)
+      return done(fail(dropped.error().code(), dropped.error().message() + "; " + id + " was not forgotten"));
+  }
+  if (member == nullptr) return done({});
+  node_.peers.forget(std::move(id), std::move(done));
+}
+
+// ---------------------------------------------------------------- for administrators
+
+std::string AccessFeature::introduction() {
+  if (!enrolment_ || !store_->table()->users.empty()) return {};
+  const Result<Value> token = enrolment_->issue_join_token(Value::object(), {});
+  const Result<Secret> claim = enrolment_->issue_claim({}, first_login_lifetime, {});
+  const std::string address = node_.advertised().text();
+  if (!token || !claim) return "p2p_admin token join   creates a token with which another machine joins\n";
+  return fmt::format(
+      "serving https://{0}   cluster {1}\n"
+      "add a machine:  p2p_admin worker --coord {0} --join-token {2}\n"
+      "                (one hour, one use; more: p2p_admin token join --uses 40 --ttl 24h)\n"
+      "log in:         p2p_admin login {0} --claim {3}\n"
+      "                (from any machine, as administrator; one hour, one use)\n",
+      address, node_.facts.cluster_id.substr(0, 8), (*token)["token"].as_string(), claim->reveal());
+}
+
+Value AccessFeature::certificates() const {
+  if (!tls_) return {};
+  Value all{{"cluster", rfc3339(tls_->certificate().valid_until)},
+            {"ca", rfc3339(tls_->ca_validity().until)}};
+  if (const auto end = tls_->public_valid_until()) all.set("public", rfc3339(*end));
+  if (certificate_files_->ends_soon()) all.set("public_ends_soon", true);
+  if (!certificate_files_->problem().empty()) all.set("public_problem", certificate_files_->problem());
+  return all;
+}
+
+/// As Unix time: an alert compares it with time().
+void AccessFeature::add_metrics(MetricsText& text) const {
+  if (!tls_) return;
+  const auto add = [&text](const char* which, WallTime valid_until) {
+    text.gauge("p2p_certificate_expiry_timestamp_seconds", "When a certificate of this node ends",
+               seconds(valid_until.time_since_epoch()), {{"certificate", which}});
+  };
+  add("cluster", tls_->certificate().valid_until);
+  add("ca", tls_->ca_validity().until);
+  if (const auto end = tls_->public_valid_until()) add("public", *end);
+}
+
+std::vector<FeatureProblem> AccessFeature::problems() const {
+  std::vector<FeatureProblem> all;
+  if (!tls_) return all;
+  if (std::string problem = inventory_->problem(); !problem.empty())
+    all.push_back({"inventory", std::move(problem)});
+  for (std::string& problem : sync_->problems()) all.push_back({"access", std::move(problem)});
+  return all;
+}
+
+}  // namespace p2p

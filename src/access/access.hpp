@@ -1,0 +1,98 @@
+// The feature `access` decides who may use the cluster: it issues tokens, and in network mode it keeps the users, lets
+// machines join, and maintains the inventory and the certificates.
+//
+// Unlike other features it has an interface for the node, because gossip and the links depend on it. It is installed first.
+//
+// Threads: the main loop.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "access/access_control.hpp"
+#include "access/certificate_files.hpp"
+#include "access/certificate_renewal.hpp"
+#include "access/peer_identity.hpp"
+#include "feature/feature.hpp"
+#include "state/cluster_keys.hpp"
+
+namespace p2p {
+
+class AccessFeature final : public Feature {
+ public:
+  /// What the node does with the results, on all of its loops.
+  struct Hooks {
+    std::function<void(const TlsServerPtr& server)> use_tls;
+    std::function<void(const AccessTablePtr& table)> use_table;
+    /// Each loop needs a key ring of its own.
+    std::function<Result<void>(const std::function<Result<KeyRing>()>& make_ring)> use_token_keys;
+  };
+
+  [[nodiscard]] static Result<std::unique_ptr<AccessFeature>> install(NodeContext& node,
+                                                                      Authenticator& authenticator,
+                                                                      bool is_networked, Hooks hooks);
+  AccessFeature(NodeContext& node, Authenticator& authenticator, Hooks hooks)
+      : node_(node), authenticator_(authenticator), hooks_(std::move(hooks)) {}
+
+  /// Applies the keys and the access table, once gossip and all loops have been created. On a coordinator it first waits
+  /// for the tables of the other machines.
+  void activate(const ClusterKeys& keys);
+  /// Saves the inventory, after the loop has ended.
+  void save();
+
+  [[nodiscard]] PeerIdentity& identity() noexcept { return *identity_; }
+  /// Null in local mode.
+  [[nodiscard]] AccessTablePtr table() const { return store_ ? store_->table() : nullptr; }
+  /// When the certificates of this node end; null in local mode.
+  [[nodiscard]] Value certificates() const;
+  /// What an administrator types next, until someone has logged in. It contains secrets.
+  [[nodiscard]] std::string introduction();
+
+  void tick() override;
+  void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view> events) override;
+  void config_changed() override;
+  void add_metrics(MetricsText& text) const override;
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override;
+
+ private:
+  [[nodiscard]] Result<void> open_network();
+  [[nodiscard]] Result<void> open_inventory();
+  [[nodiscard]] Result<void> open_enrolment();
+  [[nodiscard]] Result<void> open_table();
+  void make_control();
+  void add_routes();
+  void find_addresses(AccessSync::Found found);
+  void start_certificate_files();
+  [[nodiscard]] Result<void> use_signing_key(const Secret& seed);
+  void forget_machine(std::string id, std::move_only_function<void(Result<void>)> done);
+  [[nodiscard]] std::optional<ClusterMember> unlisted_machine(const std::string& id) const;
+  [[nodiscard]] Enrolment* enrolment() { return enrolment_ ? &*enrolment_ : nullptr; }
+
+  NodeContext& node_;
+  Authenticator& authenticator_;
+  const Hooks hooks_;
+  std::optional<PeerIdentity> identity_;
+  // Only in network mode.
+  std::optional<NodeTls> tls_;
+  std::optional<InventorySync> inventory_;
+  std::optional<Enrolment> enrolment_;  // only on the coordinator
+  std::unique_ptr<AccessStore> store_;
+  std::optional<AccessSync> sync_;
+  std::optional<AccessControl> control_;
+  std::optional<CertificateRenewal> renewal_;
+  std::optional<CertificateFiles> certificate_files_;
+  Instant drop_expired_at_{};
+  const std::shared_ptr<const void> alive_ = std::make_shared<int>();
+};
+
+// The pointers are null in local mode, and `enrolment` also on a worker.
+[[nodiscard]] std::vector<Route> token_routes(AccessControl* access);
+[[nodiscard]] std::vector<Route> session_routes(AccessControl* access);
+[[nodiscard]] std::vector<Route> access_routes(AccessControl* control);
+void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync* inventory);
+/// The error of a request about users in local mode.
+[[nodiscard]] Error no_users();
+
+}  // namespace p2p

@@ -1,0 +1,366 @@
+#include "access/access_control.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "access/change_outcome.hpp"
+#include "auth/jwt.hpp"
+#include "auth/jwt_parts.hpp"
+#include "base/digest.hpp"
+#include "base/units.hpp"
+#include "state/cluster_keys.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::seconds assertion_lifetime{60}, default_claim_ttl{3600};
+constexpr std::int64_t max_ttl_seconds = 366LL * 24 * 3600;
+
+std::string text_of(const Value& value) { return value.is_string() ? value.as_string() : std::string(); }
+
+std::unexpected<Error> refuse(std::string reason, std::string_view hint) {
+  return fail(Errc::unauthenticated, std::move(reason), Value{{"hint", hint}});
+}
+
+/// For a grant that did not outlast its own confirmation, in which a restored coordinator may learn of removals.
+std::unexpected<Error> removed_meanwhile(const std::string& user) {
+  return fail(
+      Errc::conflict, "the user " + user + " was removed meanwhile, or before a restore of the coordinator",
+      Value{{"hint",
+             "p2p_admin status says what a restore has changed; add the user again if that is wanted"}});
+}
+
+Value api_key_row(const ApiKey& key) {
+  return {{"id", key.id}, {"expires", key.expires ? Value(rfc3339(*key.expires)) : Value()}};
+}
+
+/// How far the other machine's clock is from this one's; empty when it is close enough.
+std::string clock_difference(const RawClaims& claims, WallTime now) {
+  const double ahead = claims.iat - std::chrono::duration<double>(now.time_since_epoch()).count();
+  const auto seconds = std::chrono::seconds(static_cast<std::int64_t>(std::min(std::abs(ahead), 1e9)));
+  if (seconds <= assertion_lifetime + token_leeway) return {};
+  return fmt::format("{} {}", rounded_text(seconds), ahead > 0 ? "ahead of" : "behind");
+}
+
+}  // namespace
+
+Value with_confirmations(Value result, const Confirmations& confirmations) {
+  Value unreachable = Value::array();
+  for (const std::string& node : confirmations.unreachable) unreachable.push_back(node);
+  result.set("confirmed", confirmations.confirmed);
+  result.set("unreachable", std::move(unreachable));
+  Value unsaved = Value::array();
+  for (const auto& [node, reason] : confirmations.unsaved)
+    unsaved.push_back(Value{{"node_id", node}, {"reason", reason}});
+  if (unsaved.size() > 0) result.set("unsaved", std::move(unsaved));
+  return result;
+}
+
+// ---------------------------------------------------------------- logging in
+
+bool AccessControl::is_credential(std::string_view credential) const {
+  if (ApiKeyText::is_one(credential)) return true;
+  const auto parts = split_token(credential);
+  const auto claims = parts ? read_token_claims(parts->claims) : fail(parts.error());
+  return claims && claims->aud.starts_with("p2p://");
+}
+
+Result<CallerPtr> AccessControl::authenticate(std::string_view credential) {
+  const WallTime now = parts_.clock.wall();
+  return ApiKeyText::is_one(credential) ? authenticate_api_key(credential, now)
+                                        : authenticate_assertion(credential, now);
+}
+
+CallerPtr AccessControl::caller_of(const User& user, std::string amr, WallTime now) const {
+  auto caller = std::make_shared<Caller>();
+  caller->subject = user.name;
+  caller->role = user.role;
+  caller->amr = std::move(amr);
+  caller->expires = now + parts_.token_lifetime + std::chrono::seconds(1);  // the new token gets all of it
+  return caller;
+}
+
+Result<CallerPtr> AccessControl::authenticate_api_key(std::string_view text, WallTime now) const {
+  if (parts_.enrolment == nullptr) return fail(parts_.leadership.not_leader());
+  const Result<ApiKeyText> key = ApiKeyText::parse(text);
+  if (!key) return fail(key.error());
+  const AccessTablePtr table = parts_.table.snapshot();
+  const User* const user = table->find_user_of_api_key(key->id, key->secret, now);
+  if (user == nullptr)
+    return refuse("the API key is unknown or has expired",
+                  "an administrator creates one: p2p_admin user add NAME --api-key");
+  return caller_of(*user, "api-key", now);
+}
+
+Result<CallerPtr> AccessControl::authenticate_assertion(std::string_view assertion, WallTime now) {
+  const auto parts = split_token(assertion);
+  const auto claims = parts ? read_token_claims(parts->claims) : fail(parts.error());
+  if (!claims) return fail(claims.error());
+  const AccessTablePtr table = parts_.table.snapshot();
+  const User* const user = table->find_user(claims->sub);
+  constexpr std::string_view login = "log in again: p2p_admin login HOST:PORT --claim TOKEN";
+  if (user == nullptr || user->keys.empty())
+    return refuse("this key belongs to no user of the cluster", login);
+  const Result<KeyRing> keys = KeyRing::from_public_keys(user->keys);
+  if (!keys) return fail(keys.error());
+  const TokenRules rules{.issuer = "p2p://" + parts_.self.cluster_id,
+                         .audience = parts_.self.uri(),
+                         .max_lifetime = assertion_lifetime};
+  const Result<TokenClaims> verified = verify_token(assertion, *keys, rules, now);
+  if (!verified) {
+    if (const std::string difference = clock_difference(*claims, now); !difference.empty())
+      return refuse(
+          fmt::format("the clock of your machine is {} that of {}", difference, parts_.self.node_id),
+          "correct the one that is wrong: timedatectl set-ntp true");
+    if (verified.error().message() == "unknown key")
+      return refuse("this key belongs to no user of the cluster", login);
+    return fail(verified.error());
+  }
+  if (auto first = used_assertions_.use(verified->jti, parts_.clock.now()); !first)
+    return fail(std::move(first.error()));
+  return caller_of(*user, "key", now);
+}
+
+// ---------------------------------------------------------------- users
+
+Value AccessControl::users() const {
+  Value rows = Value::array();
+  for (const User& user : parts_.table.snapshot()->users) {
+    Value api_keys = Value::array();
+    for (const ApiKey& key : user.api_keys) api_keys.push_back(api_key_row(key));
+    rows.push_back(Value{{"name", user.name},
+                         {"role", role_name(user.role)},
+                         {"created", rfc3339(user.created)},
+                         {"keys", user.keys.size()},
+                         {"api_keys", std::move(api_keys)}});
+  }
+  return rows;
+}
+
+void AccessControl::change(const AccessStore::Edit& edit, Confirmed done) {
+  parts_.table.propose(edit, [this, done = std::move(done)](Result<Confirmations> confirmations) {
+    if (confirmations)
+      std::erase_if(confirmations->unreachable,
+                    [this](const std::string& node) { return removed_nodes_.contains(node); });
+    done(std::move(confirmations));
+  });
+}
+
+void AccessControl::revoke(const AccessStore::Edit& edit, Value result, Done done) {
+  const auto whole = std::make_shared<Value>(std::move(result));
+  change(
+      [&](AccessTable& table) -> Result<void> {
+        if (auto edited = edit(table); !edited) return edited;
+        const std::vector<std::string> ended = parts_.enrolment->revoke_dependent_tokens(table);
+        if (!ended.empty()) whole->set("ended_tokens", Array(ended.begin(), ended.end()));
+        return {};
+      },
+      [whole, done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
+        if (!confirmations) return (*done)(fail(confirmations.error()));
+        (*done)(with_confirmations(*whole, *confirmations));
+      });
+}
+
+Result<void> AccessControl::spend_token(const AccessTable::SpentToken& use) {
+  return parts_.table.commit([&use](AccessTable& table) { return table.spend_token(use); });
+}
+
+void AccessControl::revoke_enrolment_token(const AccessTable::SpentToken& revocation, Done done) {
+  revoke([&](AccessTable& table) { return table.spend_token(revocation); }, {{"revoked", revocation.id}},
+         std::move(done));
+}
+
+void AccessControl::claim(const Value& request, Done done) {
+  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  parts_.enrolment->when_known(
+      request, [this, request, done = std::move(done)]() mutable { log_in(request, std::move(done)); });
+}
+
+void AccessControl::log_in(const Value& request, Done done) {
+  const auto key = from_base64url(text_of(request["public_key"]));
+  std::string name;
+  Role role = Role::admin;
+  const auto edit = [&](AccessTable& table) -> Result<void> {
+    if (const User* known = table.find_user(name); known != nullptr) {
+      role = known->role;
+    } else if (auto added = table.add_user({.name = name, .role = role, .created = parts_.clock.wall()});
+               !added) {
+      return added;
+    }
+    return table.add_key(name, key.value_or(""));
+  };
+  const auto is_possible = [&](const std::string& user) -> Result<void> {
+    name = user.empty() ? text_of(request["name"]) : user;
+    AccessTable trial = *parts_.table.snapshot();
+    if (user.empty() && trial.find_user(name) != nullptr)
+      return fail(Errc::conflict, "the user " + name + " exists already; choose another name with --name");
+    if (!user.empty() && trial.find_user(name) == nullptr)
+      return fail(Errc::unauthenticated, "the user " + name + " was removed");
+    return edit(trial);
+  };
+  Result<AccessTable::SpentToken> use = parts_.enrolment->use_claim(
+      text_of(request["token_id"]), Secret(text_of(request["secret"])), is_possible);
+  if (!use) return done(fail(std::move(use.error())));
+  use->key = key.value_or("");
+  change(
+      [&](AccessTable& table) {
+        const Result<void> edited = edit(table);
+        return edited ? table.spend_token(*use) : edited;
+      },
+      [this, name, role, key = use->key,
+       done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
+        if (!confirmations)
+          return (*done)(
+              fail(partly_done(confirmations.error(),
+                               "you are not logged in, and the claim token is used up; ask for a new one")));
+        if (parts_.table.snapshot()->find_user_of_key(key) == nullptr)
+          return (*done)(removed_meanwhile(name));
+        (*done)(with_confirmations({{"user", name},
+                                    {"role", role_name(role)},
+                                    {"cluster_id", parts_.self.cluster_id},
+                                    {"ca_certificate", parts_.enrolment->ca().certificate()}},
+                                   *confirmations));
+      });
+}
+
+void AccessControl::add_user(const Value& request, const Caller& by, Done done) {
+  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  const Value& ttl = request["ttl_seconds"];
+  if (!ttl.is_null() &&
+      (ttl.kind() != Value::Kind::integer || ttl.as_int() < 1 || ttl.as_int() > max_ttl_seconds))
+    return done(fail(Errc::invalid_params, "ttl_seconds: expected a whole number from 1 to 31622400"));
+  const std::string name = text_of(request["name"]);
+  const AccessTablePtr table = parts_.table.snapshot();
+  const User* const known = table->find_user(name);
+  const bool has_role = !request["role"].is_null();
+  const Role role = has_role           ? role_of(text_of(request["role"]))
+                    : known != nullptr ? known->role
+                                       : Role::viewer;
+  if (known != nullptr && known->role != role)
+    return done(
+        fail(Errc::conflict, fmt::format("{} exists and is {}", name, role_name(known->role)),
+             Value{{"hint", "to change the role, remove the user first: p2p_admin user rm " + name}}));
+  if (known != nullptr) return add_credential(name, role, request, by, std::move(done));
+  change(
+      [user = User{.name = name, .role = role, .created = parts_.clock.wall()}](AccessTable& next) {
+        return next.add_user(user);
+      },
+      [this, name, role, request, by,
+       done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
+        if (!confirmations) return (*done)(fail(confirmations.error()));
+        add_credential(name, role, request, by, [name, done, of_user = *confirmations](Result<Value> issued) {
+          if (!issued)
+            return (*done)(fail(
+                partly_done(issued.error(),
+                            "the user " + name + " was added without a token or key; repeat the command")));
+          const bool is_accounted = issued->find("confirmed") != nullptr;
+          (*done)(is_accounted ? *std::move(issued) : with_confirmations(*std::move(issued), of_user));
+        });
+      });
+}
+
+/// A claim token, with which the user logs in, or an API key.
+void AccessControl::add_credential(const std::string& name, Role role, const Value& request, const Caller& by,
+                                   Done done) {
+  if (parts_.table.snapshot()->find_user(name) == nullptr) return done(removed_meanwhile(name));
+  if (by.credential && parts_.table.snapshot()->is_revoked(*by.credential))
+    return done(fail(Errc::forbidden, "your own token was revoked meanwhile"));
+  const Value& ttl = request["ttl_seconds"];
+  const auto lifetime = ttl.is_null() ? default_claim_ttl : std::chrono::seconds(ttl.as_int());
+  Value result{{"name", name}, {"role", role_name(role)}};
+  if (request["api_key"] != Value(true)) {
+    const Result<Secret> claim = parts_.enrolment->issue_claim(name, lifetime, by);
+    if (!claim) return done(fail(claim.error()));
+    result.set("claim", std::string(claim->reveal()));
+    result.set("expires_in", lifetime.count());
+    return done(std::move(result));
+  }
+  const ApiKeyText text{hex(random_key(parts_.random).reveal().substr(0, 6)),
+                        Secret(base64url(random_key(parts_.random).reveal())),
+                        parts_.enrolment->ca().key_hash()};
+  ApiKey key{text.id, hex(as_text(sha256(text.secret.reveal()))), {}};
+  if (!ttl.is_null()) key.expires = parts_.clock.wall() + lifetime;
+  result.set("api_key", std::string(text.text().reveal()));
+  result.set("expires", api_key_row(key)["expires"]);
+  change([name, key](AccessTable& next) { return next.add_api_key(name, key); },
+         [this, name, id = key.id, result = std::move(result),
+          done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
+           if (!confirmations) return (*done)(fail(confirmations.error()));
+           const AccessTablePtr table = parts_.table.snapshot();
+           const User* const user = table->find_user(name);
+           if (user == nullptr || std::ranges::find(user->api_keys, id, &ApiKey::id) == user->api_keys.end())
+             return (*done)(removed_meanwhile(name));
+           (*done)(with_confirmations(result, *confirmations));
+         });
+}
+
+void AccessControl::remove_user(std::string_view name, bool also_last_admin, Done done) {
+  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  const std::string user(name);
+  const AccessTablePtr table = parts_.table.snapshot();
+  const auto is_other_admin = [&user](const User& one) {
+    return one.role == Role::admin && one.name != user;
+  };
+  const User* const known = table->find_user(user);
+  if (!also_last_admin && known != nullptr && known->role == Role::admin &&
+      std::ranges::none_of(table->users, is_other_admin))
+    return done(
+        fail(Errc::conflict, user + " is the last administrator",
+             Value{{"hint", "add another one first, or remove it on the machine of the coordinator"}}));
+  revoke([&](AccessTable& next) { return next.remove_user(user, parts_.clock.wall()); }, {{"name", user}},
+         std::move(done));
+}
+
+/// Only access tokens are revoked by the beginning of their id.
+std::string AccessControl::id_that_begins_with(std::string_view part) const {
+  const auto continues = [part](std::string_view id) {
+    return !part.empty() && id.starts_with(part) && id != part;
+  };
+  const AccessTablePtr table = parts_.table.snapshot();
+  for (const User& user : table->users)
+    for (const ApiKey& key : user.api_keys)
+      if (continues(key.id)) return key.id;
+  const Value tokens = parts_.enrolment->tokens();
+  for (const Value& token : tokens.as_array())
+    if (continues(token["id"].as_string())) return token["id"].as_string();
+  return {};
+}
+
+void AccessControl::revoke_tokens(const Value& request, Done done) {
+  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  const std::string subject = text_of(request["subject"]), token = text_of(request["token"]);
+  std::string id = text_of(request["id"]);
+  if (!token.empty()) {
+    const auto parts = split_token(token);
+    const auto claims = parts ? read_token_claims(parts->claims) : fail(parts.error());
+    if (!claims) return done(fail(Errc::invalid_params, "token: " + claims.error().message()));
+    id = claims->jti;
+  }
+  if (subject.empty() == id.empty())
+    return done(fail(Errc::invalid_params, "expected one of: token, id, subject"));
+  if (const std::string whole = id_that_begins_with(id); !whole.empty())
+    return done(fail(Errc::invalid_params,
+                     id + " is only the beginning of the id of an API key, join or claim token",
+                     Value{{"hint", "p2p_admin token revoke " + whole}}));
+  Value result{{"revoked", subject.empty() ? id : subject}};
+  if (!subject.empty()) result.set("is_user", parts_.table.snapshot()->find_user(subject) != nullptr);
+  const WallTime now = parts_.clock.wall();
+  revoke(
+      [subject, id, now](AccessTable& table) {
+        if (!subject.empty()) return table.revoke_subject(subject, now);
+        if (auto removed = table.remove_api_key(id, now);
+            removed || removed.error().code() != Errc::not_found)
+          return removed;
+        constexpr std::size_t api_key_id_length = 12;  // as of join tokens; access tokens have longer ids
+        if (id.size() == api_key_id_length)
+          return Result<void>(fail(
+              Errc::not_found, "no token or API key " + id,
+              Value{{"hint", "for an access token, give the first 8 characters of its id, or all of it"}}));
+        return table.revoke_token(id, now + longest_token_life);
+      },
+      std::move(result), std::move(done));
+}
+
+}  // namespace p2p

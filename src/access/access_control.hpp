@@ -1,0 +1,117 @@
+// AccessControl: who may use the cluster in network mode. Users log in with a key of their own machine; the coordinator
+// adds and removes them, revokes tokens, removes nodes and replaces keys. Each change is one new version of the
+// access table (AccessStore), which all nodes confirm. On other nodes a change fails with the address of the coordinator.
+// `done` runs when the other nodes have confirmed it or were found out of reach.
+//
+// Threads:  the main loop.
+// Lifetime: what `Parts` refers to outlives it.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <set>
+#include <string>
+
+#include "access/access_store.hpp"
+#include "access/access_sync.hpp"
+#include "access/enrolment.hpp"
+#include "access/used_tokens.hpp"
+#include "base/clock.hpp"
+#include "base/random.hpp"
+#include "pki/certificate_identity.hpp"
+
+namespace p2p {
+
+class AccessControl {
+ public:
+  using Done = NodeDone;
+
+  struct Parts {
+    ReplicatedTable<AccessStore>& table;
+    Peers& peers;
+    const Leadership& leadership;
+    Enrolment* enrolment;  ///< null on a worker
+    const Clock& clock;
+    Random& random;
+    CertificateIdentity self;
+    std::chrono::seconds token_lifetime;
+    std::function<std::string()> signing_key;  ///< the public key that verifies this node's tokens
+    /// From now on signs tokens with this seed.
+    std::function<Result<void>(Secret seed)> use_signing_key;
+    /// Takes a removed node out of the inventory, if it is there.
+    std::function<Result<void>(const std::string& node_id)> drop_machine;
+  };
+
+  explicit AccessControl(Parts parts) : parts_(std::move(parts)) {}
+
+  /// Whether `credential` is an API key or an assertion signed with a user's key, and not a token.
+  [[nodiscard]] bool is_credential(std::string_view credential) const;
+  /// The user who has sent it, or unauthenticated with the reason.
+  [[nodiscard]] Result<CallerPtr> authenticate(std::string_view credential);
+
+  [[nodiscard]] Value users() const;
+  /// Exchanges a claim token for a login: adds the public key of the user's machine.
+  void claim(const Value& request, Done done);
+  /// The claim token that this may issue ends when the token of `by` is revoked.
+  void add_user(const Value& request, const Caller& by, Done done);
+  /// The last administrator only if `also_last_admin`: then only the coordinator's own machine has access.
+  void remove_user(std::string_view name, bool also_last_admin, Done done);
+  /// Ends tokens before they expire.
+  void revoke_tokens(const Value& request, Done done);
+  /// Ends a node's certificate, and changes the gossip key that it knows.
+  void remove_node(const std::string& node_id, Done done);
+  void rotate_key(const Value& request, Done done);
+
+  /// As `remove_node`, but the machine stays in the inventory: another one takes its place.
+  void revoke_node(const std::string& node_id, Done done) { end_node(node_id, false, std::move(done)); }
+  /// Enters the use of a join token. The other nodes are not told one by one, since many machines join at once; they
+  /// notice the new version by gossip.
+  [[nodiscard]] Result<void> spend_token(const AccessTable::SpentToken& use);
+  void revoke_enrolment_token(const AccessTable::SpentToken& revocation, Done done);
+  /// Removed nodes disappear from the list of nodes once gossip has found them dead.
+  void cluster_changed(const ClusterViewPtr& view);
+  /// The same for nodes that a restore, or a node that has missed their removal, lists again. Called once a second.
+  void forget_removed(const ClusterViewPtr& view) const;
+  /// Replaces keys after a crash has interrupted that, after a merge, and when a restore has brought back a signing key
+  /// that was retired. Called after the start, and when the table came from another node.
+  void resume();
+  /// The part of `resume` that must not wait: no token may be signed with a retired key. Called before the start.
+  void replace_retired_signing_key();
+  /// Drops keys that were replaced a day ago. Called once an hour.
+  void drop_expired();
+
+ private:
+  using Confirmed = std::function<void(Result<Confirmations>)>;
+  struct GossipKeyChange;
+
+  [[nodiscard]] Result<CallerPtr> authenticate_api_key(std::string_view text, WallTime now) const;
+  [[nodiscard]] Result<CallerPtr> authenticate_assertion(std::string_view assertion, WallTime now);
+  [[nodiscard]] CallerPtr caller_of(const User& user, std::string amr, WallTime now) const;
+  void end_node(const std::string& node_id, bool is_forgotten, Done done);
+  void log_in(const Value& request, Done done);
+  /// The id of an API key, join or claim token that is longer than `part`; empty: none.
+  [[nodiscard]] std::string id_that_begins_with(std::string_view part) const;
+  void change(const AccessStore::Edit& edit, Confirmed done);
+  /// A change that ends credentials, and with them the join and claim tokens that depend on them. `done` gets `result`
+  /// with the confirmations and `ended_tokens`.
+  void revoke(const AccessStore::Edit& edit, Value result, Done done);
+  void rotate_token_key(Done done);
+  static void make_signing_key(AccessTable& table, const std::string& key, WallTime now);
+  void rotate_gossip_key(AccessStore::Edit first, Confirmed done);
+  void add_credential(const std::string& name, Role role, const Value& request, const Caller& by, Done done);
+
+  Parts parts_;
+  UsedTokens used_assertions_{std::chrono::minutes(3)};
+  int token_key_changes_ = 0;                                        // that are running
+  std::set<std::string> removed_nodes_;                              // not yet forgotten by gossip
+  std::deque<std::shared_ptr<GossipKeyChange>> gossip_key_changes_;  // the first one is running
+};
+
+/// How long a replaced key is needed: the longest life of a token, with the tolerance for clocks.
+inline constexpr std::chrono::hours longest_token_life{25};
+
+/// `result` with the members `confirmed`, `unreachable` and, if there are such nodes, `unsaved`.
+[[nodiscard]] Value with_confirmations(Value result, const Confirmations& confirmations);
+
+}  // namespace p2p

@@ -1,0 +1,232 @@
+// AccessControl: removed nodes and new keys. A key is replaced in several versions of the access table, one at a time; what
+// a crash interrupts is finished after the next start (`resume`).
+#include <algorithm>
+#include <utility>
+
+#include "access/access_control.hpp"
+#include "access/change_outcome.hpp"
+#include "auth/key_ring.hpp"
+#include "state/cluster_keys.hpp"
+#include "state/node_id.hpp"
+
+namespace p2p {
+namespace {
+
+/// Releases without an inventory did not count machines that had been off for long. These are named apart, so that an
+/// upgrade alone does not turn a scheduled rotation into a partial failure.
+Value rotation_result(const char* key, Confirmations confirmations, const ClusterView& machines) {
+  Value unseen = Value::array();
+  for (const ClusterMember& machine : machines.members()) {
+    if (!machine.is_missing() || machine.tag("inst") != Machine::unknown_instance) continue;
+    std::erase(confirmations.unreachable, machine.id);
+    unseen.push_back(machine.id);
+  }
+  Value result = with_confirmations({{"key", key}}, confirmations);
+  if (unseen.size() > 0) result.set("off_since_upgrade", std::move(unseen));
+  return result;
+}
+
+}  // namespace
+
+/// All nodes first learn the new key, then use it, then drop the old one. Who is out of reach meanwhile gets it from the
+/// coordinator when it returns.
+struct AccessControl::GossipKeyChange {
+  std::vector<std::vector<std::string>> steps;  // the keys after each step
+  AccessStore::Edit first;
+  Confirmed done;
+  std::set<std::string> unreachable;
+
+  static void next(AccessControl& owner, const std::shared_ptr<GossipKeyChange>& state, std::size_t step,
+                   Confirmations last) {
+    state->unreachable.insert(last.unreachable.begin(), last.unreachable.end());
+    if (step == state->steps.size()) {
+      last.confirmed -= std::min(last.confirmed, state->unreachable.size() - last.unreachable.size());
+      last.unreachable.assign(state->unreachable.begin(), state->unreachable.end());
+      return end(owner, state, std::move(last));
+    }
+    owner.change(
+        [state, step](AccessTable& table) -> Result<void> {
+          if (step == 0)
+            if (auto edited = state->first(table); !edited) return edited;
+          table.gossip_keys = state->steps[step];
+          return {};
+        },
+        [&owner, state, step](Result<Confirmations> confirmations) {
+          if (!confirmations && step > 0)
+            confirmations = fail(partly_done(
+                confirmations.error(),
+                "the change has begun, but the old gossip key is still accepted; repeat the command"));
+          if (!confirmations) return end(owner, state, std::move(confirmations));
+          next(owner, state, step + 1, *std::move(confirmations));
+        });
+  }
+  static void end(AccessControl& owner, const std::shared_ptr<GossipKeyChange>& state,
+                  Result<Confirmations> result) {
+    state->done(std::move(result));
+    owner.gossip_key_changes_.pop_front();
+    if (!owner.gossip_key_changes_.empty()) begin(owner, owner.gossip_key_changes_.front());
+  }
+  static void begin(AccessControl& owner, const std::shared_ptr<GossipKeyChange>& state) {
+    const std::string old = owner.parts_.table.snapshot()->gossip_keys.front(),
+                      fresh(random_key(owner.parts_.random).reveal());
+    state->steps = {{old, fresh}, {fresh, old}, {fresh}};
+    next(owner, state, 0, {});
+  }
+};
+
+void AccessControl::rotate_gossip_key(AccessStore::Edit first, Confirmed done) {
+  auto state = std::make_shared<GossipKeyChange>();
+  state->first = std::move(first);
+  state->done = std::move(done);
+  gossip_key_changes_.push_back(state);
+  if (gossip_key_changes_.size() == 1) GossipKeyChange::begin(*this, state);
+}
+
+void AccessControl::remove_node(const std::string& node_id, Done done) {
+  end_node(node_id, true, [this, node_id, done = std::move(done)](Result<Value> revoked) mutable {
+    if (!revoked) return done(std::move(revoked));
+    if (auto dropped = parts_.drop_machine(node_id); !dropped)
+      return done(
+          fail(partly_done(dropped.error(), "the certificate of " + node_id +
+                                                " is revoked, but it is still listed; repeat the command")));
+    done(std::move(revoked));
+  });
+}
+
+void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done done) {
+  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  if (node_id == parts_.self.node_id)
+    return done(fail(Errc::conflict, node_id + " is the coordinator, which cannot be removed"));
+  if (!is_node_id(node_id))
+    return done(
+        fail(Errc::node_not_found, "no node " + node_id.substr(0, 64), Value{{"hint", "p2p_admin nodes"}}));
+  removed_nodes_.insert(node_id);
+  rotate_gossip_key(
+      [node_id, is_forgotten, now = parts_.clock.wall()](AccessTable& table) {
+        Result<void> removed = table.remove_node(node_id, now);
+        if (removed) table.removed_nodes.back().is_forgotten = is_forgotten;
+        return removed;
+      },
+      [this, node_id, done = std::make_shared<Done>(std::move(done))](Result<Confirmations> confirmations) {
+        if (!confirmations) {
+          removed_nodes_.erase(node_id);
+          return (*done)(fail(confirmations.error()));
+        }
+        std::erase(confirmations->unreachable, node_id);
+        confirmations->unsaved.erase(node_id);
+        cluster_changed(parts_.peers.members());
+        (*done)(with_confirmations({{"node_id", node_id}, {"removed", true}}, *confirmations));
+      });
+}
+
+void AccessControl::cluster_changed(const ClusterViewPtr& view) {
+  for (auto at = removed_nodes_.begin(); at != removed_nodes_.end();) {
+    const ClusterMember* const member = view->find(*at);
+    const bool is_gone = member == nullptr || !member->is_living();
+    if (is_gone && member != nullptr) parts_.peers.forget(*at);
+    at = is_gone ? removed_nodes_.erase(at) : std::next(at);
+  }
+}
+
+void AccessControl::forget_removed(const ClusterViewPtr& view) const {
+  const AccessTablePtr table = parts_.table.snapshot();
+  for (const AccessTable::RemovedNode& removed : table->removed_nodes) {
+    const ClusterMember* const member = removed.is_forgotten ? view->find(removed.node_id) : nullptr;
+    if (!removed.is_forgotten || (member != nullptr && member->is_living())) continue;
+    if (member != nullptr) parts_.peers.forget(removed.node_id);
+    if (parts_.enrolment != nullptr) (void)parts_.drop_machine(removed.node_id);  // the next call tries again
+  }
+}
+
+void AccessControl::rotate_key(const Value& request, Done done) {
+  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  const Value& which = request["key"];
+  if (which == Value("jwt")) return rotate_token_key(std::move(done));
+  if (which != Value("gossip")) return done(fail(Errc::invalid_params, "key: expected jwt or gossip"));
+  rotate_gossip_key(
+      [](AccessTable&) { return Result<void>(); },
+      [this, done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
+        if (!confirmations) return (*done)(fail(confirmations.error()));
+        (*done)(rotation_result("gossip", *confirmations, *parts_.peers.machines()));
+      });
+}
+
+/// `key` signs from now on; the others are accepted until their last token has expired.
+void AccessControl::make_signing_key(AccessTable& table, const std::string& key, WallTime now) {
+  const auto is_it = [&key](const AccessTable::VerificationKey& one) { return one.key == key; };
+  std::erase_if(table.token_keys, is_it);
+  for (AccessTable::VerificationKey& old : table.token_keys)
+    if (!old.until) old.until = now + longest_token_life;
+  table.token_keys.push_back({key, {}});
+}
+
+/// The new key is accepted everywhere before it signs.
+void AccessControl::rotate_token_key(Done done) {
+  const auto seed = std::make_shared<Secret>(random_key(parts_.random));
+  const Result<KeyRing> ring = KeyRing::from_seed(*seed);
+  if (!ring) return done(fail(ring.error()));
+  ++token_key_changes_;
+  change(
+      [key = ring->public_key(), now = parts_.clock.wall()](AccessTable& table) -> Result<void> {
+        if (table.token_keys.size() >= KeyRing::max_public_keys / 2)
+          return fail(Errc::conflict,
+                      "the key was replaced too often today; the earlier ones are still in use");
+        make_signing_key(table, key, now);
+        return {};
+      },
+      [this, seed,
+       done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
+        --token_key_changes_;
+        if (!confirmations) return (*done)(fail(confirmations.error()));
+        if (auto used = parts_.use_signing_key(std::move(*seed)); !used)
+          return (*done)(fail(
+              partly_done(used.error(), "tokens are still signed with the old key; repeat the command")));
+        (*done)(rotation_result("jwt", *confirmations, *parts_.peers.machines()));
+      });
+}
+
+/// A new key and not the same one again, which may have been retired because it was stolen. Other nodes refuse the tokens
+/// of a retired key anyway, so the new one signs at once. After a failure, `drop_expired` tries again.
+void AccessControl::replace_retired_signing_key() {
+  if (parts_.enrolment == nullptr || token_key_changes_ > 0) return;
+  const auto is_own = [own = parts_.signing_key()](const auto& key) { return key.key == own && !key.until; };
+  if (std::ranges::any_of(parts_.table.snapshot()->token_keys, is_own)) return;
+  Secret seed = random_key(parts_.random);
+  const Result<KeyRing> ring = KeyRing::from_seed(seed);
+  if (!ring || !parts_.use_signing_key(std::move(seed))) return;
+  change(
+      [key = ring->public_key(), now = parts_.clock.wall()](AccessTable& table) {
+        if (table.token_keys.size() >= KeyRing::max_public_keys / 2)
+          table.token_keys.erase(table.token_keys.begin());
+        make_signing_key(table, key, now);
+        return Result<void>();
+      },
+      [](const Result<Confirmations>&) {});
+}
+
+void AccessControl::resume() {
+  if (parts_.enrolment == nullptr) return;
+  const auto ignore = [](const Result<Confirmations>&) {};
+  replace_retired_signing_key();
+  if (const auto unrecorded = parts_.enrolment->unrecorded_tokens(); !unrecorded.empty())
+    change(
+        [&unrecorded](AccessTable& next) {
+          next.spent_tokens.insert(next.spent_tokens.end(), unrecorded.begin(), unrecorded.end());
+          return Result<void>();
+        },
+        ignore);
+  if (parts_.table.snapshot()->gossip_keys.size() > 1 && gossip_key_changes_.empty())
+    rotate_gossip_key([](AccessTable&) { return Result<void>(); }, ignore);
+}
+
+void AccessControl::drop_expired() {
+  replace_retired_signing_key();
+  const WallTime now = parts_.clock.wall();
+  const auto& keys = parts_.table.snapshot()->token_keys;
+  const bool has_expired =
+      std::ranges::any_of(keys, [now](const auto& key) { return key.until && *key.until <= now; });
+  if (parts_.enrolment != nullptr && has_expired)
+    change([](AccessTable&) { return Result<void>(); }, [](const Result<Confirmations>&) {});
+}
+
+}  // namespace p2p

@@ -1,0 +1,232 @@
+// AccessFeature: creates its parts and connects them.
+#include <algorithm>
+
+#include "access/access.hpp"
+#include "access/claim_check.hpp"
+#include "access/network_mode.hpp"
+#include "base/pool_job.hpp"
+#include "net/host_port.hpp"
+#include "state/network_files.hpp"
+#include "state/saved_start.hpp"
+
+namespace p2p {
+namespace {
+
+/// The tag `svc` ends with "+3" when names did not fit; the catalogue has them all.
+std::optional<std::string> all_service_names(const ClusterMember& member, const CatalogueView& catalogue) {
+  if (member.tags.contains("svc") && !member.tag("svc").contains('+')) return std::string(member.tag("svc"));
+  const CatalogueView::Node* const node = catalogue.node(member.id);
+  if (node == nullptr || node->document == nullptr || !node->document->is_complete) return std::nullopt;
+  std::string names;
+  for (const OfferedService* service : node->document->all_services())
+    names += (names.empty() ? "" : ",") + service->name;
+  return names;
+}
+
+/// Blocks. Names that cannot be resolved are left out; `problem` says why.
+std::vector<Endpoint> resolve_coordinators(const std::vector<std::string>& names, bool v6,
+                                           std::string& problem) {
+  constexpr std::uint16_t default_port = 8001;
+  std::vector<Endpoint> found;
+  for (const std::string& name : names) {
+    const Result<HostPort> host = split_host_port(name, default_port);
+    const Result<std::vector<Endpoint>> all = host ? resolve_all(*host) : fail(host.error());
+    if (!all) {
+      problem = all.error().message();
+      continue;
+    }
+    const auto same_family = std::ranges::find(*all, v6, &Endpoint::v6);
+    found.push_back(same_family == all->end() ? all->front() : *same_family);
+  }
+  return found;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<AccessFeature>> AccessFeature::install(NodeContext& node, Authenticator& authenticator,
+                                                              bool is_networked, Hooks hooks) {
+  constexpr std::chrono::hours lifetime_on_the_network{1};
+  const bool is_default = is_networked && !node.config.origins.contains("auth.token_ttl");
+  node.api.token_lifetime = is_default ? lifetime_on_the_network : node.config.token_ttl;
+  auto feature = std::make_unique<AccessFeature>(node, authenticator, std::move(hooks));
+  if (!is_networked)
+    feature->identity_.emplace(node, authenticator, nullptr, nullptr);
+  else if (auto opened = feature->open_network(); !opened)
+    return fail(std::move(opened.error()));
+  feature->add_routes();
+  return feature;
+}
+
+void AccessFeature::add_routes() {
+  AccessControl* const control = control_ ? &*control_ : nullptr;
+  for (const auto& routes : {token_routes(control), session_routes(control), access_routes(control)})
+    node_.add_routes(routes);
+  add_enrolment_routes(node_, enrolment(), inventory_ ? &*inventory_ : nullptr);
+  if (!sync_)
+    for (const PeerRoute& route : {access_spec.read_route(), access_spec.notice_route()})
+      node_.peers.handle(route, [](const PeerCall&, NodeDone reply) { reply(fail(no_users())); });
+  node_.api.identify_peer = std::bind_front(&PeerIdentity::identify, &identity());
+  node_.api.authenticate_peer = std::bind_front(&PeerIdentity::authenticate, &identity());
+  node_.forget_machine = std::bind_front(&AccessFeature::forget_machine, this);
+  node_.unlisted_machine = std::bind_front(&AccessFeature::unlisted_machine, this);
+}
+
+Result<void> AccessFeature::open_network() {
+  const Config& config = node_.config;
+  const NodeFacts& facts = node_.facts;
+  Result<NodeTls> opened = NodeTls::open(
+      node_.state, {facts.cluster_id, facts.role, facts.node_id},
+      self_issued_hosts(own_host_claim(node_.advertised(), config.advertise)), node_.clock.wall());
+  if (!opened) return fail(std::move(opened.error()));
+  NodeTls& tls = tls_.emplace(*std::move(opened));
+  for (const auto step :
+       {&AccessFeature::open_inventory, &AccessFeature::open_enrolment, &AccessFeature::open_table})
+    if (auto done = (this->*step)(); !done) return done;
+  hooks_.use_tls(tls.server());
+  node_.leadership.use_signer({&tls.ca_certificate(), enrolment_ ? &enrolment_->ca() : nullptr});
+  identity_.emplace(node_, authenticator_, &tls, store_.get());
+  renewal_.emplace(node_, tls, *identity_, enrolment(), [this] { hooks_.use_tls(tls_->server()); });
+  make_control();
+  const SavedStart start{config.address, facts.listen.port, facts.node_id,
+                         facts.role == "worker" ? config.coordinators : std::vector<std::string>(),
+                         config.advertise};
+  if (auto saved = write_saved_start(node_.state, facts.role, start); !saved)
+    node_.log.warn("Main", "network.json: the next start needs the same options again: {}",
+                   saved.error().message());
+  if (enrolment_) inventory_->seed(node_.audit.file());
+  return {};
+}
+
+Result<void> AccessFeature::open_inventory() {
+  const bool is_coordinator = node_.facts.role == "coordinator";
+  InventorySync& inventory = inventory_.emplace(
+      InventorySync::Parts{.state = node_.state,
+                           .clock = node_.clock,
+                           .log = node_.log,
+                           .peers = node_.peers,
+                           .file = (is_coordinator ? "" : node_.home + '/') + "inventory.json",
+                           .cluster_id = node_.facts.cluster_id,
+                           .node_id = node_.facts.node_id,
+                           .hostname = node_.facts.hostname,
+                           .is_coordinator = is_coordinator,
+                           .services_of = [this](const ClusterMember& member) {
+                             return all_service_names(member, *node_.view.catalogue());
+                           }});
+  node_.peers.use_inventory([&inventory] { return inventory.view(); });
+  return inventory.load();
+}
+
+Result<void> AccessFeature::open_enrolment() {
+  if (node_.facts.role != "coordinator") return {};
+  Result<Enrolment> opened = Enrolment::open(
+      tls_->ca()->clone(),
+      {.state = node_.state,
+       .clock = node_.clock,
+       .random = node_.random,
+       .cluster_id = node_.facts.cluster_id,
+       .access_document = [this] { return store_->document(); },
+       .is_member =
+           [this](const std::string& id) {
+             const ClusterViewPtr view = node_.peers.members();
+             const ClusterMember* member = view->find(id);
+             return member != nullptr && member->is_living();
+           },
+       .inventory = &*inventory_,
+       .access_table = [this] { return store_->table(); },
+       .revoke = [this](const std::string& id, NodeDone done) { control_->revoke_node(id, std::move(done)); },
+       .spend = [this](const AccessTable::SpentToken& use) { return control_->spend_token(use); },
+       .publish = [this](const AccessTable::SpentToken& revocation,
+                         NodeDone done) { control_->revoke_enrolment_token(revocation, std::move(done)); }});
+  if (!opened) return fail(std::move(opened.error()));
+  enrolment_.emplace(*std::move(opened)).check_hosts_with(claim_check(node_.peers, *tls_));
+  return {};
+}
+
+Result<void> AccessFeature::open_table() {
+  Result<CaFiles> files = read_ca(node_.state);
+  if (!files) return fail(std::move(files.error()));
+  auto opened = AccessStore::open(node_.state, std::move(files->certificate),
+                                  enrolment_ ? &enrolment_->ca() : nullptr, node_.clock, node_.random);
+  if (!opened) return fail(std::move(opened.error()));
+  store_ = *std::move(opened);
+  // A node that has the CA's key needs no join token, so it returns after a removal by starting again.
+  if (const std::uint64_t epoch = store_->table()->node_epoch(node_.facts.node_id);
+      epoch != 0 && tls_->ca() != nullptr) {
+    tls_->set_epoch(epoch);
+    if (auto issued = tls_->issue(node_.state, std::vector(tls_->certificate().hosts), node_.clock.wall());
+        !issued)
+      return issued;
+  }
+  return authenticator_.use(store_->table());
+}
+
+void AccessFeature::make_control() {
+  AccessSync::Hooks hooks;
+  hooks.apply = [this](bool is_foreign) {
+    hooks_.use_table(store_->table());
+    if (is_foreign) node_.loop.post([this] { control_->resume(); });
+  };
+  hooks.merged = [this](const std::string& report) {
+    AuditEvent event;
+    event.action = "access.merge";
+    event.outcome = "ok";
+    event.params = Value{{"report", report}};
+    node_.audit.record(event);
+  };
+  hooks.find_addresses = std::bind_front(&AccessFeature::find_addresses, this);
+  sync_.emplace(node_.peers, node_.leadership, node_.log, *store_, std::move(hooks));
+  control_.emplace(AccessControl::Parts{
+      .table = sync_->table(),
+      .peers = node_.peers,
+      .leadership = node_.leadership,
+      .enrolment = enrolment(),
+      .clock = node_.clock,
+      .random = node_.random,
+      .self = tls_->self(),
+      .token_lifetime = node_.api.token_lifetime,
+      .signing_key = [this] { return authenticator_.keys().public_key(); },
+      .use_signing_key = [this](const Secret& seed) { return use_signing_key(seed); },
+      .drop_machine =
+          [this](const std::string& id) {
+            const Machine* const machine = inventory_->inventory().find(id);
+            const bool is_listed = machine != nullptr && machine->state != Machine::State::removed;
+            return is_listed ? inventory_->drop(id, Machine::State::removed) : Result<void>();
+          }});
+}
+
+/// On the coordinator: the machines of the inventory, without the nodes of this state directory, which a restore sets
+/// back too. On a worker: the configured coordinators.
+void AccessFeature::find_addresses(AccessSync::Found found) {
+  if (enrolment_) {
+    std::vector<ServerAddress> addresses;
+    const ClusterView machines = inventory_->inventory().complete({}, node_.clock.now(), node_.clock.wall());
+    for (const ClusterMember& machine : machines.members())
+      if (!read_node_certificate(node_.state, machine.id).value_or(std::nullopt))
+        addresses.push_back(tls_->address_of(machine.endpoint, machine.id));
+    return found(std::move(addresses));
+  }
+  const auto problem = std::make_shared<std::string>();
+  run_on_pool(
+      node_.loop, alive_,
+      [names = node_.config.coordinators, v6 = node_.facts.listen.v6, problem] {
+        return resolve_coordinators(names, v6, *problem);
+      },
+      [this, problem, found = std::move(found)](const std::vector<Endpoint>& endpoints) mutable {
+        if (!problem->empty()) node_.log.debug("Access", "coordinator: {}", *problem);
+        std::vector<ServerAddress> addresses;
+        addresses.reserve(endpoints.size());
+        for (const Endpoint& endpoint : endpoints)
+          addresses.push_back(tls_->address_of(endpoint, {}, "coordinator"));
+        found(std::move(addresses));
+      });
+}
+
+/// The new key is known to all nodes; this one signs with it, also after a restart.
+Result<void> AccessFeature::use_signing_key(const Secret& seed) {
+  if (auto written = write_jwt_seed(node_.state, seed); !written) return written;
+  const Result<ClusterKeys> keys = load_cluster_keys(node_.state, node_.random);
+  if (!keys) return fail(keys.error());
+  return hooks_.use_token_keys([&] { return make_keys(node_.config, *keys, true); });
+}
+
+}  // namespace p2p

@@ -1,0 +1,155 @@
+// Users and who has access: logging in with a claim token, users, revoked tokens, removed nodes, new keys.
+// Only in network mode. The response is sent when the audit record is on disk.
+#include "access/access.hpp"
+#include "access/change_outcome.hpp"
+#include "access/login_guard.hpp"
+#include "service_layer/api_context.hpp"
+#include "service_layer/audit_start.hpp"
+
+namespace p2p {
+namespace {
+
+using Start = std::function<void(AccessControl&, NodeDone)>;
+
+/// The id of the token that a change has revoked, as short as in the record of its issue.
+std::string revoked_id(const Value& done) {
+  const Value& id = done["revoked"];
+  if (!id.is_string()) return {};
+  constexpr std::size_t api_key_id = 12, shown_of_token = 8;
+  return id.as_string().size() == api_key_id ? id.as_string() : id.as_string().substr(0, shown_of_token);
+}
+
+/// Starts a change, and records its outcome under `action`.
+void run_recorded(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange,
+                  const char* action, std::string object, const Start& start) {
+  if (control == nullptr) return respond_error(api, request, exchange, no_users());
+  if (!is_start_recorded(api, request, exchange, action, object)) return;
+  start(*control, [&api, respond = responder(api, request, exchange), request_copy = copy_request(request),
+                   event = make_audit_event(request, action, std::move(object))](Result<Value> done) mutable {
+    count_login(api, **request_copy, done ? nullptr : &done.error());
+    if (done && event.object.empty()) event.object = revoked_id(*done);
+    api.node.audit().record_outcome(event, with_change_outcome(std::move(done)), respond);
+  });
+}
+
+using Change = std::function<void(AccessControl&, const Value& request, NodeDone done)>;
+
+/// A change that is described by the body; `named_by` is the member with the object's name.
+void change(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange,
+            const char* action, const char* named_by, const Change& what) {
+  const Result<Value> body = read_body(api, request);
+  if (!body) return respond_error(api, request, exchange, body.error());
+  const Value& name = (*body)[named_by];
+  run_recorded(control, api, request, exchange, action,
+               name.is_string() ? name.as_string().substr(0, 64) : std::string(),
+               [&](AccessControl& access, NodeDone done) { what(access, *body, std::move(done)); });
+}
+
+void claim(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  if (auto allowed = check_login_rate(api, request); !allowed)
+    return respond_error(api, request, exchange, allowed.error());
+  change(control, api, request, exchange, "user.login", "token_id", &AccessControl::claim);
+}
+
+void list_users(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  if (control == nullptr) return respond_error(api, request, exchange, no_users());
+  respond_json(api, request, exchange, Value{{"users", control->users()}});
+}
+
+void add_user(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  change(control, api, request, exchange, "user.add", "name",
+         [&](AccessControl& access, const Value& body, NodeDone done) {
+           access.add_user(body, *request.caller, std::move(done));
+         });
+}
+
+void remove_user(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const std::string name(request.path_params[0].substr(0, 64));
+  run_recorded(control, api, request, exchange, "user.remove", name,
+               [&](AccessControl& access, NodeDone done) {
+                 access.remove_user(name, request.http.local_peer != nullptr, std::move(done));
+               });
+}
+
+void revoke_tokens(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  change(control, api, request, exchange, "token.revoke", "subject", &AccessControl::revoke_tokens);
+}
+
+void remove_node(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const std::string id(request.path_params[0].substr(0, 64));
+  run_recorded(control, api, request, exchange, "node.remove", id,
+               [&](AccessControl& access, NodeDone done) { access.remove_node(id, std::move(done)); });
+}
+
+void rotate_key(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  change(control, api, request, exchange, "key.rotate", "key", &AccessControl::rotate_key);
+}
+
+}  // namespace
+
+Error no_users() {
+  return {Errc::unavailable, "this node has no users: only this machine can reach it",
+          Value{{"hint", "start the coordinator with --listen 0.0.0.0"}}};
+}
+
+std::vector<Route> access_routes(AccessControl* control) {
+  // clang-format off
+  return {
+      {.verb = "POST", .pattern = "/auth/claim", .handler = bound(&claim, control),
+       .policy = policies::credential,
+       .doc = {.id = "claimUser", .tag = "Access", .summary = "First login of a user, with a claim token",
+               .description = "`p2p_admin login` sends this request.",
+               .body = R"({"type": "object", "required": ["token_id", "secret", "public_key"], "properties": {
+                 "token_id": {"type": "string"}, "secret": {"type": "string"},
+                 "public_key": {"type": "string"}, "name": {"type": "string"}}})",
+               .response = R"({"type": "object", "required": ["user", "role", "cluster_id", "ca_certificate"],
+                 "properties": {"user": {"type": "string"}, "role": {"$ref": "#/components/schemas/Role"},
+                 "cluster_id": {"type": "string"}, "ca_certificate": {"type": "string"}}})",
+               .errors = {Errc::unauthenticated, Errc::conflict, Errc::invalid_params, Errc::rate_limited,
+                          Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "GET", .pattern = "/admin/users", .handler = bound(&list_users, control),
+       .policy = policies::manage_access,
+       .doc = {.id = "listUsers", .tag = "Access", .summary = "Users",
+               .response = R"({"type": "object", "required": ["users"], "properties": {
+                 "users": {"type": "array", "items": {"$ref": "#/components/schemas/User"}}}})",
+               .errors = {Errc::unavailable}}},
+      {.verb = "POST", .pattern = "/admin/users", .handler = bound(&add_user, control),
+       .policy = policies::manage_access,
+       .accepts_idempotency_key = true,
+       .doc = {.id = "createUser", .tag = "Access", .summary = "A new user, a claim token or an API key",
+               .description = "The claim token or API key is in this response only.", .body = "UserRequest",
+               .example = R"({"name": "alice", "role": "operator"})", .response = "UserCredential",
+               .errors = {Errc::invalid_params, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "DELETE", .pattern = "/admin/users/{name}", .handler = bound(&remove_user, control),
+       .policy = policies::manage_access,
+       .doc = {.id = "deleteUser", .tag = "Access",
+               .summary = "Remove a user, whose tokens all nodes then refuse",
+               .parameters = {{"name", "user_name"}}, .response = "AccessChange",
+               .errors = {Errc::not_found, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/admin/tokens/revoke", .handler = bound(&revoke_tokens, control),
+       .policy = policies::manage_access, .accepts_idempotency_key = true,
+       .doc = {.id = "revokeTokens", .tag = "Access",
+               .summary = "Make a token, or all of a user, invalid on all nodes",
+               .description = "Takes one of the three members.",
+               .body = R"({"type": "object", "properties": {"token": {"type": "string"},
+                 "id": {"type": "string", "description": "`jti` of a token, or id of an API key"},
+                 "subject": {"type": "string"}}})",
+               .example = R"({"subject": "alice"})", .response = "AccessChange",
+               .errors = {Errc::invalid_params, Errc::not_found, Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/admin/nodes/{id}/remove", .handler = bound(&remove_node, control),
+       .policy = policies::manage_nodes, .accepts_idempotency_key = true,
+       .doc = {.id = "removeNode", .tag = "Access", .summary = "End the certificate of a node",
+               .description = "It can return only with a new join token.", .response = "AccessChange",
+               .errors = {Errc::node_not_found, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/admin/keys/rotate", .handler = bound(&rotate_key, control),
+       .policy = policies::manage_access, .accepts_idempotency_key = true,
+       .doc = {.id = "rotateKey", .tag = "Access", .summary = "Replace the key of tokens or of gossip",
+               .body = R"({"type": "object", "required": ["key"],
+                 "properties": {"key": {"type": "string", "enum": ["jwt", "gossip"]}}})",
+               .example = R"({"key": "jwt"})", .response = "AccessChange",
+               .errors = {Errc::invalid_params, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
+  };
+  // clang-format on
+}
+
+}  // namespace p2p

@@ -1,0 +1,173 @@
+#include "access/access_store.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "auth/access_merge.hpp"
+#include "base/digest.hpp"
+#include "state/cluster_keys.hpp"
+#include "state/network_files.hpp"
+
+namespace p2p {
+
+Result<Secret> AccessStore::sign(const ClusterCa& ca, const AccessTable& table) {
+  Result<std::string> document = access_format.sign(ca, table.serialise().reveal());
+  if (!document) return fail(std::move(document.error()));
+  return Secret(*std::move(document));
+}
+
+Result<AccessTable> AccessStore::verify(std::string_view document, std::string_view ca_certificate) {
+  const Result<std::string> text = access_format.verify(ca_certificate, document);
+  return text ? AccessTable::parse(*text) : fail(text.error());
+}
+
+Result<std::unique_ptr<AccessStore>> AccessStore::open(const StateDir& state, std::string ca_certificate,
+                                                       const ClusterCa* ca, const Clock& clock,
+                                                       Random& random) {
+  std::unique_ptr<AccessStore> store(
+      new AccessStore(state, std::move(ca_certificate), ca, clock, fmt::format("{:016x}", random.next())));
+  if (auto loaded = store->load(std::string(access_file)); !loaded)
+    return fail(Errc::unavailable,
+                (state.path() / access_file).native() + ": " + loaded.error().message() +
+                    "; restore it from a backup or from another node of the cluster, it is the same on all");
+  for (std::size_t number = 1; number <= max_other_access_files; ++number) {
+    const Result<void> loaded = store->load(other_access_file(number));
+    if (loaded) store->other_files_ = number;
+    if (!loaded && loaded.error().code() != Errc::not_found)
+      return fail(Errc::unavailable,
+                  (state.path() / other_access_file(number)).native() + ": " + loaded.error().message() +
+                      "; if you delete it, removals that only this node knows of are lost");
+  }
+  store->publish();
+  if (store->other_files_ > 0) store->save();  // one of them may have replaced access.json
+  return store;
+}
+
+Result<void> AccessStore::load(const std::string& file) {
+  Result<Secret> document = state_.read(file);
+  Result<AccessTable> table = document ? verify(document->reveal()) : fail(document.error());
+  if (!table) return fail(std::move(table.error()));
+  (void)add({*std::move(document), *std::move(table)});  // one that is included in another is not needed
+  return {};
+}
+
+/// The coordinator continues its own table. A worker follows the highest version, as nodes of earlier releases do.
+bool AccessStore::add(Copy copy) {
+  const auto has_it = [&copy](const Copy& known) {
+    return known.document.reveal() == copy.document.reveal() || p2p::includes(known.table, copy.table);
+  };
+  if (std::ranges::any_of(copies_, has_it)) return false;
+  const bool is_first = copies_.empty() || p2p::includes(copy.table, copies_.front().table) ||
+                        (ca_ == nullptr && copy.table.version > copies_.front().table.version);
+  std::erase_if(copies_, [&copy](const Copy& known) { return p2p::includes(copy.table, known.table); });
+  copies_.insert(is_first ? copies_.begin() : copies_.end(), std::move(copy));
+  return true;
+}
+
+void AccessStore::publish() {
+  AccessTable enforced = copies_.front().table;
+  for (std::size_t i = 1; i < copies_.size(); ++i) add_removals(enforced, copies_[i].table);
+  table_.set(std::make_shared<const AccessTable>(std::move(enforced)));
+  hash_ = hex(as_text(sha256(document()))).substr(0, 16);
+}
+
+/// Together with the gossip keys, which the next start needs.
+Result<void> AccessStore::write(const Copy& first) {
+  std::vector<Secret> keys;
+  keys.reserve(first.table.gossip_keys.size());
+  for (const std::string& key : first.table.gossip_keys) keys.emplace_back(key);
+  Result<FileChange> gossip = gossip_keys_file(keys);
+  if (!gossip) return fail(std::move(gossip.error()));
+  std::vector<FileChange> files;
+  files.push_back({std::string(access_file), first.document.clone()});
+  files.push_back(*std::move(gossip));
+  const std::size_t others = copies_.size() - 1;
+  for (std::size_t number = 1; number <= std::max(others, other_files_); ++number)
+    files.push_back({other_access_file(number),
+                     number <= others ? std::optional(copies_[number].document.clone()) : std::nullopt});
+  if (auto written = state_.write_together(files); !written) return written;
+  other_files_ = others;
+  save_error_.clear();
+  return {};
+}
+
+void AccessStore::save() {
+  if (auto written = write(copies_.front()); !written) save_error_ = written.error().message();
+}
+
+/// The table is read back, since no node could start with a version that is over a limit.
+Result<AccessStore::Copy> AccessStore::signed_copy(const AccessTable& table) const {
+  Result<Secret> document = sign(*ca_, table);
+  if (!document) return fail(std::move(document.error()));
+  Result<AccessTable> read = verify(document->reveal());
+  if (!read || document->size() > AccessTable::max_bytes)
+    return fail(Errc::too_large,
+                "the table of users and revoked tokens is full; remove users, or try again tomorrow");
+  return Copy{*std::move(document), *std::move(read)};
+}
+
+Result<void> AccessStore::change(const Edit& edit, std::span<const std::uint64_t>) {
+  if (ca_ == nullptr) return fail(Errc::unavailable, "only the coordinator changes who has access");
+  AccessTable next = *table();
+  next.begin_version(writer_);
+  next.drop_expired(clock_.wall());
+  if (auto edited = edit(next); !edited) return edited;
+  next.drop_expired(clock_.wall());
+  Result<Copy> copy = signed_copy(next);
+  if (!copy) return fail(std::move(copy.error()));
+  if (auto written = write(*copy); !written) return written;
+  copies_.front() = *std::move(copy);
+  publish();
+  return {};
+}
+
+Result<bool> AccessStore::accept(std::string_view document) {
+  if (document == this->document()) return false;
+  Result<AccessTable> table = verify(document);
+  if (!table) return fail(std::move(table.error()));
+  const auto is_related = [&](const Copy& known) {
+    return known.document.reveal() == document || p2p::includes(known.table, *table) ||
+           p2p::includes(*table, known.table);
+  };
+  if (copies_.size() > max_other_access_files && std::ranges::none_of(copies_, is_related))
+    return fail(Errc::conflict, fmt::format("access table: {} diverged ones wait for the coordinator already",
+                                            max_other_access_files));
+  if (!add({Secret(std::string(document)), *std::move(table)})) return false;
+  publish();
+  save();
+  return true;
+}
+
+Result<std::vector<std::string>> AccessStore::merge() {
+  MergedTable merged = merge_tables(copies_.front().table, copies_.back().table, writer_, clock_.wall());
+  merged.table.drop_expired(clock_.wall());
+  Result<Copy> copy = signed_copy(merged.table);
+  if (!copy) return fail(std::move(copy.error()));
+  copies_.pop_back();
+  copies_.front() = *std::move(copy);
+  std::erase_if(copies_, [first = copies_.front().table](const Copy& other) {
+    return p2p::includes(first, other.table);
+  });
+  publish();
+  save();
+  return std::move(merged.notes);
+}
+
+bool AccessStore::includes(std::string_view document, std::string_view other) const {
+  const Result<AccessTable> one = verify(document), another = verify(other);
+  return one && another && p2p::includes(*one, *another);
+}
+
+std::vector<std::string_view> AccessStore::missing_in(std::string_view document) const {
+  std::vector<std::string_view> missing;
+  const Result<AccessTable> table = verify(document);
+  if (!table) return missing;
+  for (const Copy& copy : copies_)
+    if (copy.document.reveal() != document && !p2p::includes(*table, copy.table))
+      missing.push_back(copy.document.reveal());
+  return missing;
+}
+
+}  // namespace p2p

@@ -1,0 +1,186 @@
+#include "access/access_sync.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace p2p {
+namespace {
+
+/// The coordinator's start waits for a survey. No further request begins after the total timeout.
+constexpr FanOutRules survey_rules{.total_timeout = std::chrono::seconds(10)};
+constexpr std::chrono::seconds survey_timeout{2}, direct_timeout{5};
+
+std::string merge_report(const std::vector<std::string>& notes) {
+  return fmt::format("the access tables had diverged, as after a restore, and were merged{}{}",
+                     notes.empty() ? "" : ": ", fmt::join(notes, "; "));
+}
+
+void survey(Peers& peers, std::vector<ServerAddress> machines,
+            std::function<void(std::string_view document)> take, Job done) {
+  std::vector<std::string> unnamed(machines.size());
+  fan_out(
+      peers.loop(), std::move(unnamed), survey_rules,
+      [&peers, machines = std::move(machines), take = std::move(take)](std::size_t index, const std::string&,
+                                                                       NodeDone asked) {
+        peers.request_at(machines[index], access_spec.read_route(), {.timeout = survey_timeout},
+                         [take, asked = std::move(asked)](const Result<HttpFetchResponse>& response) mutable {
+                           if (response && response->status == 200) take(response->body);
+                           asked(Value());
+                         });
+      },
+      [done = std::move(done)](const std::vector<BroadcastRow>&) mutable { done(); });
+}
+
+}  // namespace
+
+AccessSync::AccessSync(Peers& peers, const Leadership& leadership, Log& log, AccessStore& store, Hooks hooks)
+    : peers_(peers),
+      leadership_(leadership),
+      log_(log),
+      store_(store),
+      hooks_(std::move(hooks)),
+      table_(peers, leadership, log, access_spec, store),
+      poll_at_(peers.loop().clock().now() + Replication::poll_interval) {
+  table_.on_change([this](bool is_foreign) {
+    if (is_foreign) merge();
+    if (std::exchange(save_error_, store_.save_error()).empty() && !save_error_.empty())
+      log_.error("Access", "the access table is enforced, but could not be saved: {}", save_error_);
+    hooks_.apply(is_foreign);
+  });
+}
+
+void AccessSync::merge() {
+  if (!leadership_.is_leader() || !store_.has_diverged()) return;
+  merge_error_.clear();
+  while (store_.has_diverged()) {
+    const Result<std::vector<std::string>> notes = store_.merge();
+    if (!notes) {
+      merge_error_ = notes.error().message();
+      return log_.error("Access", "diverged access tables could not be merged: {}", merge_error_);
+    }
+    if (!has_recent_merge()) merge_notes_.clear();
+    merged_at_ = peers_.loop().clock().now();
+    for (const std::string& note : *notes)
+      if (std::ranges::find(merge_notes_, note) == merge_notes_.end()) merge_notes_.push_back(note);
+    log_.warn("Access", "{}", merge_report(*notes));
+    hooks_.merged(merge_report(*notes));
+  }
+}
+
+bool AccessSync::has_recent_merge() const {
+  return merged_at_ && peers_.loop().clock().now() - *merged_at_ < merge_shown_for;
+}
+
+std::vector<std::string> AccessSync::problems() const {
+  std::vector<std::string> all;
+  if (is_alone())
+    all.emplace_back(
+        "no other machine has answered since the coordinator started, so its access table is not merged with "
+        "theirs; if it was restored from a backup, access that has ended since is accepted until one "
+        "returns");
+  if (store_.has_diverged())
+    all.push_back("the access tables have diverged, and the removals of each are enforced; " +
+                  (merge_error_.empty() ? "a coordinator of this release merges them"
+                                        : "they could not be merged: " + merge_error_));
+  if (has_recent_merge()) all.push_back(merge_report(merge_notes_));
+  if (!store_.save_error().empty())
+    all.push_back("the access table is enforced from memory, and a restart would lose its last changes: " +
+                  std::string(store_.save_error()));
+  return all;
+}
+
+void AccessSync::tick() {
+  table_.tick();
+  const Instant now = peers_.loop().clock().now();
+  if (now < poll_at_) return;
+  poll_at_ = now + Replication::poll_interval;
+  if (!store_.save_error().empty()) {
+    store_.save();
+    save_error_ = store_.save_error();
+    if (save_error_.empty()) log_.info("Access", "the access table is saved now");
+  }
+  const bool is_coordinator = leadership_.is_leader();
+  const bool is_cut_off =
+      is_coordinator ? is_alone() : Leadership::coordinator_in(*peers_.members()) == nullptr;
+  if (!is_cut_off || std::exchange(is_polling_, true)) return;
+  hooks_.find_addresses([this, is_coordinator](std::vector<ServerAddress> addresses) {
+    is_coordinator ? ask_machines(std::move(addresses)) : ask_coordinators(std::move(addresses));
+  });
+}
+
+// ---------------------------------------------------------------- without gossip
+
+bool AccessSync::survey_before_start() {
+  std::vector<ServerAddress> machines;
+  hooks_.find_addresses([&](std::vector<ServerAddress> found) { machines = std::move(found); });
+  bool has_answer = false;
+  const auto take = [&](std::string_view document) {
+    const Result<bool> accepted = store_.accept(document);
+    if (!accepted)
+      return log_.warn("Access", "a machine's table was not taken over: {}", accepted.error().message());
+    has_answer = true;
+    if (*accepted)
+      log_.warn("Access", "took over changes of the access table that this coordinator had lost");
+  };
+  if (!machines.empty())
+    run_before_start(peers_.loop().clock(),
+                     [&](Peers& peers, Job done) { survey(peers, machines, take, std::move(done)); });
+  had_no_answer_ = !has_answer && !machines.empty();
+  if (had_no_answer_)
+    log_.warn("Access", "no other machine has answered; the access table is merged when one does");
+  merge();
+  return has_answer;
+}
+
+void AccessSync::ask_machines(std::vector<ServerAddress> machines) {
+  if (machines.empty()) had_no_answer_ = false;  // they were forgotten meanwhile
+  const auto take = [this](std::string_view document) {
+    if (const Result<bool> accepted = table_.accept(document); !accepted)
+      log_.warn("Access", "a machine's table was not taken over: {}", accepted.error().message());
+  };
+  survey(peers_, std::move(machines), take, [this] { is_polling_ = false; });
+}
+
+/// One after the other, until one responds.
+void AccessSync::ask_coordinators(std::vector<ServerAddress> coordinators) {
+  is_polling_ = !coordinators.empty();
+  if (!is_polling_) return;
+  const ServerAddress first = coordinators.front();
+  coordinators.erase(coordinators.begin());
+  peers_.request_at(
+      first, access_spec.read_route(), {.timeout = direct_timeout},
+      [this, first, others = std::move(coordinators)](const Result<HttpFetchResponse>& response) mutable {
+        if (response && response->status == 200) {
+          is_polling_ = false;
+          return take_coordinators_table(first, response->body);
+        }
+        if (response && response->status == 403 && !std::exchange(is_removal_logged_, true))
+          log_.error("Access",
+                     "this node was removed from the cluster; to return it needs a new join token: worker "
+                     "--join-token");
+        log_.debug("Access", "coordinator: {}",
+                   response ? "HTTP status " + std::to_string(response->status) : response.error().message());
+        ask_coordinators(std::move(others));
+      });
+}
+
+/// A coordinator that was restored from a backup may have older gossip keys, and then hears of nobody.
+void AccessSync::take_coordinators_table(const ServerAddress& coordinator, std::string_view its_document) {
+  if (const Result<bool> accepted = table_.accept(its_document); !accepted)
+    log_.warn("Access", "the coordinator's access table could not be taken over: {}",
+              accepted.error().message());
+  else if (*accepted)
+    log_.info("Access", "took over the coordinator's access table, with new keys");
+  for (const std::string_view document : store_.missing_in(its_document))
+    peers_.request_at(coordinator, access_spec.notice_route(), {.body = {{"document", document}}},
+                      [this](const Result<HttpFetchResponse>& response) {
+                        if (response && response->status == 200)
+                          log_.info("Access",
+                                    "the coordinator lacked changes of the access table, and has got them");
+                      });
+}
+
+}  // namespace p2p

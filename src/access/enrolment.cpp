@@ -1,0 +1,374 @@
+#include "access/enrolment.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "access/change_outcome.hpp"
+#include "base/digest.hpp"
+#include "pki/serial_number.hpp"
+#include "state/cluster_keys.hpp"
+#include "state/node_id.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::string_view register_file = "enrolment.json";
+constexpr std::int64_t max_uses = 10'000, default_ttl = 3600, max_ttl = 30 * 24 * 3600;
+
+Result<std::int64_t> read_number(const Value& parameters, const char* name, std::int64_t fallback,
+                                 std::int64_t most) {
+  const Value& value = parameters[name];
+  if (value.is_null()) return fallback;
+  if (value.kind() == Value::Kind::integer && value.as_int() >= 1 && value.as_int() <= most)
+    return value.as_int();
+  return fail(Errc::invalid_params,
+              std::string(name) + ": expected a whole number from 1 to " + std::to_string(most));
+}
+
+std::string text_value(const Value& value) { return value.is_string() ? value.as_string() : std::string(); }
+
+Value with_terms(Value token, const JoinTerms& terms) {
+  if (terms.is_ephemeral) token.set("ephemeral", true);
+  if (!terms.replaces.empty()) token.set("replace", terms.replaces);
+  return token;
+}
+
+std::unexpected<Error> name_is_taken(const Machine& owner) {
+  const bool was_online = owner.last_seen != WallTime();
+  const std::string seen = was_online ? "last seen " + rfc3339(owner.last_seen) : "not online yet";
+  const std::string remedy =
+      was_online ? "To take that machine's place, for example after a reinstall, use a token from: "
+                   "p2p_admin token join --replace "
+                 : "That machine has joined but never came online, so 'p2p_admin nodes' does not list it. "
+                   "To free the name: p2p_admin forget ";
+  return fail(
+      Errc::conflict,
+      fmt::format("the name {} belongs to another machine ({}{}, {})", owner.name,
+                  owner.hostname.empty() ? "" : owner.hostname + " at ", owner.endpoint.address_text(), seen),
+      Value{{"hint",
+             "choose another name with --node-id; the join token is still valid. " + remedy + owner.name}});
+}
+
+/// Whether the certificate of `owner` has to be revoked before `joining` gets its name; conflict if it may not get it.
+Result<bool> must_revoke_owner(const Machine* owner, const Machine& joining, const JoinTerms& terms) {
+  if (owner == nullptr || owner->state == Machine::State::removed) return false;
+  // The same machine tries again: the response was lost, or it could not save it.
+  if (owner->state == Machine::State::joining &&
+      owner->endpoint.address_text() == joining.endpoint.address_text())
+    return false;
+  if (!terms.replaces.empty()) return true;
+  // Revocations are kept for ever, and an autoscaler reuses names without end.
+  if (owner->is_ephemeral) return !joining.is_ephemeral;
+  if (owner->state == Machine::State::forgotten) return true;
+  return name_is_taken(*owner);
+}
+
+Value issuer_of(const Caller& by) { return by.credential ? by.credential->to_value() : Value(); }
+
+AccessTable::SpentToken use_of(const EnrolmentEntry& token) {
+  return {token.id, token.expires, token.uses_left};
+}
+
+AccessTable::SpentToken revocation_of(const EnrolmentEntry& token) {
+  return {.id = token.id, .until = token.expires, .is_revoked = true};
+}
+
+bool is_revocation_recorded(const EnrolmentEntry& token, const AccessTable& table) {
+  return std::ranges::find(table.spent_tokens, revocation_of(token)) != table.spent_tokens.end();
+}
+
+bool has_revoked_issuer(const EnrolmentEntry& token, const AccessTable& table) {
+  const std::optional<TokenOrigin> issuer = TokenOrigin::read(token.issuer);
+  return token.uses_left > 0 && issuer && table.is_revoked(*issuer);
+}
+
+/// A machine may repeat its request to join because the response was lost, but not after it was removed.
+void apply_table(EnrolmentRegister& tokens, const EnrolmentEntry& token, const AccessTable& table) {
+  if (is_revocation_recorded(token, table) || has_revoked_issuer(token, table)) {
+    tokens.remove(token.id);
+    return;
+  }
+  const bool has_removed_node = std::ranges::any_of(table.spent_tokens, [&](const auto& use) {
+    return use.id == token.id && use.uses_left == token.uses_left &&
+           use.epoch != table.node_epoch(use.node_id);
+  });
+  const std::optional<int> left = table.uses_left(token.id);
+  tokens.limit_uses(token.id, left.value_or(token.uses_left), has_removed_node || left != token.uses_left);
+}
+
+}  // namespace
+
+Result<Enrolment> Enrolment::open(ClusterCa ca, Parts parts) {
+  const Result<Secret> text = parts.state.read(register_file);
+  if (!text && text.error().code() != Errc::not_found) return fail(text.error());
+  Result<EnrolmentRegister> tokens = text ? EnrolmentRegister::parse(text->reveal()) : EnrolmentRegister();
+  if (!tokens)
+    return fail(Errc::unavailable, (parts.state.path() / register_file).native() + ": " +
+                                       tokens.error().message() +
+                                       "; if you delete it, join tokens that were not used are lost");
+  return Enrolment(std::move(ca), *std::move(tokens), std::move(parts));
+}
+
+Result<void> Enrolment::save(EnrolmentRegister changed) {
+  if (auto written = parts_.state.write(register_file, changed.serialise()); !written) return written;
+  tokens_ = std::move(changed);
+  return {};
+}
+
+EnrolmentRegister Enrolment::tokens_for(std::string_view id) const {
+  EnrolmentRegister tokens = tokens_;
+  if (const EnrolmentEntry* const token = tokens_.find(id))
+    apply_table(tokens, *token, *parts_.access_table());
+  return tokens;
+}
+
+Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t uses) const {
+  const Value &ephemeral = parameters["ephemeral"], &replace = parameters["replace"];
+  if (!ephemeral.is_null() && ephemeral.kind() != Value::Kind::boolean)
+    return fail(Errc::invalid_params, "ephemeral: expected true or false");
+  JoinTerms terms{ephemeral == Value(true), text_value(replace)};
+  if (replace.is_null()) return terms;
+  if (!is_node_id(terms.replaces)) return fail(Errc::invalid_params, "replace: expected the name of a node");
+  if (uses != 1)
+    return fail(Errc::invalid_params, "a token that replaces a machine has one use; leave out --uses");
+  const Machine* const owner = parts_.inventory->inventory().find(terms.replaces);
+  if (owner == nullptr)
+    return fail(
+        Errc::node_not_found, "no machine is named " + terms.replaces,
+        Value{{"hint", "check the name with 'p2p_admin nodes'; a new machine joins without --replace"}});
+  if (const auto role = owner->tags.find("role");
+      role != owner->tags.end() && role->second == "coordinator" && owner->state == Machine::State::online)
+    return fail(Errc::conflict, terms.replaces + " is the coordinator, which a worker cannot replace");
+  return terms;
+}
+
+Result<Value> Enrolment::issue_join_token(const Value& parameters, const Caller& by) {
+  const auto uses = read_number(parameters, "uses", 1, max_uses);
+  if (!uses) return fail(uses.error());
+  const auto ttl = read_number(parameters, "ttl_seconds", default_ttl, max_ttl);
+  if (!ttl) return fail(ttl.error());
+  const Result<JoinTerms> terms = read_terms(parameters, *uses);
+  if (!terms) return fail(terms.error());
+  EnrolmentRegister changed = tokens_;
+  Result<EnrolmentToken> token =
+      changed.issue(EnrolmentToken::Purpose::join, static_cast<int>(*uses), std::chrono::seconds(*ttl),
+                    ca_.key_hash(), parts_.random, parts_.clock.wall(), {}, *terms, issuer_of(by));
+  if (!token) return fail(std::move(token.error()));
+  if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
+  return with_terms({{"token", std::string(token->text().reveal())},
+                     {"id", token->id},
+                     {"uses", *uses},
+                     {"expires_in", *ttl}},
+                    *terms);
+}
+
+Value Enrolment::tokens() const {
+  Value rows = Value::array();
+  EnrolmentRegister current = tokens_;
+  const AccessTablePtr table = parts_.access_table();
+  for (const EnrolmentEntry& token : tokens_.list()) apply_table(current, token, *table);
+  for (const EnrolmentEntry& token : current.list())
+    rows.push_back(with_terms({{"id", token.id},
+                               {"purpose", purpose_name(token.purpose)},
+                               {"uses_left", token.uses_left},
+                               {"expires", rfc3339(token.expires)}},
+                              token.terms));
+  return rows;
+}
+
+void Enrolment::revoke_token(std::string_view id, Done done) {
+  const EnrolmentRegister current = tokens_for(id);
+  const EnrolmentEntry* const token = current.find(id);
+  if (token == nullptr) return done(fail(Errc::not_found, "no join token " + std::string(id.substr(0, 64))));
+  parts_.publish(revocation_of(*token),
+                 [this, id = token->id, done = std::move(done)](Result<Value> revoked) mutable {
+                   if (revoked) (void)save(tokens_for(id));  // only frees its place: the access table decides
+                   done(std::move(revoked));
+                 });
+}
+
+std::vector<std::string> Enrolment::revoke_dependent_tokens(AccessTable& table) const {
+  std::vector<std::string> ids;
+  for (const EnrolmentEntry& token : tokens_.list()) {
+    const bool has_lost_user = !token.user.empty() && table.find_user(token.user) == nullptr;
+    if (!has_lost_user && !has_revoked_issuer(token, table)) continue;
+    if (token.uses_left == 0 || table.uses_left(token.id) == 0) continue;
+    table.spent_tokens.push_back(revocation_of(token));
+    if (token.expires > parts_.clock.wall()) ids.push_back(token.id);
+  }
+  return ids;
+}
+
+std::vector<AccessTable::SpentToken> Enrolment::unrecorded_tokens() const {
+  std::vector<AccessTable::SpentToken> spent;
+  const AccessTablePtr table = parts_.access_table();
+  for (const EnrolmentEntry& token : tokens_.list())
+    if (token.uses_left == 0 && token.expires > parts_.clock.wall() && table->uses_left(token.id) != 0)
+      spent.push_back(use_of(token));
+  return spent;
+}
+
+Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node, const Value& request,
+                                               const Endpoint& from, std::uint64_t epoch,
+                                               std::vector<std::string> hosts) const {
+  const Value& signing_request = request["certificate_request"];
+  if (!signing_request.is_string())
+    return fail(Errc::invalid_request, "certificate_request: expected a PKCS #10 request in PEM");
+  // Nodes of earlier releases compare times, and for them a removal covers the certificates of its whole second.
+  WallTime issued = parts_.clock.wall();
+  const AccessTablePtr table = parts_.access_table();
+  if (const AccessTable::RemovedNode* const removed = table->find_removed_node(node.node_id);
+      removed != nullptr && removed->at < issued + std::chrono::minutes(1))
+    issued = std::max<WallTime>(issued, removed->at + std::chrono::seconds(1));
+  if (std::string source = from.unmapped().address_text(); std::ranges::find(hosts, source) == hosts.end())
+    hosts.push_back(std::move(source));
+  return ca_.issue(signing_request.as_string(), node, hosts, issued, epoch);
+}
+
+Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const Endpoint& from) const {
+  const std::string node_id = text_value(request["node_id"]);
+  const std::string for_what =
+      hex(as_text(sha256(node_id + '\n' + text_value(request["certificate_request"]))));
+  // The token first: strangers learn nothing, and cost nothing.
+  const std::string token_id = text_value(request["token_id"]);
+  EnrolmentRegister changed = tokens_for(token_id);
+  if (auto used = changed.use(EnrolmentToken::Purpose::join, token_id, Secret(text_value(request["secret"])),
+                              parts_.clock.wall(), for_what);
+      !used)
+    return fail(std::move(used.error()));
+  if (!is_node_id(node_id))
+    return fail(Errc::invalid_params, "node_id: expected 1 to 63 characters of a-z, 0-9, '.', '_' and '-'");
+  const JoinTerms terms = changed.find(token_id)->terms;
+  if (!terms.replaces.empty() && terms.replaces != node_id)
+    return fail(
+        Errc::conflict,
+        fmt::format("this join token replaces {}, but this machine is named {}", terms.replaces, node_id),
+        Value{{"hint", "add --node-id " + terms.replaces + "; the join token is still valid"}});
+  if (parts_.is_member(node_id))
+    return fail(
+        Errc::conflict, "a running node has the id " + node_id,
+        Value{{"hint", terms.replaces.empty() ? "choose another with --node-id; the join token is still valid"
+                                              : "stop it, or wait until 'p2p_admin nodes' shows it as dead; "
+                                                "the join token is still valid"}});
+  Machine machine{.name = node_id, .endpoint = from.unmapped(), .is_ephemeral = terms.is_ephemeral};
+  if (std::string hostname = text_value(request["hostname"]); is_host_name(hostname))
+    machine.hostname = std::move(hostname);
+  const Result<bool> must_revoke =
+      must_revoke_owner(parts_.inventory->inventory().find(node_id), machine, terms);
+  if (!must_revoke) return fail(must_revoke.error());
+  return Admission{std::move(changed), token_id, std::move(machine), *must_revoke};
+}
+
+void Enrolment::hold_tokens() {
+  for (const EnrolmentEntry& token : tokens_.list())
+    if (token.uses_left > 0) held_tokens_.insert(token.id);
+}
+
+void Enrolment::release_tokens() {
+  held_tokens_.clear();
+  for (Job& request : std::exchange(held_requests_, {})) request();
+}
+
+void Enrolment::when_known(const Value& request, Job use) {
+  if (!held_tokens_.contains(text_value(request["token_id"]))) return use();
+  held_requests_.push_back(std::move(use));
+}
+
+void Enrolment::join(const Value& request, const Endpoint& from, Done done) {
+  when_known(request, [this, request, from, done = std::move(done)]() mutable {
+    join_now(request, from, std::move(done));
+  });
+}
+
+void Enrolment::join_now(const Value& request, const Endpoint& from, Done done) {
+  Result<Admission> admission = check_join(request, from);
+  if (!admission) return done(fail(std::move(admission.error())));
+  if (!admission->must_revoke) return done(admit(*std::move(admission), request, from));
+  const std::string name = admission->machine.name;
+  // An invalid request must not cost the earlier machine its certificate.
+  if (auto trial = certificate_for({parts_.cluster_id, "worker", name}, request, from, 0); !trial)
+    return done(fail(std::move(trial.error())));
+  parts_.revoke(name, [this, name, request, from,
+                       done = std::move(done)](const Result<Value>& revoked) mutable {
+    if (!revoked) return done(fail(revoked.error()));
+    Result<Admission> again = check_join(request, from);  // the token may have been used meanwhile
+    Result<Value> joined = again ? admit(*std::move(again), request, from) : fail(std::move(again.error()));
+    if (joined) return done(std::move(joined));
+    done(fail(partly_done(joined.error(), "the earlier certificate of " + name +
+                                              " is revoked, but this machine has not joined")));
+  });
+}
+
+Result<Value> Enrolment::admit(Admission admission, const Value& request, const Endpoint& from) {
+  const Result<ClusterKeys> keys = load_cluster_keys(parts_.state, parts_.random);
+  if (!keys) return fail(keys.error());
+  AccessTable::SpentToken use = use_of(*admission.tokens.find(admission.token_id));
+  use.node_id = admission.machine.name;
+  use.epoch = parts_.access_table()->node_epoch(use.node_id);
+  const Result<std::string> certificate =
+      certificate_for({parts_.cluster_id, "worker", use.node_id}, request, from, use.epoch);
+  if (!certificate) return fail(certificate.error());
+  // The name first: if the token cannot be saved, the same machine may try again with it.
+  if (auto enrolled = parts_.inventory->enrol(std::move(admission.machine)); !enrolled)
+    return fail(std::move(enrolled.error()));
+  if (auto saved = save(std::move(admission.tokens)); !saved)
+    return fail(partly_done(saved.error(), "this machine has not joined; the join token is still valid"));
+  if (auto spent = parts_.spend(std::move(use)); !spent)
+    return fail(
+        partly_done(spent.error(), "this machine has not joined, and one use of the join token is lost"));
+  return Value{{"cluster_id", parts_.cluster_id},
+               {"certificate", *certificate},
+               {"ca_certificate", ca_.certificate()},
+               {"cluster_key", base64url(keys->cluster_key.reveal())},
+               {"access_table", parts_.access_document()}};
+}
+
+void Enrolment::renew(const Caller& node, std::string_view serial, const Value& request, const Endpoint& from,
+                      Done done) {
+  Result<HostClaim> claim = HostClaim::read(request);
+  if (!claim) return done(fail(std::move(claim.error())));
+  // After a restore, the node may belong to an epoch that this coordinator has yet to learn of.
+  const std::uint64_t known = parts_.access_table()->node_epoch(node.subject);
+  const std::uint64_t epoch = known != 0 ? known : epoch_of_serial(serial).value_or(0);
+  Granted issue = [this, id = node.subject, request, from, known, epoch,
+                   done = std::move(done)](HostGrant hosts) mutable {
+    // The node may have been removed while its names were checked.
+    if (parts_.access_table()->node_epoch(id) != known)
+      return done(fail(Errc::forbidden, id + " was removed from the cluster"));
+    // A coordinator has the CA and renews its certificate itself, so this is a worker.
+    const Result<std::string> certificate =
+        certificate_for({parts_.cluster_id, "worker", id}, request, from, epoch, std::move(hosts.granted));
+    if (!certificate) return done(fail(certificate.error()));
+    done(Value{
+        {"certificate", *certificate}, {"ca_certificate", ca_.certificate()}, {"refused", hosts.refused}});
+  };
+  if (!check_hosts_) return issue({});
+  check_hosts_(node.subject, *std::move(claim), from, std::move(issue));
+}
+
+Result<Secret> Enrolment::issue_claim(const std::string& user, std::chrono::seconds lifetime,
+                                      const Caller& by) {
+  EnrolmentRegister changed = tokens_;
+  const Result<EnrolmentToken> token =
+      changed.issue(EnrolmentToken::Purpose::claim, 1, lifetime, ca_.key_hash(), parts_.random,
+                    parts_.clock.wall(), user, {}, issuer_of(by));
+  if (!token) return fail(token.error());
+  if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
+  return token->text();
+}
+
+Result<AccessTable::SpentToken> Enrolment::use_claim(
+    const std::string& id, const Secret& secret,
+    const std::function<Result<void>(const std::string& user)>& is_possible) {
+  EnrolmentRegister changed = tokens_for(id);
+  const Result<std::string> user =
+      changed.use(EnrolmentToken::Purpose::claim, id, secret, parts_.clock.wall());
+  if (!user) return fail(user.error());
+  if (auto possible = is_possible(*user); !possible) return fail(std::move(possible.error()));
+  AccessTable::SpentToken use = use_of(*changed.find(id));
+  if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
+  return use;
+}
+
+}  // namespace p2p

@@ -1,0 +1,128 @@
+// Enrolment: how machines join the cluster and users log in for the first time, on the coordinator. It issues join
+// and claim tokens, exchanges join tokens for a certificate and the cluster's keys, and renews certificates.
+//
+// A name belongs to the machine that enrolled it. Another machine gets it only with a token that replaces it, or after it
+// was forgotten, and the earlier certificate is revoked first.
+//
+// Uses and revocations of tokens are also entered in the access table, which all nodes have, so that a restore of this
+// coordinator revives no token.
+//
+// Threads: the main loop. Writes small files, which takes milliseconds.
+#pragma once
+
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "access/inventory_sync.hpp"
+#include "auth/access_table.hpp"
+#include "base/clock.hpp"
+#include "base/executor.hpp"
+#include "base/random.hpp"
+#include "base/result.hpp"
+#include "pki/certificate_identity.hpp"
+#include "pki/cluster_ca.hpp"
+#include "pki/enrolment_register.hpp"
+#include "pki/host_claim.hpp"
+#include "state/state_dir.hpp"
+
+namespace p2p {
+
+class Enrolment {
+ public:
+  using Done = NodeDone;
+
+  struct Parts {
+    const StateDir& state;
+    const Clock& clock;
+    Random& random;
+    std::string cluster_id;
+    std::function<std::string_view()> access_document;  ///< the signed access table
+    /// Whether a living member has this id.
+    std::function<bool(const std::string& node_id)> is_member;
+    InventorySync* inventory = nullptr;  ///< this and the following are needed for joining
+    std::function<AccessTablePtr()> access_table = {};
+    std::function<void(const std::string& node_id, Done done)> revoke = {};  ///< AccessControl::revoke_node
+    std::function<Result<void>(AccessTable::SpentToken)> spend = {};         ///< AccessControl::spend_token
+    std::function<void(AccessTable::SpentToken, Done done)> publish =
+        {};  ///< AccessControl::revoke_enrolment_token
+  };
+  /// unavailable when the register cannot be read.
+  [[nodiscard]] static Result<Enrolment> open(ClusterCa ca, Parts parts);
+
+  /// Creates a join token. `parameters`: "uses", "ttl_seconds", "ephemeral", "replace". It ends when the token of `by` is
+  /// revoked.
+  [[nodiscard]] Result<Value> issue_join_token(const Value& parameters, const Caller& by);
+  /// The join tokens, without their secrets.
+  [[nodiscard]] Value tokens() const;
+  /// not_found when there is no such token. `done` runs as for a change of AccessControl.
+  void revoke_token(std::string_view id, Done done);
+  /// Exchanges a join token for a certificate and the keys of the cluster. `from`: the machine's address.
+  /// May call `done` inside.
+  void join(const Value& request, const Endpoint& from, Done done);
+  /// The next certificate of a node that has sent its current one, with this `serial` number. May call `done` inside.
+  void renew(const Caller& node, std::string_view serial, const Value& request, const Endpoint& from,
+             Done done);
+
+  using Granted = std::move_only_function<void(HostGrant)>;
+  using CheckHosts =
+      std::function<void(const std::string& node_id, HostClaim, const Endpoint& from, Granted)>;
+  /// Who decides on the hosts that a worker claims when it renews. Without it, none are granted.
+  void check_hosts_with(CheckHosts check) { check_hosts_ = std::move(check); }
+  /// After the certificate of the CA was renewed.
+  void use_ca(ClusterCa ca) { ca_ = std::move(ca); }
+
+  /// Until `release_tokens`, requests with a token from before this start wait: a machine that has yet to report may know
+  /// that it is spent.
+  void hold_tokens();
+  void release_tokens();
+  /// Runs `use` when the token of the request may be judged, perhaps inside.
+  void when_known(const Value& request, Job use);
+
+  /// A claim token, with which `user` logs in; an empty name: the first administrator.
+  [[nodiscard]] Result<Secret> issue_claim(const std::string& user, std::chrono::seconds lifetime,
+                                           const Caller& by);
+  /// Spends a claim token, unless `is_possible` fails for its user. The caller enters the result in the access table.
+  [[nodiscard]] Result<AccessTable::SpentToken> use_claim(
+      const std::string& id, const Secret& secret,
+      const std::function<Result<void>(const std::string& user)>& is_possible);
+  /// Revokes in `table` the unused tokens that were requested with a credential that it revokes, and the claim tokens of
+  /// users that it lacks. Returns their ids.
+  [[nodiscard]] std::vector<std::string> revoke_dependent_tokens(AccessTable& table) const;
+  /// The tokens that were used up under an earlier release, which the access table does not know of.
+  [[nodiscard]] std::vector<AccessTable::SpentToken> unrecorded_tokens() const;
+  [[nodiscard]] const ClusterCa& ca() const noexcept { return ca_; }
+
+ private:
+  /// A request to join that may be granted.
+  struct Admission {
+    EnrolmentRegister tokens;  ///< after the use
+    std::string token_id;
+    Machine machine;
+    bool must_revoke = false;  ///< another machine has a valid certificate for the name
+  };
+
+  Enrolment(ClusterCa ca, EnrolmentRegister tokens, Parts parts)
+      : ca_(std::move(ca)), tokens_(std::move(tokens)), parts_(std::move(parts)) {}
+  /// Writes the changed register; it counts only then.
+  [[nodiscard]] Result<void> save(EnrolmentRegister changed);
+  /// The register, with what the access table knows of this token.
+  [[nodiscard]] EnrolmentRegister tokens_for(std::string_view id) const;
+  [[nodiscard]] Result<JoinTerms> read_terms(const Value& parameters, std::int64_t uses) const;
+  void join_now(const Value& request, const Endpoint& from, Done done);
+  [[nodiscard]] Result<Admission> check_join(const Value& request, const Endpoint& from) const;
+  [[nodiscard]] Result<Value> admit(Admission admission, const Value& request, const Endpoint& from);
+  [[nodiscard]] Result<std::string> certificate_for(const CertificateIdentity& node, const Value& request,
+                                                    const Endpoint& from, std::uint64_t epoch,
+                                                    std::vector<std::string> hosts = {}) const;
+
+  CheckHosts check_hosts_;
+  ClusterCa ca_;
+  EnrolmentRegister tokens_;
+  Parts parts_;
+  std::set<std::string> held_tokens_;
+  std::vector<Job> held_requests_;  // each has a connection, and those are limited
+};
+
+}  // namespace p2p

@@ -1,0 +1,135 @@
+// How machines get into the cluster: join tokens, joining with one, the renewal of certificates, and the inventory.
+// Only a coordinator in network mode has these routes; the response to a change is sent when the audit record is on disk.
+#include "access/access.hpp"
+#include "access/change_outcome.hpp"
+#include "access/login_guard.hpp"
+#include "service_layer/api_context.hpp"
+#include "service_layer/audit_start.hpp"
+
+namespace p2p {
+namespace {
+
+using Act = void (*)(Enrolment& enrolment, const Request& request, const Value& body, NodeDone done);
+
+Error no_enrolment(const Leadership& leadership) {
+  if (leadership.is_networked()) return leadership.not_leader();
+  return {Errc::unavailable, "machines can join only a coordinator that they can reach",
+          Value{{"hint", "start it with --listen 0.0.0.0"}}};
+}
+
+/// Runs `act` and records it under `action`. Without an `object`, that is the node which the body names.
+void run_enrolment(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange,
+                   const char* action, std::string object, Act act) {
+  if (enrolment == nullptr) return respond_error(api, request, exchange, no_enrolment(api.node.leadership()));
+  const Result<Value> body = read_body(api, request);
+  if (!body) return respond_error(api, request, exchange, body.error());
+  for (const char* member : {"node_id", "replace"})
+    if (const Value& node = (*body)[member]; object.empty() && node.is_string())
+      object = node.as_string().substr(0, 64);
+  if (!is_start_recorded(api, request, exchange, action, object)) return;
+  act(*enrolment, request, *body,
+      [&api, respond = responder(api, request, exchange), request_copy = copy_request(request),
+       event = make_audit_event(request, action, std::move(object))](Result<Value> done) {
+        count_login(api, **request_copy, done ? nullptr : &done.error());
+        api.node.audit().record_outcome(event, with_change_outcome(std::move(done)), respond);
+      });
+}
+
+void join(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  if (auto allowed = check_login_rate(api, request); !allowed)
+    return respond_error(api, request, exchange, allowed.error());
+  run_enrolment(enrolment, api, request, exchange, "node.join", {},
+                [](Enrolment& at, const Request& joining, const Value& body, NodeDone done) {
+                  at.join(body, *joining.http.client, std::move(done));
+                });
+}
+
+void renew(NodeContext& node, Enrolment& enrolment, const PeerCall& call, NodeDone reply) {
+  if (!node.audit.writable()) return reply(fail(node.audit.cannot_record("nothing was changed")));
+  AuditEvent event = call.event;
+  event.action = "certificate.renew";
+  event.object = call.from.subject;
+  enrolment.renew(call.from, call.serial, call.body, call.address,
+                  [&node, event = std::move(event), reply = std::move(reply)](Result<Value> done) mutable {
+                    node.audit.record_outcome(event, with_change_outcome(std::move(done)), std::move(reply));
+                  });
+}
+
+void issue_join_token(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  run_enrolment(enrolment, api, request, exchange, "join_token.issue", {},
+                [](Enrolment& at, const Request& issuing, const Value& body, NodeDone done) {
+                  done(at.issue_join_token(body, *issuing.caller));
+                });
+}
+
+void revoke_token(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  run_enrolment(enrolment, api, request, exchange, "join_token.revoke",
+                std::string(request.path_params[0].substr(0, 64)),
+                [](Enrolment& at, const Request& revoking, const Value&, NodeDone done) {
+                  at.revoke_token(revoking.path_params[0], std::move(done));
+                });
+}
+
+void list_tokens(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  respond_json(api, request, exchange,
+               Value{{"tokens", enrolment == nullptr ? Value::array() : enrolment->tokens()}});
+}
+
+}  // namespace
+
+void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync* inventory) {
+  node.peers.handle(CertificateRenewal::route, [&node, enrolment](const PeerCall& call, NodeDone reply) {
+    if (enrolment == nullptr) return reply(fail(no_enrolment(node.leadership)));
+    renew(node, *enrolment, call, std::move(reply));
+  });
+  node.peers.handle(InventorySync::route,
+                    [&node, enrolment, inventory](const PeerCall& call, NodeDone reply) {
+                      reply(enrolment == nullptr ? fail(no_enrolment(node.leadership))
+                                                 : inventory->exchange(call.from.subject, call.body));
+                    });
+  // clang-format off
+  node.add_routes({
+      {.verb = "POST", .pattern = "/auth/join", .handler = bound(&join, enrolment),
+       .policy = policies::credential,
+       .doc = {.id = "joinCluster", .tag = "Access", .summary = "A machine joins with a join token",
+               .description = "`p2p_admin worker --join` sends this request.",
+               .body = R"({"type": "object"})", .response = R"({"type": "object"})",
+               .errors = {Errc::unauthenticated, Errc::conflict, Errc::invalid_params, Errc::rate_limited,
+                          Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "GET", .pattern = "/admin/join-tokens", .handler = bound(&list_tokens, enrolment),
+       .policy = policies::manage_nodes,
+       .doc = {.id = "listJoinTokens", .tag = "Access", .summary = "Join tokens, without their secrets",
+               .response = R"({"type": "object", "required": ["tokens"], "properties": {
+                 "tokens": {"type": "array", "items": {"type": "object",
+                 "required": ["id", "uses_left", "expires"], "properties": {"id": {"type": "string"},
+                 "purpose": {"type": "string"}, "uses_left": {"type": "integer"},
+                 "expires": {"type": "string", "format": "date-time"}, "ephemeral": {"type": "boolean"},
+                 "replace": {"type": "string"}}}}}})"}},
+      {.verb = "POST", .pattern = "/admin/join-tokens", .handler = bound(&issue_join_token, enrolment),
+       .policy = policies::manage_nodes, .accepts_idempotency_key = true,
+       .doc = {.id = "createJoinToken", .tag = "Access", .summary = "A token with which machines join",
+               .body = R"({"type": "object", "properties": {"uses": {"type": "integer", "minimum": 1,
+                 "maximum": 10000, "default": 1}, "ttl_seconds": {"type": "integer", "minimum": 1,
+                 "maximum": 2592000, "default": 3600}, "ephemeral": {"type": "boolean", "default": false,
+                 "description": "Its machines leave the inventory by themselves."},
+                 "replace": {"type": "string",
+                 "description": "The name of the machine that the joining one replaces."}}})",
+               .example = R"({"uses": 40, "ttl_seconds": 86400})",
+               .response = R"({"type": "object", "required": ["token", "id", "uses", "expires_in"],
+                 "properties": {"token": {"type": "string"}, "id": {"type": "string"},
+                 "uses": {"type": "integer"}, "expires_in": {"type": "integer"},
+                 "ephemeral": {"type": "boolean"}, "replace": {"type": "string"}}})",
+               .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::unavailable,
+                          Errc::audit_unavailable}}},
+      {.verb = "DELETE", .pattern = "/admin/join-tokens/{id}", .handler = bound(&revoke_token, enrolment),
+       .policy = policies::manage_nodes,
+       .doc = {.id = "deleteJoinToken", .tag = "Access", .summary = "Make a join token invalid",
+               .parameters = {{"id", "join_token_id"}},
+               .response = R"({"type": "object", "required": ["revoked"],
+                 "properties": {"revoked": {"type": "string"}}})",
+               .errors = {Errc::not_found, Errc::unavailable, Errc::audit_unavailable}}},
+  });
+  // clang-format on
+}
+
+}  // namespace p2p

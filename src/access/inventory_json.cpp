@@ -1,0 +1,121 @@
+// Inventory as JSON, the same in its file and between nodes. Times are seconds since 1970.
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "access/inventory.hpp"
+#include "state/node_id.hpp"
+
+namespace p2p {
+namespace {
+
+/// In the order of Machine::State.
+constexpr std::array<std::string_view, 6> machine_states{"joining", "online",    "dead",
+                                                         "left",    "forgotten", "removed"};
+constexpr std::int64_t latest_last_seen = 9'000'000'000;  // 2255; WallTime ends in 2262
+constexpr std::int64_t max_revision = std::int64_t{1} << 53;
+constexpr std::size_t max_machine_tags = 256;  // more than fit into gossip
+
+bool is_count(const Value& value, std::int64_t most) {
+  return value.kind() == Value::Kind::integer && value.as_int() >= 0 && value.as_int() <= most;
+}
+
+std::unexpected<Error> invalid_inventory(std::string_view member) {
+  return fail(Errc::invalid_params, "inventory: '" + std::string(member) + "' is missing or invalid");
+}
+
+Result<gossip::Tags> read_machine_tags(const Value& document) {
+  if (!document.is_object() || document.size() > max_machine_tags) return invalid_inventory("tags");
+  gossip::Tags tags;
+  for (const auto& [key, value] : document.as_object()) {
+    if (!value.is_string() || std::max(key.size(), value.as_string().size()) > Inventory::max_text)
+      return invalid_inventory("tags");
+    tags[key] = value.as_string();
+  }
+  return tags;
+}
+
+}  // namespace
+
+Value Machine::document() const {
+  Value all_tags = Value::object();
+  for (const auto& [key, value] : tags) all_tags.set(key, value);
+  const std::int64_t seen = std::chrono::floor<std::chrono::seconds>(last_seen).time_since_epoch().count();
+  return {{"name", name},
+          {"hostname", hostname},
+          {"address", endpoint.address_text()},
+          {"port", endpoint.port},
+          {"tags", std::move(all_tags)},
+          {"state", machine_states.at(static_cast<std::size_t>(state))},
+          {"ephemeral", is_ephemeral},
+          {"last_seen", std::clamp<std::int64_t>(seen, 0, latest_last_seen)},
+          {"revision", static_cast<std::int64_t>(revision)}};
+}
+
+Result<Machine> Machine::read(const Value& document) {
+  for (const char* member : {"name", "hostname", "address", "state"})
+    if (!document[member].is_string()) return invalid_inventory(member);
+  const std::string &name = document["name"].as_string(), &hostname = document["hostname"].as_string();
+  if (!is_node_id(name)) return invalid_inventory("name");
+  if (!hostname.empty() && !is_host_name(hostname)) return invalid_inventory("hostname");
+  if (!is_count(document["port"], UINT16_MAX)) return invalid_inventory("port");
+  if (!is_count(document["last_seen"], latest_last_seen)) return invalid_inventory("last_seen");
+  if (!is_count(document["revision"], max_revision)) return invalid_inventory("revision");
+  const auto state = std::ranges::find(machine_states, document["state"].as_string());
+  if (state == machine_states.end()) return invalid_inventory("state");
+  const Result<Endpoint> endpoint =
+      Endpoint::parse(document["address"].as_string(), static_cast<std::uint16_t>(document["port"].as_int()));
+  if (!endpoint) return invalid_inventory("address");
+  Result<gossip::Tags> tags = read_machine_tags(document["tags"]);
+  if (!tags) return fail(std::move(tags.error()));
+  return Machine{.name = name,
+                 .hostname = hostname,
+                 .endpoint = *endpoint,
+                 .tags = *std::move(tags),
+                 .state = static_cast<State>(state - machine_states.begin()),
+                 .is_ephemeral = document["ephemeral"] == Value(true),
+                 .last_seen = WallTime(std::chrono::seconds(document["last_seen"].as_int())),
+                 .revision = static_cast<std::uint64_t>(document["revision"].as_int())};
+}
+
+Value Inventory::changes(std::uint64_t since) const {
+  const bool is_complete = since == 0 || since < horizon_ || since > revision_;
+  Value rows = Value::array();
+  for (const auto& [name, machine] : machines_)
+    if (is_complete || machine.revision > since) rows.push_back(machine.document());
+  return {{"revision", static_cast<std::int64_t>(revision_)},
+          {"horizon", static_cast<std::int64_t>(horizon_)},
+          {"complete", is_complete},
+          {"machines", std::move(rows)}};
+}
+
+Result<std::vector<std::string>> Inventory::merge(const Value& changes) {
+  const Value& rows = changes["machines"];
+  if (!is_count(changes["revision"], max_revision)) return invalid_inventory("revision");
+  if (!is_count(changes["horizon"], max_revision)) return invalid_inventory("horizon");
+  if (!rows.is_array() || rows.size() > max_machines) return invalid_inventory("machines");
+  decltype(machines_) merged;
+  for (const Value& row : rows.as_array()) {
+    Result<Machine> machine = Machine::read(row);
+    if (!machine) return fail(std::move(machine.error()));
+    if (const Machine* known = find(machine->name); known != nullptr && machine->is_expected())
+      machine->last_seen = std::max(machine->last_seen, known->last_seen);
+    merged.insert_or_assign(row["name"].as_string(), *std::move(machine));
+  }
+  revision_ = static_cast<std::uint64_t>(changes["revision"].as_int());
+  horizon_ = static_cast<std::uint64_t>(changes["horizon"].as_int());
+  const bool is_complete = changes["complete"] == Value(true);
+  std::vector<std::string> lost;
+  for (auto& [name, machine] : machines_) {
+    if (merged.contains(name) || merged.size() >= max_machines) continue;
+    // The coordinator deletes only entries of dropped machines, and only up to the horizon.
+    if (machine.revision <= horizon_ && (is_complete || machine.is_dropped())) continue;
+    if (is_complete && machine.is_dropped()) continue;
+    if (is_complete) lost.push_back(name);
+    merged.emplace(name, std::move(machine));
+  }
+  machines_ = std::move(merged);
+  return lost;
+}
+
+}  // namespace p2p

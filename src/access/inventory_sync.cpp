@@ -1,0 +1,317 @@
+#include "access/inventory_sync.hpp"
+
+#include <algorithm>
+#include <ctime>
+#include <span>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "audit/audit_reader.hpp"
+#include "base/json.hpp"
+#include "net/host_port.hpp"
+#include "state/node_id.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::int64_t inventory_format = 1;
+constexpr std::uint16_t usual_port = 8001;  // an audit record has only the port of the connection
+constexpr std::size_t max_seed_records = 100'000, max_seed_bytes = std::size_t{1} << 30;
+
+/// Null when none is alive, or it is of a release without an inventory.
+const ClusterMember* coordinator_with_inventory(const ClusterView& view) {
+  const auto found = std::ranges::find_if(view.members(), [](const ClusterMember& member) {
+    return member.role() == "coordinator" && member.status == MemberStatus::alive &&
+           !member.tag("proto_level").empty();
+  });
+  return found == view.members().end() ? nullptr : &*found;
+}
+
+Result<Inventory> parse_inventory_file(std::string_view text, const std::string& cluster_id) {
+  const Result<Value> document = json::parse(text, InventorySync::route.response_limits);
+  if (!document) return fail(document.error());
+  if ((*document)["format"] != Value(inventory_format)) return fail(Errc::invalid_params, "unknown format");
+  Inventory inventory;
+  if ((*document)["cluster_id"] != Value(cluster_id))
+    return inventory;  // the machine has joined another cluster
+  if (auto merged = inventory.merge(*document); !merged) return fail(std::move(merged.error()));
+  return inventory;
+}
+
+/// What an audit record says about the machine that is its object; nothing if it is not about enrolment.
+std::optional<Machine::State> state_after_record(std::string_view line) {
+  constexpr std::string_view key = R"("action":")";
+  const std::size_t at = line.find(key);
+  if (at == std::string_view::npos) return std::nullopt;
+  line.remove_prefix(at + key.size());
+  const std::string_view action = line.substr(0, line.find('"'));
+  if (action == "node.join" || action == "certificate.renew") return Machine::State::dead;
+  if (action == "node.forget") return Machine::State::forgotten;
+  if (action == "node.remove") return Machine::State::removed;
+  return std::nullopt;
+}
+
+/// The machine of a successful enrolment record, with the little that the record knows about it.
+std::optional<Machine> machine_of_record(const std::string& line) {
+  const std::optional<Machine::State> state = state_after_record(line);
+  const Value record = json::parse(line).value_or(Value::object());
+  Machine machine{.name = record["object"].get<std::string>("")};
+  if (!state || record["outcome"] != Value("ok") || !is_node_id(machine.name)) return std::nullopt;
+  machine.state = *state;
+  if (machine.is_dropped()) return machine;
+  const Result<HostPort> peer = split_host_port(record["peer"].get<std::string>(""), usual_port);
+  const Result<Endpoint> endpoint = peer ? Endpoint::parse(peer->host, usual_port) : fail(peer.error());
+  if (endpoint) machine.endpoint = endpoint->unmapped();
+  std::tm time{};
+  if (::strptime(record["ts"].get<std::string>("").c_str(), "%Y-%m-%dT%H:%M:%S", &time) == nullptr)
+    return std::nullopt;
+  machine.last_seen = WallTime(std::chrono::seconds(::timegm(&time)));
+  machine.tags = {{"role", "worker"}, {"inst", std::string(Machine::unknown_instance)}, {"svc", "system"}};
+  return machine;
+}
+
+}  // namespace
+
+// ---------------------------------------------------------------- the file
+
+Result<void> InventorySync::load() {
+  saved_at_ = parts_.clock.now();
+  const Result<Secret> text = parts_.state.read(parts_.file);
+  if (!text && text.error().code() == Errc::not_found) return {};
+  Result<Inventory> stored =
+      text ? parse_inventory_file(text->reveal(), parts_.cluster_id) : fail(text.error());
+  if (stored) {
+    inventory_ = *std::move(stored);
+    return {};
+  }
+  const std::string what = fmt::format(
+      "{}: cannot be read ({})", (parts_.state.path() / parts_.file).native(), stored.error().message());
+  if (parts_.is_coordinator)
+    return fail(Errc::unavailable, what + "; delete it, and the workers send their copy of the inventory");
+  parts_.log.warn("Inventory", "{}; the coordinator's copy replaces it", what);
+  return {};
+}
+
+void InventorySync::seed(const std::filesystem::path& audit_file) {
+  // A file of its own, because it has to outlast a deleted inventory: the log does not say which machines are ephemeral.
+  constexpr std::string_view marker = "inventory.seeded";
+  if (parts_.state.read(marker)) return;
+  const AuditPageQuery query{.limit = max_seed_records, .filter = [](std::string_view line) {
+                               return state_after_record(line).has_value();
+                             }};
+  const Result<AuditPage> page = read_audit_page(audit_file, query, max_seed_bytes);
+  if (!page || page->next != 0)
+    parts_.log.warn("Inventory", "{}; machines that are off may not be listed until they return",
+                    page ? "only the newest part of the audit log was searched for machines that have joined"
+                         : page.error().message());
+  if (!page) return;
+  for (const std::string& line : page->lines)  // the newest record of a name comes first, and decides
+    if (std::optional<Machine> machine = machine_of_record(line)) inventory_.seed(*std::move(machine));
+  changed();
+  save();
+  if (is_unsaved_) return;
+  if (auto written = parts_.state.write(marker, "1\n"); !written)
+    parts_.log.warn("Inventory", "{}; the next start reads the audit log again", written.error().message());
+}
+
+Result<void> InventorySync::write(const Inventory& inventory) {
+  Value document = inventory.changes(0);
+  document.set("format", inventory_format).set("cluster_id", parts_.cluster_id);
+  const std::string text = json::dump(document) + '\n';
+  if (text.size() > StateDir::max_file_bytes)
+    return fail(Errc::too_large, "the inventory exceeds 16 MiB; forget machines that no longer exist");
+  if (auto written = parts_.state.write(parts_.file, text); !written) return written;
+  is_unsaved_ = false;
+  saved_at_ = parts_.clock.now();
+  save_error_.clear();
+  return {};
+}
+
+void InventorySync::save() {
+  const Result<void> written = write(inventory_);
+  if (written) return;
+  is_unsaved_ = true;
+  if (std::exchange(save_error_, written.error().message()).empty())
+    parts_.log.error("Inventory", "{}; retrying every second", problem());
+}
+
+Result<void> InventorySync::commit(Inventory changed) {
+  if (auto written = write(changed); !written) return written;
+  inventory_ = std::move(changed);
+  view_ = nullptr;
+  return {};
+}
+
+void InventorySync::changed() {
+  is_unsaved_ = true;
+  view_ = nullptr;
+}
+
+std::string InventorySync::problem() const {
+  if (!save_error_.empty()) return "the inventory cannot be saved: " + save_error_;
+  if (!parts_.is_coordinator || !inventory_.is_full()) return {};
+  return "the inventory is full, so new machines are not recorded; forget those that no longer exist";
+}
+
+ClusterViewPtr InventorySync::view() const {
+  ClusterViewPtr source = parts_.peers.members();
+  if (view_ == nullptr || source != view_source_) {
+    view_ = std::make_shared<const ClusterView>(
+        inventory_.complete(*source, parts_.clock.now(), parts_.clock.wall()));
+    view_source_ = std::move(source);
+  }
+  return view_;
+}
+
+void InventorySync::cluster_changed(bool was_announced) {
+  if (parts_.is_coordinator) return observe();
+  if (was_announced) poll_at_ = {};
+  request_when_due();
+}
+
+void InventorySync::tick() {
+  const ClusterViewPtr members = parts_.peers.members();
+  if (parts_.is_coordinator) {
+    observe();
+    if (!members->detached)  // otherwise it is the coordinator that is away
+      for (const std::string& name : inventory_.expire_ephemeral(parts_.clock.now())) {
+        changed();
+        parts_.peers.forget(name);
+      }
+    announce_when_due();
+  } else {
+    inventory_.touch(*members, parts_.clock.wall());
+    request_when_due();
+  }
+  if (is_unsaved_ || parts_.clock.now() - saved_at_ >= save_interval) save();
+}
+
+std::chrono::seconds InventorySync::spacing() const {
+  return std::chrono::seconds(parts_.peers.members()->members().size() / requests_per_second);
+}
+
+// ---------------------------------------------------------------- the coordinator
+
+void InventorySync::observe() {
+  const std::uint64_t before = inventory_.revision();
+  const bool has_entered =
+      inventory_.observe(*parts_.peers.members(), parts_.services_of, parts_.clock.wall());
+  inventory_.set_hostname(parts_.node_id, parts_.hostname);
+  if (inventory_.revision() != before) changed();
+  if (has_entered) save();  // at once: a machine that was listed must not be lost by a crash
+}
+
+void InventorySync::announce_when_due() {
+  const Instant now = parts_.clock.now();
+  if (announced_revision_ == inventory_.revision() || now - announced_at_ < spacing()) return;
+  announced_revision_ = inventory_.revision();
+  announced_at_ = now;
+  parts_.peers.send_event(std::string(changed_event));
+}
+
+Result<void> InventorySync::enrol(Machine joining) {
+  const std::string name = joining.name;
+  Inventory next = inventory_;
+  if (auto enrolled = next.enrol(std::move(joining)); !enrolled) return enrolled;
+  if (auto saved = commit(std::move(next)); !saved) return saved;
+  // Gossip would otherwise keep the name for the address of the earlier machine.
+  if (parts_.peers.members()->find(name) != nullptr) parts_.peers.forget(name);
+  return {};
+}
+
+Result<void> InventorySync::drop(const std::string& name, Machine::State state) {
+  Inventory next = inventory_;
+  next.drop(name, state);
+  return commit(std::move(next));
+}
+
+Result<Value> InventorySync::exchange(const std::string& worker, const Value& request) {
+  const Value &since = request["since"], &hostname = request["hostname"], &lost = request["lost"];
+  if (since.kind() != Value::Kind::integer || since.as_int() < 0 || !hostname.is_string() ||
+      !lost.is_array() || lost.size() > max_returned)
+    return fail(Errc::invalid_request, "body: expected the members since, hostname and lost");
+  std::vector<Machine> returned;
+  for (const Value& row : lost.as_array()) {
+    Result<Machine> machine = Machine::read(row);
+    if (!machine) return fail(std::move(machine.error()));
+    returned.push_back(*std::move(machine));
+  }
+  if (inventory_.find(worker) == nullptr) observe();  // its request may overtake the news from gossip
+  const std::uint64_t before = inventory_.revision();
+  for (Machine& machine : returned) inventory_.recover(std::move(machine));
+  inventory_.set_hostname(worker, hostname.as_string());
+  if (inventory_.revision() != before) changed();
+  return inventory_.changes(static_cast<std::uint64_t>(since.as_int()));
+}
+
+// ---------------------------------------------------------------- a worker
+
+void InventorySync::request_when_due() {
+  const Instant now = parts_.clock.now();
+  const ClusterViewPtr members = parts_.peers.members();
+  const ClusterMember* const coordinator = coordinator_with_inventory(*members);
+  if (coordinator == nullptr || is_requesting_ || now < not_before_) return;
+  std::string instance(coordinator->tag("inst"));
+  const bool is_synced = instance == synced_instance_;
+  if (is_synced && lost_.empty() && now < poll_at_) return;
+  Value lost = Value::array();
+  const std::size_t returned = is_synced ? std::min(lost_.size(), max_returned) : 0;
+  for (const Machine& machine : std::span(lost_).last(returned)) lost.push_back(machine.document());
+  const Value request{{"since", static_cast<std::int64_t>(is_synced ? inventory_.revision() : 0)},
+                      {"hostname", parts_.hostname},
+                      {"lost", std::move(lost)}};
+  is_requesting_ = true;
+  poll_at_ = now + poll_interval + spacing();
+  parts_.peers.request(route, {.node = coordinator->id, .body = request},
+                       [this, instance = std::move(instance), returned](const Result<Value>& response) {
+                         is_requesting_ = false;
+                         if (response) lost_.resize(lost_.size() - returned);
+                         const Result<void> taken = take_response(response);
+                         if (taken) {
+                           synced_instance_ = instance;
+                           return;
+                         }
+                         parts_.log.debug("Inventory", "not received: {}", taken.error().message());
+                         if (returned > 0)
+                           synced_instance_.clear();  // the next full copy shows again what is lost
+                         poll_at_ = {};
+                         not_before_ = parts_.clock.now() + retry_pause + spacing();
+                       });
+}
+
+/// Besides entries of the copy, members that went off before the coordinator was upgraded: it has never recorded them.
+void InventorySync::find_lost(const std::vector<std::string>& of_copy) {
+  // The copy no longer shows that these are ephemeral, so they are kept until they are sent.
+  std::erase_if(lost_, [&](const Machine& machine) {
+    const Machine* const now = inventory_.find(machine.name);
+    return !machine.is_ephemeral || now == nullptr || now->is_ephemeral;
+  });
+  for (const std::string& name : of_copy) lost_.push_back(*inventory_.find(name));
+  const ClusterViewPtr members = parts_.peers.members();
+  Inventory of_gossip;
+  of_gossip.observe(*members, parts_.services_of, parts_.clock.wall());
+  for (const ClusterMember& member : members->members()) {
+    const Machine* const machine = of_gossip.find(member.id);
+    if (machine == nullptr || member.is_living() || inventory_.find(member.id) != nullptr) continue;
+    lost_.emplace_back(*machine).last_seen -= parts_.clock.now() - member.last_seen;
+  }
+}
+
+Result<void> InventorySync::take_response(const Result<Value>& changes) {
+  if (!changes) return fail(changes.error());
+  const bool is_complete = (*changes)["complete"] == Value(true);
+  // A restored coordinator enters a live machine from gossip, which does not say that it is ephemeral.
+  if (const Value& rows = (*changes)["machines"]; is_complete && rows.is_array())
+    for (const Value& row : rows.as_array())
+      if (const Machine* const own = inventory_.find(row["name"].get<std::string>(""));
+          own != nullptr && own->is_ephemeral && !own->is_dropped() && row["ephemeral"] != Value(true))
+        lost_.push_back(*own);
+  Result<std::vector<std::string>> lost = inventory_.merge(*changes);
+  if (!lost) return fail(std::move(lost.error()));
+  if (is_complete) find_lost(*lost);
+  if ((*changes)["machines"].size() > 0) changed();
+  return {};
+}
+
+}  // namespace p2p

@@ -1,0 +1,108 @@
+// InventorySync: keeps this node's Inventory on disk and equal to that of the coordinator.
+//
+// The coordinator records what gossip shows and announces changes with a gossip event. Workers then request the entries
+// that have changed (POST /peer/inventory); they also poll, because an event may be lost. After the coordinator or the
+// worker has restarted, the worker requests all entries and sends back those that the coordinator has lost.
+//
+// Threads:  the main loop. Writes one file, which takes milliseconds.
+// Lifetime: everything that `Parts` refers to outlives it.
+#pragma once
+
+#include <chrono>
+#include <filesystem>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "access/inventory.hpp"
+#include "base/clock.hpp"
+#include "base/log.hpp"
+#include "fleet/peers.hpp"
+#include "state/state_dir.hpp"
+
+namespace p2p {
+
+class InventorySync {
+ public:
+  static constexpr std::string_view changed_event = "inventory";
+  /// Bounds how wrong "last seen" is after a crash of this node.
+  static constexpr std::chrono::minutes save_interval{5};
+  static constexpr std::chrono::seconds poll_interval{60}, retry_pause{2};
+  /// In a large cluster, events and polls are spaced so that the coordinator gets about this many requests per second.
+  static constexpr std::size_t requests_per_second = 50;
+  static constexpr std::size_t max_returned = 100;  ///< lost entries in one request, which has a size limit
+  static constexpr PeerRoute route{
+      .verb = "POST",
+      .pattern = "/peer/inventory",
+      .max_response = StateDir::max_file_bytes,
+      .response_limits = {.depth = 8, .values = 2'000'000, .string = Inventory::max_text}};
+
+  struct Parts {
+    const StateDir& state;
+    const Clock& clock;
+    Log& log;
+    Peers& peers;
+    std::string file, cluster_id, node_id, hostname;
+    bool is_coordinator = false;
+    Inventory::ServicesOf services_of{};
+  };
+
+  explicit InventorySync(Parts parts) : parts_(std::move(parts)) {}
+  InventorySync(const InventorySync&) = delete;
+  InventorySync& operator=(const InventorySync&) = delete;
+
+  /// Reads the file. A damaged one is an error only on the coordinator: a worker gets the content again.
+  [[nodiscard]] Result<void> load();
+  /// On the coordinator, after `load`: enters the machines that joined under a release without an inventory, from the
+  /// audit log. It does so once for a state directory. Blocks while it reads the log.
+  void seed(const std::filesystem::path& audit_file);
+  /// Call it when gossip reports changes. `was_announced`: `changed_event` is among them.
+  void cluster_changed(bool was_announced);
+  /// Call it once a second.
+  void tick();
+  /// Writes the file; a failure becomes the `problem`, and `tick` tries again.
+  void save();
+
+  [[nodiscard]] const Inventory& inventory() const noexcept { return inventory_; }
+  /// Inventory::complete for the current members. The pointer changes only when the content does.
+  [[nodiscard]] ClusterViewPtr view() const;
+  /// What an administrator has to fix; empty: nothing.
+  [[nodiscard]] std::string problem() const;
+
+  // On the coordinator. Changes are on disk when the functions return, and nothing has changed after an error.
+
+  [[nodiscard]] Result<void> enrol(Machine joining);
+  [[nodiscard]] Result<void> drop(const std::string& name, Machine::State state);
+  /// The response to the request of a worker.
+  [[nodiscard]] Result<Value> exchange(const std::string& worker, const Value& request);
+
+ private:
+  [[nodiscard]] Result<void> write(const Inventory& inventory);
+  [[nodiscard]] Result<void> commit(Inventory changed);
+  void observe();
+  void changed();
+  void announce_when_due();
+  void request_when_due();
+  [[nodiscard]] Result<void> take_response(const Result<Value>& changes);
+  void find_lost(const std::vector<std::string>& of_copy);
+  [[nodiscard]] std::chrono::seconds spacing() const;
+
+  Parts parts_;
+  Inventory inventory_;
+  mutable ClusterViewPtr view_,
+      view_source_;  // the result of `view`, and the gossip view that it was made from
+  bool is_unsaved_ = false;
+  std::string save_error_;
+  Instant saved_at_{};
+
+  std::uint64_t announced_revision_ = 0;  // on the coordinator
+  Instant announced_at_{};
+
+  std::string synced_instance_;  // on a worker: the start of the coordinator that the revision belongs to
+  std::vector<Machine> lost_;    // what the coordinator lacks
+  bool is_requesting_ = false;
+  Instant poll_at_{}, not_before_{};
+};
+
+}  // namespace p2p

@@ -1,0 +1,179 @@
+#include "access/node_tls.hpp"
+
+#include <algorithm>
+#include <iterator>
+
+#include "net/host_port.hpp"
+#include "pki/certificate_request.hpp"
+#include "state/machine_traits.hpp"
+#include "state/network_files.hpp"
+
+namespace p2p {
+
+HostClaim own_host_claim(const Endpoint& advertised, const std::string& advertise) {
+  const Result<HostPort> named = split_host_port(advertise, advertised.port);
+  return HostClaim::of(advertised, named ? named->host : "", host_name());
+}
+
+std::vector<std::string> self_issued_hosts(const HostClaim& claim) {
+  std::vector<std::string> hosts{"localhost", "127.0.0.1", "::1"};
+  if (claim.address && std::ranges::find(hosts, claim.address->address_text()) == hosts.end())
+    hosts.push_back(claim.address->address_text());
+  std::ranges::copy_if(claim.names, std::back_inserter(hosts), &is_dns_name);
+  std::ranges::sort(hosts);
+  return hosts;
+}
+
+Result<NodeTls> NodeTls::open(const StateDir& state, CertificateIdentity self,
+                              const std::vector<std::string>& hosts, WallTime now) {
+  NodeTls tls;
+  tls.self_ = std::move(self);
+  if (auto loaded = tls.load_ca(state); !loaded) return fail(std::move(loaded.error()));
+  Result<std::optional<NodeCertificate>> saved = read_node_certificate(state, tls.self_.node_id);
+  if (!saved) return fail(std::move(saved.error()));
+  if (*saved) {
+    const Result<CertificateInfo> info = read_certificate((*saved)->certificate);
+    if (!info) return fail(info.error());
+    tls.private_key_ = std::move((*saved)->private_key);
+    // The hosts may have changed, so a coordinator issues a new certificate at each start.
+    if (!tls.ca_ && info->identity == tls.self_) {
+      if (auto used = tls.use((*saved)->certificate); !used) return fail(std::move(used.error()));
+      return tls;
+    }
+  }
+  if (!tls.ca_)
+    return fail(Errc::unauthenticated,
+                "the node " + tls.self_.node_id + " has not joined the cluster: it has no certificate",
+                Value{{"hint",
+                       "on the coordinator: p2p_admin token join; then here: p2p_admin worker --coord "
+                       "HOST:PORT --join-token TOKEN"}});
+  if (auto issued = tls.issue(state, hosts, now); !issued) return fail(std::move(issued.error()));
+  return tls;
+}
+
+Result<void> NodeTls::load_ca(const StateDir& state) {
+  Result<CaFiles> files = read_ca(state);
+  if (!files) return fail(std::move(files.error()));
+  const Result<CaValidity> validity = read_ca_validity(files->certificate);
+  if (!validity) return fail(validity.error());
+  if (files->private_key) {
+    Result<ClusterCa> loaded = ClusterCa::load(files->certificate, std::move(*files->private_key));
+    if (!loaded) return fail(std::move(loaded.error()));
+    ca_ = *std::move(loaded);
+  }
+  ca_certificate_ = std::move(files->certificate);
+  ca_validity_ = *validity;
+  return {};
+}
+
+Result<void> NodeTls::renew_ca(const StateDir& state, WallTime now) {
+  if (!ca_validity_.is_renewal_due(now)) return {};
+  // Another node of this directory may have renewed it.
+  if (auto loaded = load_ca(state); !loaded || !ca_validity_.is_renewal_due(now)) return loaded;
+  const Result<ClusterCa> next = ca_->renewed(now);
+  if (!next) return fail(next.error());
+  if (auto written = write_ca(state, {next->certificate(), {}}); !written) return written;
+  return load_ca(state);
+}
+
+bool NodeTls::is_due(WallTime now) const {
+  return is_renewal_due(info_, now) || ca_validity_.is_renewal_due(now);
+}
+
+Result<void> NodeTls::issue(const StateDir& state, const std::vector<std::string>& hosts, WallTime now) {
+  if (auto current = renew_ca(state, now); !current) return current;
+  if (private_key_.empty()) {
+    Result<Secret> key = make_private_key();
+    if (!key) return fail(std::move(key.error()));
+    private_key_ = *std::move(key);
+  }
+  const Result<std::string> request = make_certificate_request(private_key_);
+  if (!request) return fail(request.error());
+  const Result<std::string> certificate = ca_->issue(*request, self_, hosts, now, epoch_);
+  if (!certificate) return fail(certificate.error());
+  return renewed(state, *certificate);
+}
+
+Result<void> NodeTls::use(const std::string& certificate) {
+  Result<CertificateInfo> info = read_certificate(certificate);
+  if (!info) return fail(std::move(info.error()));
+  const TlsCertificate own{certificate + ca_certificate_, private_key_.clone()};
+  Result<TlsServerPtr> server = make_server(own, public_certificate_ ? &*public_certificate_ : nullptr);
+  if (!server) return fail(std::move(server.error()));
+  Result<TlsClientPtr> client = TlsClient::make(
+      {.server_name = node_server_name, .ca = ca_certificate_, .checks_name = false, .certificate = &own});
+  if (!client) return fail(std::move(client.error()));
+  info_ = *std::move(info);
+  certificate_ = own.chain;
+  server_ = *std::move(server);
+  client_ = *std::move(client);
+  return {};
+}
+
+Result<TlsServerPtr> NodeTls::make_server(const TlsCertificate& own, const TlsCertificate* others) const {
+  return TlsServer::make({.internal_name = node_server_name,
+                          .internal_certificate = own,
+                          .client_ca = ca_certificate_,
+                          .public_certificate = others});
+}
+
+Result<void> NodeTls::set_public_certificate(const PublicCertificate* certificate) {
+  std::optional<TlsCertificate> others;
+  if (certificate != nullptr) others.emplace(certificate->chain, certificate->private_key.clone());
+  Result<TlsServerPtr> server =
+      make_server({certificate_, private_key_.clone()}, others ? &*others : nullptr);
+  if (!server) return fail(std::move(server.error()));
+  server_ = *std::move(server);
+  public_certificate_ = std::move(others);
+  public_valid_until_ = certificate == nullptr ? std::nullopt : std::optional(certificate->valid_until);
+  return {};
+}
+
+ServerAddress NodeTls::address_of(const Endpoint& endpoint, const std::string& node_id,
+                                  const std::string& role) const {
+  ServerAddress address(endpoint, client_);
+  address.check_server = [cluster = self_.cluster_id, node_id, role](const TlsPeer& peer) -> Result<void> {
+    const Result<CertificateIdentity> identity = CertificateIdentity::parse(peer.uri);
+    const bool is_it = identity && identity->cluster_id == cluster &&
+                       (node_id.empty() || identity->node_id == node_id) &&
+                       (role.empty() || identity->role == role);
+    if (is_it) return {};
+    return fail(Errc::unauthenticated, "another server is at the address of " +
+                                           (node_id.empty() ? role : node_id) + ": " +
+                                           (peer.uri.empty() ? "it has no name" : peer.uri));
+  };
+  return address;
+}
+
+Result<CertificateIdentity> NodeTls::identify(const TlsPeer& peer) const {
+  if (peer.uri.empty())
+    return fail(Errc::unauthenticated, "a certificate of this cluster is needed",
+                Value{{"hint", "this path is for nodes"}});
+  Result<CertificateIdentity> identity = CertificateIdentity::parse(peer.uri);
+  if (identity && identity->cluster_id != self_.cluster_id)
+    return fail(Errc::unauthenticated, "the certificate belongs to another cluster");
+  return identity;
+}
+
+Result<std::string> NodeTls::renewal_request() const { return make_certificate_request(private_key_); }
+
+Result<void> NodeTls::renewed(const StateDir& state, const std::string& certificate,
+                              const std::string& ca_certificate) {
+  const Result<CertificateInfo> info = read_certificate(certificate);
+  if (!info) return fail(info.error());
+  if (info->identity != self_)
+    return fail(Errc::invalid_params,
+                "the certificate is for " + info->identity.uri() + ", not " + self_.uri());
+  if (!ca_certificate.empty() && ca_certificate != ca_certificate_) {
+    if (!is_same_ca(ca_certificate_, ca_certificate))
+      return fail(Errc::invalid_params, "the coordinator sent the certificate of another CA");
+    if (auto written = write_ca(state, {ca_certificate, {}}); !written) return written;
+    if (auto loaded = load_ca(state); !loaded) return loaded;
+  }
+  if (auto written = write_node_certificate(state, self_.node_id, {certificate, private_key_.clone()});
+      !written)
+    return written;
+  return use(certificate);
+}
+
+}  // namespace p2p

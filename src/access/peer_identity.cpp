@@ -1,0 +1,135 @@
+#include "access/peer_identity.hpp"
+
+#include "access/token_keys.hpp"
+#include "pki/serial_number.hpp"
+
+namespace p2p {
+namespace {
+
+/// What a node signs when it accepts GET /peer. The request's token identifies the request.
+PeerRequest proof_request(std::string_view token) { return {"101", "/peer", token}; }
+
+}  // namespace
+
+Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, bool accepts_returning) const {
+  if (tls_ == nullptr) return fail(Errc::unauthenticated, "this node uses no certificates");
+  const Result<CertificateIdentity> identity = tls_->identify(peer);
+  if (!identity) return fail(identity.error());
+  if (is_removed(identity->node_id, peer))
+    return fail(Errc::forbidden, identity->node_id + " was removed from the cluster",
+                Value{{"hint", "it returns with a new join token: p2p_admin token join"}});
+  if (peer.is_early && !accepts_returning)
+    return fail(Errc::unauthenticated,
+                "the certificate of " + identity->node_id + " is not valid yet by the clock of " +
+                    node_.facts.node_id,
+                Value{{"hint", "compare the clocks of the nodes: p2p_admin doctor"}});
+  if (peer.is_expired && !accepts_returning)
+    return fail(Errc::unauthenticated, "the certificate of " + identity->node_id + " has expired",
+                Value{{"hint", "it is renewed as soon as the node reaches a coordinator; check its clock"}});
+  auto caller = std::make_shared<Caller>();
+  caller->subject = identity->node_id;
+  caller->role = Role::node;
+  caller->amr = "certificate";
+  caller->expires = WallTime::max();
+  if (identity->role != "coordinator") {
+    caller->scopes = {{"read:cluster"}};
+    caller->role_hint = identity->node_id +
+                        " is a worker, and only a coordinator gives orders to other nodes: send "
+                        "the command to the coordinator, or to the node itself (--coord)";
+  }
+  if (accepts_returning) return caller;
+  if (auto admitted = check_member(*caller); !admitted) return fail(std::move(admitted.error()));
+  return caller;
+}
+
+Result<void> PeerIdentity::check_member(const Caller& peer) const {
+  if (peer.subject == node_.facts.node_id)
+    return fail(Errc::forbidden, "the token was signed by this node itself");
+  const ClusterViewPtr view = node_.peers.members();
+  const ClusterMember* member = view->find(peer.subject);
+  if (member == nullptr || member->status == MemberStatus::dead || member->status == MemberStatus::left)
+    return fail(Errc::forbidden, "the token's node is not an alive member of the cluster");
+  return {};
+}
+
+bool PeerIdentity::is_removed(std::string_view node_id, const TlsPeer& certificate) const {
+  return store_->table()->is_removed(node_id, certificate.valid_until - certificate_lifetime,
+                                     epoch_of_serial(certificate.serial));
+}
+
+ServerAddress PeerIdentity::address_of(const ClusterMember& member) const {
+  const std::string role =
+      member.role() == "coordinator" ? "coordinator" : "";  // the tag alone proves nothing
+  ServerAddress address = tls_->address_of(member.endpoint, member.id, role);
+  address.check_server = [this, id = member.id,
+                          check = std::move(address.check_server)](const TlsPeer& peer) {
+    if (auto is_right = check(peer); !is_right) return is_right;
+    if (!is_removed(id, peer)) return Result<void>();
+    return Result<void>(fail(Errc::forbidden, id + " was removed from the cluster"));
+  };
+  return address;
+}
+
+Role PeerIdentity::role_limit(const StreamSocket& connection) const {
+  const TlsPeer* const peer = connection.tls_peer();
+  if (peer == nullptr || tls_ == nullptr) return Role::admin;
+  const Result<CertificateIdentity> identity = tls_->identify(*peer);
+  return identity && identity->role == "coordinator" ? Role::admin : Role::operator_;
+}
+
+// ---------------------------------------------------------------- local mode
+
+Result<std::string> PeerIdentity::sign(const PeerRequest& request, std::string_view node,
+                                       std::string_view instance) const {
+  return authenticator_.sign_for_peer(node_.facts.node_id, request, peer_audience(node, instance),
+                                      node_.clock.wall());
+}
+
+Result<CallerPtr> PeerIdentity::authenticate(const PeerRequest& request, std::string_view token) {
+  Result<CallerPtr> caller = authenticator_.authenticate_peer(token, request, audience(), node_.clock.wall());
+  if (!caller) return caller;
+  if (auto member = check_member(**caller); !member) return fail(std::move(member.error()));
+  if (auto first = used_tokens_.use((*caller)->jti, node_.clock.now()); !first)
+    return fail(std::move(first.error()));
+  return caller;
+}
+
+Result<std::string> PeerIdentity::make_proof(std::string_view peer, std::string_view token) const {
+  const ClusterViewPtr view = node_.peers.members();
+  const ClusterMember* member = view->find(peer);
+  if (member == nullptr) return fail(Errc::forbidden, "the node is not a member of the cluster");
+  return sign(proof_request(token), peer, member->tag("inst"));
+}
+
+Result<void> PeerIdentity::check_proof(const std::string& expected_id, std::string_view proof,
+                                       std::string_view token) const {
+  const Result<CallerPtr> peer =
+      authenticator_.authenticate_peer(proof, proof_request(token), audience(), node_.clock.wall());
+  if (!peer) return fail(peer.error());
+  if ((*peer)->subject != expected_id)
+    return fail(Errc::unauthenticated, "connected to the wrong node, " + (*peer)->subject);
+  return {};
+}
+
+/// Once for each start of a node, as long as it is a member. The other one does the same, so both logs have it.
+void PeerIdentity::report_other_secrets(const ClusterView& view) {
+  const ClusterMember* const self = view.find(node_.facts.node_id);
+  if (self == nullptr) return;
+  std::set<std::string, std::less<>> reported;
+  for (const ClusterMember& member : view.members()) {
+    if (!refuse_tokens(*self, member)) continue;
+    const std::string start(member.tag("inst"));
+    const bool is_known = other_secrets_.contains(start);
+    if (!is_known && !member.is_living()) continue;
+    if (!is_known)
+      node_.log.warn(
+          "Auth",
+          "{} does not have the JWT_SECRET_KEY of this node, so they refuse each other's calls; start "
+          "both with the same one ('p2p_admin config show --origin auth' says where it comes from)",
+          member.id);
+    reported.insert(start);
+  }
+  other_secrets_ = std::move(reported);
+}
+
+}  // namespace p2p

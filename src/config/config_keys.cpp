@@ -1,0 +1,394 @@
+#include "config/config_keys.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include <p2p/detail/nearest.hpp>
+
+#include "config/config_rows.hpp"
+#include "config/config_values.hpp"
+#include "state/node_id.hpp"
+
+namespace p2p {
+namespace {
+
+using namespace std::chrono_literals;
+using rows::boolean, rows::duration, rows::integer, rows::list, rows::size, rows::text, rows::word;
+
+constexpr std::int64_t KiB = 1024, MiB = 1024 * KiB, GiB = 1024 * MiB;
+
+#define AT(field) [](auto& config) -> auto& { return config.field; }
+
+std::optional<Log::Format> format_of(std::string_view name) {
+  if (name == "text") return Log::Format::text;
+  if (name == "json") return Log::Format::json;
+  return std::nullopt;
+}
+std::string_view format_name(Log::Format format) { return format == Log::Format::json ? "json" : "text"; }
+
+std::optional<LogLevel> level_of(std::string_view name) {
+  const auto level = name == "warning" ? LogLevel::warn : parse_log_level(name);  // as other programs call it
+  return level == LogLevel::off ? std::nullopt : level;
+}
+std::string_view level_name(LogLevel level) {
+  constexpr std::array<std::string_view, 6> names{"trace", "debug", "info", "warn", "error", "off"};
+  return names[static_cast<std::size_t>(level)];
+}
+
+std::optional<std::string> kill_of(std::string_view name) {
+  if (name == "own" || name == "any" || name == "none") return std::string(name);
+  return std::nullopt;
+}
+std::string_view kill_name(const std::string& name) { return name; }
+
+bool equal(const std::optional<Secret>& a, const std::optional<Secret>& b) {
+  if (!a || !b) return a.has_value() == b.has_value();
+  return equal_in_constant_time(a->reveal(), b->reveal());
+}
+
+/// The key holds the path of a file; what is shown is the secret itself, masked, which may also come from
+/// JWT_SECRET_KEY.
+constexpr ConfigKey secret_file() {
+  ConfigKey key = text<AT(secret_file)>("auth.secret_file", &is_named_path, "a path");
+  key.get = [](const Config& config) {
+    return config.jwt_secret ? Value(masked(*config.jwt_secret)) : Value();
+  };
+  key.is_equal = [](const Config& a, const Config& b) {
+    return equal(a.jwt_secret, b.jwt_secret) && equal(a.jwt_previous, b.jwt_previous);
+  };
+  key.secret = true;
+  return key;
+}
+
+constexpr ConfigKey redis_url() {
+  ConfigKey key = text<AT(cache.redis_url)>(
+      "cache.redis_url", &is_redis_url,
+      "redis://[user:password@]host[:port][/db], rediss://..., unix:///path, or empty");
+  key.get = [](const Config& config) { return Value(without_password(config.cache.redis_url)); };
+  key.read = [](const ConfigKey& self, Config& config, const Value& value) -> Result<void> {
+    Result<void> read = text<AT(cache.redis_url)>({}, {}, {}).read(self, config, value);
+    if (read || !value.is_string()) return read;
+    return fail(Errc::invalid_params, read.error().message() + ": " + redis_url_mistake(value.as_string()));
+  };
+  key.secret = true;
+  return key;
+}
+
+constexpr ConfigKey tags() {
+  ConfigKey key = rows::field<AT(tags)>("node.tags", ConfigKind::table);
+  key.expected = "a table of at most 16 texts, 512 bytes with the node's own";
+  key.read = [](const ConfigKey& self, Config& config, const Value& value) -> Result<void> {
+    if (!value.is_object()) return rows::refuse(self);
+    std::map<std::string, std::string> tags;
+    for (const auto& [name, item] : value.as_object()) {
+      if (!item.is_string()) return rows::refuse(self);
+      tags[name] = item.as_string();
+    }
+    if (auto fit = check_tags(tags); !fit) return fit;
+    config.tags = std::move(tags);
+    return {};
+  };
+  key.get = [](const Config& config) {
+    Value all = Value::object();
+    for (const auto& [name, value] : config.tags) all.set(name, value);
+    return all;
+  };
+  return key;
+}
+
+constexpr ConfigKey at_least_one(ConfigKey key) {
+  key.min = 1;
+  return key;
+}
+constexpr ConfigKey reloadable(ConfigKey key) {
+  key.reload = true;
+  return key;
+}
+constexpr ConfigKey with_legacy_env(std::string_view name, ConfigKey key) {
+  key.legacy_env = name;
+  return key;
+}
+/// Adds the effect of changing the key, and a description of the default if it is not a fixed value.
+constexpr ConfigKey or_zero(ConfigKey key) {
+  key.zero_is_off = true;
+  return key;
+}
+
+constexpr ConfigKey with_effect(ConfigKey key, std::string_view effect, std::string_view default_text = {}) {
+  key.effect = effect;
+  key.default_text = default_text;
+  return key;
+}
+
+// In the order in which they are shown. The effect is one line for someone who wants to change the setting.
+constexpr std::array keys = std::to_array<ConfigKey>({
+    with_effect(
+        text<AT(node_id)>("node.id", &is_node_id,
+                          "1 to 63 of a-z, 0-9, '.', '_', '-', beginning with a letter or digit, and none "
+                          "of auto, local, all, coordinator, worker, client"),
+        "a new id means a new node for the cluster", "<role>-<port>"),
+    with_effect(integer<AT(port)>("node.port", 0, 65535), "0 uses any free port; adapt the firewall",
+                "8001; a worker the first free one from 8002 to 8101"),
+    with_effect(text<AT(address)>("node.address", &is_ip_address, "an IP address"),
+                "any but loopback: other machines can connect, over TLS; each needs a certificate, each user "
+                "a login"),
+    with_effect(text<AT(advertise)>("node.advertise", &is_advertised, "HOST or HOST:PORT"),
+                "where the other nodes connect to this one", "node.address and the port"),
+    reloadable(with_effect(tags(), "sent to every node; selectors find nodes by them")),
+    with_effect(integer<AT(threads)>("node.threads", 1, 64),
+                "more throughput for threadsafe methods; other calls may take 30 to 75 us longer"),
+    reloadable(with_effect(duration<AT(drain_timeout)>("node.drain_timeout", 0s, 10min),
+                           "longer: the node stops later, but fewer calls are cancelled")),
+    with_legacy_env("P2P_STATE_DIR",
+                    with_effect(text<AT(state_dir)>("node.state_dir", &is_named_path, "a path"),
+                                "a new directory means a new node id and new keys; its mode is 0700",
+                                "$XDG_STATE_HOME/p2p_admin, or ~/.local/state/p2p_admin")),
+
+    with_effect(at_least_one(list<AT(coordinators)>("join.coordinators", &is_node_address, "HOST:PORT")),
+                "one is enough to join, further ones help when it is down; ignored by coordinators"),
+    with_effect(duration<AT(join_timeout)>("join.timeout", 0s, 24h),
+                "0: no limit; else the worker ends with exit code 3 if no coordinator responds in time"),
+
+    with_effect(duration<AT(gossip.interval)>("gossip.interval", 5s, 300s),
+                "time between full exchanges of state; shorter: partitions heal sooner, more traffic"),
+    with_effect(duration<AT(gossip.failure_timeout)>("gossip.failure_timeout", 32s, 600s),
+                "by then all nodes consider a silent node dead; shorter: false alarms on busy machines"),
+    with_effect(duration<AT(gossip.probe_interval)>("gossip.probe_interval", 100ms, 25s),
+                "shorter: failures are found sooner, more packets; must be the same on all nodes"),
+    with_effect(duration<AT(gossip.probe_timeout)>("gossip.probe_timeout", 20ms, 20s),
+                "must be longer than the slowest round trip and shorter than gossip.probe_interval"),
+    with_effect(duration<AT(gossip.spread_interval)>("gossip.spread_interval", 20ms, 2s),
+                "shorter: changes spread faster, more packets"),
+    with_effect(integer<AT(gossip.spread_nodes)>("gossip.spread_nodes", 1, 16),
+                "nodes that get a change at a time; more: changes spread faster, more packets"),
+    with_effect(duration<AT(gossip.reap_after)>("gossip.reap_after", 1min, 30 * 24h),
+                "how long a dead node stays listed and is tried again"),
+
+    with_legacy_env(
+        "SERVICES_DIR",
+        with_effect(text<AT(services_dir)>("services.dir", &is_named_path, "a path"),
+                    "must belong to the node's user or root, and must not be writable for others")),
+    with_effect(boolean<AT(watch)>("services.watch"), "false: changes are found only by the next scan"),
+    with_effect(duration<AT(scan_interval)>("services.scan_interval", 1s, 1h),
+                "finds changes that services.watch has missed; shorter: reads the folder more often"),
+    with_effect(text<AT(compiler)>("services.compiler", &is_named_path, "a program"),
+                "must be compatible with the node's own compiler, or services fail to load"),
+    with_effect(duration<AT(compile_timeout)>("services.compile_timeout", 1s, 1h),
+                "longer: a compiler that hangs delays other services longer"),
+    with_effect(integer<AT(compile_jobs)>("services.compile_jobs", 0, 64),
+                "services compiled at once; 0: as many as there are idle cores and memory for"),
+
+    with_effect(secret_file(),
+                "signs tokens (HS256); at least 32 bytes; anyone who knows it can create admin tokens",
+                "none: Ed25519 keys of the state directory"),
+    with_effect(duration<AT(token_ttl)>("auth.token_ttl", 1s, 24h),
+                "longer: a stolen token can be used longer"),
+    with_effect(boolean<AT(local_trust)>("auth.local_trust"),
+                "false: clients on this machine need a secret, too"),
+
+    reloadable(with_effect(text<AT(tls_cert)>("tls.cert", &is_optional_path, "a path"),
+                           "PEM file: a certificate that browsers trust, then those that issued it; network "
+                           "mode only; read again when it changes",
+                           "none: browsers get a certificate of the cluster's own CA")),
+    reloadable(with_effect(text<AT(tls_key)>("tls.key", &is_optional_path, "a path"),
+                           "PEM file: the private key of tls.cert, without a password", "none")),
+
+    with_legacy_env(
+        "REDIS_URL",
+        with_effect(redis_url(),
+                    "keeps cached results across restarts and shares them between nodes; calls do not "
+                    "wait if it is down; empty: not used")),
+    with_effect(text<AT(cache.redis_ca)>("cache.redis_ca", &is_optional_path, "a path"),
+                "PEM file with the CA certificates for a server behind rediss://",
+                "the CA certificates that this machine trusts"),
+    with_effect(
+        duration<AT(cache.redis_timeout)>("cache.redis_timeout", 1ms, 10s),
+        "a slower Redis is not used; when it starts to hang, the first calls are delayed by this time, so "
+        "keep it below their timeouts"),
+    with_effect(size<AT(cache.memory.bytes)>("cache.memory", 0, 1024 * GiB),
+                "memory for cached results; 0 turns the cache off"),
+    with_effect(size<AT(cache.memory.entry)>("cache.max_entry", KiB, 16 * MiB),
+                "larger results are not cached: each would displace many small ones"),
+
+    reloadable(with_effect(size<AT(http.body)>("http.max_body", KiB, 16 * MiB), "memory per request")),
+    reloadable(with_effect(integer<AT(http.connections)>("http.max_connections", 1, 1'000'000),
+                           "each needs a file descriptor; further connections get status 503")),
+    reloadable(with_effect(integer<AT(http.connections_per_ip)>("http.per_ip", 1, 1'000'000),
+                           "connections per client address; no limit for loopback")),
+    reloadable(
+        with_effect(integer<AT(rate_per_user)>("http.rate_per_user", 0, 1'000'000),
+                    "requests a second of a user on other machines, for a moment twice as many; further ones "
+                    "get status 429; 0: no limit")),
+    reloadable(with_effect(duration<AT(http.header_timeout)>("http.header_timeout", 1s, 10min),
+                           "longer: helps clients on slow networks, and attackers that are slow on purpose")),
+    reloadable(with_effect(duration<AT(http.idle_timeout)>("http.idle_timeout", 1s, 1h),
+                           "longer: idle connections use file descriptors longer")),
+
+    with_effect(list<AT(allowed_origins)>("http.allowed_origins", &is_origin,
+                                          "origins such as https://admin.example"),
+                "web pages from there may use the API, with a token"),
+    with_effect(text<AT(ui_dir)>("ui.dir", &is_optional_path, "a path"),
+                "serves the page at /ui/ from this folder, for those who develop it",
+                "the program's own files"),
+
+    reloadable(with_effect(duration<AT(call_timeout)>("call.timeout", 1ms, 10min),
+                           "for methods without a timeout of their own")),
+    reloadable(with_effect(integer<AT(max_in_flight)>("call.max_in_flight", 1, 1'000'000),
+                           "calls at once on this node; further ones get status 503")),
+    reloadable(with_effect(integer<AT(json.depth)>("call.json_depth", 8, 1'000),
+                           "nesting of JSON documents; more: malicious ones can use more stack")),
+    reloadable(with_effect(
+        integer<AT(json.values)>("call.json_members", 100, 100'000'000),
+        "values in a JSON document, at least 16 bytes each; more: malicious ones can use more memory")),
+
+    reloadable(
+        with_effect(word<AT(log_level), &level_of, &level_name>("log.level", "trace|debug|info|warn|error"),
+                    "debug writes a line for each call")),
+    with_effect(word<AT(log_format), &format_of, &format_name>("log.format", "text|json"),
+                "json: an object on each line"),
+    reloadable(with_effect(text<AT(log_file)>("log.file", &is_optional_path, "a path"),
+                           "reopened on SIGHUP, for logrotate; if the disk is full, lines are lost",
+                           "stderr")),
+    with_effect(integer<AT(log_ring)>("log.ring", 0, 1'000'000),
+                "lines that GET /logs can show, about 200 bytes each"),
+
+    with_effect(boolean<AT(metrics)>("metrics.enabled"), "false: GET /metrics responds 404"),
+
+    reloadable(with_effect(duration<AT(system.sample_interval)>("system.sample_interval", 250ms, 60s),
+                           "shorter: more detail, more CPU time")),
+    reloadable(with_effect(boolean<AT(system.execute)>("system.execute"),
+                           "false: removes the methods execute_command and execute_simple_test")),
+    reloadable(with_effect(duration<AT(system.execute_timeout_max)>("system.execute_timeout_max", 1s, 590s),
+                           "longest timeout of a command; 8 commands can run at once")),
+    reloadable(with_effect(size<AT(system.output_max)>("system.output_max", KiB, 16 * MiB),
+                           "memory per output stream of a command; further output is counted and dropped")),
+    reloadable(with_effect(
+        list<AT(system.services_allow)>("system.services_allow", &is_unit_glob, "unit names or globs"),
+        "units that service_action may start and stop; empty: status only")),
+    reloadable(with_effect(
+        word<AT(system.processes_kill), &kill_of, &kill_name>("system.processes_kill", "own|any|none"),
+        "whose processes terminate_process may end")),
+
+    with_effect(text<AT(audit_file)>("audit.file", &is_optional_path, "a path"),
+                "each call of an admin method waits until its record is on this disk",
+                "audit.jsonl in the node's folder of the state directory"),
+    reloadable(with_effect(or_zero(duration<AT(audit_max_age)>("audit.max_age", 24h, 3660 * 24h)),
+                           "files whose newest record is older are removed; 0: all are kept")),
+    reloadable(with_effect(or_zero(size<AT(audit_max_size)>("audit.max_size", 512 * KiB, 1024 * GiB)),
+                           "when the log takes more, its oldest files are removed; 0: all are kept")),
+});
+
+#undef AT
+
+struct Reserved {
+  std::string_view name, why;
+};
+// Documented keys without a meaning in this version. They are refused, because a setting must have an effect.
+constexpr std::string_view no_broadcast = "is not supported in this version",
+                           no_network =
+                               "is not supported in this version, whose nodes listen on loopback only",
+                           no_hosts = "is not supported in this version";
+constexpr std::array reserved = std::to_array<Reserved>({
+    {"broadcast.in_flight", no_broadcast},
+    {"broadcast.per_node", no_broadcast},
+    {"tls.key_type", no_network},
+    {"services.require_approval", no_network},
+    {"call.per_token", no_network},
+    {"call.rate", no_network},
+    {"call.burst", no_network},
+    {"services.pip", no_hosts},
+    {"services.host_restart_limit", no_hosts},
+    {"trace.ratio", "is not a setting: set the variables OTEL_TRACES_SAMPLER and OTEL_TRACES_SAMPLER_ARG"},
+    {"trace.ring", "is not supported in this version"},
+    {"trace.otlp_endpoint", "is not a setting: set the variable OTEL_EXPORTER_OTLP_ENDPOINT"},
+    {"ui.enabled", "is not supported in this version"},
+    {"ui.docs", "is not supported in this version"},
+});
+
+std::string choices(std::string_view words) {
+  std::string out = "one of ";
+  for (const char c : words) c == '|' ? out += ", " : out += c;
+  return out;
+}
+
+std::string range(const ConfigKey& key, std::string (*print)(std::int64_t)) {
+  return (key.min == 0 ? "of at most " : "from " + print(key.min) + " to ") + print(key.max);
+}
+
+}  // namespace
+
+std::string config_env(std::string_view name) {
+  std::string out = "P2P_";
+  for (const char c : name)
+    out += c == '.' ? '_' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
+  return out;
+}
+
+std::span<const ConfigKey> config_keys() noexcept { return keys; }
+
+const ConfigKey* find_config_key(std::string_view name) noexcept {
+  const auto at = std::ranges::find(keys, name, &ConfigKey::name);
+  return at == keys.end() ? nullptr : &*at;
+}
+
+std::string_view reserved_config_key(std::string_view name) noexcept {
+  const auto at = std::ranges::find(reserved, name, &Reserved::name);
+  return at == reserved.end() ? std::string_view{} : at->why;
+}
+
+bool holds_path(const ConfigKey& key) noexcept {
+  return key.is_valid == &is_named_path || key.is_valid == &is_optional_path;
+}
+
+bool is_config_section(std::string_view name) noexcept {
+  const auto has = [name](const auto& key) { return key.name.substr(0, key.name.find('.')) == name; };
+  return std::ranges::any_of(keys, has) || std::ranges::any_of(reserved, has);
+}
+
+std::string nearest_config_key(std::string_view name) {
+  std::vector<std::string_view> names;
+  for (const ConfigKey& key : keys) names.push_back(key.name);
+  for (const Reserved& key : reserved) names.push_back(key.name);
+  return nearest(name, names);
+}
+
+std::string unknown_config_key(std::string_view name) {
+  if (const std::string_view why = reserved_config_key(name); !why.empty())
+    return std::string(name) + ' ' + std::string(why);
+  std::string close;
+  if (name.contains('.')) {
+    close = nearest_config_key(name);
+  } else {  // a key at the top level that belongs into a section
+    const auto at = std::ranges::find(keys, name, &ConfigKey::leaf);
+    if (at != keys.end()) close = at->name;
+  }
+  return "unknown key '" + shortened(name) + '\'' + (close.empty() ? "" : "; did you mean '" + close + "'?");
+}
+
+std::string expected_text(const ConfigKey& key) {
+  const std::string zero = key.zero_is_off ? "0 or " : "";
+  switch (key.kind) {
+    case ConfigKind::boolean: return "true or false";
+    case ConfigKind::integer:
+      return "a whole number from " + std::to_string(key.min) + " to " + std::to_string(key.max);
+    case ConfigKind::duration:
+      return zero + "a duration " +
+             range(key, [](std::int64_t ns) { return duration_text(std::chrono::nanoseconds(ns)); });
+    case ConfigKind::size:
+      return zero + "a size " +
+             range(key, [](std::int64_t bytes) { return size_text(static_cast<std::uint64_t>(bytes)); });
+    case ConfigKind::list:
+      return "a list of " + std::string(key.expected) + (key.min > 0 ? ", not empty" : "");
+    case ConfigKind::text:
+      return key.expected.contains('|') ? choices(key.expected) : std::string(key.expected);
+    case ConfigKind::table: return std::string(key.expected);
+  }
+  return {};
+}
+
+std::string_view origin_of(const Config& config, const ConfigKey& key) {
+  const auto at = config.origins.find(key.name);
+  return at == config.origins.end() ? std::string_view("default") : std::string_view(at->second);
+}
+
+}  // namespace p2p

@@ -1,0 +1,23 @@
+// The feature `control` runs an operator's commands for nodes (drain, resume, forget) and for services (reload, restart,
+// enable, disable), on this node or on others. It also serves the pages that services bring, wherever they run.
+#pragma once
+
+#include "control/node_commands.hpp"
+#include "control/page_fetches.hpp"
+#include "feature/feature.hpp"
+
+namespace p2p {
+
+[[nodiscard]] Installed install_control(NodeContext& node);
+
+struct ServicePages {
+  NodeContext& node;
+  PageFetches fetches;
+  std::shared_ptr<const void> alive = std::make_shared<int>();  ///< for files that are being read
+};
+
+void add_node_command_routes(NodeContext& node, NodeCommands& commands);
+void add_service_command_routes(NodeContext& node);
+void add_service_page_routes(ServicePages& pages);
+
+}  // namespace p2p

@@ -1,0 +1,107 @@
+// The commands on a node of the cluster: drain it, resume it, forget it; and /peer/drain, by which another
+// node forwards them. The response is sent when the audit record is on disk.
+#include "control/control.hpp"
+#include "service_layer/api_context.hpp"
+#include "service_layer/audit_start.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::seconds longest_wait{30};
+
+constexpr const char* node_action(NodeCommand act) {
+  switch (act) {
+    case NodeCommand::drain: return "node.drain";
+    case NodeCommand::resume: return "node.resume";
+    case NodeCommand::forget: return "node.forget";
+  }
+  return "";
+}
+
+void run_for_user(NodeCommands& commands, ApiContext& api, const Request& request, HttpExchange& exchange,
+                  NodeCommandRequest command_request) {
+  if (auto empty = check_no_body(request, api.settings.json); !empty)
+    return respond_error(api, request, exchange, empty.error());
+  const bool is_forwarded =
+      command_request.command != NodeCommand::forget && request.path_params[0] != api.settings.self.node_id;
+  if (auto allowed = is_forwarded ? api.node.leadership().check_may_write() : Result<void>(); !allowed)
+    return respond_error(api, request, exchange, allowed.error());
+  if (command_request.command == NodeCommand::forget &&
+      !is_start_recorded(api, request, exchange, node_action(command_request.command),
+                         std::string(request.path_params[0].substr(0, 128))))
+    return;
+  command_request.by = request.caller;
+  const std::string node(request.path_params[0]);
+  api.node.audit().run_recorded(
+      make_audit_event(request, node_action(command_request.command), node.substr(0, 128)),
+      [&](NodeDone done) { commands.run(node, command_request, std::move(done)); },
+      responder(api, request, exchange));
+}
+
+void drain(NodeCommands& commands, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  NodeCommandRequest command_request{.command = NodeCommand::drain};
+  if (query->has("wait")) {
+    const auto wait = read_duration(query->get("wait"));
+    if (!wait || std::chrono::nanoseconds(*wait) > longest_wait)
+      return respond_error(api, request, exchange,
+                           Error(Errc::invalid_request, "wait: expected a duration up to 30s"));
+    command_request.wait =
+        std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::nanoseconds(*wait));
+  }
+  run_for_user(commands, api, request, exchange, command_request);
+}
+void resume(NodeCommands& commands, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  run_for_user(commands, api, request, exchange, {.command = NodeCommand::resume});
+}
+void forget(NodeCommands& commands, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  run_for_user(commands, api, request, exchange, {.command = NodeCommand::forget});
+}
+
+void drain_for_peer(const NodeContext& node, NodeCommands& commands, const PeerCall& call, NodeDone reply) {
+  const Value &draining = call.body["draining"], &wait = call.body["wait_ms"];
+  const bool is_valid = draining.kind() == Value::Kind::boolean && wait.kind() == Value::Kind::integer &&
+                        wait.as_int() >= 0 &&
+                        wait.as_int() <= std::chrono::milliseconds(longest_wait).count();
+  if (!is_valid)
+    return reply(fail(Errc::invalid_request, "body: expected the members draining, wait_ms and actor"));
+  const NodeCommand command = draining.as_bool() ? NodeCommand::drain : NodeCommand::resume;
+  const Result<AuditEvent> event = forwarded_event(call, node_action(command), node.facts.node_id);
+  if (!event) return reply(fail(event.error()));
+  const NodeCommandRequest request{command, std::chrono::milliseconds(wait.as_int()), event->caller};
+  node.audit.run_recorded(
+      *event, [&](NodeDone done) { commands.run(node.facts.node_id, request, std::move(done)); },
+      std::move(reply));
+}
+
+}  // namespace
+
+void add_node_command_routes(NodeContext& node, NodeCommands& commands) {
+  node.peers.handle(drain_route, std::bind_front(&drain_for_peer, std::cref(node), std::ref(commands)));
+  // clang-format off
+  node.add_routes({
+      {.verb = "POST", .pattern = "/admin/nodes/{id}/drain", .handler = bound(&drain, commands),
+       .policy = {.min_role = Role::operator_, .scope = "admin:nodes"}, .query = {"wait"},
+       .accepts_idempotency_key = true,
+       .doc = {.id = "drainNode", .tag = "Administration", .summary = "No new calls for a node",
+               .description = "Calls that run there go on; `running_calls` has their number.",
+               .response = "Node",
+               .errors = {Errc::node_not_found, Errc::conflict, Errc::node_unreachable,
+                          Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/admin/nodes/{id}/resume", .handler = bound(&resume, commands),
+       .policy = {.min_role = Role::operator_, .scope = "admin:nodes"}, .accepts_idempotency_key = true,
+       .doc = {.id = "resumeNode", .tag = "Administration", .summary = "End the drain of a node",
+               .response = "Node",
+               .errors = {Errc::node_not_found, Errc::conflict, Errc::node_unreachable,
+                          Errc::audit_unavailable}}},
+      {.verb = "DELETE", .pattern = "/admin/nodes/{id}", .handler = bound(&forget, commands),
+       .policy = policies::manage_nodes,
+       .doc = {.id = "forgetNode", .tag = "Administration", .summary = "Remove a dead node from the lists",
+               .response = R"({"type": "object"})",
+               .errors = {Errc::node_not_found, Errc::conflict, Errc::audit_unavailable}}},
+  });
+  // clang-format on
+}
+
+}  // namespace p2p

@@ -1,0 +1,177 @@
+#include "control/node_commands.hpp"
+
+#include "state/node_id.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::milliseconds idle_poll_interval{20};  // how often to check whether calls still run
+constexpr std::chrono::seconds gossip_wait{3};     // tags change at most once a second, and gossip needs time
+constexpr std::chrono::seconds request_margin{5};  // added to the time that the other node may wait
+
+/// The row that another node returned, as this node shows it.
+Result<Value> row_from(const std::string& id, Result<Value> row) {
+  if (!row) return row;
+  if ((*row)["node_id"] != Value(id)) return fail(Errc::unavailable, id + " sent an invalid response");
+  return std::move(row->set("self", false));
+}
+
+/// Whether gossip shows the new state here, so that a client that lists the nodes next will see it. A node
+/// that is gone will not change any more.
+bool gossip_shows(const ClusterView& view, const std::string& id, bool drained) {
+  const ClusterMember* member = view.find(id);
+  return member == nullptr || member->draining() == drained;
+}
+
+}  // namespace
+
+NodeCommands::~NodeCommands() {
+  loop_.cancel(idle_timer_);
+  for (const auto& [number, wait] : gossip_waiters_) loop_.cancel(wait.timer);
+}
+
+void NodeCommands::run(const std::string& id, const NodeCommandRequest& request, Done done) {
+  const bool is_self = id == peers_.self();
+  const ClusterViewPtr view = peers_.machines();
+  const ClusterMember* member = view->find(id);
+  const bool may_be_unlisted = member == nullptr && request.command == NodeCommand::forget && node_.unlisted;
+  const std::optional<ClusterMember> unlisted = may_be_unlisted ? node_.unlisted(id) : std::nullopt;
+  if (unlisted) member = &*unlisted;
+  if (!is_self && member == nullptr)
+    return done(
+        fail(Errc::node_not_found, "no node " + id.substr(0, 64), Value{{"hint", "p2p_admin nodes"}}));
+  if (!is_self && request.command != NodeCommand::forget && !is_node_id(id))
+    return done(
+        fail(Errc::node_not_found,
+             "not a node of p2p_admin: " + id.substr(0, 64) + " is another member of the gossip cluster",
+             Value{{"hint", "p2p_admin nodes"}}));
+  if (stopped_ && is_self) return done(fail(Errc::conflict, id + " is stopping"));
+  if (stopped_)
+    return done(fail(Errc::unavailable, peers_.self() + " is stopping",
+                     Value{{"hint", "send the command to another node (--coord)"}}));
+  if (request.command == NodeCommand::forget) {
+    if (!is_self) return forget(*member, std::move(done));
+    return done(fail(Errc::conflict, "a node cannot forget itself: " + id,
+                     Value{{"hint", "stop it (SIGTERM), then send the command to another node (--coord)"}}));
+  }
+  is_self ? run_here(request, std::move(done)) : forward(id, request, std::move(done));
+}
+
+void NodeCommands::run_here(const NodeCommandRequest& request, Done done) {
+  const bool drain = request.command == NodeCommand::drain;
+  node_.set_drained(drain);
+  if (!drain) finish_idle([](const IdleWaiter&) { return true; });
+  if (!drain || request.wait.count() <= 0 || node_.running() == 0) return done(own_row());
+  idle_waiters_.push_back({loop_.clock().now() + request.wait, std::move(done)});
+  if (idle_timer_ == 0)
+    idle_timer_ = loop_.post_at(loop_.clock().now() + idle_poll_interval, [this] { check_idle(); });
+}
+
+void NodeCommands::check_idle() {
+  idle_timer_ = 0;
+  const bool idle = node_.running() == 0;
+  finish_idle(
+      [idle, now = loop_.clock().now()](const IdleWaiter& wait) { return idle || wait.until <= now; });
+  if (!idle_waiters_.empty() && idle_timer_ == 0)
+    idle_timer_ = loop_.post_at(loop_.clock().now() + idle_poll_interval, [this] { check_idle(); });
+}
+
+void NodeCommands::finish_idle(const std::function<bool(const IdleWaiter&)>& ends) {
+  std::list<IdleWaiter> over;  // moved out first: the callbacks may call this object
+  for (auto at = idle_waiters_.begin(); at != idle_waiters_.end();) {
+    const auto current = at++;
+    if (ends(*current)) over.splice(over.end(), idle_waiters_, current);
+  }
+  for (IdleWaiter& wait : over) wait.done(own_row());
+}
+
+Value NodeCommands::own_row() const {
+  Value row = node_.row();
+  row.set("running_calls", node_.running());
+  return row;
+}
+
+void NodeCommands::forward(const std::string& id, const NodeCommandRequest& request, Done done) {
+  const bool drain = request.command == NodeCommand::drain;
+  const Value order{
+      {"draining", drain}, {"wait_ms", request.wait.count()}, {"actor", forwarded_actor(*request.by)}};
+  const std::uint64_t number = next_id_++;
+  forwarded_.emplace(number, ForwardedCommand{id, std::move(done)});
+  peers_.request(
+      drain_route,
+      {.node = id,
+       .body = order,
+       .purpose = !drain                     ? "resume"
+                  : request.wait.count() > 0 ? "drain and wait"
+                                             : "drain",
+       .timeout = request.wait + request_margin},
+      [this, number, drain](Result<Value> response) { on_response(number, drain, std::move(response)); });
+}
+
+void NodeCommands::on_response(std::uint64_t number, bool drain, Result<Value> response) {
+  auto found = forwarded_.extract(number);
+  if (!found) return;  // stop() has ended it
+  ForwardedCommand& order = found.mapped();
+  Result<Value> row = row_from(order.id, std::move(response));
+  if (!row) return order.done(std::move(row));
+  // it may have been resumed while it waited; gossip will show that
+  const bool drained = drain && (*row)["state"] == Value("draining");
+  wait_for_gossip({order.id, drained, *std::move(row), std::move(order.done), 0});
+}
+
+void NodeCommands::wait_for_gossip(GossipWaiter wait) {
+  if (gossip_shows(*peers_.machines(), wait.id, wait.drained)) return wait.done(std::move(wait.row));
+  const std::uint64_t number = next_id_++;
+  wait.timer = loop_.post_at(loop_.clock().now() + gossip_wait, [this, number] { stop_waiting(number); });
+  gossip_waiters_.emplace(number, std::move(wait));
+}
+
+void NodeCommands::stop_waiting(std::uint64_t number) {
+  if (auto found = gossip_waiters_.extract(number)) found.mapped().done(std::move(found.mapped().row));
+}
+
+void NodeCommands::cluster_changed(const ClusterViewPtr& view) {
+  std::list<GossipWaiter> over;
+  for (auto at = gossip_waiters_.begin(); at != gossip_waiters_.end();) {
+    const auto current = at++;
+    if (!gossip_shows(*view, current->second.id, current->second.drained)) continue;
+    loop_.cancel(current->second.timer);
+    over.push_back(std::move(current->second));
+    gossip_waiters_.erase(current);
+  }
+  for (GossipWaiter& wait : over) wait.done(std::move(wait.row));
+}
+
+void NodeCommands::forget(const ClusterMember& member, Done done) {
+  node_.forget(member.id, [id = member.id, row = node_.row_of(member),
+                           done = std::move(done)](const Result<void>& forgotten) mutable {
+    if (forgotten) return done(std::move(row.set("forgotten", true)));
+    if (forgotten.error().code() != Errc::conflict) return done(fail(forgotten.error()));
+    done(fail(
+        Errc::conflict, id + " is still a member of the cluster",
+        Value{{"hint",
+               "if it runs, stop it (SIGTERM) first; if it has crashed, wait until 'p2p_admin nodes' shows "
+               "it as dead. To keep it running without calls: p2p_admin drain " +
+                   id}}));
+  });
+}
+
+void NodeCommands::stop() {
+  stopped_ = true;
+  finish_idle([](const IdleWaiter&) { return true; });
+  auto waiters = std::exchange(gossip_waiters_, {});
+  for (auto& [number, wait] : waiters) {
+    loop_.cancel(wait.timer);
+    wait.done(std::move(wait.row));
+  }
+  auto orders = std::exchange(forwarded_, {});
+  for (auto& [number, order] : orders)
+    order.done(fail(Errc::unavailable,
+                    peers_.self() + " is stopping; " + order.id + " may or may not have run the command",
+                    Value{{"hint",
+                           "look at its state through any other node, and repeat the command there if "
+                           "needed: p2p_admin nodes "
+                           "--coord HOST:PORT"}}));
+}
+
+}  // namespace p2p

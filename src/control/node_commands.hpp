@@ -1,0 +1,112 @@
+// NodeCommands: an operator's commands for nodes: drain, resume and forget. They run on this node or are
+// forwarded to the node concerned. Callers can wait until no call runs on this node, until the other node has
+// responded, and until gossip shows the change here.
+//
+//   commands.run("web-1", {.command = NodeCommand::drain, .wait = 10s, .by = caller}, done);
+//
+// A resume ends a waiting drain early, with the node's row as it is then. stop() ends all waiting, so that it
+// does not delay the end of the node.
+//
+// The number of running calls is polled every 20 ms while someone waits for it: a notification at the end of
+// each call would slow down every call.
+//
+// Threads:  the main loop.
+// Lifetime: the loop and everything that the functions of Node use outlive it.
+// Does not: write the audit log (its routes do), retry when another node does not respond.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/executor.hpp"
+#include "base/result.hpp"
+#include "fleet/peers.hpp"
+
+namespace p2p {
+
+/// What an operator can do to a node: let it refuse new calls from outside, let it accept them again, or delete the record
+/// of a dead one.
+enum class NodeCommand : std::uint8_t { drain, resume, forget };
+
+struct NodeCommandRequest {
+  NodeCommand command = NodeCommand::drain;
+  std::chrono::milliseconds wait{0};  ///< how long to wait at most until no call runs there
+  CallerPtr by{};
+};
+
+inline constexpr PeerRoute drain_route{.verb = "POST", .pattern = "/peer/drain", .scope = "admin:nodes"};
+
+class NodeCommands {
+ public:
+  using Done = std::move_only_function<void(Result<Value>)>;
+  using Forgotten = std::move_only_function<void(Result<void>)>;
+
+  /// This node, as far as the commands need it.
+  struct Node {
+    std::function<Value()> row;                          ///< this node's row of /cluster/nodes
+    std::function<Value(const ClusterMember&)> row_of;   ///< the row of any member
+    std::function<std::uint64_t()> running;              ///< number of running calls
+    std::function<void(bool)> set_drained;               ///< refuse new calls, or accept them again
+    std::function<void(std::string, Forgotten)> forget;  ///< through gossip
+    /// A machine that has this name without being listed, because it has not come online. May be empty.
+    std::function<std::optional<ClusterMember>(const std::string&)> unlisted = {};
+  };
+
+  NodeCommands(Peers& peers, Node node) : loop_(peers.loop()), peers_(peers), node_(std::move(node)) {}
+  NodeCommands(const NodeCommands&) = delete;
+  NodeCommands& operator=(const NodeCommands&) = delete;
+  ~NodeCommands();
+
+  /// `done` gets the node's row with `running_calls`, perhaps inside this call, or an error: node_not_found; conflict when
+  /// the node cannot be forgotten or is stopping; or why it cannot be reached.
+  void run(const std::string& id, const NodeCommandRequest& request, Done done);
+  /// Called when gossip reports changes.
+  void cluster_changed(const ClusterViewPtr& view);
+  /// Ends all waiting: local commands with the node's row, forwarded ones with `unavailable`. Later commands
+  /// are refused.
+  void stop();
+
+ private:
+  struct IdleWaiter {
+    Instant until;
+    Done done;
+  };
+  struct GossipWaiter {
+    std::string id;
+    bool drained;
+    Value row;
+    Done done;
+    Executor::TimerId timer;
+  };
+  struct ForwardedCommand {
+    std::string id;
+    Done done;
+  };
+
+  void run_here(const NodeCommandRequest& request, Done done);
+  void forward(const std::string& id, const NodeCommandRequest& request, Done done);
+  void forget(const ClusterMember& member, Done done);
+  void on_response(std::uint64_t number, bool drain, Result<Value> response);
+  void wait_for_gossip(GossipWaiter wait);
+  void stop_waiting(std::uint64_t number);
+  void check_idle();
+  void finish_idle(const std::function<bool(const IdleWaiter&)>& ends);
+  [[nodiscard]] Value own_row() const;
+
+  Executor& loop_;
+  Peers& peers_;
+  const Node node_;
+  std::list<IdleWaiter> idle_waiters_;  // wait until no call runs on this node
+  Executor::TimerId idle_timer_ = 0;
+  std::map<std::uint64_t, ForwardedCommand> forwarded_;   // sent to another node that has not responded yet
+  std::map<std::uint64_t, GossipWaiter> gossip_waiters_;  // done on another node, but not visible here yet
+  std::uint64_t next_id_ = 1;
+  bool stopped_ = false;
+};
+
+}  // namespace p2p

@@ -1,0 +1,125 @@
+// The commands on services: reload, restart, enable, disable. They run on this node or, with filters, on all
+// nodes that match. Other nodes get them through /peer/service, signed by this node, and record them as well.
+// The response is sent when the audit record is on disk.
+#include <algorithm>
+
+#include "control/control.hpp"
+#include "hosting/service_actions.hpp"
+#include "service_layer/lists/node_filter.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::seconds reload_margin{60};  // added to the compile timeout
+constexpr PeerRoute command_route{.verb = "POST",
+                                  .pattern = "/peer/service",
+                                  .scope = "admin:services",
+                                  .timeout = std::chrono::minutes(4)};  // the service may be compiled there
+
+std::string audit_action_of(ServiceAction action) { return "service." + std::string(action_name(action)); }
+
+/// Runs the command on this node and records it. `event.object` is the service; `done` gets its document.
+void run_here(NodeContext& node, ServiceAction action, const AuditEvent& event, NodeDone done) {
+  const auto run = [&](NodeDone ran) {
+    auto describe = [&node, service = event.object, ran = std::move(ran)](Result<Value> result) mutable {
+      node.loop.post([&node, service, ran = std::move(ran), result = std::move(result)]() mutable {
+        if (Value row = result ? node.view.local_service(service) : Value(); !row.is_null())
+          result = std::move(row);
+        ran(std::move(result));
+      });
+    };
+    node.actions.run_as(event.caller->role, action, event.object, node.config.compile_timeout + reload_margin,
+                        std::move(describe));
+  };
+  node.audit.run_recorded(event, run, std::move(done));
+}
+
+/// Responds with a row for each node, like a broadcast.
+void run_on_nodes(NodeContext& node, ServiceAction action, const AuditEvent& event,
+                  std::vector<std::string> nodes, const Responder& respond) {
+  const std::string& self = node.facts.node_id;
+  const bool is_forwarded = std::ranges::any_of(nodes, [&](const std::string& id) { return id != self; });
+  if (auto allowed = node.leadership.check_may_write(); !allowed && is_forwarded)
+    return respond(fail(allowed.error()));
+  const Value order{
+      {"service", event.object}, {"act", action_name(action)}, {"actor", forwarded_actor(*event.caller)}};
+  const auto run = [&node, action, event, order](std::size_t, const std::string& id, NodeDone done) {
+    if (id == node.facts.node_id) return run_here(node, action, event, std::move(done));
+    node.peers.request(command_route, {.node = id, .body = order, .purpose = "service " + event.object},
+                       std::move(done));
+  };
+  fan_out(node.loop, std::move(nodes), Peers::request_rules, run, [respond](std::vector<BroadcastRow> rows) {
+    Value results = Value::array();
+    for (BroadcastRow& row : rows) results.push_back(row.take_value());
+    respond(Value{{"results", std::move(results)},
+                  {"success_count", std::ranges::count_if(rows, &BroadcastRow::ok)},
+                  {"total_count", rows.size()}});
+  });
+}
+
+template <ServiceAction Action>
+void run_command(NodeContext& node, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  if (auto empty = check_no_body(request, api.settings.json); !empty)
+    return respond_error(api, request, exchange, empty.error());
+  Result<NodeFilter> filter = NodeFilter::read(*query, query->all("status"));
+  if (!filter) return respond_error(api, request, exchange, filter.error());
+  const AuditEvent event =
+      make_audit_event(request, audit_action_of(Action), std::string(request.path_params[0].substr(0, 128)));
+  if (request.http.query.empty()) return run_here(node, Action, event, responder(api, request, exchange));
+  filter->resolve(api.node);
+  std::vector<std::string> ids;
+  const Value rows = api.node.known_nodes();
+  for (const Value& row : rows.as_array())
+    if (filter->matches(row)) ids.push_back(row["node_id"].as_string());
+  run_on_nodes(node, Action, event, std::move(ids), responder(api, request, exchange));
+}
+
+void run_for_peer(NodeContext& node, const PeerCall& call, NodeDone reply) {
+  const Value& service = call.body["service"];
+  const std::optional<ServiceAction> action = action_of(call.body["act"].get<std::string>());
+  if (!action || !service.is_string())
+    return reply(fail(Errc::invalid_request, "body: expected the members service, act and actor"));
+  const Result<AuditEvent> event =
+      forwarded_event(call, audit_action_of(*action), service.as_string().substr(0, 128));
+  if (!event) return reply(fail(event.error()));
+  run_here(node, *action, *event, std::move(reply));
+}
+
+}  // namespace
+
+void add_service_command_routes(NodeContext& node) {
+  node.peers.handle(command_route, std::bind_front(&run_for_peer, std::ref(node)));
+  const std::vector<std::string_view> command_query{"node", "role", "tag", "service", "status"};
+  // clang-format off
+  node.add_routes({
+      {.verb = "POST", .pattern = "/admin/services/{name}/reload",
+       .handler = bound(&run_command<ServiceAction::reload>, node), .policy = policies::control_services,
+       .query = command_query, .accepts_idempotency_key = true,
+       .doc = {.id = "reloadService", .tag = "Administration", .summary = "Load a service again",
+               .response = "ServiceCommandResult",
+               .errors = {Errc::service_not_found, Errc::conflict, Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/admin/services/{name}/restart",
+       .handler = bound(&run_command<ServiceAction::restart>, node), .policy = policies::control_services,
+       .query = command_query, .accepts_idempotency_key = true,
+       .doc = {.id = "restartService", .tag = "Administration", .summary = "Stop and start a service",
+               .response = "ServiceCommandResult",
+               .errors = {Errc::service_not_found, Errc::conflict, Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/admin/services/{name}/enable",
+       .handler = bound(&run_command<ServiceAction::enable>, node), .policy = policies::control_services,
+       .query = command_query, .accepts_idempotency_key = true,
+       .doc = {.id = "enableService", .tag = "Administration", .summary = "Start a disabled service",
+               .response = "ServiceCommandResult",
+               .errors = {Errc::service_not_found, Errc::conflict, Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/admin/services/{name}/disable",
+       .handler = bound(&run_command<ServiceAction::disable>, node), .policy = policies::control_services,
+       .query = command_query, .accepts_idempotency_key = true,
+       .doc = {.id = "disableService", .tag = "Administration",
+               .summary = "Stop a service until it is enabled", .response = "ServiceCommandResult",
+               .errors = {Errc::service_not_found, Errc::conflict, Errc::audit_unavailable}}},
+  });
+  // clang-format on
+}
+
+}  // namespace p2p

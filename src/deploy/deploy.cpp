@@ -1,0 +1,143 @@
+#include "deploy/deploy.hpp"
+
+#include "deploy/package_versions.hpp"
+#include "framework/service_registry.hpp"
+#include "hosting/service_actions.hpp"
+#include "hosting/services_folder.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::minutes longest_reload{15};
+constexpr std::chrono::seconds health_check_limit{5};
+
+/// "main.py:12: SyntaxError: invalid syntax"
+std::string line_of(const FailureReason& reason, const std::string& folder) {
+  const std::string_view inside = reason.file.starts_with(folder + '/')
+                                      ? std::string_view(reason.file).substr(folder.size() + 1)
+                                      : reason.file;
+  std::string line(inside);
+  if (!line.empty()) line += (reason.line > 0 ? ':' + std::to_string(reason.line) : "") + ": ";
+  return line + reason.message.substr(0, reason.message.find('\n'));
+}
+
+/// A service is healthy unless its health check fails or reports another status.
+Result<void> judge_health(const Result<Value>& health) {
+  if (!health) {
+    const bool has_none = health.error().code() == Errc::method_not_found;
+    return has_none ? Result<void>() : fail(health.error());
+  }
+  const Value& status = (*health)["status"];
+  if (!status.is_string() || status == Value("healthy") || status == Value("ok")) return {};
+  const Value& reason = (*health)["reason"];
+  return fail(Errc::unavailable, status.as_string() + (reason.is_string() ? ": " + reason.as_string() : ""));
+}
+
+ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name) {
+  using State = ServiceKeeper::Loaded::State;
+  const ServiceSlot* const slot = node.services.find_folder(name);
+  if (node.services_folder.is_busy(name) || (slot != nullptr && !slot->is_idle()))
+    return {.state = State::busy};
+  if (slot == nullptr) return {};
+  if (slot->status == ServiceStatus::running)
+    return {State::running, slot->update_reason ? line_of(*slot->update_reason, name) : ""};
+  if (slot->status == ServiceStatus::stopped)
+    return {State::failed, "it is disabled on this node: " + slot->disabled_reason};
+  if (slot->reason) return {State::failed, line_of(*slot->reason, name)};
+  return {.state = State::busy};
+}
+
+void reload_deployed(NodeContext& node, const std::string& name, ServiceKeeper::Done done) {
+  const ServiceSlot* const slot = node.services.find_folder(name);
+  if (slot == nullptr) {
+    (void)node.services_folder.reload(name);  // a new one is found by itself too
+    return done({});
+  }
+  node.actions.run(ServiceAction::reload, slot->service, longest_reload,
+                   [done = std::move(done)](const Result<Value>& reloaded) mutable {
+                     done(reloaded ? Result<void>() : fail(reloaded.error()));
+                   });
+}
+
+void check_service_health(NodeContext& node, const std::string& name, ServiceKeeper::Done done) {
+  const ServiceSlot* const slot = node.services.find_folder(name);
+  if (slot == nullptr) return done(fail(Errc::service_not_found, "no service " + name));
+  node.peers.call_as_node(
+      {.node = node.facts.node_id,
+       .method = "health_check",
+       .timeout = health_check_limit,
+       .service = slot->service},
+      [done = std::move(done)](const Result<Value>& health) mutable { done(judge_health(health)); });
+}
+
+PackageFetches::Network package_sources(NodeContext& node) {
+  PackageFetches::Network network;
+  network.nodes = [&node] {  // in any order, so that the nodes of a rollout do not all read from the same one
+    std::vector<std::string> nodes = node.peers.live_others();
+    for (std::size_t left = nodes.size(); left > 1; --left)
+      std::swap(nodes[left - 1], nodes[node.random.next() % left]);
+    return nodes;
+  };
+  network.read = [&node](const std::string& from, const std::string& hash, std::uint64_t offset,
+                         PackageFetches::Network::Done done) {
+    node.peers.request_text(piece_route, {.node = from, .path = hash + '/' + std::to_string(offset)},
+                            std::move(done));
+  };
+  return network;
+}
+
+class DeployFeature final : public Feature {
+ public:
+  DeployFeature(NodeContext& node, const PackageStore& store)
+      : node_(node),
+        packages_(node.loop, store,
+                  [this](std::string_view to, std::string_view hash) {
+                    return deployments_.is_deployed(to, hash);
+                  }),
+        versions_(node.loop, node.log, ServiceFolders(node.config.services_dir), store, package_sources(node),
+                  version_hooks()),
+        keeper_(node.loop, node.log, versions_,
+                {.loaded = std::bind_front(&loaded_service, std::ref(node)),
+                 .reload = std::bind_front(&reload_deployed, std::ref(node)),
+                 .check_health = std::bind_front(&check_service_health, std::ref(node))}),
+        deployments_(node, keeper_) {
+    add_deployment_routes(node, deployments_);
+    add_package_routes(node, packages_);
+    versions_.start();
+  }
+
+  void tick() override {
+    if (!node_.is_stopping) deployments_.tick();
+  }
+  void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) override {
+    deployments_.cluster_changed(view);
+  }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override { return deployments_.problems(); }
+
+ private:
+  PackageVersions::Hooks version_hooks() {
+    PackageVersions::Hooks hooks;
+    hooks.changed = [this](const std::string& service, const std::string& package) {
+      if (package.empty()) return node_.audit.record_own("service.remove", service);
+      node_.audit.record_own("service.install", service + " sha256:" + package);
+    };
+    hooks.also_needed = [this] { return deployments_.packages(); };
+    return hooks;
+  }
+
+  NodeContext& node_;
+  PackageAccess packages_;
+  PackageVersions versions_;
+  ServiceKeeper keeper_;
+  Deployments deployments_;
+};
+
+}  // namespace
+
+Installed install_deploy(NodeContext& node) {
+  const Result<std::filesystem::path> directory = node.state.directory("packages");
+  if (!directory) return fail(directory.error());
+  return std::make_unique<DeployFeature>(node, PackageStore(*directory));
+}
+
+}  // namespace p2p

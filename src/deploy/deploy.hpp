@@ -1,0 +1,22 @@
+// The feature `deploy` brings services to many nodes. A replicated table says which package is to run where; each node
+// fetches its packages from the others and installs them, and the leader rolls out a new version in steps.
+#pragma once
+
+#include "deploy/deployments.hpp"
+#include "deploy/package_access.hpp"
+#include "feature/feature.hpp"
+
+namespace p2p {
+
+[[nodiscard]] Installed install_deploy(NodeContext& node);
+
+inline constexpr PeerRoute piece_route{.verb = "GET",
+                                       .pattern = "/peer/packages/{hash}/{offset}",
+                                       .content_type = "application/octet-stream",
+                                       .max_response = package_piece,
+                                       .timeout = std::chrono::seconds(60)};  // for a megabyte: 140 kbit/s
+
+void add_deployment_routes(NodeContext& node, Deployments& deployments);
+void add_package_routes(NodeContext& node, PackageAccess& packages);
+
+}  // namespace p2p

@@ -1,0 +1,21 @@
+// The streams of GET /deployments/{service}?follow=1. Each sends the deployment when it has
+// changed, and ends with the rollout.
+//
+// Threads: the main loop.
+#pragma once
+
+#include <string>
+
+#include "deploy/deployments.hpp"
+#include "service_layer/api_context.hpp"
+#include "service_layer/http/followed_stream.hpp"
+
+namespace p2p {
+
+inline constexpr StreamKind deployment_streams{32, "too many deployments are being followed"};
+
+/// `exchange` has begun its response; the stream ends it.
+void follow_deployment(Deployments& deployments, ApiContext& api, HttpExchange& exchange, std::string service,
+                       FollowedStream::Format format, const Caller& caller);
+
+}  // namespace p2p

@@ -1,0 +1,147 @@
+// The routes /deployments, which respond to a change when its audit record is on disk, and the report for other nodes.
+#include "deploy/deploy.hpp"
+#include "deploy/deployment_follow.hpp"
+#include "service_layer/api_context.hpp"
+#include "service_layer/audit_start.hpp"
+
+namespace p2p {
+namespace {
+
+using StartDeploymentChange = std::function<void(NodeDone)>;
+
+void change_deployment(ApiContext& api, const Request& request, HttpExchange& exchange, const char* action,
+                       std::string object, const StartDeploymentChange& start) {
+  if (!is_start_recorded(api, request, exchange, action, object)) return;
+  AuditEvent event = make_audit_event(request, action, std::move(object));
+  event.outcome = "started";  // the record deploy.end says how it ended
+  start([&api, event, respond = responder(api, request, exchange)](Result<Value> done) {
+    api.node.audit().record_outcome(event, std::move(done), respond);
+  });
+}
+
+void list_deployments(Deployments& deployments, ApiContext& api, const Request& request,
+                      HttpExchange& exchange) {
+  deployments.read({}, responder(api, request, exchange));
+}
+
+void deploy(Deployments& deployments, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const Result<Value> body = json::parse(request.http.body, api.settings.json);
+  if (!body) return respond_error(api, request, exchange, body.error());
+  if ((*body)["dry_run"] == Value(true))
+    return deployments.deploy(*body, *request.caller, responder(api, request, exchange));
+  const Value &service = (*body)["service"], &package = (*body)["package"];
+  std::string object = service.is_string() ? service.as_string().substr(0, 64) : std::string();
+  if (package.is_string()) object += '@' + package.as_string().substr(0, 64);
+  change_deployment(api, request, exchange, "deploy", std::move(object),
+                    [&](NodeDone done) { deployments.deploy(*body, *request.caller, std::move(done)); });
+}
+
+void show_deployment(Deployments& deployments, ApiContext& api, const Request& request,
+                     HttpExchange& exchange) {
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  const std::string service(request.path_params[0].substr(0, 64));
+  if (!query->has("follow") || query->get("follow") == "0")
+    return deployments.read(service, responder(api, request, exchange));
+  if (const auto admitted = api.streams.admit(deployment_streams); !admitted)
+    return respond_error(api, request, exchange, admitted.error());
+  deployments.read(service, [&deployments, &api, &exchange, service,
+                             request_copy = copy_request(request)](const Result<Value>& known) {
+    if (!known) return respond_error(api, **request_copy, exchange, known.error());
+    const bool events = (**request_copy).headers.accept.find("text/event-stream") != std::string_view::npos;
+    begin_stream(api, **request_copy, exchange, events ? "text/event-stream" : "application/x-ndjson");
+    if ((**request_copy).http.method == "HEAD") return exchange.end();
+    const auto format = events ? FollowedStream::Format::event_stream : FollowedStream::Format::ndjson;
+    follow_deployment(deployments, api, exchange, service, format, *(**request_copy).caller);
+  });
+}
+
+/// The body of a rollback is empty, or has only this member.
+Result<bool> read_dry_run(const ApiContext& api, const Request& request) {
+  if (request.http.body.empty()) return false;
+  const Result<Value> body = json::parse(request.http.body, api.settings.json);
+  if (!body) return fail(body.error());
+  if (!body->is_object()) return fail(Errc::invalid_request, "body: expected an object");
+  for (const auto& [key, value] : body->as_object())
+    if (key != "dry_run" || value.kind() != Value::Kind::boolean)
+      return fail(Errc::invalid_request, key.substr(0, 64) + ": expected only dry_run, as true or false");
+  return (*body)["dry_run"] == Value(true);
+}
+
+void roll_back_deployment(Deployments& deployments, ApiContext& api, const Request& request,
+                          HttpExchange& exchange) {
+  const Result<bool> is_dry_run = read_dry_run(api, request);
+  if (!is_dry_run) return respond_error(api, request, exchange, is_dry_run.error());
+  const std::string service(request.path_params[0].substr(0, 64));
+  if (*is_dry_run)
+    return deployments.roll_back(service, true, *request.caller, responder(api, request, exchange));
+  change_deployment(api, request, exchange, "deploy.rollback", service, [&](NodeDone done) {
+    deployments.roll_back(service, false, *request.caller, std::move(done));
+  });
+}
+
+void remove_deployment(Deployments& deployments, ApiContext& api, const Request& request,
+                       HttpExchange& exchange) {
+  const std::string service(request.path_params[0].substr(0, 64));
+  change_deployment(api, request, exchange, "deploy.remove", service,
+                    [&](NodeDone done) { deployments.remove(service, *request.caller, std::move(done)); });
+}
+
+void report_services(Deployments& deployments, const PeerCall& call, NodeDone reply) {
+  const Value &version = call.body["version"], &service = call.body["service"];
+  if (version.kind() != Value::Kind::integer || version.as_int() < 0 || !service.is_string())
+    return reply(fail(Errc::invalid_request, "body: expected the members version and service"));
+  deployments.report(call.from.subject, static_cast<std::uint64_t>(version.as_int()),
+                     service.as_string().substr(0, 64), std::move(reply));
+}
+
+}  // namespace
+
+void add_deployment_routes(NodeContext& node, Deployments& deployments) {
+  node.peers.handle(report_route, std::bind_front(&report_services, std::ref(deployments)));
+  // clang-format off
+  node.add_routes({
+      {.verb = "GET", .pattern = "/deployments", .handler = bound(&list_deployments, deployments),
+       .policy = {.min_role = Role::operator_, .scope = "read:cluster"},
+       .doc = {.id = "listDeployments", .tag = "Administration",
+               .summary = "Which version of a service is to run where, and what runs",
+               .response = R"({"type": "object", "required": ["deployments", "total"], "properties": {
+                 "deployments": {"type": "array", "items": {"$ref": "#/components/schemas/Deployment"}},
+                 "total": {"type": "integer"}}})"}},
+      {.verb = "POST", .pattern = "/deployments", .handler = bound(&deploy, deployments),
+       .policy = policies::deploy,
+       .doc = {.id = "deployService", .tag = "Administration",
+               .summary = "Bring a service to many nodes, in steps",
+               .description = "The package must have been uploaded. Nodes that are off or join later get "
+                              "it too.",
+               .body = "DeploymentRequest",
+               .example = R"({"service": "web_check",
+                 "package": "7f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c0",
+                 "select": {"role": "worker"}, "batch": "25%"})",
+               .response = "Deployment",
+               .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict,
+                          Errc::audit_unavailable}}},
+      {.verb = "GET", .pattern = "/deployments/{service}", .handler = bound(&show_deployment, deployments),
+       .policy = {.min_role = Role::operator_, .scope = "read:cluster"}, .query = {"follow"},
+       .doc = {.id = "getDeployment", .tag = "Administration", .summary = "One deployment with its nodes",
+               .parameters = {{"service", "deployed_service"}, {"follow", "followed_rollout"}},
+               .response = "Deployment", .streams = true, .errors = {Errc::not_found}}},
+      {.verb = "POST", .pattern = "/deployments/{service}/rollback", .handler = bound(&roll_back_deployment, deployments),
+       .policy = policies::deploy,
+       .doc = {.id = "rollBackDeployment", .tag = "Administration",
+               .summary = "Undo an unfinished rollout, the canaries, or the last deployment with its "
+                          "selection",
+               .description = "With the body `{\"dry_run\": true}` it responds with the plan and changes "
+                              "nothing.",
+               .parameters = {{"service", "deployed_service"}}, .response = "Deployment",
+               .errors = {Errc::not_found, Errc::conflict, Errc::audit_unavailable}}},
+      {.verb = "DELETE", .pattern = "/deployments/{service}", .handler = bound(&remove_deployment, deployments),
+       .policy = policies::deploy,
+       .doc = {.id = "removeDeployment", .tag = "Administration",
+               .summary = "Remove a service from all nodes", .parameters = {{"service", "deployed_service"}},
+               .response = "Deployment", .errors = {Errc::not_found, Errc::audit_unavailable}}},
+  });
+  // clang-format on
+}
+
+}  // namespace p2p

@@ -1,0 +1,373 @@
+#include "deploy/deployments.hpp"
+
+#include <algorithm>
+#include <fstream>
+#include <utility>
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include "base/digest.hpp"
+#include "base/pool_job.hpp"
+#include "deploy/deployment_page.hpp"
+#include "deploy/deployment_plan.hpp"
+#include "deploy/package.hpp"
+#include "model/protocol_level.hpp"
+#include "service_layer/live_events.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::milliseconds fresh{700};  // a report that is not older is not asked for again
+constexpr TableSpec deployments_spec{
+    .format = {.name = "deployments", .prefix = "deployments\n", .max_bytes = DeploymentTable::max_bytes},
+    .path = report_route.pattern,
+    .tag = deployments_tag,
+    .logger = "Deploy",
+    .sends_notices = false,  // each request for a report carries the version
+    .retry_pause = std::chrono::seconds(10)};
+
+/// The same for all nodes with this services folder, and for no others.
+std::string folder_mark(const std::string& services_dir) {
+  std::string boot;
+  std::getline(std::ifstream("/proc/sys/kernel/random/boot_id"), boot);
+  struct stat facts{};
+  const std::string place = ::stat(services_dir.c_str(), &facts) == 0
+                                ? fmt::format("{}:{}", facts.st_dev, facts.st_ino)
+                                : std::filesystem::absolute(services_dir).lexically_normal().native();
+  return hex(as_text(sha256(boot + place))).substr(0, 8);
+}
+
+}  // namespace
+
+std::string_view Deployments::folder_in(const ClusterMember& member) {
+  const std::string_view tag = member.tag(deployments_tag);
+  const auto dot = tag.find('.');
+  return dot == tag.npos ? std::string_view() : tag.substr(dot + 1);
+}
+
+Deployments::Deployments(NodeContext& node, ServiceKeeper& keeper)
+    : node_(node),
+      keeper_(keeper),
+      folder_(folder_mark(node.config.services_dir)),
+      store_(node.state, "deployments.json", deployments_spec.format, node.leadership.signer(),
+             "the table of deployments is full; remove some with p2p_admin deploy rm"),
+      table_(node.peers, node.leadership, node.log, deployments_spec, store_),
+      reports_(node.peers) {
+  table_.set_tag_suffix(folder_);
+  table_.on_change([this](bool) { table_changed(); });
+}
+
+void Deployments::tick() {
+  const bool has_changed = refresh_table();
+  table_.tick();
+  if (has_changed) return;
+  keep_services();
+  run_rollouts();
+}
+
+void Deployments::cluster_changed(const ClusterViewPtr& view) {
+  reports_.forget_except([&](std::string_view id) { return view->find(id) != nullptr; });
+  table_.cluster_changed(*view);
+}
+
+bool Deployments::refresh_table() {
+  const Result<bool> newer = store_.refresh();
+  if (!newer && std::exchange(problem_, newer.error().message()) != newer.error().message())
+    node_.log.error("Deploy", "{}; until it is corrected or removed, nothing is deployed from it", problem_);
+  const bool is_signed_now =
+      store_.lacks_signature() && save([](DeploymentTable&) { return Result<void>(); });
+  if (!is_signed_now && !newer.value_or(false)) return false;
+  problem_.clear();
+  if (!is_signed_now) table_.changed(true);
+  return true;
+}
+
+std::vector<std::string> Deployments::packages() const {
+  std::vector<std::string> all;
+  for (const Deployment& deployment : table_.snapshot().deployments) {
+    for (const std::string& package : {deployment.package, deployment.rollout.package})
+      if (!package.empty()) all.push_back(package);
+    for (const Deployment::Release& release : deployment.history) all.push_back(release.package);
+    for (const auto& [node, package] : deployment.canaries) all.push_back(package);
+    if (!deployment.before) continue;
+    for (const auto& [node, package] : deployment.before->canaries) all.push_back(package);
+  }
+  return all;
+}
+
+bool Deployments::is_deployed(std::string_view node, std::string_view package) const {
+  const ClusterViewPtr view = node_.peers.members();
+  const ClusterMember* const member = view->find(node);
+  if (member == nullptr) return false;
+  const Value row = node_.view.row_of(*member);
+  return std::ranges::any_of(table_.snapshot().deployments, [&](const Deployment& deployment) {
+    return is_deployed_to(deployment, row, package);
+  });
+}
+
+// ---------------------------------------------------------------- this node's services
+
+void Deployments::keep_services() {
+  if (table_.snapshot().deployments.empty()) return;
+  const ClusterViewPtr view = node_.peers.members();
+  const ClusterMember* const self = view->find(node_.facts.node_id);
+  if (self == nullptr) return;
+  const Value row = node_.view.row_of(*self);
+  const std::vector<Value> neighbours = neighbours_of(*self);
+  std::vector<ServiceKeeper::Order> orders;
+  for (const Deployment& deployment : table_.snapshot().deployments)
+    orders.push_back({.service = deployment.service,
+                      .wanted = wanted_on(deployment, row, neighbours),
+                      .may_replace = deployment.may_replace(node_.facts.node_id),
+                      .is_watched = deployment.is_rolling(),
+                      .is_deploying = deployment.is_rolling() && !deployment.rollout.is_rolling_back &&
+                                      deployment.rollout.has_reached(node_.facts.node_id),
+                      .attempt = deployment.at});
+  keeper_.keep(orders);
+}
+
+std::vector<Value> Deployments::neighbours_of(const ClusterMember& member) const {
+  std::vector<Value> rows;
+  const std::string_view folder = member.is_self ? std::string_view(folder_) : folder_in(member);
+  if (folder.empty()) return rows;
+  for (const ClusterMember& other : node_.peers.members()->members())
+    if (other.id != member.id && (other.is_self ? folder_ : folder_in(other)) == folder &&
+        other.status != MemberStatus::left)
+      rows.push_back(node_.view.row_of(other));
+  return rows;
+}
+
+// ---------------------------------------------------------------- one table for all
+
+void Deployments::table_changed() {
+  const DeploymentTable& table = table_.snapshot();
+  const DeploymentTable before = std::exchange(applied_, table);
+  stalled_.clear();
+  for (const Deployment& deployment : table.deployments) {
+    const Deployment* const old = before.find(deployment.service);
+    const Rollout &now = deployment.rollout, then = old == nullptr ? Rollout() : old->rollout;
+    const bool is_same = old != nullptr && old->at == deployment.at && now.status == then.status &&
+                         now.step == then.step && now.is_rolling_back == then.is_rolling_back;
+    const bool is_from_before_the_start = old == nullptr && !deployment.is_rolling();
+    if (is_same || is_from_before_the_start) continue;
+    const std::string_view status = now.is_rolling_back ? "rolling_back" : rollout_status_name(now.status);
+    node_.log.info("Deploy", "{} {}: {}, step {} of {}{}{}", deployment.service, short_hash(now.package),
+                   status, now.step, now.steps, now.error.empty() ? "" : "; ", now.error);
+    Value event{
+        {"node_id", node_.facts.node_id},
+        {"service", deployment.service},
+        {"change", "deployment"},
+        {"reason", fmt::format("{} {}, step {} of {}", short_hash(now.package), status, now.step, now.steps)},
+        {"package", now.package},
+        {"rollout", status},
+        {"step", now.step},
+        {"steps", now.steps}};
+    node_.view.events().publish(EventTopic::services, std::move(event), node_.view.self(),
+                                node_.clock.wall());
+  }
+  keep_services();
+}
+
+std::string Deployments::unstored_problem() const {
+  const std::string& why = table_.unstored().why;
+  return why.empty() ? why : why + "; its deployed services are unchanged";
+}
+
+void Deployments::report_one(const std::string& service, std::move_only_function<void(ServiceReport)> done) {
+  ServiceReport own = keeper_.report(service);
+  if (!own.is_by_hand) return done(std::move(own));
+  const auto hash_of_folder = [folder = std::filesystem::path(node_.config.services_dir) / service] {
+    const Result<Package> package = pack_folder(folder);
+    return package ? package->hash : std::string();
+  };
+  run_on_pool(node_.loop, alive_, hash_of_folder, [own, done = std::move(done)](std::string package) mutable {
+    own.package = std::move(package);
+    done(std::move(own));
+  });
+}
+
+void Deployments::report(const std::string& from, std::uint64_t version, const std::string& also, Done done) {
+  table_.catch_up(from, version);
+  Value services = Value::array();
+  for (const Deployment& deployment : table_.snapshot().deployments)
+    services.push_back(keeper_.report(deployment.service).to_value());
+  Value page{{"version", table_.snapshot().version}, {"folder", folder_}};
+  // A failure with an earlier table says nothing about this one: the disk may have room again.
+  if (std::string problem = unstored_problem(); !problem.empty() && table_.unstored().version >= version)
+    page.set("problem", std::move(problem));
+  if (also.empty()) return done(std::move(page.set("services", std::move(services))));
+  report_one(also, [page = std::move(page), services = std::move(services),
+                    done = std::move(done)](ServiceReport own) mutable {
+    services.push_back(own.to_value());  // in place of an earlier one
+    done(std::move(page.set("services", std::move(services))));
+  });
+}
+
+// ---------------------------------------------------------------- rollouts
+
+void Deployments::run_rollouts() {
+  if (is_asking_ || !std::ranges::any_of(table_.snapshot().deployments, &Deployment::is_rolling) ||
+      !node_.leadership.is_leader())
+    return;
+  std::vector<std::string> nodes;
+  for (const Deployment& deployment : table_.snapshot().deployments) {
+    if (!deployment.is_rolling()) continue;
+    const Rollout& rollout = deployment.rollout;
+    for (const RolloutNode& node : rollout.nodes)
+      if (node.id != node_.facts.node_id &&
+          (rollout.is_rolling_back ? node.step <= rollout.step : node.step == rollout.step))
+        nodes.push_back(node.id);
+  }
+  std::ranges::sort(nodes);
+  nodes.erase(std::ranges::unique(nodes).begin(), nodes.end());
+  is_asking_ = true;
+  reports_.refresh(std::move(nodes), fresh, table_.snapshot().version, {}, [this] {
+    is_asking_ = false;
+    advance_rollouts();
+  });
+}
+
+void Deployments::advance_rollouts() {
+  const Instant now = node_.clock.now();
+  std::vector<Deployment> changed;
+  for (Deployment deployment : table_.snapshot().deployments) {
+    const auto look = [&](const std::string& node) { return progress_of(node, deployment.service); };
+    const bool is_revoked = deployment.is_rolling() && !deployment.rollout.is_rolling_back &&
+                            node_.peers.revocations().is_revoked(deployment.credential);
+    if (is_revoked) stop_rollout(deployment, "the access of " + deployment.by + " has ended");
+    if (is_revoked || watches_[deployment.service].advance(deployment, look, now))
+      changed.push_back(std::move(deployment));
+  }
+  if (changed.empty()) return;
+  const DeploymentTable before = table_.snapshot();
+  const bool is_saved = save([&](DeploymentTable& table) -> Result<void> {
+    for (const Deployment& deployment : changed) {
+      Deployment* const known = table.find(deployment.service);
+      // An administrator may have changed it meanwhile.
+      if (known != nullptr && known->at == deployment.at &&
+          known->rollout.is_rolling_back == before.find(deployment.service)->rollout.is_rolling_back)
+        *known = deployment;
+    }
+    return {};
+  });
+  if (!is_saved) return;
+  for (const Deployment& deployment : changed)
+    if (const Deployment* const now = table_.snapshot().find(deployment.service);
+        now != nullptr && now->at == deployment.at && !now->is_rolling())
+      node_.audit.append(rollout_end_record(*now));
+}
+
+bool Deployments::save(const Store::Edit& edit) {
+  const Result<void> saved = table_.commit(edit);
+  const std::string why = saved ? "" : saved.error().message() + "; rollouts wait until it can be written";
+  if (std::exchange(stalled_, why) != why && !saved) node_.log.error("Deploy", "{}", why);
+  return saved.has_value();
+}
+
+NodeProgress Deployments::progress_of(const std::string& node, const std::string& service) const {
+  using Presence = NodeProgress::Presence;
+  const ClusterViewPtr view = node_.peers.members();
+  const ClusterMember* const member = view->find(node);
+  if (member == nullptr) return {};
+  if (member->is_self) return {Presence::alive, true, keeper_.report(service)};
+  if (!member->is_living()) return {.presence = Presence::gone};
+  const NodeReports::Report* const known = reports_.find(node);
+  if (known == nullptr || node_.clock.now() - known->at > 2 * report_route.timeout)
+    return {.presence = Presence::alive};
+  if (known->is_unsuitable) return {.presence = Presence::unsuitable};
+  const auto report = known->services.find(service);
+  return {Presence::alive, true, report == known->services.end() ? ServiceReport() : report->second,
+          known->problem};
+}
+
+// ---------------------------------------------------------------- what administrators order
+
+/// How the services are on all other nodes that can be reached.
+void Deployments::ask_all(const std::string& also, Job done) {
+  refresh_table();
+  reports_.refresh(node_.peers.live_others(), {}, table_.snapshot().version, also, std::move(done));
+}
+
+Result<Value> Deployments::change(const std::string& service, const FleetNodes& nodes, bool is_dry_run,
+                                  const Caller& by, const Plan& plan) {
+  if (node_.peers.revocations().is_revoked(by)) return fail(Errc::unauthenticated, "revoked");
+  const Result<Deployment> planned = plan(table_.snapshot().find(service));
+  if (!planned) return fail(planned.error());
+  if (is_dry_run) return deployment_page(*planned, nodes).set("dry_run", true);
+  const auto edit = [&](DeploymentTable& table) -> Result<void> {
+    Deployment* const current = table.find(service);
+    Result<Deployment> next = plan(current);  // another node of this machine may have changed the table
+    if (!next) return fail(next.error());
+    next->credential = by.credential;
+    if (current == nullptr) return table.add(*std::move(next));
+    *current = *std::move(next);
+    return {};
+  };
+  if (auto changed = table_.commit(edit); !changed)
+    return fail(changed.error().code(), changed.error().message() + "; no node was changed",
+                changed.error().detail());
+  ask_all({}, [] {});  // tells them the new version
+  return deployment_page(*table_.snapshot().find(service), nodes);
+}
+
+/// In local mode any node may write the table, and one of protocol level 1 would drop the canaries from it.
+Result<void> Deployments::check_canaries_survive(const FleetNodes& nodes) const {
+  const auto older = std::ranges::find_if(
+      nodes, [](const FleetNode& node) { return !node.is_off && protocol_level_of(node.row) < 2; });
+  if (node_.leadership.is_networked() || older == nodes.end()) return {};
+  return fail(Error(Errc::conflict, "canary: " + older->id + " runs an older p2p_admin; nothing was changed")
+                  .with("hint", "restart all nodes of this machine with the new version"));
+}
+
+void Deployments::deploy(const Value& body, const Caller& by, Done done) {
+  if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
+  Result<DeploymentRequest> read = DeploymentRequest::read(body);
+  if (!read) return done(fail(read.error()));
+  auto begin = [this, request = *read, by, done = std::move(done)](const ServiceReport& own) mutable {
+    const FleetNodes nodes = fleet(&own);
+    if (auto checked = request.is_canary ? check_canaries_survive(nodes) : Result<void>(); !checked)
+      return done(fail(checked.error()));
+    const Author author{by.subject, rfc3339(node_.clock.wall())};
+    done(change(request.service, nodes, request.is_dry_run, by,
+                [&](const Deployment* current) { return plan_deployment(current, request, nodes, author); }));
+  };
+  ask_all(read->service, [this, service = read->service, begin = std::move(begin)]() mutable {
+    report_one(service, std::move(begin));
+  });
+}
+
+void Deployments::roll_back(const std::string& service, bool is_dry_run, const Caller& by, Done done) {
+  if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
+  ask_all({}, [this, service, is_dry_run, by, done = std::move(done)]() mutable {
+    const FleetNodes nodes = fleet();
+    done(change(service, nodes, is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
+      if (current == nullptr) return fail(no_deployment(service));
+      return plan_rollback(*current, nodes, {by.subject, rfc3339(node_.clock.wall())});
+    }));
+  });
+}
+
+void Deployments::remove(const std::string& service, const Caller& by, Done done) {
+  if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
+  ask_all({}, [this, service, by, done = std::move(done)]() mutable {
+    const FleetNodes nodes = fleet();
+    done(change(service, nodes, false, by, [&](const Deployment* current) -> Result<Deployment> {
+      if (current == nullptr) return fail(no_deployment(service));
+      return plan_removal(*current, nodes, {by.subject, rfc3339(node_.clock.wall())});
+    }));
+  });
+}
+
+AuditRecord rollout_end_record(const Deployment& deployment) {
+  const Rollout& rollout = deployment.rollout;
+  AuditRecord record;
+  record.actor = deployment.by;
+  record.action = "deploy.end";
+  record.object = deployment.service + '@' + rollout.package;
+  record.outcome = rollout.status == RolloutStatus::done ? "ok" : rollout_status_name(rollout.status);
+  if (!rollout.error.empty()) record.set_params(Value{{"error", rollout.error}}, true);
+  return record;
+}
+
+}  // namespace p2p

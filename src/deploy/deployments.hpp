@@ -1,0 +1,101 @@
+// Deployments: which version of which service is to run where, on this node and with the others. It
+//
+//   * keeps this node's services as the table wants them (ServiceKeeper),
+//   * changes the table for administrators,
+//   * runs the rollouts, if this node is the leader.
+//
+// Threads:  the main loop.
+// Lifetime: the constructor's arguments outlive it. `done` may run inside the call that gets it.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "deploy/fleet.hpp"
+#include "deploy/node_reports.hpp"
+#include "deploy/rollout.hpp"
+#include "deploy/service_keeper.hpp"
+#include "feature/feature.hpp"
+#include "fleet/replicated_table.hpp"
+#include "fleet/table_file.hpp"
+
+namespace p2p {
+
+class Deployments {
+ public:
+  using Done = NodeDone;
+
+  Deployments(NodeContext& node, ServiceKeeper& keeper);
+
+  /// Once a second.
+  void tick();
+  void cluster_changed(const ClusterViewPtr& view);
+  /// The packages that nodes may need: for joining later, and for a rollback.
+  [[nodiscard]] std::vector<std::string> packages() const;
+  /// Whether that member of the cluster may download the package.
+  [[nodiscard]] bool is_deployed(std::string_view node, std::string_view package) const;
+
+  /// The deployments, each with its nodes; with `service` only that one, not_found when there is none. Asks the nodes
+  /// for their state, unless they have reported it within the last second.
+  void read(const std::string& service, Done done);
+  /// Changes. They fail with the address of the coordinator on a node that may not make them. A dry run gives the
+  /// deployment as it would be.
+  void deploy(const Value& body, const Caller& by, Done done);
+  void roll_back(const std::string& service, bool is_dry_run, const Caller& by, Done done);
+  void remove(const std::string& service, const Caller& by, Done done);
+  /// What is wrong on this node: edited files, or a table that cannot be written.
+  [[nodiscard]] std::vector<FeatureProblem> problems() const;
+  /// The node `from` has this version of the table. `done` gets the state of the table's services here, and of `also`.
+  void report(const std::string& from, std::uint64_t version, const std::string& also, Done done);
+
+ private:
+  using Store = TableFile<DeploymentTable>;
+  /// The service's next entry in the table; `current` is null when it has none.
+  using Plan = std::function<Result<Deployment>(const Deployment* current)>;
+
+  [[nodiscard]] static std::string_view folder_in(const ClusterMember& member);
+  [[nodiscard]] std::string unstored_problem() const;
+  /// As ServiceKeeper::report. Of a folder that was put there by hand it also tells the package that it would make.
+  void report_one(const std::string& service, std::move_only_function<void(ServiceReport)> done);
+  void ask_all(const std::string& also, Job done);
+  [[nodiscard]] Result<void> check_canaries_survive(const FleetNodes& nodes) const;
+  /// Stores what `plan` makes, unless it is a dry run, and returns its page.
+  [[nodiscard]] Result<Value> change(const std::string& service, const FleetNodes& nodes, bool is_dry_run,
+                                     const Caller& by, const Plan& plan);
+  /// As ReplicatedTable::commit, for what this node does by itself. A failure is logged once and kept in `stalled_`.
+  [[nodiscard]] bool save(const Store::Edit& edit);
+  /// Reads the table's file if it has changed, and returns whether the table has. Requests begin with this: in local mode
+  /// another node may have written the file since the last `tick`.
+  bool refresh_table();
+  void table_changed();
+  void keep_services();
+  void run_rollouts();
+  void advance_rollouts();
+  [[nodiscard]] NodeProgress progress_of(const std::string& node, const std::string& service) const;
+  [[nodiscard]] std::vector<Value> neighbours_of(const ClusterMember& member) const;
+
+  /// All machines with their last reports. `own` takes the place of this node's report about that service.
+  [[nodiscard]] FleetNodes fleet(const ServiceReport* own = nullptr) const;
+
+  NodeContext& node_;
+  ServiceKeeper& keeper_;
+  const std::string folder_;  // the same on all nodes with this services folder, and on no others
+  Store store_;
+  ReplicatedTable<Store> table_;
+  DeploymentTable applied_;  // as of the last `table_changed`
+  NodeReports reports_;
+  std::map<std::string, RolloutWatch> watches_;  // by service
+  bool is_asking_ = false;
+  std::string problem_;  // of the table's file, already logged
+  std::string stalled_;  // why the last `save` failed
+  const std::shared_ptr<const void> alive_ = std::make_shared<int>();
+};
+
+/// The audit record deploy.end, which the leader writes.
+[[nodiscard]] AuditRecord rollout_end_record(const Deployment& deployment);
+
+}  // namespace p2p

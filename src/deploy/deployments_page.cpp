@@ -1,0 +1,108 @@
+// What the nodes have reported about their deployed services, for plans and for GET /deployments.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "deploy/deployment_page.hpp"
+#include "deploy/deployment_plan.hpp"
+#include "deploy/deployments.hpp"
+#include "fleet/broadcast.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::milliseconds page_age{700},
+    idle_age{2'000};  // a younger report is not asked for again
+
+void find_neighbours(FleetNodes& fleet) {
+  std::multimap<std::string_view, const Value*> rows;
+  for (const FleetNode& node : fleet)
+    if (!node.folder.empty() && node.row["status"] != Value("left")) rows.emplace(node.folder, &node.row);
+  for (FleetNode& node : fleet)
+    for (auto [at, end] = rows.equal_range(node.folder); at != end; ++at)
+      if (at->second != &node.row) node.neighbours.push_back(*at->second);
+}
+
+/// A removed service stays in the list while a node fails to remove it.
+bool is_listed(const Deployment& deployment, const FleetNodes& fleet) {
+  return !deployment.package.empty() || deployment.is_rolling() ||
+         deployment.rollout.status == RolloutStatus::rolled_back ||
+         std::ranges::any_of(fleet, [&](const FleetNode& node) {
+           return !node.is_off && !node.installed(deployment.service).empty() &&
+                  !(node.problem.empty() && node.report(deployment.service)->error.empty());
+         });
+}
+
+}  // namespace
+
+FleetNodes Deployments::fleet(const ServiceReport* own) const {
+  const ClusterViewPtr view = node_.peers.members();
+  const Value rows = node_.view.known_nodes();
+  FleetNodes fleet;
+  for (const Value& row : rows.as_array()) {
+    FleetNode node{.id = row["node_id"].as_string(), .row = row, .is_off = is_off(row)};
+    const ClusterMember* const member = view->find(node.id);  // null: only the inventory knows it
+    if (node.id == node_.facts.node_id) {
+      node.folder = folder_;
+      node.problem = unstored_problem();
+      for (const Deployment& deployment : table_.snapshot().deployments)
+        node.reports[deployment.service] = keeper_.report(deployment.service);
+      if (own != nullptr) node.reports[own->service] = *own;
+    } else if (member != nullptr && member->tag("inst").empty() && row["in_inventory"] != Value(true)) {
+      continue;  // not a node of this program
+    } else if (const NodeReports::Report* const known = reports_.find(node.id); known != nullptr) {
+      node.folder = known->folder;
+      node.is_unsuitable = known->is_unsuitable;
+      node.problem = known->problem;
+      node.reports = known->services;
+    } else if (member != nullptr) {
+      node.folder = folder_in(*member);
+    }
+    fleet.push_back(std::move(node));
+  }
+  std::ranges::sort(fleet, {}, &FleetNode::id);
+  find_neighbours(fleet);
+  return fleet;
+}
+
+std::vector<FeatureProblem> Deployments::problems() const {
+  std::vector<FeatureProblem> all;
+  for (const std::string& problem : {unstored_problem(), stalled_})
+    if (!problem.empty()) all.push_back({"folder", problem});
+  for (const Deployment& deployment : table_.snapshot().deployments)
+    if (const ServiceReport report = keeper_.report(deployment.service); !report.edits.empty())
+      all.push_back(
+          {"folder",
+           fmt::format("{}: files differ from the deployed version: {}; deploy it again to restore them",
+                       deployment.service, report.edits)});
+  return all;
+}
+
+void Deployments::read(const std::string& service, Done done) {
+  refresh_table();
+  if (!service.empty() && table_.snapshot().find(service) == nullptr)
+    return done(fail(no_deployment(service)));
+  const bool is_rolling =
+      std::ranges::any_of(table_.snapshot().deployments, [&](const Deployment& deployment) {
+        return deployment.is_rolling() && (service.empty() || deployment.service == service);
+      });
+  std::vector<std::string> others;
+  if (!table_.snapshot().deployments.empty()) others = node_.peers.live_others();
+  const std::chrono::milliseconds age = is_rolling || !service.empty() ? page_age : idle_age;
+  reports_.refresh(
+      std::move(others), age, table_.snapshot().version, {},
+      [this, service, done = std::move(done)]() mutable {
+        const FleetNodes nodes = fleet();
+        if (!service.empty()) {
+          const Deployment* const deployment = table_.snapshot().find(service);
+          return done(deployment == nullptr ? Value() : deployment_page(*deployment, nodes, stalled_));
+        }
+        Value all = Value::array();
+        for (const Deployment& deployment : table_.snapshot().deployments)
+          if (is_listed(deployment, nodes)) all.push_back(deployment_page(deployment, nodes, stalled_));
+        const std::size_t total = all.size();
+        done(Value{{"deployments", std::move(all)}, {"total", total}});
+      });
+}
+
+}  // namespace p2p

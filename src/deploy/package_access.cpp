@@ -1,0 +1,65 @@
+#include "deploy/package_access.hpp"
+
+#include "base/pool_job.hpp"
+
+namespace p2p {
+namespace {
+
+Value description_of(const std::string& hash, const PackageStore::Progress& progress) {
+  return Value{{"package", hash},
+               {"size", progress.size > 0 ? Value(static_cast<std::int64_t>(progress.size)) : Value()},
+               {"received", static_cast<std::int64_t>(progress.received)},
+               {"complete", progress.complete}};
+}
+
+}  // namespace
+
+void PackageAccess::describe(std::string_view hash, Done done) {
+  run_on_pool(
+      loop_, alive_,
+      [store = store_, name = std::string(hash)]() -> Result<Value> {
+        if (!is_package_hash(name)) return fail(Errc::not_found, "no package has this name");
+        return description_of(name, store.progress(name));
+      },
+      std::move(done));
+}
+
+Result<void> PackageAccess::begin_piece() {
+  if (pieces_ >= max_pieces)
+    return fail(Errc::overloaded, "too many packages are being sent; try again later",
+                Value{{"retry_after", 1}});
+  ++pieces_;
+  return {};
+}
+
+void PackageAccess::add(std::string_view hash, std::uint64_t offset, std::uint64_t size, std::string piece,
+                        Done done) {
+  if (auto begun = begin_piece(); !begun) return done(fail(begun.error()));
+  run_on_pool(
+      loop_, alive_,
+      [store = store_, name = std::string(hash), offset, size, bytes = std::move(piece)]() -> Result<Value> {
+        const Result<PackageStore::Progress> added = store.add(name, offset, bytes, size);
+        if (!added) return fail(added.error());
+        return description_of(name, *added);
+      },
+      [this, done = std::move(done)](Result<Value> added) mutable {
+        --pieces_;
+        done(std::move(added));
+      });
+}
+
+void PackageAccess::read(std::string_view node, std::string_view hash, std::uint64_t offset,
+                         std::move_only_function<void(Result<std::string>)> done) {
+  // This node's table may be the older one. After not_found the other node asks the next, whatever its release.
+  if (!is_deployed_(node, hash))
+    return done(fail(Errc::not_found, "no package of this name is deployed to " + std::string(node)));
+  if (auto begun = begin_piece(); !begun) return done(fail(begun.error()));
+  run_on_pool(
+      loop_, alive_, [store = store_, name = std::string(hash), offset] { return store.read(name, offset); },
+      [this, done = std::move(done)](Result<std::string> piece) mutable {
+        --pieces_;
+        done(std::move(piece));
+      });
+}
+
+}  // namespace p2p

@@ -1,0 +1,83 @@
+// PUT /packages/{hash}: takes in a package, piece by piece; GET says how much of it is here. A complete upload is recorded
+// in the audit log.
+//
+// GET /peer/packages/{hash}/{offset}: a piece for another node to which the package is deployed.
+#include <array>
+#include <charconv>
+#include <optional>
+
+#include "deploy/deploy.hpp"
+#include "service_layer/api_context.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_piece = 4 * 1024 * 1024;  // bytes of a body, which is in memory
+
+std::optional<std::uint64_t> read_number(std::string_view text) {
+  std::uint64_t number = 0;
+  if (text.empty()) return 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
+}
+
+Error no_number(std::string_view name) {
+  return {Errc::invalid_request, std::string(name) + ": expected a number of bytes"};
+}
+
+void describe_package(PackageAccess& packages, ApiContext& api, const Request& request,
+                      HttpExchange& exchange) {
+  packages.describe(request.path_params[0], responder(api, request, exchange));
+}
+
+void add_to_package(PackageAccess& packages, ApiContext& api, const Request& request,
+                    HttpExchange& exchange) {
+  const std::optional<Query> query = parse_query(api, request, exchange);
+  if (!query) return;
+  const auto offset = read_number(query->get("offset")), size = read_number(query->get("size"));
+  if (!offset || !size) return respond_error(api, request, exchange, no_number(offset ? "size" : "offset"));
+  if (!api.node.audit().writable())
+    return respond_error(api, request, exchange, api.node.audit().cannot_record("nothing was stored"));
+  packages.add(
+      request.path_params[0], *offset, *size, std::string(request.http.body),
+      [&api, respond = responder(api, request, exchange),
+       event = make_audit_event(request, "package.upload",
+                                std::string(request.path_params[0].substr(0, 64)))](Result<Value> added) {
+        if (!added || !(*added)["complete"].as_bool()) return respond(added);
+        api.node.audit().record_outcome(event, std::move(added), respond);
+      });
+}
+
+void send_piece(PackageAccess& packages, const PeerCall& call, NodeDone reply) {
+  const auto offset = read_number(call.path_params[1]);
+  if (!offset) return reply(fail(no_number("offset")));
+  packages.read(call.from.subject, call.path_params[0], *offset, std::move(reply));
+}
+
+}  // namespace
+
+void add_package_routes(NodeContext& node, PackageAccess& packages) {
+  node.peers.handle(piece_route, std::bind_front(&send_piece, std::ref(packages)));
+  // clang-format off
+  node.add_routes({
+      {.verb = "GET", .pattern = "/packages/{hash}", .handler = bound(&describe_package, packages),
+       .policy = {.min_role = Role::operator_, .scope = "admin:services"},
+       .doc = {.id = "getPackage", .tag = "Administration",
+               .summary = "How much of a service's package this node has", .response = "Package",
+               .errors = {Errc::not_found}}},
+      {.verb = "PUT", .pattern = "/packages/{hash}", .handler = bound(&add_to_package, packages),
+       .policy = policies::deploy,
+       .query = {"offset", "size"}, .max_bytes = max_piece,
+       .doc = {.id = "putPackage", .tag = "Administration",
+               .summary = "Upload a service's package, or a piece of it",
+               .description = "A tar archive of the service's folder, not compressed. `received` of the "
+                              "response says where to go on.",
+               .body = R"({"type": "string", "format": "binary", "maxLength": 4194304})",
+               .body_media = "application/octet-stream", .response = "Package",
+               .errors = {Errc::conflict, Errc::too_large, Errc::overloaded, Errc::unavailable,
+                          Errc::audit_unavailable}}},
+  });
+  // clang-format on
+}
+
+}  // namespace p2p

@@ -1,0 +1,110 @@
+// Feature: a part of the node with a folder of its own, such as jobs or deployments. It has one entry point,
+//
+//   Result<std::unique_ptr<Feature>> install_jobs(NodeContext& node);
+//
+// which creates its objects and registers its routes (`node.add_routes`) and its handlers for other nodes
+// (`node.peers.handle`). Gossip and the event loop do not run yet. The node then calls the functions below; a feature
+// overrides those that it needs.
+//
+// Threads:  the main loop.
+// Lifetime: features are destroyed after the services and the HTTP API, and must not use the context then.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "config/config.hpp"
+#include "feature/node_facts.hpp"
+#include "fleet/leadership.hpp"
+#include "fleet/peers.hpp"
+#include "service_layer/api_context.hpp"
+#include "state/state_dir.hpp"
+#include "telemetry/metrics_text.hpp"
+#include "telemetry/trace_ring.hpp"
+
+namespace p2p {
+
+class BaseService;
+class ServiceActions;
+class ServiceRegistry;
+class ServicesFolder;
+
+/// What the node gives its features.
+struct NodeContext {
+  Executor& loop;
+  const Clock& clock;
+  Random& random;
+  Log& log;
+  const Config& config;  ///< the current one; some settings change while the node runs
+  const NodeFacts& facts;
+  const StateDir& state;
+  const std::string home;  ///< this node's folder in the state directory
+  Peers& peers;
+  Leadership& leadership;
+  NodeAudit& audit;
+  NodeView& view;
+  ServiceRegistry& services;
+  ServicesFolder& services_folder;
+  ServiceActions& actions;
+  std::span<TraceRing> traces;  ///< one for each loop
+  ApiSettings& api;             ///< may be changed only during the installation
+  const bool& is_stopping;
+  std::function<Endpoint()> advertised;  ///< where other nodes reach this one
+  std::function<void(bool)> set_drained;
+  std::function<const FollowedStreams&()> streams;
+
+  // Both include the inventory, which the feature `access` keeps; it sets them.
+  std::function<void(std::string id, std::move_only_function<void(Result<void>)> done)> forget_machine{};
+  /// A machine that has joined, but is not listed because it has not come online.
+  std::function<std::optional<ClusterMember>(const std::string& id)> unlisted_machine{};
+
+  void add_routes(const std::vector<Route>& routes) const {
+    api.routes.insert(api.routes.end(), routes.begin(), routes.end());
+  }
+};
+
+/// Something that an administrator has to fix; a row of GET /cluster/problems.
+struct FeatureProblem {
+  std::string_view kind;
+  std::string reason;
+};
+
+class Feature {
+ public:
+  Feature() = default;
+  Feature(const Feature&) = delete;
+  Feature& operator=(const Feature&) = delete;
+  virtual ~Feature() = default;
+
+  /// A new instance of the built-in service `system` is about to start.
+  virtual void attach(BaseService& /*system*/) {}
+  /// At the start, and then once a second.
+  virtual void tick() {}
+  /// Gossip reports changes. `events` names the gossip events that have arrived.
+  virtual void cluster_changed(const ClusterViewPtr& /*view*/, std::span<const std::string_view> /*events*/) {
+  }
+  virtual void config_changed() {}
+
+  virtual void add_metrics(MetricsText& /*text*/) const {}
+  [[nodiscard]] virtual std::vector<FeatureProblem> problems() const { return {}; }
+
+  /// The node begins to stop: end what would make it wait.
+  virtual void begin_stop() {}
+  /// The services have stopped, and the node leaves the cluster when `done` has run.
+  virtual void finish(Job done) { done(); }
+};
+
+/// The error for a service that the node may have: it reads the services folder only after it has begun to listen.
+[[nodiscard]] inline Error not_scanned(std::string_view name) {
+  return {Errc::unavailable,
+          std::string(name) + " is not available yet: this node is still starting its services",
+          Value{{"retry_after", 1}}};
+}
+
+using Installed = Result<std::unique_ptr<Feature>>;
+
+}  // namespace p2p

@@ -1,0 +1,20 @@
+// NodeFacts: properties of the node that are constant while it runs.
+#pragma once
+
+#include <string>
+
+#include "base/clock.hpp"
+#include "base/endpoint.hpp"
+
+namespace p2p {
+
+struct NodeFacts {
+  std::string node_id, role, cluster_id, version;
+  Endpoint listen;
+  WallTime started_wall{};
+  Instant started{};
+  std::string hostname{};
+  std::string instance{};  ///< the gossip tag `inst`, which differs after each start
+};
+
+}  // namespace p2p

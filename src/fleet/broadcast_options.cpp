@@ -1,0 +1,174 @@
+#include "fleet/broadcast_options.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <functional>
+#include <string_view>
+
+#include <p2p/detail/nearest.hpp>
+
+namespace p2p {
+namespace {
+
+constexpr std::int64_t max_timeout_ms = 3'600'000;
+
+std::unexpected<Error> invalid_value(std::string_view key, const char* expected) {
+  return fail(Errc::invalid_params, std::string(key) + ": expected " + expected);
+}
+
+/// A text or a list of texts.
+Result<std::vector<std::string>> parse_texts(std::string_view key, const Value& value) {
+  std::vector<std::string> all;
+  if (value.is_string()) return std::vector{value.as_string()};
+  if (!value.is_array()) return invalid_value(key, "a text or a list of texts");
+  for (const Value& item : value.as_array()) {
+    if (!item.is_string()) return invalid_value(key, "a list of texts");
+    all.push_back(item.as_string());
+  }
+  return all;
+}
+
+Result<Amount> parse_amount(std::string_view key, const Value& value, bool majority) {
+  if (value.kind() == Value::Kind::integer && value.as_int() >= 0 && value.as_int() <= 1'000'000)
+    return Amount{static_cast<std::uint32_t>(value.as_int()), false};
+  const std::string_view text = value.is_string() ? std::string_view(value.as_string()) : std::string_view();
+  if (majority && text == "majority") return Amount{.majority = true};
+  std::uint32_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  const std::string_view rest = text.substr(static_cast<std::size_t>(end - text.data()));
+  if (text.empty() || error != std::errc() || (!rest.empty() && rest != "%") || (rest == "%" && number > 100))
+    return invalid_value(key, majority ? "a number, \"60%\" or \"majority\"" : "a number or \"25%\"");
+  return Amount{number, rest == "%"};
+}
+
+Result<std::chrono::milliseconds> parse_milliseconds(std::string_view key, const Value& value) {
+  if (value.kind() != Value::Kind::integer || value.as_int() < 0 || value.as_int() > max_timeout_ms)
+    return invalid_value(key, "milliseconds, 0 to 3600000");
+  return std::chrono::milliseconds(value.as_int());
+}
+
+Result<bool> parse_flag(std::string_view key, const Value& value) {
+  if (value.kind() != Value::Kind::boolean) return invalid_value(key, "true or false");
+  return value.as_bool();
+}
+
+/// Stores a parsed value in its member.
+template <class To, class From>
+Result<void> assign(To& member, Result<From> read) {
+  if (!read) return fail(std::move(read.error()));
+  member = *std::move(read);
+  return {};
+}
+
+template <class Target>
+using Reader = std::function<Result<void>(Target&, std::string_view key, Value& value)>;
+template <class Target>
+struct Key {
+  std::string_view name;
+  Reader<Target> read;
+};
+
+/// Parses the members of an object. A member that is null counts as absent.
+template <class Target, std::size_t Size>
+Result<void> read_members(Target& target, Value& object, const std::array<Key<Target>, Size>& keys) {
+  if (!object.is_object()) return fail(Errc::invalid_request, "expected an object");
+  for (Member& member : object.make_object()) {
+    const auto key = std::ranges::find(keys, member.first, &Key<Target>::name);
+    if (key == keys.end()) {
+      std::vector<std::string_view> known;
+      for (const auto& known_key : keys) known.push_back(known_key.name);
+      Error error(Errc::invalid_request, "unknown member " + member.first.substr(0, 64));
+      if (const std::string close = nearest(member.first, known); !close.empty())
+        error.with("hint", "did you mean " + close + "?");
+      return fail(std::move(error));
+    }
+    if (member.second.is_null()) continue;
+    if (auto read = key->read(target, member.first, member.second); !read) return read;
+  }
+  return {};
+}
+
+const std::array selector_keys = std::to_array<Key<NodeSelector>>({
+    {"nodes",
+     [](NodeSelector& to, auto key, Value& value) { return assign(to.nodes, parse_texts(key, value)); }},
+    {"role",
+     [](NodeSelector& to, auto key, Value& value) { return assign(to.roles, parse_texts(key, value)); }},
+    {"tags",
+     [](NodeSelector& to, auto key, Value& value) { return assign(to.tags, parse_texts(key, value)); }},
+    {"service",
+     [](NodeSelector& to, auto key, Value& value) { return assign(to.services, parse_texts(key, value)); }},
+    {"status",
+     [](NodeSelector& to, auto key, Value& value) { return assign(to.status, parse_texts(key, value)); }},
+});
+
+using Options = BroadcastOptions;
+
+/// Clients of the first implementation put what is for the node among the parameters: `_target_domain`.
+void take_target(Options& options) {
+  if (!options.params.is_object()) return;
+  options.target_domain = options.params["_target_domain"];
+  std::erase_if(options.params.make_object(),
+                [](const Member& parameter) { return parameter.first.starts_with("_target_"); });
+}
+
+const std::array option_keys = std::to_array<Key<Options>>({
+    {"method",
+     [](Options& to, auto key, Value& value) -> Result<void> {
+       if (!value.is_string()) return invalid_value(key, "a text");
+       to.method = value.as_string();
+       return {};
+     }},
+    {"params",
+     [](Options& to, auto key, Value& value) -> Result<void> {
+       if (!value.is_object() && !value.is_array()) return invalid_value(key, "an object or an array");
+       to.params = std::move(value);
+       take_target(to);
+       return {};
+     }},
+    {"select", [](Options& to, auto, Value& value) { return read_members(to.select, value, selector_keys); }},
+    {"target_role",
+     [](Options& to, auto key, Value& value) { return assign(to.select.roles, parse_texts(key, value)); }},
+    {"include_self", [](Options& to, auto key, Value& value) { return assign(to.include_self, parse_flag(key, value)); }},
+    {"include_left", [](Options& to, auto key, Value& value) { return assign(to.include_left, parse_flag(key, value)); }},
+    {"skip_off", [](Options& to, auto key, Value& value) { return assign(to.skip_off, parse_flag(key, value)); }},
+    {"timeout_ms", [](Options& to, auto key, Value& value) { return assign(to.node_timeout, parse_milliseconds(key, value)); }},
+    {"total_timeout_ms",
+     [](Options& to, auto key, Value& value) { return assign(to.total_timeout, parse_milliseconds(key, value)); }},
+    {"batch", [](Options& to, auto key, Value& value) { return assign(to.batch, parse_amount(key, value, false)); }},
+    {"batch_wait_ms", [](Options& to, auto key, Value& value) { return assign(to.batch_wait, parse_milliseconds(key, value)); }},
+    {"max_failures",
+     [](Options& to, auto key, Value& value) { return assign(to.max_failures, parse_amount(key, value, false)); }},
+    {"first",
+     [](Options& to, auto key, Value& value) -> Result<void> {
+       const Result<Amount> read = parse_amount(key, value, false);
+       if (!read || read->percent || read->number == 0) return invalid_value(key, "a number of at least 1");
+       to.first = read->number;
+       return {};
+     }},
+    {"quorum", [](Options& to, auto key, Value& value) { return assign(to.quorum, parse_amount(key, value, true)); }},
+    {"order",
+     [](Options& to, auto key, Value& value) -> Result<void> {
+       if (value != Value("random")) return invalid_value(key, "\"random\", or nothing");
+       to.random_order = true;
+       return {};
+     }},
+    {"dry_run", [](Options& to, auto key, Value& value) { return assign(to.dry_run, parse_flag(key, value)); }},
+});
+
+}  // namespace
+
+Result<BroadcastOptions> BroadcastOptions::read(Value body) {
+  BroadcastOptions options;
+  if (auto read = read_members(options, body, option_keys); !read) return fail(std::move(read.error()));
+  if (options.method.empty())
+    return fail(Errc::invalid_request, "method: missing",
+                Value{{"hint", "for example \"method\": \"system/ping\""}});
+  if (options.first && options.quorum)
+    return fail(Errc::invalid_params, "first and quorum: use only one of them");
+  if (auto valid = options.select.check(); !valid)
+    return fail(Errc::invalid_params, "select." + valid.error().message());
+  return options;
+}
+
+}  // namespace p2p

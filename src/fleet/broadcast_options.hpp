@@ -1,0 +1,31 @@
+// BroadcastOptions: the options of a broadcast: which method, on which nodes, and when to stop. Parsed from
+// the body of POST /admin/broadcast, which services use as well.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include "base/result.hpp"
+#include "bridge/node_selector.hpp"
+#include "fleet/fan_out.hpp"
+
+namespace p2p {
+
+struct BroadcastOptions : FanOutRules {
+  std::string method;  ///< as given: "service/method" or "service.method"
+  Value params;
+  Value target_domain;  ///< null, or what a client of the first implementation has named; it selects nothing
+  NodeSelector select;
+  std::optional<bool> include_self;
+  bool include_left = false;  ///< also select machines of the inventory that have left the cluster
+  std::chrono::milliseconds node_timeout{0};  ///< for each call; 0: the method's own timeout
+  bool random_order = false;
+  bool dry_run = false;
+
+  /// invalid_request when the method is missing or a member is unknown (the error suggests the nearest known
+  /// one); invalid_params for an invalid value.
+  [[nodiscard]] static Result<BroadcastOptions> read(Value body);
+};
+
+}  // namespace p2p

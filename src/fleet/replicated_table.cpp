@@ -1,0 +1,259 @@
+#include "fleet/replicated_table.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/secret.hpp"
+#include "base/transient_error.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::seconds retry_of_own{5};  // after a failure on this side, such as too many open files
+constexpr std::size_t max_save_error = 300;      // bytes
+
+/// Differs after each restart of the node.
+std::string start_of(const ClusterMember& member) {
+  return fmt::format("{} {}", member.id, member.tag("inst"));
+}
+
+/// The result of a row is that node's save error, if it has one.
+Confirmations count_confirmations(const std::vector<BroadcastRow>& rows, std::vector<std::string> off) {
+  Confirmations all{.unreachable = std::move(off)};
+  for (const BroadcastRow& row : rows) {
+    if (row.result.is_string())
+      all.unsaved.emplace(row.node, row.result.as_string().substr(0, max_save_error));
+    if (row.ok() && !row.result.is_string())
+      ++all.confirmed;
+    else
+      all.unreachable.push_back(row.node);
+  }
+  std::ranges::sort(all.unreachable);
+  return all;
+}
+
+}  // namespace
+
+Replication::Replication(Peers& peers, const Leadership& leadership, Log& log, const TableSpec& spec,
+                         TableStore& store)
+    : peers_(peers), leadership_(leadership), log_(log), spec_(spec), store_(store) {
+  peers.handle(spec.read_route(),
+               [this](const PeerCall&, NodeDone reply) { reply(Value(store_.document())); });
+  if (spec.sends_notices)
+    peers.handle(spec.notice_route(),
+                 [this](const PeerCall& call, NodeDone reply) { on_notice(call, std::move(reply)); });
+}
+
+/// The room for tags allows only four characters of the hash. Early releases read only the number before the dot.
+std::string Replication::tag_value() const {
+  return fmt::format("{}.{:.4}{}", store_.version(), store_.hash(), tag_suffix_);
+}
+
+std::uint64_t Replication::version_of(const ClusterMember& member) const {
+  const std::string_view text = member.tag(spec_.tag);
+  std::uint64_t version = 0;
+  std::from_chars(text.data(), text.data() + text.size(), version);
+  return version;
+}
+
+std::vector<std::uint64_t> Replication::announced_versions() const {
+  const ClusterViewPtr view = peers_.members();
+  std::vector<std::uint64_t> versions;
+  for (const ClusterMember& member : view->members()) versions.push_back(version_of(member));
+  return versions;
+}
+
+void Replication::changed(bool is_foreign) {
+  unstored_ = {};
+  if (on_change_) on_change_(is_foreign);
+  peers_.set_tag(spec_.tag, tag_value());
+}
+
+// ---------------------------------------------------------------- tables of other nodes
+
+Result<bool> Replication::accept(std::string_view document) {
+  Result<bool> accepted = store_.accept(document);
+  has_received_ = has_received_ || accepted.has_value();
+  if (accepted.value_or(false)) {
+    compared_tag_.clear();
+    changed(true);
+  }
+  return accepted;
+}
+
+/// Gossip reports only changes, and one that came during a fetch was not looked at.
+void Replication::tick() {
+  const Instant now = peers_.loop().clock().now();
+  if (now >= retry_at_) {
+    retry_at_ = Instant::max();
+    failed_sources_.clear();
+  } else if (now < poll_at_) {
+    return;
+  }
+  poll_at_ = now + poll_interval;
+  cluster_changed(*peers_.members());
+}
+
+/// The node with the newest table, or the coordinator if its table is another one than this node's. The coordinator comes
+/// first, since the version that another node announces may be false.
+const ClusterMember* Replication::choose_source(const ClusterView& view) const {
+  const ClusterMember* source = nullptr;
+  const auto rank = [this](const ClusterMember& member) {
+    return std::pair(member.role() == "coordinator", version_of(member));
+  };
+  for (const ClusterMember& member : view.members()) {
+    if (member.is_self || !member.is_living()) continue;
+    const std::string_view tag = member.tag(spec_.tag);
+    const bool differs = !store_.hash().empty() && member.role() == "coordinator" && tag.contains('.') &&
+                         tag != compared_tag_ && (tag != tag_value() || store_.has_diverged());
+    if ((!differs && version_of(member) <= store_.version()) || failed_sources_.contains(start_of(member)))
+      continue;
+    if (source == nullptr || rank(member) > rank(*source)) source = &member;
+  }
+  return source;
+}
+
+void Replication::cluster_changed(const ClusterView& view) {
+  if (const ClusterMember* const source = choose_source(view))
+    pull(source->id, version_of(*source),
+         std::string(source->role() == "coordinator" ? source->tag(spec_.tag) : ""));
+}
+
+void Replication::catch_up(const std::string& node, std::uint64_t version) {
+  if (version > store_.version()) pull(node, version, {});
+}
+
+/// In local mode all nodes read the same file. `coordinators_tag`: empty unless the tables are to be compared.
+void Replication::pull(const std::string& node, std::uint64_t version, std::string coordinators_tag) {
+  if (!leadership_.is_networked() || std::exchange(is_fetching_, true)) return;
+  fetch(node, [this, node, version, tag = std::move(coordinators_tag)](const Result<std::string>& document) {
+    is_fetching_ = false;
+    if (!document) {
+      if (document.error().detail()["reason"] == Value("not_stored"))
+        unstored_ = {version, document.error().message()};
+      return try_again(node, document.error());
+    }
+    failed_sources_.clear();
+    if (tag.empty()) return;
+    compared_tag_ = tag;
+    send_missing(node, *document);
+  });
+}
+
+/// `done` gets the node's document after it was accepted.
+void Replication::fetch(const std::string& node, Peers::TextDone done) {
+  peers_.request_text(
+      spec_.read_route(), {.node = node},
+      [this, node, alive = alive_, done = std::move(done)](Result<std::string> document) mutable {
+        if (!*alive) return;
+        const Result<bool> accepted = document ? accept(*document) : fail(document.error());
+        if (accepted) return done(std::move(document));
+        log_.warn(spec_.logger, "the {} of {} could not be taken over: {}", spec_.format.name, node,
+                  accepted.error().message());
+        done(fail(accepted.error()));
+      });
+}
+
+void Replication::send_missing(const std::string& coordinator, std::string_view its_document) {
+  for (const std::string_view document : store_.missing_in(its_document))
+    peers_.request(spec_.notice_route(), {.node = coordinator, .body = {{"document", document}}},
+                   [this, coordinator, alive = alive_](const Result<Value>& response) {
+                     if (!*alive || response) return;
+                     log_.warn(spec_.logger, "{} lacks changes of the {}, and they could not be sent: {}",
+                               coordinator, spec_.format.name, response.error().message());
+                     compared_tag_.clear();
+                     try_again(coordinator, response.error());
+                   });
+}
+
+/// The node is not asked again for a while unless it restarts or another one has helped, since its tag may be false.
+void Replication::try_again(const std::string& node, const Error& error) {
+  const ClusterViewPtr view = peers_.members();
+  if (const ClusterMember* const member = view->find(node)) failed_sources_.insert(start_of(*member));
+  const auto pause = names_transient_error(error.message()) ? retry_of_own : spec_.retry_pause;
+  retry_at_ = std::min(retry_at_, peers_.loop().clock().now() + pause);
+}
+
+// ---------------------------------------------------------------- notices of a new version
+
+struct Replication::Notice {
+  Value version;  // as from own_version
+  Secret document;
+  bool has_learnt = false;  // a node had changes that this one lacked, so there is a newer table to confirm
+};
+
+Value Replication::own_version() const {
+  return {{"version", static_cast<std::int64_t>(store_.version())}, {"hash", store_.hash()}};
+}
+
+void Replication::confirm(Confirmed done) {
+  const auto notice = std::make_shared<Notice>(own_version(), Secret(std::string(store_.document())));
+  const ClusterViewPtr machines = peers_.machines();
+  std::vector<std::string> off;
+  for (const ClusterMember& machine : machines->members())
+    if (!machine.is_self && machine.is_missing()) off.push_back(machine.id);
+  fan_out(
+      peers_.loop(), peers_.live_others(), Peers::request_rules,
+      [this, notice](std::size_t, const std::string& node, NodeDone told) {
+        notify(notice, node, std::move(told));
+      },
+      [this, notice, off = std::move(off),
+       done = std::move(done)](const std::vector<BroadcastRow>& rows) mutable {
+        if (notice->has_learnt) return confirm(std::move(done));
+        done(count_confirmations(rows, std::move(off)));
+      });
+}
+
+/// `done` gets the node's save error, or null, if the node has the table.
+void Replication::notify(const std::shared_ptr<Notice>& notice, const std::string& node, NodeDone done) {
+  auto check = [this, notice, node, alive = alive_,
+                done = std::move(done)](const Result<Value>& answer) mutable {
+    if (!*alive) return;
+    if (!answer) {
+      log_.warn(spec_.logger, "{} has not confirmed version {} of the {}: {}", node,
+                notice->version["version"].as_int(), spec_.format.name, answer.error().message());
+      return done(answer);
+    }
+    const auto is_same = [&](const Value& own) {
+      return (*answer)["hash"] == own["hash"] && (*answer)["version"] == own["version"];
+    };
+    if (is_same(notice->version) || is_same(own_version())) return done((*answer)["save_error"]);
+    // It has a table from in between, or one that this node does not know.
+    fetch(node, [this, notice, save_error = (*answer)["save_error"], before = own_version(),
+                 done = std::move(done)](const Result<std::string>& document) mutable {
+      if (document && store_.includes(*document, notice->document.reveal())) return done(save_error);
+      notice->has_learnt = notice->has_learnt || (document && own_version() != before);
+      done(fail(Errc::conflict, "it has another table"));
+    });
+  };
+  peers_.request(spec_.notice_route(), {.node = node, .body = notice->version, .timeout = confirm_timeout},
+                 std::move(check));
+}
+
+/// Another node has a newer table: it says so, or a node that gossip does not reach sends it.
+void Replication::on_notice(const PeerCall& call, NodeDone reply) {
+  const Value &document = call.body["document"], &version = call.body["version"], &hash = call.body["hash"];
+  // A coordinator of an earlier release sends no hash. It does not read `save_error`, and would count this node as
+  // confirmed.
+  auto respond = [this, is_earlier = !hash.is_string() && !document.is_string(),
+                  reply = std::move(reply)](const auto& taken) mutable {
+    if (!taken) return reply(fail(taken.error()));
+    const std::string error(store_.save_error());
+    if (error.empty()) return reply(own_version());
+    reply(is_earlier ? Result<Value>(fail(Errc::unavailable, error))
+                     : own_version().set("save_error", error));
+  };
+  if (document.is_string()) return respond(accept(document.as_string()));
+  if (version.kind() != Value::Kind::integer || version.as_int() < 0)
+    return respond(Result<void>(fail(Errc::invalid_request, "version: expected a number")));
+  const bool has_it = hash.get<std::string>("").empty()
+                          ? std::cmp_less_equal(version.as_int(), store_.version())
+                          : hash.as_string() == store_.hash();
+  if (has_it) return respond(Result<void>());
+  fetch(call.from.subject, std::move(respond));
+}
+
+}  // namespace p2p

@@ -1,0 +1,88 @@
+#include "fleet/routed_broadcast.hpp"
+
+namespace p2p {
+
+RoutedBroadcast::RoutedBroadcast(Sources sources, CallRunner& caller, CallRecord& record,
+                                 RemoteCallRequest request)
+    : RoutedCall(sources.home, caller, record),
+      sources_(std::move(sources)),
+      path_(request.call.path.text()),
+      request_(std::move(request)) {
+  request_.call.path = {};  // views that are valid only during this call
+  request_.call.target = {};
+}
+
+RoutedBroadcast::~RoutedBroadcast() = default;
+
+bool RoutedBroadcast::take_item(Value&, std::optional<Error>& error) {
+  error.emplace(Errc::invalid_request, "a broadcast cannot be read as a stream");
+  return false;
+}
+
+void RoutedBroadcast::begin() {
+  if (auto started = start(); !started)
+    home_.post([this, self = shared_from_this(), why = std::move(started.error())]() mutable {
+      if (self_ != nullptr) finish(fail(std::move(why)));
+    });
+}
+
+Result<void> RoutedBroadcast::start() {
+  request_.broadcast_options.set("method", path_);
+  if (!request_.call.params.is_null())
+    request_.broadcast_options.set("params", std::move(request_.call.params));
+  Result<BroadcastOptions> options = BroadcastOptions::read(std::move(request_.broadcast_options));
+  if (!options) return fail(std::move(options.error()));
+  const CatalogueViewPtr offers = sources_.catalogue();
+  if (auto allowed = may_broadcast(*request_.call.caller, offers->describe(path_)); !allowed) return allowed;
+  const Value rows = sources_.nodes();
+  ChosenNodes chosen = choose_nodes(*options, rows, request_.call.options.trace);
+  if (chosen.ids.empty())
+    return fail(
+        or_awaited(Error(Errc::node_not_found, "no node matches the selection for the broadcast of " + path_),
+                   offers->awaited, path_, home_.clock().now()));
+  if (options->dry_run) {
+    const auto slash = path_.find('/');
+    const std::string_view path = path_;
+    for (BroadcastRow& row :
+         plan_broadcast(chosen.ids, rows, *offers, {path.substr(0, slash), path.substr(slash + 1)}))
+      on_row(std::move(row));
+    home_.post([this, self = shared_from_this()] {
+      if (self_ != nullptr) finish(Value{{"results", results()}});
+    });
+    return {};
+  }
+  BroadcastOrigin caller{request_.call.caller, "service", request_.call.options};
+  broadcast_ = std::make_shared<Broadcast>(*std::move(options), std::move(chosen.ids), std::move(caller),
+                                           sources_.rpc, home_, static_cast<BroadcastListener&>(*this));
+  broadcast_->start(std::move(chosen.off));
+  return {};
+}
+
+std::string_view RoutedBroadcast::on_row(BroadcastRow row) {
+  if (rows_.size() <= row.index) rows_.resize(row.index + 1);
+  rows_[row.index] = row.take_value();
+  return row.outcome;
+}
+
+/// Called when all rows are there.
+Value RoutedBroadcast::results() {
+  Value results = Value::array();
+  for (Value& row : rows_) results.push_back(std::move(row));
+  return results;
+}
+
+void RoutedBroadcast::on_broadcast_ended() {
+  Value summary = broadcast_->summary();
+  summary.set("results", results());
+  finish(std::move(summary));
+}
+
+void RoutedBroadcast::stop(Stop) {
+  if (broadcast_ != nullptr) {
+    broadcast_->detach_listener();
+    broadcast_->stop("client");
+  }
+  finish(fail(Errc::cancelled, "the caller disconnected"));
+}
+
+}  // namespace p2p

@@ -1,0 +1,51 @@
+#include "jobs/jobs_feature.hpp"
+
+#include "hosting/service_actions.hpp"
+
+namespace p2p {
+namespace {
+
+class JobsFeature final : public Feature {
+ public:
+  explicit JobsFeature(NodeContext& node)
+      : jobs_({node.loop, node.peers, node.state, node.log, node.random,
+               [&node] { return node.view.known_nodes(); },
+               [&node](const JobRecord& job) { node.audit.append(job_end_record(job)); }},
+              node.facts.node_id, node.home + "/jobs") {
+    node.add_routes(job_routes(jobs_));
+    node.actions.set_system_guard(
+        {.close = [this] { return jobs_.close_commands(); }, .reopen = [this] { jobs_.reopen_commands(); }});
+    node.loop.post([this] { jobs_.resume(); });
+  }
+
+  void attach(BaseService& system) override { system_service::set_node_jobs(system, jobs_); }
+  void begin_stop() override { jobs_.stop(); }
+
+ private:
+  Jobs jobs_;
+};
+
+}  // namespace
+
+Installed install_jobs(NodeContext& node) { return std::make_unique<JobsFeature>(node); }
+
+AuditRecord job_end_record(const JobRecord& job) {
+  const Value document = job.to_value(false);
+  Value failed = Value::array(), unknown = Value::array();
+  for (const JobNode& node : job.nodes) {
+    if (node.has_failed()) failed.push_back(node.id);
+    if (node.outcome() == "unknown") unknown.push_back(node.id);
+  }
+  Value outcome{
+      {"nodes", job.nodes.size()}, {"ok", document["success_count"]}, {"failed", std::move(failed)}};
+  if (unknown.size() > 0) outcome.set("unknown", std::move(unknown));
+  AuditRecord record;
+  set_actor(record, job.by);
+  record.action = "job.end";
+  record.object = job.id;
+  record.outcome = document["status"] == Value("done") ? "ok" : document["status"].as_string();
+  record.set_params(outcome, true);
+  return record;
+}
+
+}  // namespace p2p

@@ -1,0 +1,123 @@
+#include <unistd.h>
+
+#include "control/control.hpp"
+#include "deploy/deploy.hpp"
+#include "hosting/builtin_instance.hpp"
+#include "jobs/jobs_feature.hpp"
+#include "node/impl/parts.hpp"
+#include "node/reachability_feature.hpp"
+#include "node/system_settings.hpp"
+#include "records/records.hpp"
+
+extern const p2p::PluginEntry p2p_builtin_system;
+
+namespace p2p {
+
+/// Those after `access`, in the order in which they are called.
+Result<void> P2PAdminSystem::Parts::install_features() {
+  const auto reachability = [this](NodeContext& given) {
+    return install_reachability(
+        given, loop, [this] { return access->certificates(); },
+        [this](const std::string& text) {
+          log.warn("Cluster", "{}", text);
+          if (print_on_terminal && !live.current().log_file.empty()) print_on_terminal("warning: " + text);
+        });
+  };
+  const std::vector<std::function<Installed(NodeContext&)>> all{
+      install_records, install_jobs, install_control, install_deploy, reachability};
+  for (const auto& install : all) {
+    Installed feature = install(*context);
+    if (!feature) return fail(std::move(feature.error()));
+    features.push_back(*std::move(feature));
+  }
+  return {};
+}
+
+Result<void> P2PAdminSystem::Parts::make_context(const Config& config) {
+  const Result<Endpoint> first_address = advertised_address(config, listen);
+  if (!first_address) return fail(first_address.error());
+  api.self = {facts.node_id, config.role, &tags};
+  api.listen_address = listen.address_text();
+  api.port = listen.port;
+  api.loopback = !is_networked;
+  api.local_trust = config.local_trust;
+  api.node_uid = getuid();
+  api.allowed_origins = config.allowed_origins;
+  api.metrics = config.metrics;
+  api.ui_dir = config.ui_dir;
+  api.request_rates = &request_rates;
+  context.emplace(NodeContext{
+      .loop = loop,
+      .clock = clock,
+      .random = random,
+      .log = log,
+      .config = config,
+      .facts = facts,
+      .state = *state,
+      .home = node_folder(listen.port),
+      .peers = *peers,
+      .leadership = *leadership,
+      .audit = *audit,
+      .view = *node,
+      .services = *services,
+      .services_folder = *folder,
+      .actions = *actions,
+      .traces = traces,
+      .api = api,
+      .is_stopping = stopping,
+      .advertised = [this, first = *first_address] { return cluster ? cluster->advertised() : first; },
+      .set_drained = [this](bool drained) { drain(drained); },
+      .streams = [this]() -> const FollowedStreams& { return layer->streams(); }});
+  return {};
+}
+
+Result<void> P2PAdminSystem::Parts::install_access() {
+  AccessFeature::Hooks hooks;
+  hooks.use_tls = [this](const TlsServerPtr& secured) {  // for new connections; open ones continue
+    tls_server = secured;
+    server.require_tls(secured);
+    for (const auto& side : sides)
+      side->loop().post([at = side.get(), secured] { at->server().require_tls(secured); });
+  };
+  hooks.use_table = [this](const AccessTablePtr& table) { use_access_table(table); };
+  hooks.use_token_keys = [this](const std::function<Result<KeyRing>()>& make_ring) {
+    for (const auto& side : sides)
+      if (Result<KeyRing> ring = make_ring()) side->replace_keys(*std::move(ring));
+    Result<KeyRing> ring = make_ring();
+    return ring ? authenticator->replace_keys(*std::move(ring)) : fail(ring.error());
+  };
+  auto installed = AccessFeature::install(*context, *authenticator, is_networked, std::move(hooks));
+  if (!installed) return fail(std::move(installed.error()));
+  access = installed->get();
+  features.push_back(*std::move(installed));
+  return {};
+}
+
+void P2PAdminSystem::Parts::use_access_table(const AccessTablePtr& table) {
+  if (auto used = authenticator->use(table); !used)
+    log.error("Access", "the new access table cannot be used: {}", used.error().message());
+  const RevocationRule rule{++applied_tables,
+                            [table](const TokenOrigin& token) { return table->is_revoked(token); }};
+  for (const auto& side : sides) side->use_access_table(table, rule);
+  runner->end_revoked(rule);
+  cluster->set_keys(std::vector<Secret>(table->gossip_keys.begin(), table->gossip_keys.end()));
+  if (RedisCache* const redis = results->redis()) redis->use_gossip_keys(table->gossip_keys);
+  const AccessTablePtr before = std::exchange(applied_table, table);
+  if (before == nullptr) return;
+  const ClusterViewPtr view = cluster->view();
+  links->update_health([&](std::string_view id, std::string_view inst) {  // closes the links to removed nodes
+    return table->node_epoch(id) != before->node_epoch(id) ? PeerHealth::gone : peer_health(*view, id, inst);
+  });
+}
+
+void P2PAdminSystem::Parts::offer_builtin() {
+  auto builtin = builtin_instance(p2p_builtin_system, [this](BaseService& object) {
+    for (const auto& feature : features) feature->attach(object);
+  });
+  if (builtin)
+    services->offer("system", *std::move(builtin), system_settings(live.current().system));
+  else
+    services->report_failure("system", std::move(builtin.error()));
+}
+
+}  // namespace p2p

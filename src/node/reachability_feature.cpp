@@ -1,0 +1,97 @@
+#include "node/reachability_feature.hpp"
+
+#include <fmt/format.h>
+
+#include "node/reachability.hpp"
+#include "state/cluster_keys.hpp"
+
+namespace p2p {
+namespace {
+
+class ReachabilityFeature final : public Feature {
+ public:
+  ReachabilityFeature(NodeContext& node, Loop& loop, std::function<Value()> certificates,
+                      std::function<void(const std::string&)> warn)
+      : node_(node),
+        certificates_(std::move(certificates)),
+        warn_(std::move(warn)),
+        checks_(loop, node.random, node.peers, [&node] { return read_gossip_keys(node.state); }) {
+    node.peers.handle(Reachability::route, [this](const PeerCall& call, NodeDone reply) {
+      checks_.check_one(call.from.subject, std::move(reply));
+    });
+    // clang-format off
+    node.add_routes({
+      {.verb = "GET", .pattern = "/cluster/reachability", .handler = bound(&check_all, *this),
+       .policy = policies::read_cluster,
+       .doc = {.id = "checkReachability", .tag = "Cluster",
+               .summary = "Whether this node and the others reach each other",
+               .description = "Takes a few seconds.",
+               .response = R"({"type": "object", "required": ["node_id", "address", "nodes"], "properties": {
+                 "node_id": {"type": "string"}, "address": {"type": "string"},
+                 "nodes": {"type": "array", "items": {"type": "object"}},
+                 "omitted": {"type": "integer"}}})"}},
+    });
+    // clang-format on
+  }
+
+  /// A worker reaches its coordinator, or it had not joined. The other direction may be closed, which would show much
+  /// later, so it asks the coordinator once to connect back.
+  void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) override {
+    constexpr int tries = 5;  // the coordinator may not know this node yet
+    const bool is_worker = node_.leadership.is_networked() && !node_.leadership.is_leader();
+    if (view->joined && is_worker && !std::exchange(is_address_checked_, true))
+      request_connection_back(tries);
+  }
+
+ private:
+  static void check_all(ReachabilityFeature& self, ApiContext& api, const Request& request,
+                        HttpExchange& exchange) {
+    self.checks_.check_all([&self, respond = responder(api, request, exchange)](Result<Value> found) {
+      if (Value ends = self.certificates_(); found && !ends.is_null())
+        found->set("certificates", std::move(ends));
+      respond(found);
+    });
+  }
+
+  void request_connection_back(int tries) {
+    constexpr std::chrono::seconds pause{2};
+    const ClusterViewPtr view = node_.peers.members();
+    const ClusterMember* const coordinator = Leadership::coordinator_in(*view);
+    node_.leadership.forward_to_leader(
+        Reachability::route, {},
+        [this, tries, pause, id = coordinator == nullptr ? "" : coordinator->id](const Result<Value>& found) {
+          if (found && (*found)["address"].is_string()) return report(id, *found);
+          if (tries > 1)
+            node_.loop.post_at(node_.clock.now() + pause,
+                               [this, tries] { request_connection_back(tries - 1); });
+        });
+  }
+
+  void report(const std::string& coordinator, const Value& found) const {
+    const std::string& address = found["address"].as_string();
+    const bool tcp = found["tcp"] == Value(true), udp = found["udp"] == Value(true);
+    if (tcp && udp)
+      return node_.log.info("Cluster", "{} reaches this node at {} over TCP and UDP", coordinator, address);
+    const std::string_view transport = tcp ? "over UDP" : udp ? "over TCP" : "over TCP or UDP";
+    const std::string_view other_cause =
+        tcp || udp ? "" : "; if the address is wrong, start this node with --advertise ADDRESS";
+    warn_(fmt::format("{} cannot reach this node at {} {}: open the port on this machine: {}{}", coordinator,
+                      address, transport, firewall_commands(node_.advertised().port, !tcp, !udp),
+                      other_cause));
+  }
+
+  NodeContext& node_;
+  const std::function<Value()> certificates_;
+  const std::function<void(const std::string&)> warn_;
+  Reachability checks_;
+  bool is_address_checked_ = false;
+};
+
+}  // namespace
+
+Installed install_reachability(NodeContext& node, Loop& loop, std::function<Value()> certificates,
+                               std::function<void(const std::string&)> warn) {
+  return std::make_unique<ReachabilityFeature>(node, loop, std::move(certificates), std::move(warn));
+}
+
+}  // namespace p2p

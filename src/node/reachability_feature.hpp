@@ -1,0 +1,17 @@
+// The feature that checks whether this node and the others reach each other: on request, for `doctor`, and once after the
+// start of a worker. It is in this folder because it probes gossip's ports itself.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "feature/feature.hpp"
+
+namespace p2p {
+
+/// `certificates`: AccessFeature::certificates. `warn` also writes to the terminal.
+[[nodiscard]] Installed install_reachability(NodeContext& node, Loop& loop,
+                                             std::function<Value()> certificates,
+                                             std::function<void(const std::string&)> warn);
+
+}  // namespace p2p

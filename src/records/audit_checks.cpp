@@ -1,0 +1,100 @@
+#include "records/audit_checks.hpp"
+
+#include <future>
+#include <memory>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace p2p {
+namespace {
+
+Error audit_pool_is_busy() {
+  return {Errc::overloaded, "too many files are being read; try again later", Value{{"retry_after", 1}}};
+}
+
+/// Why records may be missing at the end of the log without being noticed; empty: the witnesses rule that out.
+std::string unchecked_text(const AuditTestimony& testimony) {
+  if (!testimony.unreachable.empty())
+    return fmt::format("no response from witness {}", fmt::join(testimony.unreachable, ", "));
+  if (!testimony.witnesses.empty()) return {};
+  return testimony.has_other_nodes ? "no live node of this release remembers its log"
+                                   : "there is no other node to remember it";
+}
+
+Value with_testimony(Value result, const AuditTestimony& testimony) {
+  result.set("witnesses", Array(testimony.witnesses.begin(), testimony.witnesses.end()));
+  if (testimony.knows_earlier_installation) result.set("earlier_installation", true);
+  if (std::string unchecked = unchecked_text(testimony); !unchecked.empty())
+    result.set("unchecked", std::move(unchecked));
+  return result;
+}
+
+}  // namespace
+
+Result<Value> AuditChecks::verify() {
+  auto asked = std::make_shared<std::promise<AuditTestimony>>();
+  std::future<AuditTestimony> response = asked->get_future();
+  parts_.executor.post([this, asked] {
+    parts_.witnesses.ask([asked](AuditTestimony testimony) { asked->set_value(std::move(testimony)); });
+  });
+  if (response.wait_for(2 * AuditWitnesses::timeout) != std::future_status::ready)
+    return fail(Errc::unavailable,
+                "the witnesses could not be asked: the node is blocked or stopping; try again");
+  const AuditTestimony testimony = response.get();
+  Result<AuditVerdict> verdict = parts_.audit.verify(testimony.heads);
+  if (!verdict) return fail(std::move(verdict.error()));
+  parts_.executor.post([this, settled = verdict->settled] { parts_.witnesses.settle(settled); });
+  return with_testimony(verdict->document(), testimony);
+}
+
+void AuditChecks::witness(const std::string& node, const Value& report, const Done& done) {
+  Result<AuditReport> read = AuditReport::read(report);
+  if (!read) return done(fail(std::move(read.error())));
+  const bool is_accepted = parts_.executor.run_blocking(
+      [this, node, read = *std::move(read), fleet = parts_.peers.machines(), done] {
+        auto heads = remember_audit_head(parts_.state, parts_.folder, node, read,
+                                         [&](std::string_view id) { return fleet->find(id) != nullptr; });
+        parts_.executor.post([heads = std::move(heads), done] {
+          if (!heads) return done(fail(heads.error()));
+          done(Value{{"heads", audit_heads_document(*heads)}});
+        });
+      });
+  if (!is_accepted) done(fail(audit_pool_is_busy()));
+}
+
+void AuditChecks::acknowledge(AuditEvent event, std::string reason, Done done) {
+  parts_.witnesses.ask([this, event = std::move(event), reason = std::move(reason),
+                        done = std::move(done)](const AuditTestimony& testimony) {
+    const auto finish = [=, this](const Result<AuditVerdict>& verdict) {
+      record_acknowledgement(event, reason, testimony, verdict, done);
+    };
+    const bool is_accepted = parts_.executor.run_blocking([this, heads = testimony.heads, finish] {
+      parts_.executor.post([finish, verdict = parts_.audit.verify(heads)] { finish(verdict); });
+    });
+    if (!is_accepted) finish(fail(audit_pool_is_busy()));
+  });
+}
+
+void AuditChecks::record_acknowledgement(AuditEvent event, const std::string& reason,
+                                         const AuditTestimony& testimony, const Result<AuditVerdict>& verdict,
+                                         Done done) {
+  event.outcome = verdict ? "ok" : errc_name(verdict.error().code());
+  if (verdict) event.params = verdict->acknowledgement(reason);
+  parts_.audit.record(event, [this, testimony, verdict, done = std::move(done)](bool written) {
+    if (!verdict) return done(fail(verdict.error()));
+    if (!written) return done(fail(audit_unavailable(parts_.audit)));
+    Value faults = Value::array();
+    for (const AuditBreak& fault : verdict->faults) faults.push_back(fault.text());
+    const bool has_more = verdict->faults.size() == AuditVerdict::max_faults;
+    std::vector<AuditLink> links;
+    links.reserve(testimony.heads.size());
+    for (const WitnessedHead& head : testimony.heads) links.push_back(head.link);
+    parts_.witnesses.settle(has_more ? verdict->settled : links);
+    done(with_testimony(
+        Value{{"node_id", parts_.peers.self()}, {"acknowledged", std::move(faults)}, {"has_more", has_more}},
+        testimony));
+  });
+}
+
+}  // namespace p2p

@@ -1,0 +1,51 @@
+// AuditChecks: verifies this node's audit log against what its witnesses remember, records that an administrator has
+// acknowledged its faults, and is the witness of other nodes.
+//
+// Threads:  the main loop, except for `verify`. Files are read and written on the pool.
+// Lifetime: everything that `Parts` refers to outlives it, and it outlives the pool.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "audit/node_audit.hpp"
+#include "records/audit_witnesses.hpp"
+#include "state/state_dir.hpp"
+
+namespace p2p {
+
+class AuditChecks {
+ public:
+  using Done = std::function<void(Result<Value>)>;
+
+  struct Parts {
+    Executor& executor;
+    const StateDir& state;
+    NodeAudit& audit;
+    AuditWitnesses& witnesses;
+    Peers& peers;
+    std::string folder;  ///< in the state directory, for the heads of other nodes
+  };
+
+  explicit AuditChecks(Parts parts) : parts_(std::move(parts)) {}
+  AuditChecks(const AuditChecks&) = delete;
+  AuditChecks& operator=(const AuditChecks&) = delete;
+  ~AuditChecks() = default;
+
+  /// The result of system.verify_audit: AuditVerdict::document, with `witnesses`, and `unchecked` if they could not confirm
+  /// the end of the log. On a thread of the pool, which it blocks.
+  [[nodiscard]] Result<Value> verify();
+
+  /// Remembers the head that `node` reports. `done` gets all heads of that node once they are on disk.
+  void witness(const std::string& node, const Value& report, const Done& done);
+  /// Verifies this node's log, and records `event` with the faults that it has found.
+  void acknowledge(AuditEvent event, std::string reason, Done done);
+
+ private:
+  void record_acknowledgement(AuditEvent event, const std::string& reason, const AuditTestimony& testimony,
+                              const Result<AuditVerdict>& verdict, Done done);
+
+  Parts parts_;
+};
+
+}  // namespace p2p

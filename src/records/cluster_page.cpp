@@ -1,0 +1,87 @@
+#include "records/cluster_page.hpp"
+
+#include <algorithm>
+
+#include "records/merged_rows.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::string_view read_log = "read_log";
+
+/// The rows of one page, while the nodes respond.
+struct PageRows {
+  PageRows(ClusterPage wanted, ClusterCursor from)
+      : page(std::move(wanted)), cursor(std::move(from)), rows(page.order, page.limit) {}
+
+  void add(BroadcastRow& row) {
+    const bool has_rows = row.ok() && row.result.is_array();
+    (has_rows ? responded : missed).push_back(row.node);
+    if (!has_rows) return;
+    if (page.method == read_log) std::ranges::reverse(row.result.make_array());
+    rows.add(row.node, std::move(row.result.make_array()));
+  }
+
+  [[nodiscard]] Value document(Array accounts) {
+    Value next;
+    if (const std::optional<PageEnd> end = rows.end()) {
+      cursor.advance(page.order, *end, responded, missed);
+      next = make_cursor(page.query_digest, cursor.text());
+    }
+    Array shown = rows.take();
+    if (page.reversed) std::ranges::reverse(shown);
+    for (Value& row : shown) row = projected(std::move(row));
+    return {{std::string(page.name), Value(std::move(shown))},
+            {"nodes", Value(std::move(accounts))},
+            {"next_cursor", std::move(next)}};
+  }
+
+  [[nodiscard]] Value projected(Value row) const {
+    if (page.fields.empty()) return row;
+    Value chosen = Value::object();
+    for (const std::string& field : page.fields)
+      if (const Value* value = row.find(field)) chosen.set(field, *value);
+    return chosen;
+  }
+
+  const ClusterPage page;
+  ClusterCursor cursor;
+  MergedRows rows;
+  std::vector<std::string> responded, missed;
+};
+
+}  // namespace
+
+Result<ClusterPage> ClusterPage::read(const Query& query, const ListShape& shape, std::string_view list) {
+  ClusterPage page;
+  const Result<std::size_t> limit = query.count("limit", page.limit, ListQuery::max_limit);
+  if (!limit) return fail(limit.error());
+  page.limit = *limit;
+  Result<std::vector<std::string>> fields = read_fields(query, shape);
+  if (!fields) return fail(fields.error());
+  page.fields = *std::move(fields);
+  page.query_digest = digest_of_query(query, list);
+  if (!query.has("cursor")) return page;
+  Result<std::string> position = read_cursor(page.query_digest, query.get("cursor"));
+  if (!position) return fail(position.error());
+  page.position = *std::move(position);
+  return page;
+}
+
+void respond_cluster_page(ApiContext& api, const Request& request, HttpExchange& exchange,
+                          const NodeFilter& nodes, ClusterPage page) {
+  Result<ClusterCursor> cursor = ClusterCursor::read(page.position);
+  if (!cursor) return respond_error(api, request, exchange, cursor.error());
+  std::vector<std::string> chosen = nodes.choose(api.node.known_nodes());
+  Value params = page.params;
+  params.set(page.method == read_log ? "tail" : "limit", page.limit).set("before", cursor->before(chosen));
+  const auto rows = std::make_shared<PageRows>(std::move(page), *std::move(cursor));
+  read_nodes(
+      api, request, rows->page.method, std::move(params), std::move(chosen),
+      [rows](BroadcastRow& row) { rows->add(row); },
+      [rows, respond = responder(api, request, exchange)](Array accounts) {
+        respond(rows->document(std::move(accounts)));
+      });
+}
+
+}  // namespace p2p

@@ -1,0 +1,199 @@
+#include "records/log_query.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "base/calendar_time.hpp"
+#include "base/json.hpp"
+#include "base/lower_case.hpp"
+#include "base/units.hpp"
+#include "service_layer/lists/list_query.hpp"
+#include "service_layer/lists/node_filter.hpp"
+
+namespace p2p {
+namespace {
+
+/// Parses exactly `digits` digits and removes them from the text.
+bool parse_digits(std::string_view& text, std::size_t digits, int& number) {
+  if (text.size() < digits) return false;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + digits, number);
+  if (error != std::errc() || end != text.data() + digits || text.front() == '-') return false;
+  text.remove_prefix(digits);
+  return true;
+}
+bool skip_char(std::string_view& text, char wanted) {
+  if (!text.starts_with(wanted)) return false;
+  text.remove_prefix(1);
+  return true;
+}
+
+/// Parses an optional fraction such as ".637".
+bool parse_fraction(std::string_view& text, std::chrono::nanoseconds& fraction) {
+  if (!skip_char(text, '.')) return true;
+  std::int64_t value = 0, unit = 1'000'000'000;
+  std::size_t digits = 0;
+  for (; digits < text.size() && text[digits] >= '0' && text[digits] <= '9'; ++digits) {
+    if (digits == 9) return false;
+    value += (text[digits] - '0') * (unit /= 10);
+  }
+  text.remove_prefix(digits);
+  fraction = std::chrono::nanoseconds(value);
+  return digits > 0;
+}
+
+bool parse_utc_offset(std::string_view& text, std::chrono::minutes& offset) {
+  if (skip_char(text, 'Z')) return true;
+  const bool west = text.starts_with('-');
+  if (!west && !text.starts_with('+')) return false;
+  text.remove_prefix(1);
+  int hours = 0, minutes = 0;
+  if (!parse_digits(text, 2, hours) || !skip_char(text, ':') || !parse_digits(text, 2, minutes)) return false;
+  offset = std::chrono::minutes((hours * 60 + minutes) * (west ? -1 : 1));
+  return hours < 24 && minutes < 60;
+}
+
+Result<bool> read_flag(const Query& query, std::string_view name) {
+  if (!query.has(name)) return false;
+  const auto value = query.get(name);
+  if (value == "1" || value == "true" || value.empty()) return true;
+  if (value == "0" || value == "false") return false;
+  return fail(Errc::invalid_request, std::string(name) + ": expected 1 or 0");
+}
+
+Result<void> read_follow(const Query& query, LogQuery& log) {
+  const Result<bool> follow = read_flag(query, "follow");
+  if (!follow) return fail(follow.error());
+  log.follow = *follow;
+  if (!log.follow)
+    return query.has("tail")
+               ? fail(Errc::invalid_request, "tail: only valid with follow=1; use limit instead")
+               : Result<void>{};
+  for (const char* name : {"limit", "cursor", "sort", "fields"})
+    if (query.has(name))
+      return fail(Errc::invalid_request,
+                  std::string(name) + ": not valid with follow=1; use tail=N for past lines");
+  log.tail = query.has("since") ? LogQuery::max_tail : LogQuery::default_tail;
+  if (query.get("tail") == "0") {
+    log.tail = 0;
+    return {};
+  }
+  const Result<std::size_t> tail = query.count("tail", log.tail, LogQuery::max_tail);
+  if (!tail) return fail(tail.error());
+  log.tail = *tail;
+  return {};
+}
+
+Result<void> read_page(const Query& query, LogQuery& log) {
+  const Result<std::size_t> limit = query.count("limit", log.limit, ListQuery::max_limit);
+  if (!limit) return fail(limit.error());
+  log.limit = *limit;
+  log.query_digest = digest_of_query(query, "logs");
+  if (query.has("cursor")) {
+    Result<std::string> cursor = read_cursor(log.query_digest, query.get("cursor"));
+    if (!cursor) return fail(cursor.error());
+    log.cursor = *std::move(cursor);
+  }
+  const std::string_view sort = query.get("sort");
+  log.newest_first = sort == "-timestamp";
+  if (query.has("sort") && sort != "timestamp" && !log.newest_first)
+    return fail(Errc::invalid_request, "sort: expected timestamp or -timestamp");
+  std::string_view names = query.get("fields");
+  while (!names.empty()) {
+    const auto name = names.substr(0, names.find(','));
+    names.remove_prefix(std::min(names.size(), name.size() + 1));
+    if (!name.empty()) log.fields.emplace_back(name);
+  }
+  return {};
+}
+
+bool fits_any(const std::vector<std::string>& globs, const std::string& text) {
+  return std::ranges::any_of(globs, [&](const std::string& glob) { return matches_glob(glob, text); });
+}
+
+/// The service of the loggers `Service.<name>` and `Method.<name>.<method>`; empty for other loggers.
+std::string service_in_logger(const std::string& logger) {
+  if (logger.starts_with("Service.")) return logger.substr(8);
+  if (logger.starts_with("Method.")) return logger.substr(7, logger.find('.', 7) - 7);
+  return {};
+}
+
+/// The service that a line of the node itself starts with: "hello: its folder has changed".
+std::string service_in_message(const std::string& message) {
+  const std::size_t end = message.find(": ");
+  return end == std::string::npos || end > 64 ? std::string() : message.substr(0, end);
+}
+
+bool matches_service(const std::vector<std::string>& globs, const std::string& service) {
+  return !service.empty() && service.find(' ') == std::string::npos && fits_any(globs, service);
+}
+
+}  // namespace
+
+std::optional<WallTime> read_rfc3339(std::string_view text) {
+  int year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0;
+  std::chrono::nanoseconds fraction{0};
+  std::chrono::minutes offset{0};
+  const bool is_valid = parse_digits(text, 4, year) && skip_char(text, '-') && parse_digits(text, 2, month) &&
+                        skip_char(text, '-') && parse_digits(text, 2, day) && skip_char(text, 'T') &&
+                        parse_digits(text, 2, hour) && skip_char(text, ':') &&
+                        parse_digits(text, 2, minute) && skip_char(text, ':') &&
+                        parse_digits(text, 2, second) && parse_fraction(text, fraction) &&
+                        parse_utc_offset(text, offset) && text.empty();
+  if (!is_valid || year < 1970 || year > 2200 || hour > 23 || minute > 59 || second > 60) return std::nullopt;
+  const std::chrono::year_month_day date{std::chrono::year(year),
+                                         std::chrono::month(static_cast<unsigned>(month)),
+                                         std::chrono::day(static_cast<unsigned>(day))};
+  if (!date.ok()) return std::nullopt;
+  return WallTime(std::chrono::sys_days(date)) + std::chrono::hours(hour) + std::chrono::minutes(minute) +
+         std::chrono::seconds(second) + std::chrono::duration_cast<WallTime::duration>(fraction) - offset;
+}
+
+Result<WallTime> read_since(std::string_view text, WallTime now) {
+  if (const auto ago = parse_duration(text)) return now - *ago;
+  if (const auto at = read_rfc3339(text)) return *at;
+  if (const auto at = parse_calendar_time(text, now, TimeZone::utc)) return *at;
+  return fail(Errc::invalid_request,
+              "since: expected a duration such as 5m or 1h30m, today, yesterday, a date such as 2026-11-22, "
+              "or a time such as 2026-11-22T05:52:35Z");
+}
+
+Result<LogQuery> LogQuery::read(const Query& query, WallTime now) {
+  LogQuery log;
+  if (auto follow = read_follow(query, log); !follow) return fail(follow.error());
+  if (auto page = read_page(query, log); !page) return fail(page.error());
+  if (query.has("since")) {
+    const Result<WallTime> since = read_since(query.get("since"), now);
+    if (!since) return fail(since.error());
+    log.since = *since;
+  }
+  if (query.has("level")) {
+    const auto least = parse_log_level(query.get("level"));
+    if (!least || *least == LogLevel::off)
+      return fail(Errc::invalid_request,
+                  "level: expected trace, debug, info, warn or error, the lowest level to show");
+    log.min_level = *least;
+  }
+  log.loggers = query.all("logger");
+  log.services = query.all("service");
+  log.q = lower_case(query.get("q"));
+  log.grep = query.get("grep");
+  return log;
+}
+
+bool LogQuery::matches(const LogLine& line) const {
+  if (line.level < min_level || line.time < since) return false;
+  if (!loggers.empty() && !fits_any(loggers, line.logger)) return false;
+  if (!services.empty()) {
+    const std::string service_field =
+        line.fields["service"].is_string() ? line.fields["service"].as_string() : "";
+    if (!matches_service(services, service_in_logger(line.logger)) &&
+        !matches_service(services, service_in_message(line.message)) &&
+        !matches_service(services, service_field))
+      return false;
+  }
+  if (!grep.empty() && line.message.find(grep) == std::string::npos) return false;
+  if (q.empty() || contains_text(line.message, q) || contains_text(line.logger, q)) return true;
+  return line.fields.is_object() && contains_text(json::dump(line.fields), q);
+}
+
+}  // namespace p2p

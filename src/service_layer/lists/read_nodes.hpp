@@ -1,0 +1,32 @@
+// Reads many nodes for a route that lists something of the whole cluster. Each node checks the user's rights itself.
+//
+// Threads: the main loop.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "service_layer/api_context.hpp"
+
+namespace p2p {
+
+/// How long a node may take: one that has just died delays the others by no more.
+inline constexpr std::chrono::milliseconds cluster_read_timeout{2000};
+
+/// The user of `request`, who may call `method` of `system` even with a token whose scopes name no methods: those of the
+/// route have been checked.
+[[nodiscard]] CallerPtr cluster_reader(const Request& request, std::string_view method);
+
+/// The options of the calls that read the nodes. Without a trace: they are no calls of the user, and neither the list of
+/// the last calls nor the audit log of each node has them.
+[[nodiscard]] CallOptions cluster_read_options(const Request& request);
+
+/// Calls `method` of `system` on these nodes for the user of `request`. `on_row` gets each node's row as it arrives.
+/// `done` gets the member `nodes` of the response: {"node_id", "outcome"} for each node, with its error if it has one.
+void read_nodes(ApiContext& api, const Request& request, std::string_view method, Value params,
+                std::vector<std::string> nodes, std::function<void(BroadcastRow& row)> on_row,
+                std::function<void(Array accounts)> done);
+
+}  // namespace p2p

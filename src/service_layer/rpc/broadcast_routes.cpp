@@ -1,0 +1,103 @@
+// POST /admin/broadcast, and GET and DELETE of a broadcast by its id.
+#include <p2p/convert.hpp>
+
+#include "service_layer/rpc/broadcasts.hpp"
+
+namespace p2p {
+namespace {
+
+Value plan(ApiContext& api, const Value& rows, const ChosenNodes& nodes, const MethodPath& path) {
+  Value results = Value::array();
+  for (BroadcastRow& row : plan_broadcast(nodes.ids, rows, *api.node.catalogue(), path))
+    results.push_back(row.take_value().set("success", nullptr));
+  const std::size_t total = results.size();
+  Value document{{"broadcast_id", nullptr}, {"dry_run", true},      {"results", std::move(results)},
+                 {"success_count", 0},      {"total_count", total}, {"self_excluded", nodes.self_excluded}};
+  if (!nodes.left.empty()) document.set("left", to_value(nodes.left));
+  return document;
+}
+
+}  // namespace
+
+void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exchange, Value body) {
+  const auto refuse = [&](const Error& error) { respond_error(api, request, exchange, error); };
+  Result<BroadcastOptions> options = BroadcastOptions::read(std::move(body));
+  if (!options) return refuse(options.error());
+  const std::string method = options->method;
+  const Result<MethodPath> path = MethodPath::parse(method);
+  if (!path) return refuse(path.error());
+  const CatalogueViewPtr offers = api.node.catalogue();
+  if (auto allowed = may_broadcast(*request.caller, offers->describe(path->text())); !allowed)
+    return refuse(allowed.error());
+  const Value nodes = api.node.cluster_nodes();
+  ChosenNodes chosen = choose_nodes(*options, nodes["nodes"], request.trace);
+  if (options->dry_run) return respond_json(api, request, exchange, plan(api, nodes["nodes"], chosen, *path));
+  if (!api.node.audit().writable()) return refuse(api.node.audit().cannot_record("the command was not run"));
+  if (api.broadcasts->full())
+    return refuse(Error(Errc::rate_limited,
+                        std::to_string(Broadcasts::max_running) +
+                            " broadcasts are already running on this node; try again later",
+                        Value{{"retry_after", 1}}));
+  AuditEvent event =
+      make_audit_event(request, "broadcast", path->text() + '@' + std::to_string(chosen.ids.size()));
+  event.outcome = "started";
+  api.node.audit().record(event);  // not waited for: each node records its call itself
+  api.broadcasts->run(request, exchange, *std::move(options), std::move(chosen));
+}
+
+namespace {
+
+void broadcast(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  Result<Value> body = json::parse(request.http.body, api.settings.json, 2);  // down to each parameter
+  if (!body) return respond_error(api, request, exchange, body.error());
+  start_broadcast(api, request, exchange, *std::move(body));
+}
+
+void state(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  if (auto allowed = api.broadcasts->check_access(request.path_params[0], *request.caller); !allowed)
+    return respond_error(api, request, exchange, allowed.error());
+  const auto known = api.broadcasts->find(request.path_params[0]);
+  if (known == nullptr)
+    return respond_error(api, request, exchange,
+                         Error(Errc::not_found,
+                               "unknown broadcast id: the node that started a broadcast keeps it for 10 "
+                               "minutes; ask that node"));
+  respond_text(api, request, exchange, *known, "application/json");
+}
+
+void cancel(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  if (auto allowed = api.broadcasts->check_access(request.path_params[0], *request.caller); !allowed)
+    return respond_error(api, request, exchange, allowed.error());
+  if (api.broadcasts->cancel(request.path_params[0])) {
+    AuditEvent event = make_audit_event(request, "broadcast.cancel", std::string(request.path_params[0]));
+    event.outcome = "ok";
+    api.node.audit().record(event);
+  }
+  state(api, request, exchange);
+}
+
+}  // namespace
+
+std::vector<Route> broadcast_routes() {
+  // clang-format off
+  return {
+      {.verb = "POST", .pattern = "/admin/broadcast", .handler = &broadcast, .policy = policies::broadcast,
+       .accepts_idempotency_key = true,
+       .doc = {.id = "broadcast", .tag = "Administration", .summary = "One call on many nodes",
+               .description = "The status is 200 whatever the rows say.", .body = "BroadcastRequest",
+               .example = R"({"method": "system/ping", "select": {"nodes": ["*"]}})", .response = "Broadcast",
+               .streams = true,
+               .errors = {Errc::method_not_found, Errc::invalid_params, Errc::audit_unavailable}}},
+      {.verb = "GET", .pattern = "/admin/broadcast/{id}", .handler = &state, .policy = policies::broadcast,
+       .doc = {.id = "getBroadcast", .tag = "Administration",
+               .summary = "Results of a broadcast, for ten minutes", .parameters = {{"id", "broadcast_id"}},
+               .response = "Broadcast", .errors = {Errc::not_found}}},
+      {.verb = "DELETE", .pattern = "/admin/broadcast/{id}", .handler = &cancel,
+       .policy = policies::broadcast,
+       .doc = {.id = "cancelBroadcast", .tag = "Administration", .summary = "Cancel a broadcast",
+               .parameters = {{"id", "broadcast_id"}}, .response = "Broadcast", .errors = {Errc::not_found}}},
+  };
+  // clang-format on
+}
+
+}  // namespace p2p
