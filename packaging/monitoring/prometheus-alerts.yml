@@ -11,16 +11,16 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} does not respond"
           description: >-
-            It has ended, is blocked, or cannot be reached. Ask another node: p2p_admin nodes --status dead;
+            The node has stopped, is blocked, or cannot be reached. Ask another node: p2p_admin nodes --status dead;
             then, on the machine itself: p2p_admin doctor
       - alert: P2pNodesDead
         expr: max by (job) (sum by (job, instance) (p2p_nodes{status="dead"})) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} nodes of {{ $labels.job }} are dead"
+          summary: "dead nodes in {{ $labels.job }}: {{ $value }}"
           description: >-
             Which ones: p2p_admin nodes --status dead. Start them again, or remove one that will not return:
             p2p_admin forget NODE
@@ -40,8 +40,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports a problem: {{ $labels.reason }}"
           description: >-
-            loop: a service blocks it; mem: too little memory; fd: too few file descriptors; sampler: its figures are
-            old. Details: p2p_admin status --coord {{ $labels.instance }}
+            loop: a service blocks it; mem: too little memory; fd: too few file descriptors; sampler: its metrics are
+            out of date. Details: p2p_admin status --coord {{ $labels.instance }}
       - alert: P2pLoopBlocked
         expr: p2p_loop_silence_seconds > 5
         for: 1m
@@ -49,14 +49,14 @@ groups:
         annotations:
           summary: "an event loop of {{ $labels.instance }} has been blocked for {{ $value | humanizeDuration }}"
           description: >-
-            Code of a service does not return. The log names the method:
+            Service code is blocking the loop. The log names the method:
             p2p_admin logs --level warn --coord {{ $labels.instance }}
       - alert: P2pServiceNotRunning
         expr: sum by (job, instance) (p2p_services{status=~"error|failed"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} services of {{ $labels.instance }} do not run"
+          summary: "services not running on {{ $labels.instance }}: {{ $value }}"
           description: >-
             Which ones: p2p_admin services --coord {{ $labels.instance }}. Why: p2p_admin services NAME
       - alert: P2pCallsFail
@@ -84,7 +84,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} gets gossip from a node with another secret"
+          summary: "{{ $labels.instance }} gets gossip from a node with a different secret"
           description: >-
             Its address is in the log: p2p_admin logs --level warn --coord {{ $labels.instance }}. Let that machine join
             again: p2p_admin token join
@@ -93,25 +93,25 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "the certificate '{{ $labels.certificate }}' of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "the certificate '{{ $labels.certificate }}' of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: >-
-            cluster: the coordinator renews it, so look whether it runs: p2p_admin nodes --role coordinator. public:
-            replace the files tls.cert and tls.key, which the node notices
+            cluster: the coordinator renews it, so check that it is running: p2p_admin nodes --role coordinator. public:
+            replace the files tls.cert and tls.key, and the node reloads them
       - alert: P2pCaExpires
         expr: min by (job) (p2p_certificate_expiry_timestamp_seconds{certificate="ca"}) - time() < 60 * 86400
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "the certificate of the cluster's CA ends in {{ $value | humanizeDuration }}"
+          summary: "the certificate of the cluster's CA expires in {{ $value | humanizeDuration }}"
           description: >-
-            The coordinator signs it again 30 days before its end, if it runs. When this alert has ended, replace the
+            The coordinator renews it 30 days before it expires, if it is running. When this alert clears, replace the
             copies that Prometheus, browsers and curl use with the output of: p2p_admin ca
       - alert: P2pRedisDown
         expr: p2p_redis_up == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not reach Redis"
+          summary: "{{ $labels.instance }} cannot reach Redis"
           description: >-
             Results are cached in the node's memory only. The cause: p2p_admin status --coord {{ $labels.instance }}
       - alert: P2pRedisRefuses
@@ -119,15 +119,15 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Redis refuses {{ $labels.instance }} the use '{{ $labels.use }}': {{ $labels.error }}"
+          summary: "Redis refuses '{{ $labels.use }}' for {{ $labels.instance }}: {{ $labels.error }}"
           description: "What to do: p2p_admin status --coord {{ $labels.instance }}"
       - alert: P2pAuditNotWritten
         expr: increase(p2p_audit_failures_total[10m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot write its audit log, and so refuses what only administrators may do"
+          summary: "{{ $labels.instance }} cannot write its audit log, so it refuses admin operations"
           description: >-
-            Mostly the disk is full. On the machine: p2p_admin doctor; the cause is also in the log:
+            Usually the disk is full. On the machine: p2p_admin doctor; the cause is also in the log:
             p2p_admin logs --level error --coord {{ $labels.instance }}
       - alert: P2pFewFileDescriptors
         expr: process_open_fds / process_max_fds > 0.8 and on (job, instance) p2p_build_info

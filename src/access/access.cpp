@@ -34,10 +34,9 @@ void AccessFeature::activate(const ClusterKeys& keys) {
 void AccessFeature::start_certificate_files() {
   if (!tls_) {
     if (!node_.config.tls_cert.empty())
-      node_.log.warn(
-          "Main",
-          "tls.cert and tls.key have no effect: only this machine reaches this node, and without TLS; for "
-          "other machines start the coordinator with --listen 0.0.0.0");
+      node_.log.warn("Main",
+                     "tls.cert and tls.key have no effect: this node is in local mode, which does not use "
+                     "TLS; to accept other machines, start the coordinator with --listen 0.0.0.0");
     return;
   }
   certificate_files_.emplace(node_.loop, node_.log, [this](const PublicCertificate* certificate) {
@@ -132,7 +131,7 @@ Value AccessFeature::certificates() const {
 void AccessFeature::add_metrics(MetricsText& text) const {
   if (!tls_) return;
   const auto add = [&text](const char* which, WallTime valid_until) {
-    text.gauge("p2p_certificate_expiry_timestamp_seconds", "When a certificate of this node ends",
+    text.gauge("p2p_certificate_expiry_timestamp_seconds", "When a certificate of this node expires",
                seconds(valid_until.time_since_epoch()), {{"certificate", which}});
   };
   add("cluster", tls_->certificate().valid_until);

@@ -26,10 +26,9 @@ std::unexpected<Error> refuse(std::string reason, std::string_view hint) {
 
 /// For a grant that did not outlast its own confirmation, in which a restored coordinator may learn of removals.
 std::unexpected<Error> removed_meanwhile(const std::string& user) {
-  return fail(
-      Errc::conflict, "the user " + user + " was removed meanwhile, or before a restore of the coordinator",
-      Value{{"hint",
-             "p2p_admin status says what a restore has changed; add the user again if that is wanted"}});
+  return fail(Errc::conflict,
+              "the user " + user + " was removed in the meantime, or before the coordinator was restored",
+              Value{{"hint", "p2p_admin status shows what a restore changed; add the user again if needed"}});
 }
 
 Value api_key_row(const ApiKey& key) {
@@ -90,7 +89,7 @@ Result<CallerPtr> AccessControl::authenticate_api_key(std::string_view text, Wal
   const User* const user = table->find_user_of_api_key(key->id, key->secret, now);
   if (user == nullptr)
     return refuse("the API key is unknown or has expired",
-                  "an administrator creates one: p2p_admin user add NAME --api-key");
+                  "an administrator can create one: p2p_admin user add NAME --api-key");
   return caller_of(*user, "api-key", now);
 }
 
@@ -102,7 +101,7 @@ Result<CallerPtr> AccessControl::authenticate_assertion(std::string_view asserti
   const User* const user = table->find_user(claims->sub);
   constexpr std::string_view login = "log in again: p2p_admin login HOST:PORT --claim TOKEN";
   if (user == nullptr || user->keys.empty())
-    return refuse("this key belongs to no user of the cluster", login);
+    return refuse("this key does not belong to any user of the cluster", login);
   const Result<KeyRing> keys = KeyRing::from_public_keys(user->keys);
   if (!keys) return fail(keys.error());
   const TokenRules rules{.issuer = "p2p://" + parts_.self.cluster_id,
@@ -113,9 +112,9 @@ Result<CallerPtr> AccessControl::authenticate_assertion(std::string_view asserti
     if (const std::string difference = clock_difference(*claims, now); !difference.empty())
       return refuse(
           fmt::format("the clock of your machine is {} that of {}", difference, parts_.self.node_id),
-          "correct the one that is wrong: timedatectl set-ntp true");
+          "correct the clock that is wrong: timedatectl set-ntp true");
     if (verified.error().message() == "unknown key")
-      return refuse("this key belongs to no user of the cluster", login);
+      return refuse("this key does not belong to any user of the cluster", login);
     return fail(verified.error());
   }
   if (auto first = used_assertions_.use(verified->jti, parts_.clock.now()); !first)
@@ -195,7 +194,7 @@ void AccessControl::log_in(const Value& request, Done done) {
     name = user.empty() ? text_of(request["name"]) : user;
     AccessTable trial = *parts_.table.snapshot();
     if (user.empty() && trial.find_user(name) != nullptr)
-      return fail(Errc::conflict, "the user " + name + " exists already; choose another name with --name");
+      return fail(Errc::conflict, "the user " + name + " already exists; choose another name with --name");
     if (!user.empty() && trial.find_user(name) == nullptr)
       return fail(Errc::unauthenticated, "the user " + name + " was removed");
     return edit(trial);
@@ -240,7 +239,7 @@ void AccessControl::add_user(const Value& request, const Caller& by, Done done) 
                                        : Role::viewer;
   if (known != nullptr && known->role != role)
     return done(
-        fail(Errc::conflict, fmt::format("{} exists and is {}", name, role_name(known->role)),
+        fail(Errc::conflict, fmt::format("{} already exists with the role {}", name, role_name(known->role)),
              Value{{"hint", "to change the role, remove the user first: p2p_admin user rm " + name}}));
   if (known != nullptr) return add_credential(name, role, request, by, std::move(done));
   change(
@@ -266,7 +265,7 @@ void AccessControl::add_credential(const std::string& name, Role role, const Val
                                    Done done) {
   if (parts_.table.snapshot()->find_user(name) == nullptr) return done(removed_meanwhile(name));
   if (by.credential && parts_.table.snapshot()->is_revoked(*by.credential))
-    return done(fail(Errc::forbidden, "your own token was revoked meanwhile"));
+    return done(fail(Errc::forbidden, "your own token was revoked in the meantime"));
   const Value& ttl = request["ttl_seconds"];
   const auto lifetime = ttl.is_null() ? default_claim_ttl : std::chrono::seconds(ttl.as_int());
   Value result{{"name", name}, {"role", role_name(role)}};
@@ -306,9 +305,9 @@ void AccessControl::remove_user(std::string_view name, bool also_last_admin, Don
   const User* const known = table->find_user(user);
   if (!also_last_admin && known != nullptr && known->role == Role::admin &&
       std::ranges::none_of(table->users, is_other_admin))
-    return done(
-        fail(Errc::conflict, user + " is the last administrator",
-             Value{{"hint", "add another one first, or remove it on the machine of the coordinator"}}));
+    return done(fail(
+        Errc::conflict, user + " is the last administrator",
+        Value{{"hint", "add another administrator first, or remove this one on the coordinator's machine"}}));
   revoke([&](AccessTable& next) { return next.remove_user(user, parts_.clock.wall()); }, {{"name", user}},
          std::move(done));
 }
@@ -342,7 +341,7 @@ void AccessControl::revoke_tokens(const Value& request, Done done) {
     return done(fail(Errc::invalid_params, "expected one of: token, id, subject"));
   if (const std::string whole = id_that_begins_with(id); !whole.empty())
     return done(fail(Errc::invalid_params,
-                     id + " is only the beginning of the id of an API key, join or claim token",
+                     id + " is only a prefix of the id of an API key, join token or claim token",
                      Value{{"hint", "p2p_admin token revoke " + whole}}));
   Value result{{"revoked", subject.empty() ? id : subject}};
   if (!subject.empty()) result.set("is_user", parts_.table.snapshot()->find_user(subject) != nullptr);

@@ -170,7 +170,7 @@ void AccessControl::rotate_token_key(Done done) {
       [key = ring->public_key(), now = parts_.clock.wall()](AccessTable& table) -> Result<void> {
         if (table.token_keys.size() >= KeyRing::max_public_keys / 2)
           return fail(Errc::conflict,
-                      "the key was replaced too often today; the earlier ones are still in use");
+                      "the key was rotated too often today; the earlier keys are still in use");
         make_signing_key(table, key, now);
         return {};
       },

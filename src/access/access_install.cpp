@@ -91,7 +91,8 @@ Result<void> AccessFeature::open_network() {
                          facts.role == "worker" ? config.coordinators : std::vector<std::string>(),
                          config.advertise};
   if (auto saved = write_saved_start(node_.state, facts.role, start); !saved)
-    node_.log.warn("Main", "network.json: the next start needs the same options again: {}",
+    node_.log.warn("Main",
+                   "network.json: cannot be saved, so the next start needs the same options again: {}",
                    saved.error().message());
   if (enrolment_) inventory_->seed(node_.audit.file());
   return {};

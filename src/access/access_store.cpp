@@ -29,9 +29,10 @@ Result<std::unique_ptr<AccessStore>> AccessStore::open(const StateDir& state, st
   std::unique_ptr<AccessStore> store(
       new AccessStore(state, std::move(ca_certificate), ca, clock, fmt::format("{:016x}", random.next())));
   if (auto loaded = store->load(std::string(access_file)); !loaded)
-    return fail(Errc::unavailable,
-                (state.path() / access_file).native() + ": " + loaded.error().message() +
-                    "; restore it from a backup or from another node of the cluster, it is the same on all");
+    return fail(
+        Errc::unavailable,
+        (state.path() / access_file).native() + ": " + loaded.error().message() +
+            "; restore it from a backup or from another node of the cluster (all nodes have the same file)");
   for (std::size_t number = 1; number <= max_other_access_files; ++number) {
     const Result<void> loaded = store->load(other_access_file(number));
     if (loaded) store->other_files_ = number;
@@ -109,7 +110,7 @@ Result<AccessStore::Copy> AccessStore::signed_copy(const AccessTable& table) con
 }
 
 Result<void> AccessStore::change(const Edit& edit, std::span<const std::uint64_t>) {
-  if (ca_ == nullptr) return fail(Errc::unavailable, "only the coordinator changes who has access");
+  if (ca_ == nullptr) return fail(Errc::unavailable, "only the coordinator can change who has access");
   AccessTable next = *table();
   next.begin_version(writer_);
   next.drop_expired(clock_.wall());
@@ -132,8 +133,9 @@ Result<bool> AccessStore::accept(std::string_view document) {
            p2p::includes(*table, known.table);
   };
   if (copies_.size() > max_other_access_files && std::ranges::none_of(copies_, is_related))
-    return fail(Errc::conflict, fmt::format("access table: {} diverged ones wait for the coordinator already",
-                                            max_other_access_files));
+    return fail(Errc::conflict,
+                fmt::format("access table: {} diverged tables are already waiting for the coordinator",
+                            max_other_access_files));
   if (!add({Secret(std::string(document)), *std::move(table)})) return false;
   publish();
   save();

@@ -14,7 +14,7 @@ constexpr FanOutRules survey_rules{.total_timeout = std::chrono::seconds(10)};
 constexpr std::chrono::seconds survey_timeout{2}, direct_timeout{5};
 
 std::string merge_report(const std::vector<std::string>& notes) {
-  return fmt::format("the access tables had diverged, as after a restore, and were merged{}{}",
+  return fmt::format("the access tables had diverged (for example after a restore) and were merged{}{}",
                      notes.empty() ? "" : ": ", fmt::join(notes, "; "));
 }
 
@@ -78,11 +78,11 @@ std::vector<std::string> AccessSync::problems() const {
   std::vector<std::string> all;
   if (is_alone())
     all.emplace_back(
-        "no other machine has answered since the coordinator started, so its access table is not merged with "
-        "theirs; if it was restored from a backup, access that has ended since is accepted until one "
-        "returns");
+        "no other machine has responded since the coordinator started, so its access table is not merged "
+        "with theirs; if it was restored from a backup, access that was revoked after the backup is accepted "
+        "until another machine returns");
   if (store_.has_diverged())
-    all.push_back("the access tables have diverged, and the removals of each are enforced; " +
+    all.push_back("the access tables have diverged, and removals from all of them are enforced; " +
                   (merge_error_.empty() ? "a coordinator of this release merges them"
                                         : "they could not be merged: " + merge_error_));
   if (has_recent_merge()) all.push_back(merge_report(merge_notes_));
@@ -100,7 +100,7 @@ void AccessSync::tick() {
   if (!store_.save_error().empty()) {
     store_.save();
     save_error_ = store_.save_error();
-    if (save_error_.empty()) log_.info("Access", "the access table is saved now");
+    if (save_error_.empty()) log_.info("Access", "the access table has now been saved");
   }
   const bool is_coordinator = leadership_.is_leader();
   const bool is_cut_off =
@@ -120,17 +120,18 @@ bool AccessSync::survey_before_start() {
   const auto take = [&](std::string_view document) {
     const Result<bool> accepted = store_.accept(document);
     if (!accepted)
-      return log_.warn("Access", "a machine's table was not taken over: {}", accepted.error().message());
+      return log_.warn("Access", "another machine's access table could not be applied: {}",
+                       accepted.error().message());
     has_answer = true;
     if (*accepted)
-      log_.warn("Access", "took over changes of the access table that this coordinator had lost");
+      log_.warn("Access", "recovered changes to the access table that this coordinator had lost");
   };
   if (!machines.empty())
     run_before_start(peers_.loop().clock(),
                      [&](Peers& peers, Job done) { survey(peers, machines, take, std::move(done)); });
   had_no_answer_ = !has_answer && !machines.empty();
   if (had_no_answer_)
-    log_.warn("Access", "no other machine has answered; the access table is merged when one does");
+    log_.warn("Access", "no other machine has responded; the access table will be merged when one does");
   merge();
   return has_answer;
 }
@@ -139,7 +140,8 @@ void AccessSync::ask_machines(std::vector<ServerAddress> machines) {
   if (machines.empty()) had_no_answer_ = false;  // they were forgotten meanwhile
   const auto take = [this](std::string_view document) {
     if (const Result<bool> accepted = table_.accept(document); !accepted)
-      log_.warn("Access", "a machine's table was not taken over: {}", accepted.error().message());
+      log_.warn("Access", "another machine's access table could not be applied: {}",
+                accepted.error().message());
   };
   survey(peers_, std::move(machines), take, [this] { is_polling_ = false; });
 }
@@ -159,7 +161,7 @@ void AccessSync::ask_coordinators(std::vector<ServerAddress> coordinators) {
         }
         if (response && response->status == 403 && !std::exchange(is_removal_logged_, true))
           log_.error("Access",
-                     "this node was removed from the cluster; to return it needs a new join token: worker "
+                     "this node was removed from the cluster; to rejoin, it needs a new join token: worker "
                      "--join-token");
         log_.debug("Access", "coordinator: {}",
                    response ? "HTTP status " + std::to_string(response->status) : response.error().message());
@@ -170,17 +172,17 @@ void AccessSync::ask_coordinators(std::vector<ServerAddress> coordinators) {
 /// A coordinator that was restored from a backup may have older gossip keys, and then hears of nobody.
 void AccessSync::take_coordinators_table(const ServerAddress& coordinator, std::string_view its_document) {
   if (const Result<bool> accepted = table_.accept(its_document); !accepted)
-    log_.warn("Access", "the coordinator's access table could not be taken over: {}",
+    log_.warn("Access", "the coordinator's access table could not be applied: {}",
               accepted.error().message());
   else if (*accepted)
-    log_.info("Access", "took over the coordinator's access table, with new keys");
+    log_.info("Access", "applied the coordinator's access table, which has new keys");
   for (const std::string_view document : store_.missing_in(its_document))
-    peers_.request_at(coordinator, access_spec.notice_route(), {.body = {{"document", document}}},
-                      [this](const Result<HttpFetchResponse>& response) {
-                        if (response && response->status == 200)
-                          log_.info("Access",
-                                    "the coordinator lacked changes of the access table, and has got them");
-                      });
+    peers_.request_at(
+        coordinator, access_spec.notice_route(), {.body = {{"document", document}}},
+        [this](const Result<HttpFetchResponse>& response) {
+          if (response && response->status == 200)
+            log_.info("Access", "sent the coordinator the changes to the access table that it was missing");
+        });
 }
 
 }  // namespace p2p

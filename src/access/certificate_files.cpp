@@ -40,7 +40,7 @@ CertificateFiles::Found CertificateFiles::read(const std::string& certificate, c
   };
   const Result<PemFile> chain = content_of(certificate, Guard::readable),
                         private_key = content_of(key, Guard::secret);
-  Found found{std::string(as_text(digest.finish())), fail(Errc::conflict, "is in use already"),
+  Found found{std::string(as_text(digest.finish())), fail(Errc::conflict, "is already in use"),
               std::move(warning)};
   if (found.digest == used) return found;
   found.certificate = !chain         ? fail(chain.error())
@@ -67,7 +67,7 @@ void CertificateFiles::reload(const Config& config) {
   problem_.clear();
   if (used_.empty() || !use_(nullptr)) return;
   used_.clear();
-  log_.info("Main", "certificate: tls.cert is not set any more; browsers get the cluster's certificate");
+  log_.info("Main", "certificate: tls.cert is no longer set; browsers get the cluster's certificate");
 }
 
 void CertificateFiles::check_every_minute() {
@@ -99,7 +99,7 @@ void CertificateFiles::on_read(Found found, Reporting reporting) {
   valid_from_ = found.certificate->valid_from;
   valid_until_ = found.certificate->valid_until;
   const std::string& names = found.certificate->names;
-  log_.info("Main", "certificate: browsers get that of {}{}, valid until {}", certificate_path_,
+  log_.info("Main", "certificate: serving {}{} to browsers, valid until {}", certificate_path_,
             names.empty() ? "" : " for " + names, rfc3339(valid_until_));
   if (!found.warning.empty()) log_.warn("Main", "certificate: {}", found.warning);
   warned_at_ = {};
@@ -120,8 +120,8 @@ void CertificateFiles::warn_before_end() {
   const WallTime now = loop_.clock().wall();
   if (!ends_soon() || now - warned_at_ < warning_interval) return;
   warned_at_ = now;
-  log_.warn("Main", "certificate: that of {} {} {}: renew it", certificate_path_,
-            now < valid_until_ ? "ends" : "has expired", rfc3339(valid_until_));
+  log_.warn("Main", "certificate: {} {} {}; renew it", certificate_path_,
+            now < valid_until_ ? "expires at" : "expired at", rfc3339(valid_until_));
 }
 
 }  // namespace p2p

@@ -22,7 +22,8 @@ bool report_missing_hosts(const HostClaim& claim, const CertificateInfo& certifi
   for (const std::string& host : claim.hosts()) {
     if (std::ranges::binary_search(certificate.hosts, host)) continue;
     if (!refused.is_array()) {
-      log.info("Main", "certificate: it lacks {}, because the coordinator runs an earlier release", host);
+      log.info("Main", "certificate: does not include {}, because the coordinator runs an earlier release",
+               host);
       continue;
     }
     for (const Value& row : refused.as_array())
@@ -46,8 +47,7 @@ void CertificateRenewal::tick() {
   if (tls_.ca_certificate() != earlier_ca) {
     if (enrolment_ != nullptr) enrolment_->use_ca(tls_.ca()->clone());
     node_.log.info("Main",
-                   "certificate of the CA: signed again with the same key, valid until {}; print it with: "
-                   "p2p_admin ca",
+                   "CA certificate: renewed with the same key, valid until {}; print it with: p2p_admin ca",
                    rfc3339(tls_.ca_validity().until));
   }
   if (!issued) return on_failure(issued.error());
@@ -92,11 +92,10 @@ void CertificateRenewal::renew_at_coordinator(const ClusterView& view) {
     const bool is_due = tls_.is_due(time),
                is_apart = std::chrono::abs(own_time - time) > std::chrono::minutes(5);
     if (is_due_here && !is_due && is_apart && tls_.schedule().may_warn(node_.clock.now()))
-      node_.log.warn(
-          "Main",
-          "certificate: it is due by this machine's clock only, which is {} compared with the coordinator's; "
-          "correct the wrong one (timedatectl set-ntp true)",
-          clock_offset_text(own_time - time));
+      node_.log.warn("Main",
+                     "certificate: renewal is due only by this machine's clock, which is {} compared with "
+                     "the coordinator's; correct the clock that is wrong (timedatectl set-ntp true)",
+                     clock_offset_text(own_time - time));
     if (tls_.schedule().decide(is_due, hosts != tls_.certificate().hosts, node_.clock.now()))
       request_certificate();
   };
@@ -111,7 +110,7 @@ void CertificateRenewal::on_renewed() {
 
 void CertificateRenewal::on_failure(const Error& error) {
   if (tls_.schedule().failed(node_.clock.now()))
-    node_.log.warn("Main", "certificate: it could not be renewed, and ends {}: {}",
+    node_.log.warn("Main", "certificate: renewal failed, and it expires at {}: {}",
                    rfc3339(tls_.certificate().valid_until), error.message());
 }
 

@@ -106,7 +106,7 @@ Result<Enrolment> Enrolment::open(ClusterCa ca, Parts parts) {
   if (!tokens)
     return fail(Errc::unavailable, (parts.state.path() / register_file).native() + ": " +
                                        tokens.error().message() +
-                                       "; if you delete it, join tokens that were not used are lost");
+                                       "; if you delete it, unused join tokens are lost");
   return Enrolment(std::move(ca), *std::move(tokens), std::move(parts));
 }
 
@@ -131,7 +131,7 @@ Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t us
   if (replace.is_null()) return terms;
   if (!is_node_id(terms.replaces)) return fail(Errc::invalid_params, "replace: expected the name of a node");
   if (uses != 1)
-    return fail(Errc::invalid_params, "a token that replaces a machine has one use; leave out --uses");
+    return fail(Errc::invalid_params, "a token that replaces a machine can be used only once; omit --uses");
   const Machine* const owner = parts_.inventory->inventory().find(terms.replaces);
   if (owner == nullptr)
     return fail(

@@ -13,7 +13,7 @@ using Act = void (*)(Enrolment& enrolment, const Request& request, const Value& 
 
 Error no_enrolment(const Leadership& leadership) {
   if (leadership.is_networked()) return leadership.not_leader();
-  return {Errc::unavailable, "machines can join only a coordinator that they can reach",
+  return {Errc::unavailable, "machines cannot join, because this coordinator listens only on loopback",
           Value{{"hint", "start it with --listen 0.0.0.0"}}};
 }
 
@@ -91,14 +91,14 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
   node.add_routes({
       {.verb = "POST", .pattern = "/auth/join", .handler = bound(&join, enrolment),
        .policy = policies::credential,
-       .doc = {.id = "joinCluster", .tag = "Access", .summary = "A machine joins with a join token",
+       .doc = {.id = "joinCluster", .tag = "Access", .summary = "Join the cluster with a join token",
                .description = "`p2p_admin worker --join` sends this request.",
                .body = R"({"type": "object"})", .response = R"({"type": "object"})",
                .errors = {Errc::unauthenticated, Errc::conflict, Errc::invalid_params, Errc::rate_limited,
                           Errc::unavailable, Errc::audit_unavailable}}},
       {.verb = "GET", .pattern = "/admin/join-tokens", .handler = bound(&list_tokens, enrolment),
        .policy = policies::manage_nodes,
-       .doc = {.id = "listJoinTokens", .tag = "Access", .summary = "Join tokens, without their secrets",
+       .doc = {.id = "listJoinTokens", .tag = "Access", .summary = "List join tokens, without their secrets",
                .response = R"({"type": "object", "required": ["tokens"], "properties": {
                  "tokens": {"type": "array", "items": {"type": "object",
                  "required": ["id", "uses_left", "expires"], "properties": {"id": {"type": "string"},
@@ -107,11 +107,11 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                  "replace": {"type": "string"}}}}}})"}},
       {.verb = "POST", .pattern = "/admin/join-tokens", .handler = bound(&issue_join_token, enrolment),
        .policy = policies::manage_nodes, .accepts_idempotency_key = true,
-       .doc = {.id = "createJoinToken", .tag = "Access", .summary = "A token with which machines join",
+       .doc = {.id = "createJoinToken", .tag = "Access", .summary = "Create a join token",
                .body = R"({"type": "object", "properties": {"uses": {"type": "integer", "minimum": 1,
                  "maximum": 10000, "default": 1}, "ttl_seconds": {"type": "integer", "minimum": 1,
                  "maximum": 2592000, "default": 3600}, "ephemeral": {"type": "boolean", "default": false,
-                 "description": "Its machines leave the inventory by themselves."},
+                 "description": "Machines that join with it are removed from the inventory automatically."},
                  "replace": {"type": "string",
                  "description": "The name of the machine that the joining one replaces."}}})",
                .example = R"({"uses": 40, "ttl_seconds": 86400})",
@@ -123,7 +123,7 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                           Errc::audit_unavailable}}},
       {.verb = "DELETE", .pattern = "/admin/join-tokens/{id}", .handler = bound(&revoke_token, enrolment),
        .policy = policies::manage_nodes,
-       .doc = {.id = "deleteJoinToken", .tag = "Access", .summary = "Make a join token invalid",
+       .doc = {.id = "deleteJoinToken", .tag = "Access", .summary = "Revoke a join token",
                .parameters = {{"id", "join_token_id"}},
                .response = R"({"type": "object", "required": ["revoked"],
                  "properties": {"revoked": {"type": "string"}}})",

@@ -131,7 +131,7 @@ bool Inventory::observe(const ClusterView& view, const ServicesOf& services_of, 
 Result<void> Inventory::enrol(Machine joining) {
   const Machine* const known = find(joining.name);
   if (known == nullptr && is_full())
-    return fail(Errc::conflict, fmt::format("the inventory is full with {} machines", max_machines),
+    return fail(Errc::conflict, fmt::format("the inventory is full ({} machines)", max_machines),
                 Value{{"hint", "remove machines that no longer exist: p2p_admin forget NODE"}});
   joining.state = MachineState::joining;
   presumed_permanent_.erase(joining.name);

@@ -88,7 +88,8 @@ Result<void> InventorySync::load() {
   const std::string what = fmt::format(
       "{}: cannot be read ({})", (parts_.state.path() / parts_.file).native(), stored.error().message());
   if (parts_.is_coordinator)
-    return fail(Errc::unavailable, what + "; delete it, and the workers send their copy of the inventory");
+    return fail(Errc::unavailable,
+                what + "; delete it, and the workers will send their copy of the inventory");
   parts_.log.warn("Inventory", "{}; the coordinator's copy replaces it", what);
   return {};
 }

@@ -32,20 +32,22 @@ Result<void> check_local_coordinators(const Config& config) {
   }
   if (config.coordinators.empty()) return {};
   return not_joined(config.coordinators.front() +
-                    ": is on another machine, whose cluster this one has not joined");
+                    ": is on another machine, and this machine has not joined its cluster");
 }
 
 /// A cluster of several machines has one coordinator.
 Result<void> check_only_coordinator(const StateDir& state, const CaFiles& ca) {
   if (!ca.private_key)
     return fail(Errc::invalid_params,
-                "this machine is a worker of another coordinator; a cluster of several machines has one",
+                "this machine is a worker of another coordinator; a cluster of several machines has only one "
+                "coordinator",
                 Value{{"hint", "start it as a worker, or give the coordinator another --state-dir"}});
   const Result<std::optional<SavedStart>> last = read_saved_start(state, "coordinator");
   if (!last || !*last || !is_node_running(state, (*last)->port)) return {};
-  return fail(
-      Errc::conflict, fmt::format("the coordinator is running already, at port {}", (*last)->port),
-      Value{{"hint", "a cluster of several machines has one; start further nodes with: p2p_admin worker"}});
+  return fail(Errc::conflict, fmt::format("the coordinator is already running on port {}", (*last)->port),
+              Value{{"hint",
+                     "a cluster of several machines has only one coordinator; start more nodes with: "
+                     "p2p_admin worker"}});
 }
 
 /// The first version: no users yet, and the keys that the cluster has.
@@ -91,7 +93,8 @@ Result<bool> choose_mode(const Config& config, const StateDir& state, const Cloc
   }
   if (!*network) {
     if (config.role != "coordinator")
-      return not_joined(config.address + ": a worker joins a cluster before it listens on the network");
+      return not_joined(config.address +
+                        ": a worker must join a cluster before it can listen on the network");
     if (auto begun = begin_network_mode(state, clock, random); !begun) return fail(std::move(begun.error()));
   }
   Result<CaFiles> ca = read_ca(state);

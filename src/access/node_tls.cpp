@@ -147,8 +147,8 @@ ServerAddress NodeTls::address_of(const Endpoint& endpoint, const std::string& n
 
 Result<CertificateIdentity> NodeTls::identify(const TlsPeer& peer) const {
   if (peer.uri.empty())
-    return fail(Errc::unauthenticated, "a certificate of this cluster is needed",
-                Value{{"hint", "this path is for nodes"}});
+    return fail(Errc::unauthenticated, "a certificate from this cluster is required",
+                Value{{"hint", "this path is only for nodes"}});
   Result<CertificateIdentity> identity = CertificateIdentity::parse(peer.uri);
   if (identity && identity->cluster_id != self_.cluster_id)
     return fail(Errc::unauthenticated, "the certificate belongs to another cluster");

@@ -12,12 +12,12 @@ PeerRequest proof_request(std::string_view token) { return {"101", "/peer", toke
 }  // namespace
 
 Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, bool accepts_returning) const {
-  if (tls_ == nullptr) return fail(Errc::unauthenticated, "this node uses no certificates");
+  if (tls_ == nullptr) return fail(Errc::unauthenticated, "this node does not use certificates");
   const Result<CertificateIdentity> identity = tls_->identify(peer);
   if (!identity) return fail(identity.error());
   if (is_removed(identity->node_id, peer))
     return fail(Errc::forbidden, identity->node_id + " was removed from the cluster",
-                Value{{"hint", "it returns with a new join token: p2p_admin token join"}});
+                Value{{"hint", "it can rejoin with a new join token: p2p_admin token join"}});
   if (peer.is_early && !accepts_returning)
     return fail(Errc::unauthenticated,
                 "the certificate of " + identity->node_id + " is not valid yet by the clock of " +
@@ -34,8 +34,8 @@ Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, bool accepts_retur
   if (identity->role != "coordinator") {
     caller->scopes = {{"read:cluster"}};
     caller->role_hint = identity->node_id +
-                        " is a worker, and only a coordinator gives orders to other nodes: send "
-                        "the command to the coordinator, or to the node itself (--coord)";
+                        " is a worker, and only a coordinator can control other nodes; send the command to "
+                        "the coordinator, or to the node itself (--coord)";
   }
   if (accepts_returning) return caller;
   if (auto admitted = check_member(*caller); !admitted) return fail(std::move(admitted.error()));
@@ -48,7 +48,7 @@ Result<void> PeerIdentity::check_member(const Caller& peer) const {
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* member = view->find(peer.subject);
   if (member == nullptr || member->status == MemberStatus::dead || member->status == MemberStatus::left)
-    return fail(Errc::forbidden, "the token's node is not an alive member of the cluster");
+    return fail(Errc::forbidden, "the token's node is not a live member of the cluster");
   return {};
 }
 
@@ -124,8 +124,8 @@ void PeerIdentity::report_other_secrets(const ClusterView& view) {
     if (!is_known)
       node_.log.warn(
           "Auth",
-          "{} does not have the JWT_SECRET_KEY of this node, so they refuse each other's calls; start "
-          "both with the same one ('p2p_admin config show --origin auth' says where it comes from)",
+          "{} has a different JWT_SECRET_KEY than this node, so they refuse each other's calls; start both "
+          "with the same one ('p2p_admin config show --origin auth' shows where it comes from)",
           member.id);
     reported.insert(start);
   }

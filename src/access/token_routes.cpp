@@ -45,8 +45,7 @@ std::vector<Route> token_routes(AccessControl* access) {
       {.verb = "POST", .pattern = "/auth/token", .handler = bound(&token, access),
        .policy = policies::credential,
        .doc = {.id = "createToken", .tag = "Access", .summary = "Get a token",
-               .description = "On the node's own machine its own user needs no secret. Others send an API "
-                              "key, or a token, as `Authorization: Bearer`.",
+               .description = "The node's own user needs no secret on the node's machine. Anyone else sends an API key or a token as `Authorization: Bearer`.",
                .body = "TokenRequest", .example = R"({"node_id": "my-dashboard", "role": "viewer"})",
                .response = "Token",
                .errors = {Errc::unauthenticated, Errc::forbidden, Errc::invalid_params, Errc::rate_limited,

@@ -31,7 +31,7 @@ class UsedTokens {
     const std::scoped_lock lock(mutex_);
     for (; !order_.empty() && order_.front().first <= now; order_.pop_front())
       used_.erase(order_.front().second);
-    if (used_.contains(jti)) return fail(Errc::unauthenticated, "the token was used before");
+    if (used_.contains(jti)) return fail(Errc::unauthenticated, "the token has already been used");
     if (used_.size() >= max_tokens)
       return fail(Errc::overloaded, "too many requests from other nodes; try again later");
     used_.insert(jti);

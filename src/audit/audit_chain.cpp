@@ -75,7 +75,8 @@ class ChainCheck {
       if (!is_accepted(one)) add_fault(one.fault);
     }
     if (breaks_.size() >= max_breaks)
-      add_fault({.file = {}, .reason = "the log has too many faults to be checked to its end; move it away"});
+      add_fault(
+          {.file = {}, .reason = "the log has too many errors to be checked completely; move it elsewhere"});
     for (const WitnessedHead& head : heads_) judge(head);
     if (!acknowledgement_.empty()) verdict_.gaps.push_back(acknowledgement_);
     if (!verdict_.faults.empty()) verdict_.broken = verdict_.faults.front();

@@ -314,7 +314,7 @@ void AuditLog::sync() {
   if (const auto done = writer_.sync(); !done) return fail_items(std::move(items), done.error());
   needs_moved_note_ = false;
   if (!writable_.exchange(true, std::memory_order_relaxed)) {
-    log_.info(logger, "the audit log can be written again; {} records were lost", lost_records_);
+    log_.info(logger, "the audit log is writable again; records lost: {}", lost_records_);
     lost_records_ = 0;
   }
   {

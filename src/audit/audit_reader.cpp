@@ -78,7 +78,8 @@ class Walk {
     for (std::string line; reader && reader->next(line) && !reader->is_incomplete();) {
       bytes += line.size() + sizeof(std::string);
       if (bytes > max_unpacked_bytes)
-        return fail(Errc::too_large, file.native() + ": is too large to be read compressed; unpack it");
+        return fail(Errc::too_large,
+                    file.native() + ": is too large to read while compressed; decompress it");
       lines.push_back(line);
     }
     for (; !lines.empty() && wants_more(); lines.pop_back()) add_line(lines.back());

@@ -132,9 +132,9 @@ Result<bool> AuditFile::reopen_if_moved() {
     return before > 0 && size_ == 0;  // logrotate's copytruncate
   }
   if (!gone && at_path.st_size > 0)
-    return fail(
-        Errc::unavailable,
-        path_.native() + ": was replaced by a file that is not empty; move that away and send SIGHUP");
+    return fail(Errc::unavailable,
+                path_.native() +
+                    ": was replaced by a file that is not empty; move that file elsewhere and send SIGHUP");
   size_ = 0;  // set even if the new file cannot be created yet: `truncate` creates it
   if (auto opened = reopen(); !opened) return fail(std::move(opened.error()));
   if (auto synced = sync_parent(path_); !synced) return fail(std::move(synced.error()));

@@ -209,7 +209,7 @@ void NodeAudit::record_own(std::string action, std::string object, std::string o
 
 Error NodeAudit::cannot_record(std::string_view consequence) const {
   return {Errc::audit_unavailable,
-          fmt::format("audit log: it cannot be written: {}, so {}; see GET /readyz", problem(), consequence)};
+          fmt::format("audit log: cannot be written: {}, so {}; see GET /readyz", problem(), consequence)};
 }
 
 Error NodeAudit::not_recorded(std::string_view done) const {

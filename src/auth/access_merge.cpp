@@ -126,7 +126,7 @@ void add_users(MergedTable& merged, const std::vector<User>& others, WallTime no
     const auto known = std::ranges::find(table.users, user.name, &User::name);
     if (known == table.users.end()) {
       table.users.push_back(user);
-      merged.notes.push_back(fmt::format("the user {} is back", user.name));
+      merged.notes.push_back(fmt::format("the user {} was restored", user.name));
     } else if (known->created == user.created) {
       add_keys(merged, *known, user);
     } else {
@@ -249,7 +249,7 @@ MergedTable merge_tables(const AccessTable& own, const AccessTable& other, const
       merged.notes.push_back(fmt::format("the user {} stays removed", user.name));
   for (const AccessTable::RemovedNode& node : table.removed_nodes)
     if (node.epoch.current != own.node_epoch(node.node_id))
-      merged.notes.push_back(fmt::format("the removal of the node {} holds", node.node_id));
+      merged.notes.push_back(fmt::format("the node {} stays removed", node.node_id));
   add_revocations(table, granted);
   add_missing(table.removed_users, granted.removed_users);
   merge_history(table, own, other);

@@ -87,7 +87,8 @@ TEST_F(AccessMerge, users_of_both_tables_stay_and_removed_ones_do_not) {
   const MergedTable result = merged(changed(backup, "second", adding("ann")), lost);
   EXPECT_EQ(user_names(result.table), "ann bob ");
   EXPECT_TRUE(result.table.is_revoked({"eve", "1", backup_day + 24h, 0}));
-  EXPECT_EQ(result.notes, (std::vector<std::string>{"the user eve stays removed", "the user bob is back"}));
+  EXPECT_EQ(result.notes,
+            (std::vector<std::string>{"the user eve stays removed", "the user bob was restored"}));
 }
 
 TEST_F(AccessMerge, a_removal_also_ends_a_user_of_that_name_whom_the_coordinator_did_not_know) {

@@ -19,7 +19,7 @@ constexpr std::size_t min_revoked_id = 8, max_revoked_id = 64;  // logs show 8 c
 constexpr std::chrono::hours longest_token{24};
 
 std::unexpected<Error> full(std::string_view what, std::size_t most) {
-  return fail(Errc::conflict, fmt::format("the cluster has {} {}, and more are not possible", most, what));
+  return fail(Errc::conflict, fmt::format("the cluster has reached its limit of {} {}", most, what));
 }
 
 std::unexpected<Error> no_user(std::string_view name) {
@@ -175,7 +175,7 @@ Result<void> AccessTable::add_user(User user) {
   if (user.role != Role::viewer && user.role != Role::operator_ && user.role != Role::admin)
     return fail(Errc::invalid_params, "role: expected viewer, operator or admin");
   if (find_user(user.name) != nullptr)
-    return fail(Errc::conflict, "the user " + user.name + " exists already");
+    return fail(Errc::conflict, "the user " + user.name + " already exists");
   if (users.size() >= max_users) return full("users", max_users);
   user.created = std::chrono::floor<std::chrono::seconds>(user.created);
   while (has_removed(user)) user.created += std::chrono::seconds(1);
@@ -190,12 +190,12 @@ Result<void> AccessTable::add_key(std::string_view user, std::string public_key)
   if (public_key.size() != 32)
     return fail(Errc::invalid_params, "public_key: expected an Ed25519 key, base64url of 32 bytes");
   if (find_user_of_key(public_key) != nullptr)
-    return fail(Errc::conflict, "public_key: it belongs to a user already");
+    return fail(Errc::conflict, "public_key: already belongs to a user");
   if (found->keys.size() >= max_keys)
-    return fail(Errc::conflict,
-                fmt::format("{} has logged in on {} machines, and more are not possible; remove the user "
-                            "and add it again",
-                            user, max_keys));
+    return fail(
+        Errc::conflict,
+        fmt::format("{} has reached the limit of {} logged-in machines; remove the user and add it again",
+                    user, max_keys));
   found->keys.push_back(std::move(public_key));
   return {};
 }
@@ -204,7 +204,7 @@ Result<void> AccessTable::add_api_key(std::string_view user, ApiKey key) {
   User* const found = find(users, user);
   if (found == nullptr) return no_user(user);
   if (found->api_keys.size() >= max_keys)
-    return fail(Errc::conflict, fmt::format("{} has {} API keys, and more are not possible", user, max_keys));
+    return fail(Errc::conflict, fmt::format("{} has reached the limit of {} API keys", user, max_keys));
   key.added = version;
   found->api_keys.push_back(std::move(key));
   return {};
@@ -240,10 +240,11 @@ Result<void> AccessTable::revoke_token(std::string id, WallTime until) {
     return fail(Errc::invalid_params, "id: expected the id of a token, at least its first 8 characters");
   if (std::ranges::find(revoked_tokens, id, &RevokedToken::id) != revoked_tokens.end()) return {};
   if (revoked_tokens.size() >= max_revoked)
-    return fail(Errc::conflict,
-                fmt::format("{} tokens are revoked, and more are not possible today; revoke all tokens "
-                            "of the user instead",
-                            max_revoked));
+    return fail(
+        Errc::conflict,
+        fmt::format(
+            "today's limit of {} revoked tokens has been reached; revoke all of the user's tokens instead",
+            max_revoked));
   revoked_tokens.push_back({std::move(id), until});
   return {};
 }
@@ -289,10 +290,9 @@ Result<void> AccessTable::spend_token(SpentToken spent) {
   if (std::ranges::find(spent_tokens, spent) != spent_tokens.end()) return {};
   // Revocations are limited by the number of tokens, and must remain possible.
   if (!spent.is_revoked && spent_tokens.size() >= max_spent / 2)
-    return fail(Errc::conflict,
-                fmt::format("join and claim tokens that have not expired were used {} times, and "
-                            "more is not possible; try again when some have expired",
-                            max_spent / 2));
+    return fail(Errc::conflict, fmt::format("unexpired join and claim tokens have reached the limit of {} "
+                                            "uses; try again when some have expired",
+                                            max_spent / 2));
   for (RemovedNode& node : removed_nodes)
     if (node.node_id == spent.node_id) node.is_forgotten = false;
   spent_tokens.push_back(std::move(spent));
@@ -327,7 +327,7 @@ Result<ApiKeyText> ApiKeyText::parse(std::string_view text) {
                         text[secret_at - 1] == '.' && text[hash_at - 1] == '.' &&
                         is_kid(text.substr(secret_at, api_key_secret_length)) && is_kid(text.substr(hash_at));
   if (!has_form)
-    return fail(Errc::invalid_params, "API key: is incomplete or was changed; copy all of it again");
+    return fail(Errc::invalid_params, "API key: is incomplete or was changed; copy the whole key again");
   return ApiKeyText{std::string(text.substr(api_key_prefix.size(), api_key_id_length)),
                     Secret(std::string(text.substr(secret_at, api_key_secret_length))),
                     std::string(text.substr(hash_at))};

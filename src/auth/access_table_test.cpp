@@ -112,9 +112,9 @@ TEST(AccessTable, users_have_a_valid_name_a_role_and_keys_of_their_own) {
         << name;
   EXPECT_TRUE(table_problem(table.add_user({.name = "n", .role = Role::node})).starts_with("role: "));
   EXPECT_EQ(table_problem(table.add_user({.name = "alice", .role = Role::viewer})),
-            "the user alice exists already");
+            "the user alice already exists");
   EXPECT_EQ(table_problem(table.add_key("eve@example.com", std::string(32, 'a'))),
-            "public_key: it belongs to a user already");
+            "public_key: already belongs to a user");
   EXPECT_TRUE(table_problem(table.add_key("alice", "short")).starts_with("public_key: expected"));
 }
 

@@ -42,7 +42,7 @@ Result<void> check_times(const RawClaims& raw, const TokenRules& rules, WallTime
   if (raw.iat > today + leeway) return refuse("issued in the future");
   if (raw.exp <= raw.iat) return refuse("malformed token: exp is not after iat");
   if (raw.exp - raw.iat > seconds(rules.max_lifetime)) {
-    return refuse("lives longer than " + std::to_string(rules.max_lifetime.count()) + " s");
+    return refuse("lifetime exceeds " + std::to_string(rules.max_lifetime.count()) + " s");
   }
   return {};
 }
@@ -124,10 +124,9 @@ Result<std::string> sign_token(const TokenClaims& claims, const KeyRing& keys, c
   std::string token(keys.signing().header());
   token.append(".").append(base64url(json::dump(body)));
   const std::string signature = keys.signing().sign(token);
-  if (signature.empty()) return fail(Errc::internal, "the signing key gives no signature");
+  if (signature.empty()) return fail(Errc::internal, "signing with the key failed");
   token.append(".").append(base64url(signature));
-  if (token.size() > max_token_bytes)
-    return fail(Errc::too_large, "the token would have more than 8192 bytes");
+  if (token.size() > max_token_bytes) return fail(Errc::too_large, "the token would exceed 8192 bytes");
   return token;
 }
 

@@ -63,7 +63,7 @@ TEST_P(Jwt, times_have_a_leeway_of_30_s) {
   EXPECT_EQ(at(31, 0, 100), "issued in the future");
   EXPECT_EQ(at(0, 31, 100), "not valid yet");
   EXPECT_EQ(at(0, 0, 86400), "");
-  EXPECT_EQ(at(0, 0, 86401), "lives longer than 86400 s");
+  EXPECT_EQ(at(0, 0, 86401), "lifetime exceeds 86400 s");
   EXPECT_EQ(at(10, 10, 10), "malformed token: exp is not after iat");
 }
 

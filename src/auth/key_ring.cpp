@@ -35,7 +35,7 @@ Result<std::string> public_part(const Pkey& pair) {
   std::size_t size = bytes.size();
   if (EVP_PKEY_get_raw_public_key(pair.get(), reinterpret_cast<unsigned char*>(bytes.data()), &size) != 1 ||
       size != key_bytes) {
-    return fail(Errc::internal, "OpenSSL gives no public key");
+    return fail(Errc::internal, "OpenSSL did not return a public key");
   }
   return bytes;
 }
@@ -118,7 +118,7 @@ Result<KeyRing> KeyRing::from_seed(const Secret& seed) {
                 "an Ed25519 seed has 32 bytes, this one has " + std::to_string(seed.size()));
   }
   Pkey pair(EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr, bytes_of(seed.reveal()), seed.size()));
-  if (!pair) return fail(Errc::internal, "OpenSSL takes no Ed25519 seed");
+  if (!pair) return fail(Errc::internal, "OpenSSL rejected the Ed25519 seed");
   auto public_key = public_part(pair);
   if (!public_key) return fail(std::move(public_key.error()));
   KeyRing ring;
@@ -150,7 +150,7 @@ Result<void> KeyRing::set_public_keys(const std::vector<std::string>& keys) {
   std::vector<std::unique_ptr<TokenKey>> added;
   for (const std::string& bytes : keys) {
     Pkey key(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, bytes_of(bytes), bytes.size()));
-    if (!key) return fail(Errc::internal, "OpenSSL takes no Ed25519 public key");
+    if (!key) return fail(Errc::internal, "OpenSSL rejected the Ed25519 public key");
     added.push_back(std::make_unique<Ed25519PublicKey>(std::move(key), bytes));
   }
   keys_.resize(keys_.size() - public_keys_);

@@ -88,8 +88,8 @@ std::size_t count_unrepeated(std::string_view text) {
 std::unexpected<Error> weak(std::string reason) {
   return fail(Errc::invalid_params,
               "the secret " + reason +
-                  "; make one: export JWT_SECRET_KEY=\"$(openssl rand -base64 32)\", or unset it "
-                  "and keys are generated",
+                  "; create one: export JWT_SECRET_KEY=\"$(openssl rand -base64 32)\", or unset it and keys "
+                  "are generated",
               {{"hint", "export JWT_SECRET_KEY=\"$(openssl rand -base64 32)\""}});
 }
 
@@ -109,7 +109,7 @@ Result<void> check_secret(std::string_view secret) {
     return weak("has " + std::to_string(secret.size()) + " bytes, it needs at least " +
                 std::to_string(secret_bytes));
   }
-  if (secret_bits(secret) < least_secret_bits) return weak("repeats itself, so it can be guessed");
+  if (secret_bits(secret) < least_secret_bits) return weak("is repetitive, so it can be guessed");
   return {};
 }
 

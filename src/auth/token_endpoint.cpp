@@ -62,9 +62,9 @@ void read_subject(const Value& value, TokenRequest& request, ValidationErrors& p
   if (!value.is_string()) return problems.add("node_id", "must be a string", value);
   request.subject = value.as_string();
   if (count_characters(request.subject) > node_id_limit) {
-    problems.add("node_id", "must have 1 to 128 characters", value);
+    problems.add("node_id", "must be 1 to 128 characters long", value);
   } else if (!is_subject(request.subject)) {
-    problems.add("node_id", "must be without control characters", value);
+    problems.add("node_id", "must not contain control characters", value);
   } else if (request.subject.starts_with("service:")) {
     problems.add("node_id", "must not start with service: (services have identities of their own)", value);
   }
@@ -124,7 +124,7 @@ bool may_grant(Role held, Role wanted) {
 /// A token with at most the permissions of the caller's own, for the same subject.
 Result<TokenGrant> narrow_grant(TokenGrant grant, const TokenRequest& request, const Caller& caller,
                                 WallTime now) {
-  if (grant.subject != caller.subject) return forbidden("only an admin gets tokens for another subject");
+  if (grant.subject != caller.subject) return forbidden("only an admin can get tokens for another subject");
   if (!may_grant(caller.role, grant.role)) {
     return forbidden("role " + std::string(role_name(grant.role)) + " exceeds the token's role " +
                      std::string(role_name(caller.role)));
@@ -157,7 +157,7 @@ Result<TokenGrant> grant_for_caller(TokenGrant grant, const TokenRequest& reques
     if (grant.ancestors.size() > TokenOrigin::max_ancestors)
       return forbidden(
           "token: at most " + std::to_string(TokenOrigin::max_ancestors) +
-          " can be obtained one from another; request it with an earlier token, or log in again");
+          " can be derived from one another in a chain; request it with an earlier token, or log in again");
   }
   grant.amr = "token";
   grant.issued_by = caller.subject;

@@ -100,18 +100,18 @@ bool Builder::on_int64(std::int64_t number, Text digits, Code& code) {
 }
 
 bool Builder::on_uint64(std::uint64_t, Text, Code& code) {
-  return refuse("an integer beyond signed 64 bits", code);
+  return refuse("an integer outside the signed 64-bit range", code);
 }
 
 // The parser's own double may be wrong in the last digit, so the digits are parsed again.
 bool Builder::on_double(double rounded, Text digits, Code& code) {
   if (digits.size() > limits_.number)
     return refuse(fmt::format("a number of more than {} characters", limits_.number), code);
-  if (is_integer(digits)) return refuse("an integer beyond signed 64 bits", code);
+  if (is_integer(digits)) return refuse("an integer outside the signed 64-bit range", code);
   double number = 0;
   const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), number);
   if (read.ec == std::errc::result_out_of_range) {
-    if (rounded > 1 || rounded < -1) return refuse("a number beyond a double", code);
+    if (rounded > 1 || rounded < -1) return refuse("a number outside the range of a double", code);
     number = 0;  // too close to zero for a double
   }
   return count_value(code) && push(Value(number));

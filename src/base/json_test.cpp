@@ -83,11 +83,12 @@ TEST(Json, parses_doubles_exactly) {
 
 TEST(Json, refuses_numbers_it_cannot_represent_exactly) {
   EXPECT_EQ(read("9223372036854775807"), Value(9223372036854775807));
-  EXPECT_EQ(refusal("9223372036854775808"), "line 1, column 20: an integer beyond signed 64 bits");
-  EXPECT_EQ(refusal("[18446744073709551616]"), "line 1, column 22: an integer beyond signed 64 bits");
-  EXPECT_EQ(refusal("-9223372036854775809"), "line 1, column 21: an integer beyond signed 64 bits");
-  EXPECT_EQ(refusal("1e400"), "line 1, column 6: a number beyond a double");
-  EXPECT_EQ(refusal("-1e400"), "line 1, column 7: a number beyond a double");
+  EXPECT_EQ(refusal("9223372036854775808"), "line 1, column 20: an integer outside the signed 64-bit range");
+  EXPECT_EQ(refusal("[18446744073709551616]"),
+            "line 1, column 22: an integer outside the signed 64-bit range");
+  EXPECT_EQ(refusal("-9223372036854775809"), "line 1, column 21: an integer outside the signed 64-bit range");
+  EXPECT_EQ(refusal("1e400"), "line 1, column 6: a number outside the range of a double");
+  EXPECT_EQ(refusal("-1e400"), "line 1, column 7: a number outside the range of a double");
   EXPECT_TRUE(refusal("0e99999999999").starts_with("line 1, column"));
   EXPECT_TRUE(refusal("1e99999999999").starts_with("line 1, column"));
 }

@@ -55,7 +55,8 @@ Error MemoryBudget::refuse(std::size_t message) {
 
 Error out_of_memory() {
   MemoryBudget::process().count_refusal();
-  return {Errc::overloaded, "the memory ran out during the call; try again later, or with less data at once",
+  return {Errc::overloaded,
+          "the node ran out of memory during the call; try again later, or with less data at once",
           Value{{"retry_after", 1}, {"reason", "memory"}}};
 }
 

@@ -150,12 +150,11 @@ Result<void> check_scheme(std::string_view scheme) {
     if (equals_ignoring_case(scheme, known)) return {};
   if (scheme.contains("sentinel"))
     return invalid_address(
-        "must be that of the server with the data, not of a Sentinel: use redis:// with a host name that "
-        "follows the "
+        "must point to the data server, not to a Sentinel; use redis:// with a host name that follows the "
         "master");
   if (scheme.contains("cluster"))
     return invalid_address(
-        "must begin with redis:// for a cluster too: name one of its nodes, it finds the others");
+        "must begin with redis:// even for a cluster; name one of its nodes, and the others are discovered");
   return invalid_address("must begin with redis://, rediss:// or unix://");
 }
 

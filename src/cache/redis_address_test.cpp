@@ -66,7 +66,7 @@ TEST(RedisAddress, an_invalid_address_is_refused) {
   EXPECT_EQ(address("unix://redis.sock"), "wrong: the URL of Redis lacks the path of the socket");
   EXPECT_EQ(address("redis://db?db=x"), "wrong: the URL of Redis must name a database from 0 to 9999");
   EXPECT_EQ(address("redis://db?db"), "wrong: the URL of Redis must have options as in ?db=1&name=value");
-  EXPECT_TRUE(address("redis+sentinel://db/mymaster").contains("not of a Sentinel"));
+  EXPECT_TRUE(address("redis+sentinel://db/mymaster").contains("not to a Sentinel"));
   EXPECT_TRUE(address("redis+cluster://db").contains("name one of its nodes"));
 }
 

@@ -188,8 +188,8 @@ void RedisCache::reject(std::string_view key) {
   if (!std::exchange(logged_rejected_, true))
     log_.warn(
         "Cache",
-        "{}: {} was not sealed with the keys of this cluster and is ignored. After a change of keys this is "
-        "normal; otherwise give each cluster its own database. More of these are only counted",
+        "{}: {} was not sealed with the keys of this cluster and is ignored. This is normal after a key "
+        "rotation; otherwise give each cluster its own database. Further occurrences are only counted",
         servers_.first().address().text(), key);
 }
 

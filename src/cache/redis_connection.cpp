@@ -186,8 +186,8 @@ void RedisConnection::on_handshake_reply(const redisReply* reply) {
     const bool needs_none = address_.password.empty() || error.contains("without any password configured");
     if (step != Step::authenticate || !needs_none)
       return disconnect(explain_redis_error("it responded", error));
-    log_.debug("Cache", "{} did not accept user and password, and is used without: {}", address_.text(),
-               error);
+    log_.debug("Cache", "{} did not accept the user name and password, and is used without them: {}",
+               address_.text(), error);
   }
   if (!handshake_.empty()) return;
   loop_.cancel(std::exchange(handshake_timer_, 0));
@@ -376,7 +376,7 @@ void RedisConnection::log_failure(const RedisTrouble& failure) {
     log_.warn("Cache", "{} cannot be used, results are cached in memory only: {}", address_.text(),
               failure.text());
   else if (was_up())
-    log_.warn("Cache", "{} is not reachable any more: {}; results are cached in memory only until it is back",
+    log_.warn("Cache", "{} is no longer reachable: {}; results are cached in memory only until it is back",
               address_.text(), failure.what);
   else
     log_.info("Cache",

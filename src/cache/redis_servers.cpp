@@ -165,7 +165,7 @@ std::optional<RedisTrouble> RedisServers::failure() const {
   if (const RedisTrouble* trouble = first_->failure()) return *trouble;
   for (const auto& [name, other] : others_)
     if (const RedisTrouble* trouble = other.server->failure())
-      return RedisTrouble{trouble->error, name + ", which has a part of the keys: " + trouble->what,
+      return RedisTrouble{trouble->error, name + ", which holds some of the keys: " + trouble->what,
                           trouble->remedy};
   return std::nullopt;
 }

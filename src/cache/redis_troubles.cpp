@@ -18,13 +18,13 @@ struct Remedy {
 
 constexpr Remedy remedies[] = {
     {"NOAUTH", "set REDIS_URL=redis://:PASSWORD@HOST"},
-    {"WRONGPASS", "correct user and password in REDIS_URL; a % in them is written as %25 there"},
+    {"WRONGPASS", "correct the user name and password in REDIS_URL; write a % in them as %25"},
     {"NOPERM",
      "allow it on the server: ACL SETUSER NAME ~p2p:* &p2p:* +ping +select +get +mget +set +del +pexpire "
      "+publish "
      "+subscribe +asking"},
     {"OOM", "raise maxmemory of Redis, or set its maxmemory-policy to volatile-lru"},
-    {"MISCONF", "Redis cannot write to its disk: its own log says why"},
+    {"MISCONF", "Redis cannot write to its disk; see the Redis log for the reason"},
     {"READONLY",
      "this server is a replica: put the address of the master into REDIS_URL, or a name that follows it"},
     {"LOADING", "it is used as soon as it has loaded its data"},
@@ -39,7 +39,7 @@ constexpr Remedy remedies[] = {
     {"ERR max number of clients", "raise maxclients of Redis"},
     {"ERR DB index", "name a database in REDIS_URL that the server has"},
     {"ERR SELECT is not allowed in cluster mode",
-     "a Redis Cluster has database 0 only: leave the number out of REDIS_URL"},
+     "a Redis Cluster has only database 0; omit the number from REDIS_URL"},
     {"ERR unknown command",
      "this server does not keep data; if it is a Sentinel, put the address of the master into REDIS_URL, or "
      "a name that "
@@ -51,8 +51,8 @@ std::string_view effect_of(RedisUse use) noexcept {
     case RedisUse::connect: return "it cannot be used";
     case RedisUse::read: return "results cannot be read";
     case RedisUse::write: return "results cannot be stored";
-    case RedisUse::publish: return "invalidations cannot be sent to nodes that are out of reach";
-    case RedisUse::subscribe: return "invalidations of nodes that are out of reach cannot be received";
+    case RedisUse::publish: return "invalidations cannot be sent to unreachable nodes";
+    case RedisUse::subscribe: return "invalidations from unreachable nodes cannot be received";
   }
   return "";
 }

@@ -33,14 +33,14 @@ Error connection_error(const std::string& address, const std::string& cause, con
                  ": its certificate is not valid yet, so this machine's clock is behind",
                  clock_text(now) + "; correct it");
   if (cause.starts_with("TLS: certificate rejected: certificate has expired"))
-    return error(
-        Errc::node_unreachable, ": its certificate has expired, or this machine's clock is ahead",
-        clock_text(now) + "; if that is right, the log of the node says why it has no new certificate");
+    return error(Errc::node_unreachable, ": its certificate has expired, or this machine's clock is ahead",
+                 clock_text(now) +
+                     "; if the clock is correct, the node's log shows why the certificate was not renewed");
   if (cause.starts_with(rejected))
     return error(Errc::unauthenticated, " belongs to another cluster",
                  "check the address; to log in there: p2p_admin login " + address + " --claim TOKEN");
   if (is_plain_text_error(cause))
-    return error(Errc::node_unreachable, " does not use TLS, so it is no node for other machines",
+    return error(Errc::node_unreachable, " does not use TLS, so it is not a node in network mode",
                  "check the address and the port");
   if (cause == "network is unreachable" && address.starts_with("127."))
     return Error(Errc::node_unreachable, address + " does not respond")

@@ -20,7 +20,7 @@ TEST(ConnectionError, says_that_a_clock_may_be_wrong) {
                   .starts_with("web2:8001: its certificate is not valid yet"));
   EXPECT_TRUE(text_of("TLS: certificate rejected: certificate has expired")
                   .starts_with("web2:8001: its certificate has expired, or this machine's clock is ahead | "
-                               "this machine's clock says 2026-11-22 05:53 UTC; if that is right, "));
+                               "this machine's clock says 2026-11-22 05:53 UTC; if the clock is correct, "));
 }
 
 TEST(ConnectionError, distinguishes_another_cluster_from_no_cluster) {

@@ -357,7 +357,7 @@ struct P2PClient::Impl final : HttpResponseListener {
   }
   [[nodiscard]] Error not_encrypted() const {
     return Error(Errc::tls_required,
-                 settings.address + " was sent no token: the CA of its cluster is not known here")
+                 settings.address + " was not sent a token: its cluster's CA is not known on this machine")
         .with("hint", fmt::format("log in: p2p_admin login {0} --claim TOKEN; or name the CA's certificate: "
                                   "p2p_admin context add NAME --coord {0} --ca FILE --token-file FILE",
                                   settings.address));

@@ -85,7 +85,7 @@ Result<Value> parse_response(const ClientResponse& response, const std::string& 
     Error refusal = parse_error_document(problem, response.status);
     if (refusal.code() == Errc::tls_required && refusal.detail()["hint"].is_null())
       refusal.with("hint", "log in: p2p_admin login " + address +
-                               " --claim TOKEN; an administrator makes the token: p2p_admin user add NAME");
+                               " --claim TOKEN; an administrator creates the token: p2p_admin user add NAME");
     return fail(compare_clocks(std::move(refusal), response, address));
   }
   return document;

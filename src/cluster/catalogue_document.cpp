@@ -124,7 +124,7 @@ Result<std::string> read_short_text(const Value& policy, const char* name) {
   const Value& value = policy[name];
   if (value.is_null()) return "";
   if (!value.is_string() || value.as_string().size() > max)
-    return invalid_catalogue(std::string("policy.") + name + " is not a text of at most 1000 bytes");
+    return invalid_catalogue(std::string("policy.") + name + " is not a string of at most 1000 bytes");
   return value.as_string();
 }
 

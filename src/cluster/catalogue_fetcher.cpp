@@ -32,7 +32,7 @@ void CatalogueFetcher::on_fetched(const CatalogueTracker::FetchRequest& request,
   // A failed fetch is repeated. An invalid document points to a faulty or hostile node, so it is a warning.
   if (!result && text)
     log_.warn("Cluster",
-              "catalogue of {} rejected: {}; until this changes, no calls are routed to its methods",
+              "catalogue of {} rejected: {}; until it is fixed, no calls are routed to its methods",
               request.node, result.error().message());
   else if (!result)
     log_.debug("Cluster", "catalogue of {}: fetching failed: {}", request.node, result.error().message());

@@ -348,7 +348,7 @@ TEST_F(GossipDriverTest, invalid_packets_change_nothing_and_are_counted) {
   }
   ASSERT_TRUE(until([&] { return a.driver->counters().decrypt_failed >= 100; }));
   EXPECT_TRUE(until([&] { return all_see(2); }));
-  EXPECT_EQ(a.log.count("more of this within a minute"), 1U);
+  EXPECT_EQ(a.log.count("repeats within a minute"), 1U);
 }
 
 /// A key query as sent by `serf keys`.
@@ -394,7 +394,7 @@ TEST_F(GossipDriverTest, key_changes_by_another_member_are_stored_and_logged_as_
   ASSERT_TRUE(becomes({new_key, old_key})) << a.log.text();
   ASSERT_TRUE(udp->send(a.at, keys.seal(key_query("_serf_remove-key", old_key, 3))));
   ASSERT_TRUE(becomes({new_key})) << a.log.text();
-  EXPECT_EQ(a.log.count("another member has changed the cluster's keys"), 3U);
+  EXPECT_EQ(a.log.count("another member changed the cluster's keys"), 3U);
 }
 
 TEST_F(GossipDriverTest, a_flood_of_joins_does_not_fill_the_log) {

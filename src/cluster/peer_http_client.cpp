@@ -192,7 +192,7 @@ void PeerHttpClient::cluster_changed(const ClusterViewPtr& view) {
         const ClusterMember* member = view_->find(node);
         return is_down(member) || member->tag("inst") != pending.instance || member->endpoint != pending.to;
       },
-      " died, left the cluster, was restarted or has another address");
+      " died, left the cluster, was restarted or changed its address");
 }
 
 void PeerHttpClient::own_address_changed() {

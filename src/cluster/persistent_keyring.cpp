@@ -14,7 +14,7 @@ Result<void> PersistentKeyring::install(std::string_view key) {
   const auto before = keyring_.keys();
   const bool is_new = std::ranges::find(before, key) == before.end();
   if (is_persistent_ && key.size() != key_bytes)
-    return fail(Errc::invalid_params, "the key must have 32 bytes");
+    return fail(Errc::invalid_params, "the key must be 32 bytes long");
   if (is_persistent_ && is_new && before.size() >= max_keys)
     return fail(Errc::too_large, "there are already 3 keys: remove one first");
   return notify_if_changed(keyring_.add(Secret(std::string(key))), is_new, "added");
@@ -22,7 +22,7 @@ Result<void> PersistentKeyring::install(std::string_view key) {
 
 Result<void> PersistentKeyring::use(std::string_view key) {
   const bool changes = keyring_.keys().front() != key;
-  return notify_if_changed(keyring_.use(key), changes, "made the one that encrypts");
+  return notify_if_changed(keyring_.use(key), changes, "made the primary key");
 }
 
 Result<void> PersistentKeyring::remove(std::string_view key) {

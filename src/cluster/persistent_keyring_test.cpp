@@ -26,7 +26,7 @@ TEST_F(PersistentKeyringTest, only_actual_changes_are_reported) {
   EXPECT_TRUE(kept.remove(key('a')));
   EXPECT_FALSE(kept.remove(key('a')));
   EXPECT_FALSE(kept.remove(key('b'))) << "it encrypts";
-  EXPECT_EQ(changes, (std::vector<std::string>{"added", "made the one that encrypts", "removed"}));
+  EXPECT_EQ(changes, (std::vector<std::string>{"added", "made the primary key", "removed"}));
 }
 
 TEST_F(PersistentKeyringTest, keys_that_the_state_directory_cannot_store_are_refused) {

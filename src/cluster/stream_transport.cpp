@@ -25,7 +25,9 @@ constexpr std::chrono::seconds frame_header_timeout{2};      // for the header o
 Error unreachable(const Endpoint& to, const boost::system::error_code& why) {
   if (why == asio::error::eof)
     return {Errc::node_unreachable,
-            to.text() + " closed the connection: other gossip key, not a node, or at its limit" +
+            to.text() +
+                " closed the connection: it has a different gossip key, is not a node, or is at its "
+                "connection limit" +
                 (to.is_loopback() ? "; nodes of one machine have the same key when they run as the same user "
                                     "with the same node.state_dir"
                                   : "")};

@@ -76,7 +76,7 @@ constexpr ConfigKey redis_url() {
 
 constexpr ConfigKey tags() {
   ConfigKey key = rows::field<AT(tags)>("node.tags", ConfigKind::table);
-  key.expected = "a table of at most 16 texts, 512 bytes with the node's own";
+  key.expected = "a table of at most 16 strings, up to 512 bytes including the node's built-in tags";
   key.read = [](const ConfigKey& self, Config& config, const Value& value) -> Result<void> {
     if (!value.is_object()) return rows::refuse(self);
     std::map<std::string, std::string> tags;
@@ -122,160 +122,171 @@ constexpr ConfigKey with_effect(ConfigKey key, std::string_view effect, std::str
 
 // In the order in which they are shown. The effect is one line for someone who wants to change the setting.
 constexpr std::array keys = std::to_array<ConfigKey>({
-    with_effect(
-        text<AT(node_id)>("node.id", &is_node_id,
-                          "1 to 63 of a-z, 0-9, '.', '_', '-', beginning with a letter or digit, and none "
-                          "of auto, local, all, coordinator, worker, client"),
-        "a new id means a new node for the cluster", "<role>-<port>"),
-    with_effect(integer<AT(port)>("node.port", 0, 65535), "0 uses any free port; adapt the firewall",
-                "8001; a worker the first free one from 8002 to 8101"),
+    with_effect(text<AT(node_id)>("node.id", &is_node_id,
+                                  "1 to 63 characters (a-z, 0-9, '.', '_', '-') beginning with a letter or "
+                                  "digit, except auto, local, all, coordinator, worker, client"),
+                "the node's unique name; if you change it, the cluster sees a new node", "<role>-<port>"),
+    with_effect(integer<AT(port)>("node.port", 0, 65535),
+                "the port to listen on, which the firewall must allow; 0 uses any free port",
+                "8001; for a worker, the first free port from 8002 to 8101"),
     with_effect(text<AT(address)>("node.address", &is_ip_address, "an IP address"),
-                "any but loopback: other machines can connect, over TLS; each needs a certificate, each user "
-                "a login"),
+                "a non-loopback address lets other machines connect over TLS; each machine needs a "
+                "certificate, and each user must log in"),
     with_effect(text<AT(advertise)>("node.advertise", &is_advertised, "HOST or HOST:PORT"),
-                "where the other nodes connect to this one", "node.address and the port"),
-    reloadable(with_effect(tags(), "sent to every node; selectors find nodes by them")),
+                "the address that other nodes use to connect to this one", "node.address and the port"),
+    reloadable(
+        with_effect(tags(), "labels that selectors use to find this node; they are sent to every node")),
     with_effect(integer<AT(threads)>("node.threads", 1, 64),
-                "more throughput for threadsafe methods; other calls may take 30 to 75 us longer"),
+                "more threads increase the throughput of threadsafe methods; other calls may take 30 to 75 "
+                "us longer"),
     reloadable(with_effect(duration<AT(drain_timeout)>("node.drain_timeout", 0s, 10min),
-                           "longer: the node stops later, but fewer calls are cancelled")),
-    with_legacy_env("P2P_STATE_DIR",
-                    with_effect(text<AT(state_dir)>("node.state_dir", &is_named_path, "a path"),
-                                "a new directory means a new node id and new keys; its mode is 0700",
-                                "$XDG_STATE_HOME/p2p_admin, or ~/.local/state/p2p_admin")),
+                           "how long a stopping node waits for running calls before it cancels them")),
+    with_legacy_env(
+        "P2P_STATE_DIR",
+        with_effect(text<AT(state_dir)>("node.state_dir", &is_named_path, "a path"),
+                    "holds the node's id and keys (mode 0700); a new directory means a new id and new keys",
+                    "$XDG_STATE_HOME/p2p_admin, or ~/.local/state/p2p_admin")),
 
     with_effect(at_least_one(list<AT(coordinators)>("join.coordinators", &is_node_address, "HOST:PORT")),
-                "one is enough to join, further ones help when it is down; ignored by coordinators"),
-    with_effect(duration<AT(join_timeout)>("join.timeout", 0s, 24h),
-                "0: no limit; else the worker ends with exit code 3 if no coordinator responds in time"),
+                "one address is enough to join, and the others are fallbacks; ignored by coordinators"),
+    with_effect(
+        duration<AT(join_timeout)>("join.timeout", 0s, 24h),
+        "the worker exits with status 3 if no coordinator responds within this time; 0 means no limit"),
 
-    with_effect(duration<AT(gossip.interval)>("gossip.interval", 5s, 300s),
-                "time between full exchanges of state; shorter: partitions heal sooner, more traffic"),
+    with_effect(
+        duration<AT(gossip.interval)>("gossip.interval", 5s, 300s),
+        "time between full state exchanges; a shorter time heals partitions sooner but causes more traffic"),
     with_effect(duration<AT(gossip.failure_timeout)>("gossip.failure_timeout", 32s, 600s),
-                "by then all nodes consider a silent node dead; shorter: false alarms on busy machines"),
-    with_effect(duration<AT(gossip.probe_interval)>("gossip.probe_interval", 100ms, 25s),
-                "shorter: failures are found sooner, more packets; must be the same on all nodes"),
+                "time until all nodes consider a silent node dead; a shorter time causes false alarms on "
+                "busy machines"),
+    with_effect(
+        duration<AT(gossip.probe_interval)>("gossip.probe_interval", 100ms, 25s),
+        "a shorter interval detects failures sooner but sends more packets; must be the same on all nodes"),
     with_effect(duration<AT(gossip.probe_timeout)>("gossip.probe_timeout", 20ms, 20s),
                 "must be longer than the slowest round trip and shorter than gossip.probe_interval"),
     with_effect(duration<AT(gossip.spread_interval)>("gossip.spread_interval", 20ms, 2s),
-                "shorter: changes spread faster, more packets"),
+                "a shorter interval spreads changes faster but sends more packets"),
     with_effect(integer<AT(gossip.spread_nodes)>("gossip.spread_nodes", 1, 16),
-                "nodes that get a change at a time; more: changes spread faster, more packets"),
+                "how many nodes receive a change at a time; a higher number spreads changes faster but sends "
+                "more packets"),
     with_effect(duration<AT(gossip.reap_after)>("gossip.reap_after", 1min, 30 * 24h),
-                "how long a dead node stays listed and is tried again"),
+                "how long a dead node stays listed and is retried"),
 
     with_legacy_env(
         "SERVICES_DIR",
         with_effect(text<AT(services_dir)>("services.dir", &is_named_path, "a path"),
-                    "must belong to the node's user or root, and must not be writable for others")),
-    with_effect(boolean<AT(watch)>("services.watch"), "false: changes are found only by the next scan"),
-    with_effect(duration<AT(scan_interval)>("services.scan_interval", 1s, 1h),
-                "finds changes that services.watch has missed; shorter: reads the folder more often"),
+                    "must be owned by the node's user or root, and must not be writable by others")),
+    with_effect(boolean<AT(watch)>("services.watch"), "if false, changes are detected only by the next scan"),
+    with_effect(
+        duration<AT(scan_interval)>("services.scan_interval", 1s, 1h),
+        "scans detect changes that services.watch missed; a shorter interval reads the folder more often"),
     with_effect(text<AT(compiler)>("services.compiler", &is_named_path, "a program"),
                 "must be compatible with the node's own compiler, or services fail to load"),
-    with_effect(duration<AT(compile_timeout)>("services.compile_timeout", 1s, 1h),
-                "longer: a compiler that hangs delays other services longer"),
+    with_effect(
+        duration<AT(compile_timeout)>("services.compile_timeout", 1s, 1h),
+        "time limit for compiling a service; a compiler that hangs delays other services for this long"),
     with_effect(integer<AT(compile_jobs)>("services.compile_jobs", 0, 64),
-                "services compiled at once; 0: as many as there are idle cores and memory for"),
+                "how many services are compiled at once; 0 means as many as idle cores and memory allow"),
 
     with_effect(secret_file(),
                 "signs tokens (HS256); at least 32 bytes; anyone who knows it can create admin tokens",
-                "none: Ed25519 keys of the state directory"),
+                "none; Ed25519 keys from the state directory are used"),
     with_effect(duration<AT(token_ttl)>("auth.token_ttl", 1s, 24h),
-                "longer: a stolen token can be used longer"),
+                "lifetime of access tokens; a stolen token can be used for this long"),
     with_effect(boolean<AT(local_trust)>("auth.local_trust"),
-                "false: clients on this machine need a secret, too"),
+                "if false, clients on this machine also need a secret"),
 
     reloadable(with_effect(text<AT(tls_cert)>("tls.cert", &is_optional_path, "a path"),
-                           "PEM file: a certificate that browsers trust, then those that issued it; network "
-                           "mode only; read again when it changes",
-                           "none: browsers get a certificate of the cluster's own CA")),
+                           "PEM file with a certificate that browsers trust, followed by its issuers; "
+                           "network mode only; reloaded when it changes",
+                           "none; browsers get a certificate from the cluster's own CA")),
     reloadable(with_effect(text<AT(tls_key)>("tls.key", &is_optional_path, "a path"),
-                           "PEM file: the private key of tls.cert, without a password", "none")),
+                           "PEM file with the private key for tls.cert, without a password", "none")),
 
-    with_legacy_env(
-        "REDIS_URL",
-        with_effect(redis_url(),
-                    "keeps cached results across restarts and shares them between nodes; calls do not "
-                    "wait if it is down; empty: not used")),
+    with_legacy_env("REDIS_URL",
+                    with_effect(redis_url(),
+                                "keeps cached results across restarts and shares them between nodes; calls "
+                                "do not wait if it is down; if empty, Redis is not used")),
     with_effect(text<AT(cache.redis_ca)>("cache.redis_ca", &is_optional_path, "a path"),
-                "PEM file with the CA certificates for a server behind rediss://",
+                "PEM file with the CA certificates for a rediss:// server",
                 "the CA certificates that this machine trusts"),
-    with_effect(
-        duration<AT(cache.redis_timeout)>("cache.redis_timeout", 1ms, 10s),
-        "a slower Redis is not used; when it starts to hang, the first calls are delayed by this time, so "
-        "keep it below their timeouts"),
+    with_effect(duration<AT(cache.redis_timeout)>("cache.redis_timeout", 1ms, 10s),
+                "Redis is skipped if it is slower than this; when it hangs, the first calls are delayed by "
+                "this time, so keep it below their timeouts"),
     with_effect(size<AT(cache.memory.bytes)>("cache.memory", 0, 1024 * GiB),
                 "memory for cached results; 0 turns the cache off"),
     with_effect(size<AT(cache.memory.entry)>("cache.max_entry", KiB, 16 * MiB),
-                "larger results are not cached: each would displace many small ones"),
+                "larger results are not cached, because each would evict many small ones"),
 
-    reloadable(with_effect(size<AT(http.body)>("http.max_body", KiB, 16 * MiB), "memory per request")),
+    reloadable(with_effect(size<AT(http.body)>("http.max_body", KiB, 16 * MiB),
+                           "limits the memory that one request can use")),
     reloadable(with_effect(integer<AT(http.connections)>("http.max_connections", 1, 1'000'000),
-                           "each needs a file descriptor; further connections get status 503")),
+                           "each connection needs a file descriptor; further connections get status 503")),
     reloadable(with_effect(integer<AT(http.connections_per_ip)>("http.per_ip", 1, 1'000'000),
                            "connections per client address; no limit for loopback")),
+    reloadable(with_effect(integer<AT(rate_per_user)>("http.rate_per_user", 0, 1'000'000),
+                           "requests per second for each user on other machines, with bursts of twice as "
+                           "many; further requests get status 429; 0 means no limit")),
     reloadable(
-        with_effect(integer<AT(rate_per_user)>("http.rate_per_user", 0, 1'000'000),
-                    "requests a second of a user on other machines, for a moment twice as many; further ones "
-                    "get status 429; 0: no limit")),
-    reloadable(with_effect(duration<AT(http.header_timeout)>("http.header_timeout", 1s, 10min),
-                           "longer: helps clients on slow networks, and attackers that are slow on purpose")),
+        with_effect(duration<AT(http.header_timeout)>("http.header_timeout", 1s, 10min),
+                    "a longer timeout helps clients on slow networks, but also deliberately slow attackers")),
     reloadable(with_effect(duration<AT(http.idle_timeout)>("http.idle_timeout", 1s, 1h),
-                           "longer: idle connections use file descriptors longer")),
+                           "how long an idle connection stays open and uses a file descriptor")),
 
     with_effect(list<AT(allowed_origins)>("http.allowed_origins", &is_origin,
                                           "origins such as https://admin.example"),
-                "web pages from there may use the API, with a token"),
+                "web pages from these origins may use the API with a token"),
     with_effect(text<AT(ui_dir)>("ui.dir", &is_optional_path, "a path"),
-                "serves the page at /ui/ from this folder, for those who develop it",
-                "the program's own files"),
+                "serves the dashboard at /ui/ from this folder, for dashboard development",
+                "the built-in files"),
 
     reloadable(with_effect(duration<AT(call_timeout)>("call.timeout", 1ms, 10min),
                            "for methods without a timeout of their own")),
     reloadable(with_effect(integer<AT(max_in_flight)>("call.max_in_flight", 1, 1'000'000),
-                           "calls at once on this node; further ones get status 503")),
-    reloadable(with_effect(integer<AT(json.depth)>("call.json_depth", 8, 1'000),
-                           "nesting of JSON documents; more: malicious ones can use more stack")),
+                           "maximum number of concurrent calls on this node; further calls get status 503")),
     reloadable(with_effect(
-        integer<AT(json.values)>("call.json_members", 100, 100'000'000),
-        "values in a JSON document, at least 16 bytes each; more: malicious ones can use more memory")),
+        integer<AT(json.depth)>("call.json_depth", 8, 1'000),
+        "maximum nesting depth of JSON documents; a higher limit lets malicious documents use more stack")),
+    reloadable(with_effect(integer<AT(json.values)>("call.json_members", 100, 100'000'000),
+                           "maximum number of values in a JSON document (at least 16 bytes each); a higher "
+                           "limit lets malicious documents use more memory")),
 
     reloadable(
         with_effect(word<AT(log_level), &level_of, &level_name>("log.level", "trace|debug|info|warn|error"),
                     "debug writes a line for each call")),
     with_effect(word<AT(log_format), &format_of, &format_name>("log.format", "text|json"),
-                "json: an object on each line"),
+                "json writes one object per line"),
     reloadable(with_effect(text<AT(log_file)>("log.file", &is_optional_path, "a path"),
                            "reopened on SIGHUP, for logrotate; if the disk is full, lines are lost",
                            "stderr")),
     with_effect(integer<AT(log_ring)>("log.ring", 0, 1'000'000),
-                "lines that GET /logs can show, about 200 bytes each"),
+                "how many lines GET /logs can show; each uses about 200 bytes"),
 
-    with_effect(boolean<AT(metrics)>("metrics.enabled"), "false: GET /metrics responds 404"),
+    with_effect(boolean<AT(metrics)>("metrics.enabled"), "if false, GET /metrics returns 404"),
 
     reloadable(with_effect(duration<AT(system.sample_interval)>("system.sample_interval", 250ms, 60s),
-                           "shorter: more detail, more CPU time")),
+                           "a shorter interval gives more detail but uses more CPU time")),
     reloadable(with_effect(boolean<AT(system.execute)>("system.execute"),
-                           "false: removes the methods execute_command and execute_simple_test")),
+                           "if false, the methods execute_command and execute_simple_test are removed")),
     reloadable(with_effect(duration<AT(system.execute_timeout_max)>("system.execute_timeout_max", 1s, 590s),
-                           "longest timeout of a command; 8 commands can run at once")),
+                           "maximum timeout of a command; 8 commands can run at once")),
     reloadable(with_effect(size<AT(system.output_max)>("system.output_max", KiB, 16 * MiB),
                            "memory per output stream of a command; further output is counted and dropped")),
     reloadable(with_effect(
         list<AT(system.services_allow)>("system.services_allow", &is_unit_glob, "unit names or globs"),
-        "units that service_action may start and stop; empty: status only")),
+        "units that service_action may start and stop; if empty, it can only report their status")),
     reloadable(with_effect(
         word<AT(system.processes_kill), &kill_of, &kill_name>("system.processes_kill", "own|any|none"),
-        "whose processes terminate_process may end")),
+        "which processes terminate_process may terminate")),
 
     with_effect(text<AT(audit_file)>("audit.file", &is_optional_path, "a path"),
-                "each call of an admin method waits until its record is on this disk",
+                "each call of an admin method waits until its record has been written to this file",
                 "audit.jsonl in the node's folder of the state directory"),
     reloadable(with_effect(or_zero(duration<AT(audit_max_age)>("audit.max_age", 24h, 3660 * 24h)),
-                           "files whose newest record is older are removed; 0: all are kept")),
-    reloadable(with_effect(or_zero(size<AT(audit_max_size)>("audit.max_size", 512 * KiB, 1024 * GiB)),
-                           "when the log takes more, its oldest files are removed; 0: all are kept")),
+                           "files whose newest record is older than this are deleted; 0 keeps all files")),
+    reloadable(
+        with_effect(or_zero(size<AT(audit_max_size)>("audit.max_size", 512 * KiB, 1024 * GiB)),
+                    "when the log exceeds this size, its oldest files are deleted; 0 keeps all files")),
 });
 
 #undef AT
@@ -284,25 +295,22 @@ struct Reserved {
   std::string_view name, why;
 };
 // Documented keys without a meaning in this version. They are refused, because a setting must have an effect.
-constexpr std::string_view no_broadcast = "is not supported in this version",
-                           no_network =
-                               "is not supported in this version, whose nodes listen on loopback only",
-                           no_hosts = "is not supported in this version";
+constexpr std::string_view unsupported = "is not supported in this version";
 constexpr std::array reserved = std::to_array<Reserved>({
-    {"broadcast.in_flight", no_broadcast},
-    {"broadcast.per_node", no_broadcast},
-    {"tls.key_type", no_network},
-    {"services.require_approval", no_network},
-    {"call.per_token", no_network},
-    {"call.rate", no_network},
-    {"call.burst", no_network},
-    {"services.pip", no_hosts},
-    {"services.host_restart_limit", no_hosts},
+    {"broadcast.in_flight", unsupported},
+    {"broadcast.per_node", unsupported},
+    {"tls.key_type", unsupported},
+    {"services.require_approval", unsupported},
+    {"call.per_token", unsupported},
+    {"call.rate", unsupported},
+    {"call.burst", unsupported},
+    {"services.pip", unsupported},
+    {"services.host_restart_limit", unsupported},
     {"trace.ratio", "is not a setting: set the variables OTEL_TRACES_SAMPLER and OTEL_TRACES_SAMPLER_ARG"},
-    {"trace.ring", "is not supported in this version"},
+    {"trace.ring", unsupported},
     {"trace.otlp_endpoint", "is not a setting: set the variable OTEL_EXPORTER_OTLP_ENDPOINT"},
-    {"ui.enabled", "is not supported in this version"},
-    {"ui.docs", "is not supported in this version"},
+    {"ui.enabled", unsupported},
+    {"ui.docs", unsupported},
 });
 
 std::string choices(std::string_view words) {

@@ -127,12 +127,12 @@ TEST(ConfigKeys, every_item_of_a_list_is_checked) {
 TEST(ConfigKeys, tags_are_limited_in_number_length_and_characters) {
   EXPECT_EQ(refusal("node.tags", Value{{"zone", "a"}, {"disk", "ssd"}}), "");
   EXPECT_EQ(refusal("node.tags", Value{{"zone", 1}}),
-            "must be a table of at most 16 texts, 512 bytes with the node's own");
+            "must be a table of at most 16 strings, up to 512 bytes including the node's built-in tags");
   EXPECT_NE(refusal("node.tags", Value{{"a b", "x"}}), "");
   EXPECT_NE(refusal("node.tags", Value{{"a", "x\ny"}}), "");
   Value many = Value::object();
   for (int i = 0; i < 17; ++i) many.set("t" + std::to_string(i), "x");
-  EXPECT_EQ(refusal("node.tags", many), "must be at most 16 tags, these are 17");
+  EXPECT_EQ(refusal("node.tags", many), "must have at most 16 tags, but has 17");
   const std::string why = refusal("node.tags", Value{{"short", "x"}, {"long", std::string(600, 'x')}});
   EXPECT_NE(why.find("most of them in 'long'"), std::string::npos) << why;
   EXPECT_EQ(refusal("node.tags", Value{{"a", std::string(340, 'x')}}), "");

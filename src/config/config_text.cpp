@@ -83,9 +83,9 @@ std::string config_origin_text(const Config& config) {
 
 std::string config_template() {
   std::string text =
-      "# Settings of a node of p2p_admin. Remove the first # of a line to set it; each line shows the "
+      "# Settings of a p2p_admin node. Uncomment a line to set it; each line shows the "
       "default.\n"
-      "# Flags have priority over environment variables, and these over this file.\n"
+      "# Flags override environment variables, which override this file.\n"
       "# Durations: 500ms, 30s, 5m, 1h. Sizes: 64KiB, 16MiB.\n"
       "# 'p2p_admin config check' checks this file, 'config show --origin' shows the values in use.\n"
       "# [live]: a running node applies the change when it gets SIGHUP.\n";

@@ -109,9 +109,9 @@ Result<void> check_tags(const std::map<std::string, std::string>& tags) {
     longest = std::max(longest, size);
   }
   if (tags.size() > most_tags)
-    return refuse("must be at most 16 tags, these are " + std::to_string(tags.size()));
+    return refuse("must have at most 16 tags, but has " + std::to_string(tags.size()));
   if (const auto fit = gossip::encode_tags(all); !fit)
-    return refuse("must fit together with the node's own tags: " + fit.error().message() +
+    return refuse("must fit together with the node's built-in tags: " + fit.error().message() +
                   ", most of them in '" + std::string(name) + "'");
   return {};
 }

@@ -26,16 +26,17 @@ bool is_quoted(std::string_view text) {
 Result<std::string> written_path(std::string_view text, std::string_view home) {
   std::error_code ignored;
   if (text.empty() || std::filesystem::exists(text, ignored)) return std::string(text);
-  if (is_quoted(text)) return refuse_path("must not have quotes around the path, they would be part of it");
-  if (trimmed(text) != text) return refuse_path("must not begin or end with a blank");
+  if (is_quoted(text))
+    return refuse_path("must not have quotes around the path, because they would become part of it");
+  if (trimmed(text) != text) return refuse_path("must not begin or end with whitespace");
   if (names_variable(text))
-    return refuse_path("must not contain a variable, which only a shell replaces: write the whole path");
+    return refuse_path("must not contain a variable, which only a shell expands; write the full path");
   if (!text.starts_with('~')) return std::string(text);
   if (text.size() > 1 && text[1] != '/')
     return refuse_path("must not begin with " + std::string(text.substr(0, text.find('/'))) +
-                       ", which only a shell replaces: write the whole path");
+                       ", which only a shell expands; write the full path");
   if (home.empty())
-    return refuse_path("must not begin with ~, since this user has no home folder: write the whole path");
+    return refuse_path("must not begin with ~, because this user has no home directory; write the full path");
   return std::string(home) + std::string(text.substr(1));
 }
 

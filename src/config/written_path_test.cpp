@@ -24,13 +24,12 @@ TEST(WrittenPath, a_tilde_is_the_home_folder) {
 
 TEST(WrittenPath, what_would_make_a_folder_of_a_wrong_name_is_refused_with_the_reason) {
   EXPECT_EQ(path_of("~/p2p", ""),
-            "must not begin with ~, since this user has no home folder: write the whole path");
-  EXPECT_EQ(path_of("~bob/p2p"),
-            "must not begin with ~bob, which only a shell replaces: write the whole path");
+            "must not begin with ~, because this user has no home directory; write the full path");
+  EXPECT_EQ(path_of("~bob/p2p"), "must not begin with ~bob, which only a shell expands; write the full path");
   for (const char* text : {"$HOME/p2p", "/srv/${HOSTNAME}/p2p"})
     EXPECT_TRUE(path_of(text).starts_with("must not contain a variable")) << text;
   EXPECT_TRUE(path_of("\"/srv/p2p\"").starts_with("must not have quotes"));
-  EXPECT_EQ(path_of("/srv/p2p "), "must not begin or end with a blank");
+  EXPECT_EQ(path_of("/srv/p2p "), "must not begin or end with whitespace");
 }
 
 TEST(WrittenPath, the_home_folder_is_that_of_the_variable_or_of_the_system) {

@@ -21,9 +21,9 @@ std::unexpected<Error> invalid_value(std::string_view key, const char* expected)
 Result<std::vector<std::string>> parse_texts(std::string_view key, const Value& value) {
   std::vector<std::string> all;
   if (value.is_string()) return std::vector{value.as_string()};
-  if (!value.is_array()) return invalid_value(key, "a text or a list of texts");
+  if (!value.is_array()) return invalid_value(key, "a string or a list of strings");
   for (const Value& item : value.as_array()) {
-    if (!item.is_string()) return invalid_value(key, "a list of texts");
+    if (!item.is_string()) return invalid_value(key, "a list of strings");
     all.push_back(item.as_string());
   }
   return all;

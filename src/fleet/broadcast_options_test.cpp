@@ -68,7 +68,7 @@ TEST(BroadcastOptions, an_invalid_value_is_named_with_what_is_expected) {
         << first;
   EXPECT_EQ(error_of(R"("order":"role")"), bad + "order: expected \"random\", or nothing");
   EXPECT_EQ(error_of(R"("dry_run":1)"), bad + "dry_run: expected true or false");
-  EXPECT_EQ(error_of(R"("select":{"nodes":[1]})"), bad + "nodes: expected a list of texts");
+  EXPECT_EQ(error_of(R"("select":{"nodes":[1]})"), bad + "nodes: expected a list of strings");
   EXPECT_EQ(error_of(R"("select":{"role":"boss"})"), bad + "select.role: expected coordinator or worker");
   EXPECT_EQ(error_of(R"("first":1,"quorum":1)"), bad + "first and quorum: use only one of them");
 }

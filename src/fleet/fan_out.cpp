@@ -25,7 +25,7 @@ Value error_row(const Error& of_call) {
 
 Error not_begun(std::string_view why) {
   std::string text = why == "max_failures"
-                         ? "not called: more nodes have failed before than max_failures allows"
+                         ? "not called: more nodes have already failed than max_failures allows"
                          : "the broadcast ended before this node was called (" + std::string(why) + ")";
   return {Errc::cancelled, std::move(text), Value{{"started", false}}};
 }

@@ -151,7 +151,7 @@ void Replication::fetch(const std::string& node, Peers::TextDone done) {
         if (!*alive) return;
         const Result<bool> accepted = document ? accept(*document) : fail(document.error());
         if (accepted) return done(std::move(document));
-        log_.warn(spec_.logger, "the {} of {} could not be taken over: {}", spec_.format.name, node,
+        log_.warn(spec_.logger, "the {} of {} could not be applied: {}", spec_.format.name, node,
                   accepted.error().message());
         done(fail(accepted.error()));
       });
@@ -162,8 +162,9 @@ void Replication::send_missing(const std::string& coordinator, std::string_view 
     peers_.request(spec_.notice_route(), {.node = coordinator, .body = {{"document", document}}},
                    [this, coordinator, alive = alive_](const Result<Value>& response) {
                      if (!*alive || response) return;
-                     log_.warn(spec_.logger, "{} lacks changes of the {}, and they could not be sent: {}",
-                               coordinator, spec_.format.name, response.error().message());
+                     log_.warn(spec_.logger,
+                               "{} is missing changes to the {}, and they could not be sent: {}", coordinator,
+                               spec_.format.name, response.error().message());
                      compared_tag_.clear();
                      try_again(coordinator, response.error());
                    });
@@ -226,7 +227,7 @@ void Replication::notify(const std::shared_ptr<Notice>& notice, const std::strin
                  done = std::move(done)](const Result<std::string>& document) mutable {
       if (document && store_.includes(*document, notice->document.reveal())) return done(save_error);
       notice->has_learnt = notice->has_learnt || (document && own_version() != before);
-      done(fail(Errc::conflict, "it has another table"));
+      done(fail(Errc::conflict, "it has a different table"));
     });
   };
   peers_.request(spec_.notice_route(), {.node = node, .body = notice->version, .timeout = confirm_timeout},

@@ -49,7 +49,7 @@ class TableFile final : public TableStore {
   /// returns. After an error nothing has changed.
   [[nodiscard]] Result<void> change(const Edit& edit, std::span<const std::uint64_t> announced = {}) {
     if (!signer_.may_sign())
-      return fail(Errc::unavailable, "only the coordinator changes the " + std::string(format_.name));
+      return fail(Errc::unavailable, "only the coordinator can change the " + std::string(format_.name));
     Table next;
     std::string document;
     auto written = state_.update(file_, [&](std::string_view old) -> Result<Secret> {

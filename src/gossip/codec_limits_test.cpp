@@ -79,13 +79,13 @@ TEST(CodecLimits, invalid_version_ranges_are_refused) {
   for (const auto& versions : {Bytes("\0\x05\x02\x02\x05\x05"sv), Bytes("\x01\0\x02\x02\x05\x05"sv),
                                Bytes("\x03\x02\x02\x02\x05\x05"sv)})
     EXPECT_EQ(datagram_refusal(Fields{.versions = versions}.alive()),
-              "alive: a node's Vsn is no range of versions");
+              "alive: a node's Vsn is not a valid version range");
 }
 
 TEST(CodecLimits, names_tags_addresses_and_numbers_have_their_bounds) {
-  EXPECT_EQ(datagram_refusal(Fields{.name = ""}.alive()), "alive: a node's name has not 1 to 255 bytes");
+  EXPECT_EQ(datagram_refusal(Fields{.name = ""}.alive()), "alive: a node's name is not 1 to 255 bytes long");
   EXPECT_EQ(datagram_refusal(Fields{.name = Bytes(256, 'n')}.alive()),
-            "alive: a node's name has not 1 to 255 bytes");
+            "alive: a node's name is not 1 to 255 bytes long");
   EXPECT_EQ(datagram_refusal(Fields{.meta = Bytes(513, 'm')}.alive()),
             "alive: a node's tags have more than 512 bytes");
   EXPECT_EQ(datagram_refusal(Fields{.port = 65'536}.alive()), "alive: a number is out of its range");
@@ -95,10 +95,10 @@ TEST(CodecLimits, names_tags_addresses_and_numbers_have_their_bounds) {
     EXPECT_EQ(datagram_refusal(Fields{.address = Bytes(size, '\x01')}.alive()),
               "alive: an address has neither 4 nor 16 bytes");
   EXPECT_EQ(datagram_refusal(encode(Suspect{.incarnation = 1, .node = Bytes(256, 'n'), .from = "f"})),
-            "suspect: a text is too long");
+            "suspect: a string is too long");
   EXPECT_EQ(
       datagram_refusal(encode(Ping{.seq = 1, .node = "n", .source = {}, .source_node = Bytes(256, 'n')})),
-      "ping: a text is too long");
+      "ping: a string is too long");
 }
 
 TEST(CodecLimits, an_invalid_record_in_a_push_pull_is_skipped) {

@@ -106,7 +106,7 @@ Result<Bytes> Keyring::open_frame(std::string_view frame) {
   if (payload > stream_limit) return fail(Errc::too_large, "an encrypted message is larger than its limit");
   const std::string_view header = frame.substr(0, frame_header_size);
   if (header != frame_header(payload))
-    return fail(Errc::parse_error, "an encrypted message of another length than it says");
+    return fail(Errc::parse_error, "an encrypted message does not have its declared length");
   return open_with_any(frame.substr(frame_header_size), header);
 }
 

@@ -65,14 +65,14 @@ bool NodeRecord::read(MsgpackReader& in, std::string_view key, std::string_view 
 }
 
 std::string_view NodeRecord::validation_error() const {
-  if (node.empty() || node.size() > name_limit) return "a node's name has not 1 to 255 bytes";
+  if (node.empty() || node.size() > name_limit) return "a node's name is not 1 to 255 bytes long";
   if (!make_endpoint(address, 0)) return "an address has neither 4 nor 16 bytes";
   if (meta.size() > meta_limit) return "a node's tags have more than 512 bytes";
   if (version_count < versions.size()) return "a node's Vsn has fewer than 6 bytes";
   if (versions[0] == 0 || versions[1] == 0 || versions[0] > versions[1])
-    return "a node's Vsn is no range of versions";
+    return "a node's Vsn is not a valid version range";
   if (port > 0xffff || incarnation > 0xffff'ffff) return "a number is out of its range";
-  if (state > static_cast<unsigned>(NodeState::left)) return "a node's state is none of the four";
+  if (state > static_cast<unsigned>(NodeState::left)) return "a node's state is unknown";
   return {};
 }
 

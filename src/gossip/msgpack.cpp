@@ -114,7 +114,7 @@ std::optional<std::string_view> MsgpackReader::raw_or_nil(std::size_t limit) {
   const MsgpackHead head = read_head();
   if (head.kind == Kind::nil) return std::nullopt;
   if (head.kind == Kind::raw && head.value <= limit) return bytes(head.value);
-  set_error(head.kind == Kind::raw ? "a text is too long" : "expected a text or bytes");
+  set_error(head.kind == Kind::raw ? "a string is too long" : "expected a string or bytes");
   return std::nullopt;
 }
 

@@ -109,7 +109,7 @@ TEST(MsgpackReader, refuses_values_of_another_type_or_out_of_range) {
     return std::string(in.error());
   };
   EXPECT_EQ(why("\xa1z", [](auto& in) { return in.number(); }), "expected a number");
-  EXPECT_EQ(why("\x05", [](auto& in) { return in.raw(); }), "expected a text or bytes");
+  EXPECT_EQ(why("\x05", [](auto& in) { return in.raw(); }), "expected a string or bytes");
   EXPECT_EQ(why("\x05", [](auto& in) { return in.map(); }), "expected a map");
   EXPECT_EQ(why("\x80", [](auto& in) { return in.array(); }), "expected a list");
   EXPECT_EQ(why("\x01", [](auto& in) { return in.boolean(); }), "expected true or false");
@@ -121,7 +121,7 @@ TEST(MsgpackReader, refuses_values_of_another_type_or_out_of_range) {
   EXPECT_EQ(why("\xa3"
                 "abc",
                 [](auto& in) { return in.raw(2); }),
-            "a text is too long");
+            "a string is too long");
   EXPECT_EQ(why("\x92\x01\x01", [](auto& in) { return in.array(1); }), "too many values");
   EXPECT_EQ(why("\xc1", [](auto& in) { return in.number(); }), "an invalid MessagePack type");
 }

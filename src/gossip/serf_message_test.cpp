@@ -147,7 +147,7 @@ TEST(SerfMessage, a_relay_keeps_its_content_unchanged) {
   EXPECT_EQ(relay.to, v4(3, 8001));
   EXPECT_EQ(relay.node, "c");
   EXPECT_EQ(relay.message, Bytes("\x05\xc1?"));
-  EXPECT_EQ(serf_refusal("\x09\x80"), "serf relay: it does not say where to");
+  EXPECT_EQ(serf_refusal("\x09\x80"), "serf relay: it has no destination");
 }
 
 TEST(SerfMessage, responses_about_conflicts_and_keys_survive_a_round_trip) {
@@ -171,14 +171,14 @@ TEST(SerfMessage, responses_about_conflicts_and_keys_survive_a_round_trip) {
 }
 
 TEST(SerfMessage, a_message_over_its_size_limit_is_refused) {
-  EXPECT_EQ(serf_refusal(""), "an empty message of serf");
-  EXPECT_EQ(serf_refusal("\x0a\x80"), "serf has no message of type 10");
-  EXPECT_EQ(serf_refusal("\xc8\x80"), "serf has no message of type 200");
+  EXPECT_EQ(serf_refusal(""), "an empty Serf message");
+  EXPECT_EQ(serf_refusal("\x0a\x80"), "unknown Serf message type 10");
+  EXPECT_EQ(serf_refusal("\xc8\x80"), "unknown Serf message type 200");
   EXPECT_EQ(serf_refusal(encode_serf(JoinIntent{.ltime = 1, .node = Bytes(256, 'n')})),
-            "serf join: a text is too long");
+            "serf join: a string is too long");
   EXPECT_EQ(
       serf_refusal(encode_serf(UserEvent{.ltime = 1, .name = "n", .payload = Bytes(event_limit + 1, 'p')})),
-      "serf userEvent: a text is too long");
+      "serf userEvent: a string is too long");
   Query picky;
   picky.filters.resize(list_limit + 1);
   EXPECT_EQ(serf_refusal(encode_serf(picky)), "serf query: too many values");

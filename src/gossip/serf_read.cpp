@@ -267,7 +267,7 @@ Relay read_relay(MsgpackReader& in) {
     }
     return true;
   });
-  if (!has_destination) in.set_error("it does not say where to");
+  if (!has_destination) in.set_error("it has no destination");
   relay.message = in.bytes(in.rest().size());
   return relay;
 }
@@ -280,7 +280,7 @@ Result<SerfMessage> finish_serf(const MsgpackReader& in, std::string_view what, 
 }  // namespace
 
 Result<SerfMessage> decode_serf(std::string_view body) {
-  if (body.empty()) return fail(Errc::parse_error, "an empty message of serf");
+  if (body.empty()) return fail(Errc::parse_error, "an empty Serf message");
   MsgpackReader in(body.substr(1));
   switch (static_cast<SerfType>(body.front())) {
     case SerfType::leave: return finish_serf(in, "leave", read_leave(in));
@@ -295,7 +295,7 @@ Result<SerfMessage> decode_serf(std::string_view body) {
     case SerfType::relay: return finish_serf(in, "relay", read_relay(in));
   }
   return fail(Errc::parse_error,
-              fmt::format("serf has no message of type {}", static_cast<unsigned char>(body.front())));
+              fmt::format("unknown Serf message type {}", static_cast<unsigned char>(body.front())));
 }
 
 }  // namespace p2p::gossip

@@ -10,7 +10,7 @@ namespace {
 // status, exit code, whether to retry, meaning, remedy.
 constexpr std::array table{
     ErrorEntry{Errc::parse_error, "parse_error", "Parse error", -32700, 400, 2, false,
-               "The body is not JSON, or it breaks a limit on depth, size or number range.",
+               "The body is not JSON, or it exceeds a limit on depth, size or number range.",
                "Correct the JSON at the line and column that the message names."},
     ErrorEntry{
         Errc::invalid_request, "invalid_request", "Invalid request", -32600, 400, 2, false,
@@ -20,34 +20,33 @@ constexpr std::array table{
     ErrorEntry{Errc::method_not_found, "method_not_found", "Method not found", -32601, 404, 5, false,
                "The service has no method of this name that may be called from outside.",
                "GET /methods lists what can be called; a method needs `public = true` to be in it."},
-    ErrorEntry{
-        Errc::service_not_found, "service_not_found", "Service not found", -32601, 404, 5, false,
-        "No available node runs a service of this name.",
-        "GET /local/services lists the services; one that is in the services folder but not in the list "
-        "failed to load, and GET /local/services says why."},
+    ErrorEntry{Errc::service_not_found, "service_not_found", "Service not found", -32601, 404, 5, false,
+               "No available node runs a service of this name.",
+               "GET /local/services lists the services, and shows why a service in the services folder "
+               "failed to load."},
     ErrorEntry{
         Errc::invalid_params, "invalid_params", "Invalid parameters", -32602, 422, 2, false,
         "The method exists, but at least one parameter is missing, unknown, or of the wrong type or range.",
         "Correct every parameter listed in `errors`; GET /methods/{service}/{method} shows the schema."},
     ErrorEntry{Errc::internal, "internal", "Internal error", -32603, 500, 1, false,
-               "The node itself failed. This is a defect in it, not in the request or the service.",
+               "The node itself failed. This is a bug in the node, not in the request or the service.",
                "Search the node's log for the trace id of this response and report both."},
     ErrorEntry{
         Errc::method_failed, "method_failed", "Method failed", -32000, 500, 1, false,
-        "The method ran and ended with an error of its own.",
+        "The method ran and returned an error.",
         "Read the message, then the lines with this trace id from Service.<name> in the log of the node that "
         "ran it."},
     ErrorEntry{
         Errc::unauthenticated, "unauthenticated", "Not authenticated", -32001, 401, 4, false,
         "There is no token, or it is expired, revoked, forged or from another cluster; WWW-Authenticate says "
         "which.",
-        "Get a new token from POST /auth/token. If new ones are rejected too, compare the clocks and "
+        "Get a new token from POST /auth/token. If new tokens are also rejected, compare the clocks and "
         "JWT_SECRET_KEY of the nodes."},
     ErrorEntry{Errc::forbidden, "forbidden", "Forbidden", -32002, 403, 4, false,
-               "The token is good, but its role or its scopes do not allow this.",
-               "Use a token of the role the message asks for; an administrator can issue one."},
+               "The token is valid, but its role or scopes do not allow this request.",
+               "Use a token with the role that the message names; an administrator can issue one."},
     ErrorEntry{Errc::node_not_found, "node_not_found", "Node not found", -32003, 404, 5, false,
-               "The cluster knows no node of this id.",
+               "The cluster has no node with this id.",
                "GET /cluster/nodes lists the nodes; one that was removed has to join again."},
     ErrorEntry{
         Errc::node_unreachable, "node_unreachable", "Node unreachable", -32004, 502, 3, true,
@@ -60,13 +59,12 @@ constexpr std::array table{
                "timeout; if "
                "it hangs, look at the service in /local/services."},
     ErrorEntry{Errc::overloaded, "overloaded", "Overloaded", -32006, 503, 3, true,
-               "The node is at a limit of calls, connections or memory, or the method is.",
-               "Retry after the time in Retry-After; a write only if `sent` is false, since otherwise it may "
-               "have run. "
-               "If it persists, look at p2p_rpc_inflight and "
+               "The node or the method has reached a limit on calls, connections or memory.",
+               "Retry after the time in Retry-After; retry a write only if `sent` is false, because "
+               "otherwise it may have run. If it persists, look at p2p_rpc_inflight and "
                "p2p_http_rejected_total in /metrics, and spread the load."},
     ErrorEntry{Errc::draining, "draining", "Draining", -32007, 503, 3, true,
-               "The node finishes running calls and accepts no new ones: it is shutting down or was drained.",
+               "The node is shutting down or was drained. It finishes running calls but accepts no new ones.",
                "Send the request to another node. To end a drain by an operator, use "
                "POST /admin/nodes/{id}/resume."},
     ErrorEntry{Errc::conflict, "conflict", "Conflict", -32008, 409, 1, false,
@@ -74,12 +72,12 @@ constexpr std::array table{
                "is running.",
                "Read the current state, and repeat the request if it still applies."},
     ErrorEntry{Errc::too_large, "too_large", "Too large", -32009, 413, 2, false,
-               "The body of the request, or the result of the method, is above its limit.",
+               "The request body or the method's result exceeds its size limit.",
                "Send or request less at a time; a method may declare a higher limit for its body."},
     ErrorEntry{
         Errc::cancelled, "cancelled", "Cancelled", -32010, 499, 1, false,
         "The caller disconnected or cancelled before the method returned. It may still have had its effect.",
-        "Nothing, if that was intended; else look for a proxy or a client with a shorter timeout."},
+        "If that was not intended, look for a proxy or a client with a shorter timeout."},
     ErrorEntry{Errc::rate_limited, "rate_limited", "Rate limited", -32012, 429, 3, true,
                "This user or this address sends more requests than allowed.",
                "Wait for the time in Retry-After and send fewer at a time."},
@@ -96,10 +94,11 @@ constexpr std::array table{
         "Free disk space for the state directory or make it writable again; calls that are not audited "
         "still work."},
     ErrorEntry{Errc::not_found, "not_found", "Not found", 0, 404, 5, false,
-               "There is no route or no object of this name.",
+               "There is no route or object with this name.",
                "GET /methods lists what can be called; the guide to the HTTP API lists the routes."},
     ErrorEntry{Errc::method_not_allowed, "method_not_allowed", "Method not allowed", 0, 405, 2, false,
-               "The route exists, but not for this HTTP method.", "Use one of those in the Allow header."},
+               "The route exists, but not for this HTTP method.",
+               "Use one of the methods in the Allow header."},
     ErrorEntry{Errc::not_acceptable, "not_acceptable", "Not acceptable", 0, 406, 2, false,
                "The response is not available in any of the media types in Accept.",
                "Send Accept: application/json, or none."},
@@ -110,20 +109,21 @@ constexpr std::array table{
                false, "The body is not declared as JSON, or it is compressed.",
                "Send Content-Type: application/json and no Content-Encoding."},
     ErrorEntry{Errc::uri_too_long, "uri_too_long", "URI too long", 0, 414, 2, false,
-               "The request line is above 8 KiB.", "Send parameters in the body of a POST."},
-    ErrorEntry{Errc::headers_too_large, "headers_too_large", "Headers too large", 0, 431, 2, false,
-               "One header is above 8 KiB, all of them above 16 KiB, or there are more than 100.",
-               "Send fewer; cookies meant for another server are the usual reason."},
+               "The request line exceeds 8 KiB.", "Send parameters in the body of a POST."},
+    ErrorEntry{
+        Errc::headers_too_large, "headers_too_large", "Headers too large", 0, 431, 2, false,
+        "A header exceeds 8 KiB, the headers together exceed 16 KiB, or there are more than 100 headers.",
+        "Send fewer or smaller headers; cookies meant for another server are the usual cause."},
     ErrorEntry{
         Errc::wrong_host, "wrong_host", "Wrong host", 0, 421, 4, false,
         "The Host header does not name this node. A forged web page or a misconfigured proxy sends such "
         "requests.",
         "Call the node by an address it listens on, or add the name to its configuration."},
     ErrorEntry{Errc::upgrade_required, "upgrade_required", "Upgrade required", 0, 426, 2, false,
-               "This route uses another protocol than HTTP.",
+               "This route uses a protocol other than HTTP.",
                "Send the Upgrade header that the response names."},
     ErrorEntry{Errc::tls_required, "tls_required", "TLS required", 0, 400, 2, false,
-               "This address speaks TLS only, and the request came without it.",
+               "This address accepts only TLS, and the request did not use it.",
                "Use https:// for this address."},
 };
 

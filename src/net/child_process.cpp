@@ -114,7 +114,7 @@ Result<std::unique_ptr<ChildProcess>> ChildProcess::start(Loop& loop, const Chil
   if (spec.output < 0 && spec.output_file.empty()) {
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0)
-      return fail(Errc::unavailable, "cannot make a pipe: " + system_error_text(errno));
+      return fail(Errc::unavailable, "cannot create a pipe: " + system_error_text(errno));
     read_end = UniqueFd(ends[0]);
     write_end = UniqueFd(ends[1]);
     ::fcntl(read_end.get(), F_SETFL, O_NONBLOCK);

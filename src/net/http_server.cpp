@@ -50,11 +50,10 @@ struct HttpServer::Impl {
     const LocalPeer peer = local_peer(fd);
     if (peer.uid == 0 || peer.uid == ::geteuid()) return accept_connection(std::move(fd), unix_client, peer);
     ++context->counters.rejected_user;
-    context->log_limit_hit(
-        Errc::forbidden, {unix_client, peer},
-        fmt::format(
-            "process {} was disconnected: the Unix socket is for root and uid {}, others use the port",
-            peer.pid, ::geteuid()));
+    context->log_limit_hit(Errc::forbidden, {unix_client, peer},
+                           fmt::format("process {} was disconnected: the Unix socket is for root and uid {}; "
+                                       "other users must use the TCP port",
+                                       peer.pid, ::geteuid()));
   }
 
   void accept_connection(UniqueFd fd, const Endpoint& client, std::optional<LocalPeer> peer = {}) {

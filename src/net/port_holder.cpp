@@ -157,8 +157,7 @@ std::optional<PortHolder> public_client_of(const Endpoint& node,
 
 std::string proxy_warning(const PortHolder& proxy) {
   return proxy.sentence() +
-         " and is connected to this node: if it passes on requests of other machines, they get "
-         "administrators' tokens";
+         " and is connected to this node: if it forwards requests from other machines, they get admin tokens";
 }
 
 std::optional<PortHolder> port_holder(const Endpoint& endpoint) {

@@ -31,7 +31,7 @@ std::string clock_remark(std::string_view fields, WallTime now) {
   if (!time || std::chrono::abs(*time - now) < std::chrono::minutes(1)) return {};
   return "; its clock is " + clock_offset_text(*time - now) +
          (*time < now ? " that of this machine" : " of that of this machine") +
-         ": correct the wrong one (timedatectl set-ntp true)";
+         ": correct the clock that is wrong (timedatectl set-ntp true)";
 }
 
 bool is_date_error(const Error& error) {

@@ -25,12 +25,12 @@ TEST(ServerClock, a_difference_is_worth_a_remark_from_a_minute_on) {
   };
   EXPECT_EQ(remark(59s), "");
   EXPECT_EQ(clock_remark("server: x\r\n", now), "");
-  EXPECT_EQ(
-      remark(5min),
-      "; its clock is 5 min ahead of that of this machine: correct the wrong one (timedatectl set-ntp true)");
-  EXPECT_EQ(
-      remark(-48h),
-      "; its clock is 2 days behind that of this machine: correct the wrong one (timedatectl set-ntp true)");
+  EXPECT_EQ(remark(5min),
+            "; its clock is 5 min ahead of that of this machine: correct the clock that is wrong "
+            "(timedatectl set-ntp true)");
+  EXPECT_EQ(remark(-48h),
+            "; its clock is 2 days behind that of this machine: correct the clock that is wrong (timedatectl "
+            "set-ntp true)");
 }
 
 }  // namespace

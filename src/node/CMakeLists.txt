@@ -1,8 +1,8 @@
 p2p_folder(node)
 target_include_directories(p2p_node PUBLIC ${PROJECT_SOURCE_DIR}/services)   # <system/node_records.hpp>
-set(P2P_COMMIT "" CACHE STRING "The commit that is built, for p2p_build_info")
+set(P2P_COMMIT "" CACHE STRING "The commit that is built, for `p2p_admin version` and p2p_build_info")
 if(P2P_COMMIT)
-  set_source_files_properties(node_metrics.cpp PROPERTIES COMPILE_DEFINITIONS "P2P_COMMIT=\"${P2P_COMMIT}\"")
+  set_source_files_properties(version.cpp PROPERTIES COMPILE_DEFINITIONS "P2P_COMMIT=\"${P2P_COMMIT}\"")
 endif()
 if(BUILD_TESTING)
   target_link_libraries(p2p_node_test PRIVATE p2p_system)

@@ -49,7 +49,7 @@ void add_cache_metrics(MetricsText& text, const CacheStats& cache) {
   text.gauge("p2p_redis_breaker_open", "Whether calls skip Redis because it did not respond",
              cache.link.breaker_open ? 1 : 0);
   for (const auto& [use, trouble] : cache.redis_troubles)
-    text.gauge("p2p_redis_trouble", "What Redis refuses at the moment", 1,
+    text.gauge("p2p_redis_trouble", "Operations that Redis currently refuses", 1,
                {{"use", std::string(name_of(use))}, {"error", trouble.error}});
 }
 

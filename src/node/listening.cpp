@@ -46,7 +46,7 @@ Result<BoundPort> listen_with_retry(HttpServer& server, const Endpoint& address,
                                     Log& log) {
   Result<BoundPort> bound = listen_once(server, address);
   if (!is_taken(bound)) return bound;
-  log.warn("Main", "port {} is in use; trying again for {} s, in case a stopped node is just releasing it",
+  log.warn("Main", "port {} is in use; retrying for {} s in case a stopped node is about to release it",
            address.port, killed_node_wait.count());
   const Instant until = clock.now() + killed_node_wait;
   while (is_taken(bound) && clock.now() < until) {

@@ -228,8 +228,7 @@ void NodeCluster::follow_address() {
 
 void NodeCluster::use_address(const Result<Endpoint>& found) {
   if (found && !found->is_loopback() && *found != advertised_) {
-    parts_.log.warn("Cluster",
-                    "this machine has another address: {} instead of {}; the other nodes learn it now",
+    parts_.log.warn("Cluster", "this machine's address changed to {} (was {}); notifying the other nodes",
                     found->text(), advertised_.text());
     advertised_ = *found;
     driver_->set_advertised(advertised_);

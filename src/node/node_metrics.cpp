@@ -18,11 +18,6 @@
 namespace p2p {
 namespace {
 
-#ifndef P2P_COMMIT
-#define P2P_COMMIT "unknown"
-#endif
-constexpr std::string_view product_commit = P2P_COMMIT;  // set by CMake
-
 std::string outcome_name(std::size_t index) {
   return index == 0 ? "ok" : std::string(errc_name(static_cast<Errc>(index - 1)));
 }
@@ -32,7 +27,7 @@ void add_calls(MetricsText& text, const CallStatsTable& calls, const char* path)
   for (const CallStats::Method& method : calls.methods()) {
     const auto ended = [&](const char* how, std::size_t outcome, std::uint64_t count) {
       if (count > 0)
-        text.counter("p2p_rpc_requests_total", "Calls that ended, by outcome", static_cast<double>(count),
+        text.counter("p2p_rpc_requests_total", "Completed calls, by outcome", static_cast<double>(count),
                      {{"service", method.service},
                       {"method", method.method},
                       {"path", how},
@@ -44,7 +39,7 @@ void add_calls(MetricsText& text, const CallStatsTable& calls, const char* path)
     if (method.timed > 0)
       text.call_durations(
           "p2p_rpc_request_duration_seconds",
-          "Duration of calls; of local ones 1000 a second are measured, and one in 64 of the others", method,
+          "Duration of calls; the first 1000 local calls per second are measured, then one in 64", method,
           {{"service", method.service}, {"method", method.method}, {"path", path}});
   }
 }
@@ -61,9 +56,9 @@ void add_running(MetricsText& text, const CallStatsTable& calls) {
 void add_http(MetricsText& text, const HttpCounters& http) {
   text.gauge("p2p_http_connections", "Open connections", static_cast<double>(http.connections));
   text.counter("p2p_http_accepted_total", "Accepted connections", static_cast<double>(http.accepted));
-  text.counter("p2p_http_bytes_total", "Bytes of HTTP", static_cast<double>(http.bytes_in),
+  text.counter("p2p_http_bytes_total", "Bytes of HTTP traffic", static_cast<double>(http.bytes_in),
                {{"direction", "in"}});
-  text.counter("p2p_http_bytes_total", "Bytes of HTTP", static_cast<double>(http.bytes_out),
+  text.counter("p2p_http_bytes_total", "Bytes of HTTP traffic", static_cast<double>(http.bytes_out),
                {{"direction", "out"}});
   const auto rejected = [&](const char* reason, std::uint64_t count) {
     text.counter("p2p_http_rejected_total", "Connections and requests rejected before they reached the API",
@@ -82,7 +77,7 @@ void add_memory(MetricsText& text, const MemoryBudget& budget) {
   text.gauge("p2p_waiting_bytes", "Bytes of large or unread requests and results that wait in memory",
              static_cast<double>(budget.waiting()));
   text.gauge("p2p_waiting_limit_bytes",
-             "Above it further large ones are refused; a quarter of the free memory",
+             "Limit above which large messages are refused; a quarter of the free memory",
              static_cast<double>(budget.limit()));
   text.counter("p2p_memory_refusals_total", "Messages and calls for which there was not enough memory",
                static_cast<double>(budget.refused()));
@@ -123,11 +118,11 @@ void add_nodes(MetricsText& text, const ClusterView& view, const std::string& ow
   for (const ClusterMember& member : view.members())
     ++nodes[{known_role(member.role()), std::string(status_name(member.status))}];
   for (const auto& [key, count] : nodes)
-    text.gauge("p2p_nodes", "Nodes of the cluster", count, {{"role", key.first}, {"status", key.second}});
+    text.gauge("p2p_nodes", "Nodes in the cluster", count, {{"role", key.first}, {"status", key.second}});
 }
 
 void add_missing_nodes(MetricsText& text, const ClusterView& view, const Clock& clock) {
-  text.gauge("p2p_nodes_missing", "Machines of the inventory that are dead or have left",
+  text.gauge("p2p_nodes_missing", "Machines in the inventory that are dead or have left",
              static_cast<double>(std::ranges::count_if(view.members(), &ClusterMember::is_missing)));
   for (const ClusterMember& member : view.members())
     if (member.is_missing())
@@ -150,7 +145,7 @@ void add_gossip(MetricsText& text, const GossipCounters& counters) {
     text.counter(name, help, number_of(out), {{"direction", "out"}});
   };
   both("p2p_gossip_packets_total", "Gossip datagrams", counters.packets_in, counters.packets_out);
-  both("p2p_gossip_bytes_total", "Bytes of these datagrams, without headers", counters.bytes_in,
+  both("p2p_gossip_bytes_total", "Bytes of gossip datagrams, without headers", counters.bytes_in,
        counters.bytes_out);
   both("p2p_gossip_streams_total", "Gossip streams", counters.streams_in, counters.streams_out);
   const auto rejected = [&](const char* reason, const Tally& count) {
@@ -179,7 +174,7 @@ void add_links(MetricsText& text, const PeerLinks::Stats& links) {
 }
 
 void add_counters(MetricsText& text, const NodeCounters& counters) {
-  text.histogram("p2p_loop_stall_seconds", "Turns of an event loop that blocked it for too long",
+  text.histogram("p2p_loop_stall_seconds", "Event loop iterations that blocked for too long",
                  counters.stalls());
   for (const auto& [key, count] : counters.reloads())
     text.counter("p2p_service_reloads_total", "New versions of services, loaded or failed",
@@ -214,7 +209,7 @@ void add_http_limits(MetricsText& text, const HttpCounters& http,
   if (layers.empty()) return;
   const Broadcasts& broadcasts = layers.front()->broadcasts();
   for (const auto& [end, count] : broadcasts.counts_by_stop_reason())
-    text.counter("p2p_broadcasts_total", "Broadcasts that ended, by what stopped them early",
+    text.counter("p2p_broadcasts_total", "Completed broadcasts, by the reason for stopping early",
                  static_cast<double>(count), {{"stopped_by", end}});
   for (const auto& [outcome, count] : broadcasts.counts_by_outcome())
     text.counter("p2p_broadcast_rows_total", "Nodes called by broadcasts, by outcome",
@@ -227,9 +222,9 @@ void add_cells(MetricsText& text, const ServiceMetrics& cells) {
       const auto value = static_cast<double>(__atomic_load_n(&entry.cell.value, __ATOMIC_RELAXED));
       MetricsText::Labels labels{{"service", name_of_service}, {"name", entry.name}};
       if (entry.gauge)
-        text.gauge("p2p_service_value", "Gauges that services keep", value, std::move(labels));
+        text.gauge("p2p_service_value", "Gauges reported by services", value, std::move(labels));
       else
-        text.counter("p2p_service_events_total", "Counters that services keep", value, std::move(labels));
+        text.counter("p2p_service_events_total", "Counters reported by services", value, std::move(labels));
     });
 }
 
@@ -238,8 +233,9 @@ void add_cells(MetricsText& text, const ServiceMetrics& cells) {
 std::string NodeState::metrics(MetricsFormat format) const {
   MetricsText text;
   text.gauge("p2p_build_info", "Version of this node", 1,
-             {{"version", facts_.version}, {"commit", std::string(product_commit)}});
-  text.gauge("p2p_uptime_seconds", "Seconds since the start", uptime());
+             {{"version", facts_.version},
+              {"commit", std::string(product_commit().empty() ? "unknown" : product_commit())}});
+  text.gauge("p2p_uptime_seconds", "Seconds since the node started", uptime());
   add_nodes(text, *fleet(), facts_.role);
   add_missing_nodes(text, *fleet(), clock_);
   if (connected_.cluster != nullptr) add_gossip(text, connected_.cluster->counters());
@@ -263,7 +259,8 @@ std::string NodeState::metrics(MetricsFormat format) const {
     layers.push_back(loop.layer);
   }
   text.gauge("p2p_loops", "Event loops", static_cast<double>(loops_.size()));
-  text.gauge("p2p_loop_silence_seconds", "Time since the last turn of the event loop that is blocked longest",
+  text.gauge("p2p_loop_silence_seconds",
+             "Time since the last iteration of the event loop that has been blocked longest",
              seconds(longest_stall()));
   for (const DegradedReason reason : DegradedReasons::all)
     text.gauge("p2p_node_degraded", "Whether this node announces that it is degraded, by reason",

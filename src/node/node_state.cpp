@@ -47,11 +47,11 @@ Roles roles_of(const ClusterView& view, const NodeFacts& self) {
 void add_degraded_checks(std::vector<ReadyCheck>& checks, DegradedReasons reasons,
                          std::chrono::nanoseconds stalled_for) {
   if (reasons.has(DegradedReason::loop))
-    checks.push_back(
-        {"loops", false,
-         stalled_for <= LoopStall::degraded_after
-             ? "one was blocked, and runs again"
-             : "one has been blocked for " + std::to_string(static_cast<int>(seconds(stalled_for))) + " s"});
+    checks.push_back({"loops", false,
+                      stalled_for <= LoopStall::degraded_after
+                          ? "an event loop was blocked and is running again"
+                          : "an event loop has been blocked for " +
+                                std::to_string(static_cast<int>(seconds(stalled_for))) + " s"});
   if (reasons.has(DegradedReason::mem)) checks.push_back({"memory", false, "almost no memory is free"});
   if (reasons.has(DegradedReason::fd))
     checks.push_back({"descriptors", false, "almost all file descriptors are in use"});
@@ -102,7 +102,8 @@ std::vector<ReadyCheck> NodeState::live_checks() const {
   const auto stalled_for = longest_stall();
   if (stalled_for <= LoopStall::degraded_after) return {{"loop", true, "answers"}};
   return {{"loop", stalled_for <= LoopPulse::unhealthy_after,
-           "one has been blocked for " + std::to_string(static_cast<int>(seconds(stalled_for))) + " s"}};
+           "an event loop has been blocked for " + std::to_string(static_cast<int>(seconds(stalled_for))) +
+               " s"}};
 }
 
 Value NodeState::health() const {

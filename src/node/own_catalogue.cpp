@@ -192,7 +192,7 @@ OwnCatalogue::Written OwnCatalogue::write(const std::string& called, const std::
   if (document)
     service.document = *std::move(document);
   else if (document.error().code() == Errc::too_large)
-    service.problem = "the description of its methods is over 1 MiB; shorten it, or divide the service";
+    service.problem = "the description of its methods is over 1 MiB; shorten it, or split the service";
   else
     service.problem = document.error().message();
   return service;

@@ -24,7 +24,7 @@ class ReachabilityFeature final : public Feature {
       {.verb = "GET", .pattern = "/cluster/reachability", .handler = bound(&check_all, *this),
        .policy = policies::read_cluster,
        .doc = {.id = "checkReachability", .tag = "Cluster",
-               .summary = "Whether this node and the others reach each other",
+               .summary = "Check whether this node and the others can reach each other",
                .description = "Takes a few seconds.",
                .response = R"({"type": "object", "required": ["node_id", "address", "nodes"], "properties": {
                  "node_id": {"type": "string"}, "address": {"type": "string"},

@@ -5,6 +5,9 @@
 
 namespace p2p {
 
-inline constexpr std::string_view product_version = "1.0.0";
+inline constexpr std::string_view product_version = "1.2.0";
+
+/// The commit from which this program was built, or an empty string if the build does not know it.
+[[nodiscard]] std::string_view product_commit() noexcept;
 
 }  // namespace p2p

@@ -78,7 +78,7 @@ void Watchdog::on_signal(int number) {
 void Watchdog::end_at_once() {
   for (const Watched& loop : loops_)
     if (!main_loop_ended_ && loop.pulse.time_since_beat() > LoopStall::degraded_after)
-      log_.warn("Watchdog", "second signal while {} is blocked ({}): the process ends at once", loop.name,
+      log_.warn("Watchdog", "second signal while {} is blocked ({}): exiting immediately", loop.name,
                 describe_work(loop.work));
   _exit(interrupted_exit);
 }
@@ -122,16 +122,16 @@ void Watchdog::update_memory_budget(Instant at) {
   if (refused == reported_refusals_ || at - memory_warned_ < between_memory_warnings) return;
   memory_warned_ = at;
   log_.warn("Watchdog",
-            "{} times there was not enough memory for a call, which then got an error; {} MiB are free; "
-            "give the node more memory, or ask for less at once",
+            "calls that failed for lack of memory: {}; {} MiB are free; give the node more memory, or "
+            "request less data at once",
             refused - std::exchange(reported_refusals_, refused), room_.memory_bytes.value_or(0) >> 20);
 }
 
 void Watchdog::report_stall(Watched& loop, const LoopStall::Report& report) {
   if (report.over) {
     const std::string in = loop.stalled_in.empty() ? std::string() : " by " + loop.stalled_in;
-    log_.info("Watchdog", "{} runs again; it was blocked for {:.1f} s{}", loop.name, seconds(report.time),
-              in);
+    log_.info("Watchdog", "{} is running again; it was blocked for {:.1f} s{}", loop.name,
+              seconds(report.time), in);
     if (loop.stalled_in.empty())
       hooks_.node_stalled(std::chrono::duration_cast<std::chrono::milliseconds>(report.time));
     loop.stalled_in.clear();
@@ -169,8 +169,8 @@ void Watchdog::exit_if_stalled(Instant at) {
 
 void Watchdog::exit_without(const Watched& loop) {
   exiting_ = true;
-  log_.error("Watchdog", "{} has been blocked for {:.1f} s ({}): the process ends without waiting for it",
-             loop.name, seconds(loop.pulse.time_since_beat()), describe_work(loop.work));
+  log_.error("Watchdog", "{} has been blocked for {:.1f} s ({}): exiting without waiting for it", loop.name,
+             seconds(loop.pulse.time_since_beat()), describe_work(loop.work));
   hooks_.leave();
   wait_until_left(now() + leave_timeout);
 }

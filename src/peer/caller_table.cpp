@@ -67,8 +67,9 @@ Result<void> CallerDecoder::define(std::uint32_t number, std::string_view json) 
   caller->role = role_on_other_node(caller->subject, role);
   if (covers(caller->role, max_role_) && caller->role != max_role_) {
     caller->role = max_role_;
-    caller->role_hint = node_ + " is a worker and cannot call for an administrator: send the call to the " +
-                        "coordinator, or to the node where it is to run";
+    caller->role_hint = node_ +
+                        " is a worker and cannot make calls with the admin role; send the call to the " +
+                        "coordinator, or to the node where it should run";
   }
   caller->jti = text_of((*document)["jti"]);
   caller->amr = text_of((*document)["amr"]);

@@ -175,7 +175,7 @@ Result<Value> read_document(std::string_view body, const json::Limits& limits) {
   if (!body.starts_with('\0')) return json::parse(body, limits, json::no_levels);
   constexpr std::size_t head = 5;
   const std::optional<std::uint32_t> size = read_u32(body.substr(1));
-  if (!size || *size > body.size() - head) return fail(Errc::parse_error, "an attachment is cut off");
+  if (!size || *size > body.size() - head) return fail(Errc::parse_error, "an attachment is truncated");
   Result<Value> document = json::parse(body.substr(head, *size), limits);
   if (!document) return document;
   if (!document->is_object()) return fail(Errc::parse_error, "only an object can have an attachment");

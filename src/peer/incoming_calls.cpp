@@ -185,9 +185,9 @@ Result<void> IncomingCalls::start_call(const Frame& frame) {
   }
   if (call->options.timeout_ns == 0) return refuse(Errc::timeout, "the deadline of the call has passed");
   if (running_.size() >= max_running)
-    return refuse(Errc::overloaded, "too many calls already run on this link");
+    return refuse(Errc::overloaded, "too many calls are already running on this connection");
   const Result<MethodPath> path = MethodPath::parse(call->path);
-  if (!path) return refuse(Errc::method_not_found, "not a method's path: service/method expected");
+  if (!path) return refuse(Errc::method_not_found, "invalid method path: expected service/method");
   Value params;
   if (!call->params.empty()) {
     Result<Value> parsed = json::parse(call->params, params_limits, 1);
@@ -213,10 +213,12 @@ void IncomingCalls::refuse_expired(std::uint32_t call, const Caller& caller, Wal
   const auto ago = std::chrono::floor<std::chrono::seconds>(now - caller.expires);
   const std::string what = "the token of " + caller.subject + " expired " + std::to_string(ago.count()) +
                            " s ago by the clock of ";
-  output_.warn("a call from " + node_ + " was refused: " + what + "this node; if not by that of " + node_ +
-               ", one of them is wrong: timedatectl");
-  send_result(call, fail(Error(Errc::unauthenticated, what + "the node that was called; if not by that of " +
-                                                          node_ + ", one of them is wrong")
+  output_.warn("a call from " + node_ + " was refused: " + what +
+               "this node; if it is still valid by the clock of " + node_ +
+               ", one of the clocks is wrong: timedatectl");
+  send_result(call, fail(Error(Errc::unauthenticated,
+                               what + "the node that was called; if it is still valid by the clock of " +
+                                   node_ + ", one of the clocks is wrong")
                              .with("node_time", time.count())));
 }
 

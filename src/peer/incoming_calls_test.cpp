@@ -156,8 +156,8 @@ TEST_F(IncomingCallsTest, a_worker_s_link_speaks_for_an_operator_at_most) {
   ASSERT_TRUE(call(2, "store/work", {}, {.caller = 2}));
   ASSERT_TRUE(call(3, "store/reboot"));
   EXPECT_EQ(take_responses(), "1 result null; 2 error forbidden; 3 error forbidden; ");
-  EXPECT_TRUE(
-      last_detail_["hint"].as_string().contains("node-2 is a worker and cannot call for an administrator"))
+  EXPECT_TRUE(last_detail_["hint"].as_string().contains(
+      "node-2 is a worker and cannot make calls with the admin role"))
       << json::dump(last_detail_);
 }
 
@@ -190,8 +190,8 @@ TEST_F(IncomingCallsTest, a_caller_who_expired_elsewhere_only_by_the_clock_is_ex
   EXPECT_EQ(take_responses(), "2 error unauthenticated; ");
   EXPECT_EQ(warning_,
             "a call from node-2 was refused: the token of eve expired 300 s ago by the clock of this node; "
-            "if not by that "
-            "of node-2, one of them is wrong: timedatectl");
+            "if it is still valid by the clock "
+            "of node-2, one of the clocks is wrong: timedatectl");
 }
 
 TEST_F(IncomingCallsTest, an_invalid_call_frame_closes_the_link_and_invalid_parameters_fail_only_the_call) {

@@ -89,7 +89,7 @@ std::uint64_t PeerLinks::send(std::string_view node, const RemoteCall& call, Rem
   if (std::optional<Error> why = check_call_size(call)) {
     fail_later(id, *std::move(why));
   } else if (stopped_) {
-    fail_later(id, unreachable_error(name, "refused", false, "this node stops"));
+    fail_later(id, unreachable_error(name, "refused", false, "this node is stopping"));
   } else if (peer.is_draining) {
     fail_later(id, Error(Errc::draining, name + " takes no new calls",
                          Value{{"retry_after", 1}, {"node_id", name}, {"sent", false}}));
@@ -421,10 +421,10 @@ void PeerLinks::stop() {
   stopped_ = true;
   loop_.cancel(std::exchange(sweep_timer_, 0));
   for (auto& [node, peer] : peers_) {
-    fail_queued(peer, unreachable_error(node, "refused", false, "this node stops"));
+    fail_queued(peer, unreachable_error(node, "refused", false, "this node is stopping"));
     for (std::unique_ptr<PeerLink>* link : {&peer.outgoing, &peer.incoming})
       if (*link != nullptr)
-        close_link(node, *link, unreachable_error(node, "connection_lost", true, "this node stops"));
+        close_link(node, *link, unreachable_error(node, "connection_lost", true, "this node is stopping"));
   }
 }
 

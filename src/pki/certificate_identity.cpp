@@ -40,8 +40,8 @@ Result<CertificateIdentity> CertificateIdentity::parse(std::string_view uri) {
       return CertificateIdentity{std::string(cluster_id), std::string(role), std::string(rest)};
   }
   return fail(Errc::invalid_params,
-              "certificate: names no node as p2p://<cluster id>/<role>/<node id>; use one that the "
-              "cluster's coordinator has issued");
+              "certificate: does not identify a node as p2p://<cluster id>/<role>/<node id>; use one that "
+              "the cluster's coordinator has issued");
 }
 
 }  // namespace p2p

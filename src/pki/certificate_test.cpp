@@ -85,7 +85,8 @@ TEST(Certificate, names_exactly_one_node) {
   for (const std::string& names : others) {
     const auto info = read_certificate(strange_certificate(key.get(), names.c_str()));
     ASSERT_FALSE(info) << names;
-    EXPECT_TRUE(info.error().message().starts_with("certificate: names no node")) << info.error().message();
+    EXPECT_TRUE(info.error().message().starts_with("certificate: does not identify a node"))
+        << info.error().message();
   }
   EXPECT_FALSE(read_certificate(new_ca().certificate())) << "an authority is no node";
 }

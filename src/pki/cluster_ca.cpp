@@ -46,7 +46,7 @@ Result<pki::Owned<X509_REQ>> verified_request(std::string_view pem) {
   if (request && X509_REQ_verify(request->get(), X509_REQ_get0_pubkey(request->get())) != 1) {
     return fail(
         Errc::invalid_params,
-        "certificate request: is not signed with the key in it; make a new one and send it unchanged");
+        "certificate request: is not signed with its own key; create a new one and send it unchanged");
   }
   return request;
 }
@@ -91,10 +91,9 @@ Result<ClusterCa> ClusterCa::load(std::string certificate_pem, Secret private_ke
   const auto certificate = pki::read_certificate_pem(certificate_pem);
   if (!certificate) return fail(certificate.error());
   if (!is_intact_ca(certificate->get(), X509_get0_pubkey(certificate->get()))) {
-    return fail(
-        Errc::invalid_params,
-        "certificate: is not that of a cluster's authority, or is damaged; restore it from a backup of "
-        "the coordinator");
+    return fail(Errc::invalid_params,
+                "certificate: is not a cluster CA certificate, or is damaged; restore it from a backup of "
+                "the coordinator");
   }
   auto hash = public_key_hash(certificate_pem);
   if (!hash) return fail(std::move(hash.error()));
@@ -118,7 +117,7 @@ Result<std::string> ClusterCa::issue(std::string_view request_pem, const Certifi
   std::time_t today = std::chrono::system_clock::to_time_t(now);
   if (X509_cmp_time(X509_get0_notAfter(issuer->get()), &today) <= 0) {
     return fail(Errc::unavailable,
-                "certificate: the cluster's authority has expired and is not renewed yet; try again, or read "
+                "certificate: the cluster's CA has expired and has not been renewed yet; try again, or read "
                 "the coordinator's log");
   }
   return pki::sign_certificate({.common_name = identity.node_id,
@@ -169,7 +168,7 @@ Result<void> verify_ca_signature(std::string_view certificate_pem, std::string_v
       EVP_DigestVerify(context.get(), bytes_of(signature), signature.size(), bytes_of(whole), whole.size()) ==
           1)
     return {};
-  return fail(Errc::unauthenticated, "signature: it is not that of the cluster's authority");
+  return fail(Errc::unauthenticated, "signature: was not made by the cluster's CA");
 }
 
 }  // namespace p2p

@@ -107,7 +107,7 @@ TEST(ClusterCa, refuses_a_request_that_is_not_signed_with_its_key) {
   const auto request = pki::read_request_pem(request_with(key.get())).value();
   X509_REQ_sign(request.get(), other.get(), EVP_sha256());
   EXPECT_EQ(problem(new_ca().issue(pki::to_pem(*request).value(), worker(), {}, now())),
-            "certificate request: is not signed with the key in it; make a new one and send it unchanged");
+            "certificate request: is not signed with its own key; create a new one and send it unchanged");
 }
 
 TEST(ClusterCa, refuses_a_request_with_any_character_changed) {
@@ -157,7 +157,7 @@ TEST(ClusterCa, refuses_invalid_identities_and_hosts) {
               "certificate: '" + host + "' is neither an IP address nor a DNS name; correct it");
   }
   EXPECT_EQ(problem(ca.issue(request, worker(), std::vector<std::string>(65, "web2"), now())),
-            "certificate: 65 host names and addresses; give at most 64");
+            "certificate: 65 host names and addresses; specify at most 64");
 }
 
 TEST(ClusterCa, is_loaded_from_its_certificate_and_key) {
@@ -177,7 +177,7 @@ TEST(ClusterCa, is_not_loaded_from_anything_else) {
   const Secret key = make_private_key().value();
   const std::string node = ca.issue(make_certificate_request(key).value(), worker(), {}, now()).value();
   EXPECT_TRUE(problem(ClusterCa::load(node, key.clone()))
-                  .starts_with("certificate: is not that of a cluster's authority"));
+                  .starts_with("certificate: is not a cluster CA certificate"));
   for (const std::string& damaged : with_one_character_changed(ca.certificate()))
     ASSERT_FALSE(ClusterCa::load(damaged, ca.private_key().clone())) << damaged;
 }

@@ -69,18 +69,16 @@ std::optional<EnrolmentEntry> token_of(const Value& row) {
 }
 
 std::unexpected<Error> damaged_register(std::string_view reason) {
-  return fail(
-      Errc::invalid_params,
-      fmt::format("list of issued tokens: {}; restore it from a backup, or remove it: then tokens that "
-                  "are not used yet become invalid",
-                  reason));
+  return fail(Errc::invalid_params, fmt::format("list of issued tokens: {}; restore it from a backup, or "
+                                                "delete it, which invalidates all unused tokens",
+                                                reason));
 }
 
 std::unexpected<Error> refuse_token(EnrolmentToken::Purpose purpose, const std::string& reason) {
   return fail(Errc::unauthenticated,
               fmt::format("{} token: {}; {}", purpose_name(purpose), reason,
                           purpose == EnrolmentToken::Purpose::join
-                              ? "make a new one on the coordinator with p2p_admin token join"
+                              ? "create a new one on the coordinator with p2p_admin token join"
                               : "ask an administrator of the cluster for a new one"));
 }
 
@@ -123,15 +121,17 @@ Result<EnrolmentToken> EnrolmentRegister::issue(Purpose purpose, int uses, std::
                                                 std::string user, JoinTerms terms, Value issuer) {
   const std::string_view name = purpose_name(purpose);
   if (uses < 1 || uses > max_uses)
-    return fail(Errc::invalid_params, fmt::format("{} token: {} uses; give 1 to {}", name, uses, max_uses));
+    return fail(Errc::invalid_params,
+                fmt::format("{} token: cannot have {} uses; specify 1 to {}", name, uses, max_uses));
   if (lifetime < std::chrono::seconds(1) || lifetime > max_lifetime) {
-    return fail(Errc::invalid_params, fmt::format("{} token: cannot be valid for {} s; give 1 s to {} days",
-                                                  name, lifetime.count(), max_lifetime.count()));
+    return fail(Errc::invalid_params,
+                fmt::format("{} token: cannot be valid for {} s; specify 1 s to {} days", name,
+                            lifetime.count(), max_lifetime.count()));
   }
   make_room(now);
   if (tokens_.size() >= max_tokens) {
-    return fail(Errc::conflict, fmt::format("{} token: {} others are valid; remove some of them first", name,
-                                            tokens_.size()));
+    return fail(Errc::conflict, fmt::format("{} token: {} others are still valid; revoke some of them first",
+                                            name, tokens_.size()));
   }
   auto token = EnrolmentToken::make(purpose, std::move(ca_key_hash), random);
   tokens_.push_back({.id = token.id,

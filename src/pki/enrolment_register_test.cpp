@@ -23,7 +23,7 @@ class EnrolmentRegisterTest : public testing::Test {
 
   SystemRandom random;
   EnrolmentRegister enrolments;
-  const std::string remedy = "; make a new one on the coordinator with p2p_admin token join";
+  const std::string remedy = "; create a new one on the coordinator with p2p_admin token join";
   const std::string unknown = "join token: unknown" + remedy;
 };
 
@@ -101,8 +101,7 @@ TEST_F(EnrolmentRegisterTest, damaged_text_is_refused_with_the_place) {
     std::string other = text;
     return problem(EnrolmentRegister::parse(other.replace(text.find(from), from.size(), to)));
   };
-  const std::string hint =
-      "; restore it from a backup, or remove it: then tokens that are not used yet become invalid";
+  const std::string hint = "; restore it from a backup, or delete it, which invalidates all unused tokens";
   EXPECT_EQ(changed("\"format\":1", "\"format\":2"), "list of issued tokens: has an unknown format" + hint);
   const std::string damaged = "list of issued tokens: token 1 is damaged" + hint;
   EXPECT_EQ(changed("\"uses_left\":1", "\"uses_left\":-1"), damaged);
@@ -120,7 +119,7 @@ TEST_F(EnrolmentRegisterTest, holds_a_thousand_tokens_and_makes_room_from_those_
   const auto issue_one = [&] {
     return problem(enrolments.issue(Purpose::claim, 1, hour, std::string(43, 'h'), random, now()));
   };
-  EXPECT_EQ(issue_one(), "claim token: 1000 others are valid; remove some of them first");
+  EXPECT_EQ(issue_one(), "claim token: 1000 others are still valid; revoke some of them first");
   EXPECT_EQ(use(first), "ok");
   EXPECT_EQ(issue_one(), "ok");
   EXPECT_NE(issue_one(), "ok");
@@ -131,9 +130,10 @@ TEST_F(EnrolmentRegisterTest, refuses_tokens_without_a_use_or_an_end) {
   const auto attempt = [&](int uses, std::chrono::seconds lifetime) {
     return problem(enrolments.issue(Purpose::join, uses, lifetime, std::string(43, 'h'), random, now()));
   };
-  EXPECT_EQ(attempt(0, hour), "join token: 0 uses; give 1 to 10000");
-  EXPECT_EQ(attempt(10'001, hour), "join token: 10001 uses; give 1 to 10000");
-  EXPECT_EQ(attempt(1, std::chrono::seconds(0)), "join token: cannot be valid for 0 s; give 1 s to 366 days");
+  EXPECT_EQ(attempt(0, hour), "join token: cannot have 0 uses; specify 1 to 10000");
+  EXPECT_EQ(attempt(10'001, hour), "join token: cannot have 10001 uses; specify 1 to 10000");
+  EXPECT_EQ(attempt(1, std::chrono::seconds(0)),
+            "join token: cannot be valid for 0 s; specify 1 s to 366 days");
   EXPECT_NE(attempt(1, std::chrono::seconds::max()), "ok");
   EXPECT_EQ(attempt(10'000, std::chrono::days(366)), "ok");
 }

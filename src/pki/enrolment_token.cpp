@@ -54,9 +54,10 @@ Result<EnrolmentToken> EnrolmentToken::parse(std::string_view text) {
   const Purpose purpose = text.starts_with(claim_prefix) ? Purpose::claim : Purpose::join;
   const std::string_view prefix = prefix_of(purpose);
   if (!text.starts_with(prefix)) {
-    return fail(Errc::invalid_params,
-                fmt::format("token: begins with neither {} nor {}; copy all of it from where it was shown",
-                            join_prefix, claim_prefix));
+    return fail(
+        Errc::invalid_params,
+        fmt::format("token: begins with neither {} nor {}; copy the whole token from where it was shown",
+                    join_prefix, claim_prefix));
   }
   text.remove_prefix(prefix.size());
   const bool has_form = text.size() == hash_at + hash_length && text[secret_at - 1] == '.' &&
@@ -64,9 +65,10 @@ Result<EnrolmentToken> EnrolmentToken::parse(std::string_view text) {
                         encodes(text.substr(secret_at, secret_length), secret_bytes) &&
                         encodes(text.substr(hash_at), hash_bytes);
   if (!has_form) {
-    return fail(Errc::invalid_params,
-                fmt::format("{} token: is incomplete or was changed; copy all of it again, from {} on",
-                            purpose_name(purpose), prefix));
+    return fail(
+        Errc::invalid_params,
+        fmt::format("{} token: is incomplete or was changed; copy the whole token again, starting with {}",
+                    purpose_name(purpose), prefix));
   }
   return EnrolmentToken{.purpose = purpose,
                         .id = std::string(text.substr(0, id_length)),

@@ -56,9 +56,9 @@ TEST(EnrolmentToken, says_what_is_wrong_without_showing_the_secret) {
   const EnrolmentToken token = new_token(Purpose::join);
   const std::string text(token.text().reveal());
   const std::string unknown =
-      "token: begins with neither p2pj1. nor p2pc1.; copy all of it from where it was shown";
+      "token: begins with neither p2pj1. nor p2pc1.; copy the whole token from where it was shown";
   const std::string changed =
-      "join token: is incomplete or was changed; copy all of it again, from p2pj1. on";
+      "join token: is incomplete or was changed; copy the whole token again, starting with p2pj1.";
   const std::pair<std::string, std::string> texts[] = {
       {"", unknown},
       {text.substr(1), unknown},

@@ -53,7 +53,7 @@ std::string explain_other_content(const PemFile& file, std::string_view pem, std
   if (pem.contains("BEGIN PKCS7"))
     return "is PKCS #7; convert it: openssl pkcs7 -print_certs -in FILE -out NEW";
   if (pem.contains("PRIVATE KEY-----") || pem.contains("BEGIN CERTIFICATE-----"))
-    return fmt::format("has no {}; are tls.cert and tls.key exchanged?", expected);
+    return fmt::format("has no {}; are tls.cert and tls.key swapped?", expected);
   return fmt::format("has no {} in PEM: a line -----BEGIN … is missing", expected);
 }
 
@@ -85,7 +85,7 @@ Result<Owned<EVP_PKEY>> read_key(const PemFile& file) {
   if (key) return key;
   if (pem.reveal().contains("ENCRYPTED"))
     return refuse_file(file,
-                       "the key has a password, which nobody can type when the node starts; remove it: "
+                       "the key has a password, which cannot be entered when the node starts; remove it: "
                        "openssl pkey -in FILE -out NEW");
   if (pem.reveal().contains("PRIVATE KEY-----"))
     return refuse_file(file, fmt::format("the key is damaged ({}); copy the file again",
@@ -116,15 +116,14 @@ Result<void> check_pair(const std::vector<Owned<X509>>& chain, EVP_PKEY* key, co
       chain, [key](const Owned<X509>& one) { return X509_check_private_key(one.get(), key) == 1; });
   if (own == chain.begin()) return {};
   if (own == chain.end())
-    return refuse_file(key_file,
-                       fmt::format("the key does not belong to the certificate in {}; both must be from "
-                                   "the same order",
-                                   chain_file.path));
+    return refuse_file(key_file, fmt::format("the key does not belong to the certificate in {}; use the key "
+                                             "for which that certificate was issued",
+                                             chain_file.path));
   return refuse_file(
       chain_file,
-      fmt::format("wrong order: the node's certificate is number {} in it; put it first, then those "
-                  "that issued it",
-                  own - chain.begin() + 1));
+      fmt::format(
+          "wrong order: the node's certificate is number {} in it; put it first, followed by its issuers",
+          own - chain.begin() + 1));
 }
 
 }  // namespace
@@ -140,12 +139,11 @@ Result<PublicCertificate> read_public_certificate(const PemFile& chain, const Pe
   if (!validity) return refuse_file(chain, validity.error().message());
   if (validity->until <= now)
     return refuse_file(chain,
-                       fmt::format("the certificate has expired {}; renew it", rfc3339(validity->until)));
+                       fmt::format("the certificate expired at {}; renew it", rfc3339(validity->until)));
   if (validity->from > now)
-    return refuse_file(chain,
-                       fmt::format("the certificate is valid from {} on, and this machine's clock says {}; "
-                                   "check the clock: timedatectl",
-                                   rfc3339(validity->from), rfc3339(now)));
+    return refuse_file(chain, fmt::format("the certificate is not valid until {}, and this machine's clock "
+                                          "says {}; check the clock: timedatectl",
+                                          rfc3339(validity->from), rfc3339(now)));
   PublicCertificate read{{},
                          clean_pem(key.content.reveal()),
                          dns_names_of(*certificates->front()),

@@ -117,16 +117,15 @@ TEST_F(PublicCertificateTest, what_a_server_could_not_use_is_refused_with_the_re
   begins(read(certificate, with_password), "web.key: the key has a password");
   begins(read("", key_pem), "web.pem: is empty");
   begins(read(certificate, "hello"), "web.key: has no private key in PEM");
-  begins(read(key_pem, certificate), "web.pem: has no certificate; are tls.cert and tls.key exchanged?");
+  begins(read(key_pem, certificate), "web.pem: has no certificate; are tls.cert and tls.key swapped?");
   begins(read(certificate, std::string(make_private_key()->reveal())),
          "web.key: the key does not belong to the certificate in web.pem");
   begins(read(issuer + certificate, key_pem),
          "web.pem: wrong order: the node's certificate is number 2 in it");
   begins(read(certificate + replaced(issuer, "M", "!"), key_pem), "web.pem: certificate 2 in it is damaged");
-  begins(read(certificate, key_pem, now() + std::chrono::days(90)),
-         "web.pem: the certificate has expired 20");
+  begins(read(certificate, key_pem, now() + std::chrono::days(90)), "web.pem: the certificate expired at 20");
   begins(read(certificate, key_pem, now() - std::chrono::days(1)),
-         "web.pem: the certificate is valid from 20");
+         "web.pem: the certificate is not valid until 20");
 }
 
 }  // namespace

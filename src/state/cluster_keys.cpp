@@ -26,7 +26,7 @@ std::string random_bytes(Random& random, std::size_t count) {
 
 std::unexpected<Error> damaged_file(const StateDir& state, std::string_view name, const std::string& reason) {
   return fail(Errc::unavailable, (state.path() / name).native() + ": is damaged (" + reason +
-                                     "); restore it from a backup, the node never replaces it");
+                                     "); restore it from a backup (the node never regenerates it)");
 }
 
 /// The first start creates what is missing. A later one never does: new keys would separate the node from its
@@ -34,10 +34,9 @@ std::unexpected<Error> damaged_file(const StateDir& state, std::string_view name
 enum class Start { first, later };
 
 std::unexpected<Error> missing_file(const StateDir& state, std::string_view name) {
-  return fail(Errc::unavailable,
-              (state.path() / name).native() +
-                  ": is missing, although nodes of this cluster have run here; restore it from a "
-                  "backup, the node never replaces it");
+  return fail(Errc::unavailable, (state.path() / name).native() +
+                                     ": is missing, although nodes of this cluster have run here; restore it "
+                                     "from a backup (the node never regenerates it)");
 }
 
 /// What is wrong with `bytes`, which should be `least` to `most` keys of 32 bytes, one after another; empty when
@@ -51,7 +50,7 @@ std::string problem_with_keys(std::string_view bytes, std::size_t least, std::si
   // What some file systems leave after a power failure during a write.
   for (; !bytes.empty(); bytes.remove_prefix(key_bytes))
     if (std::ranges::all_of(bytes.substr(0, key_bytes), [](char c) { return c == '\0'; }))
-      return "a key of zeros only";
+      return "an all-zero key";
   return {};
 }
 
@@ -108,7 +107,7 @@ Result<std::string> cluster_id_of(const StateDir& state, const Result<Secret>& t
   if (!id.is_string() || !is_cluster_id(id.as_string()))
     return damaged_file(state, id_file, "no cluster_id of 32 hexadecimal digits");
   if (version != Value(format)) {
-    return fail(Errc::unavailable, (state.path() / id_file).native() + ": has another format than " +
+    return fail(Errc::unavailable, (state.path() / id_file).native() + ": has a format other than " +
                                        std::to_string(format) + "; run the newer p2p_admin that wrote it");
   }
   return id.as_string();

@@ -16,12 +16,13 @@ Result<std::optional<Secret>> read_pem(const StateDir& state, std::string_view n
   if (!text->empty() && text->size() <= max_pem_bytes) return std::optional<Secret>(*std::move(text));
   return fail(Errc::unavailable, (state.path() / name).native() + ": is damaged (" +
                                      std::to_string(text->size()) +
-                                     " bytes are no certificate or key); restore it from a backup");
+                                     " bytes are not a certificate or key); restore it from a backup");
 }
 
 /// With a prefix, since `ca` is a valid node id.
 Result<std::string> node_file(std::string_view node_id, std::string_view ending) {
-  if (!is_node_id(node_id)) return fail(Errc::invalid_params, "'" + std::string(node_id) + "' is no node id");
+  if (!is_node_id(node_id))
+    return fail(Errc::invalid_params, "'" + std::string(node_id) + "' is not a valid node id");
   return "tls/node-" + std::string(node_id) + std::string(ending);
 }
 
@@ -57,7 +58,7 @@ Result<CaFiles> read_ca(const StateDir& state) {
   const auto certificate = read_pem(state, ca_certificate_file);
   if (!certificate) return fail(certificate.error());
   if (!*certificate)
-    return fail(Errc::not_found, state.path().native() + ": belongs to no cluster in network mode");
+    return fail(Errc::not_found, state.path().native() + ": does not belong to a cluster in network mode");
   auto key = read_pem(state, ca_key_file);
   if (!key) return fail(std::move(key.error()));
   return CaFiles{std::string((*certificate)->reveal()), *std::move(key)};

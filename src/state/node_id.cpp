@@ -57,9 +57,10 @@ Result<ResolvedNodeId> resolve_node_id(const StateDir& state, std::uint16_t port
                                           "' is reserved for selecting nodes in calls; choose another");
   }
   if (!configured.empty() && !is_node_id(configured)) {
-    return fail(Errc::invalid_params,
-                "node id '" + std::string(configured) +
-                    "' must be 1 to 63 of a-z, 0-9, '.', '_', '-' and begin with a letter or digit");
+    return fail(
+        Errc::invalid_params,
+        "node id '" + std::string(configured) +
+            "' must be 1 to 63 characters (a-z, 0-9, '.', '_', '-') and begin with a letter or digit");
   }
   const std::string name = file_of(port);
   auto known = saved_node_id(state, name);

@@ -17,7 +17,7 @@ constexpr json::Limits small_file{.depth = 4, .values = 1000, .string = max_text
 std::unexpected<Error> unusable_starts(const StateDir& state, const std::string& reason) {
   return fail(Errc::unavailable,
               (state.path() / starts_file).native() + ": " + reason +
-                  "; delete it: it only saves typing, the next start needs its flags again");
+                  "; delete it and pass the flags again at the next start (the file only remembers them)");
 }
 
 Result<Value> parse_starts(const StateDir& state, std::string_view text) {

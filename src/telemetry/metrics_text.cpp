@@ -86,8 +86,9 @@ void MetricsText::process_metrics() {
   rlimit limit{}, as{};
   getrlimit(RLIMIT_NOFILE, &limit);
   getrlimit(RLIMIT_AS, &as);
-  counter("process_cpu_seconds_total", "User and system time", (number(14) + number(15)) / ticks);
-  gauge("process_start_time_seconds", "Start since the epoch", boot + number(22) / ticks);
+  counter("process_cpu_seconds_total", "User and system CPU time", (number(14) + number(15)) / ticks);
+  gauge("process_start_time_seconds", "Start time of the process, in seconds since the Unix epoch",
+        boot + number(22) / ticks);
   gauge("process_virtual_memory_bytes", "Virtual memory", number(23));
   gauge("process_virtual_memory_max_bytes", "Limit of virtual memory, -1 when there is none",
         as.rlim_cur == RLIM_INFINITY ? -1.0 : static_cast<double>(as.rlim_cur));

@@ -132,7 +132,7 @@ class NoFailures(RedisCase):
             until(lambda before=before: len(self.results()) > before, "the next result is stored")
         self.assertEqual(self.redis.ask("GET", since), stamp, "nothing was invalidated for it")
         self.assertEqual((node.metric("p2p_redis_up"), node.metric("p2p_redis_lost_total")), (1, 0))
-        self.assertNotIn("not reachable", node.log())
+        self.assertNotRegex(node.log(), "(not|no longer) reachable")
 
     def test_a_password_that_redis_does_not_need_does_no_harm(self):
         node = self.node(url=f"redis://geheim@{LOOP}:{self.redis.port}?db=1&socket_timeout=5")
@@ -240,7 +240,7 @@ class Cluster(RedisCase):
         trouble = lambda: node.get("/cluster/status").json["cache"]["redis"]["trouble"] or ""
         moving.kill()
         old = moving.url
-        until(lambda: f"{old}, which has a part of the keys: " in trouble(), lambda: f"it is missed: {trouble()}")
+        until(lambda: f"{old}, which holds some of the keys: " in trouble(), lambda: f"it is missed: {trouble()}")
         (moving.port,) = free_ports(1)
         moving.start()
         keys = map(str, itertools.count())

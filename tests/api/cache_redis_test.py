@@ -130,7 +130,7 @@ class WithPassword(RedisCase):
         self.assertIsNone(right.get("/cluster/status").json["cache"]["redis"]["trouble"])
         self.assertNotIn("NOPERM", right.log())
         wrong = self.coordinator(env={"REDIS_URL": f"redis://cacher:falsch@{LOOP}:{self.redis.port}"})
-        wrong.wait_log("a % in them is written as %25 there")
+        wrong.wait_log("write a % in them as %25")
         self.assertNotIn("falsch", wrong.log())
         self.assertEqual(wrong.wait_call("counted/get"), 1)
         unescaped = self.node(url=f"redis://cacher:50%/o#f@f?:@{LOOP}:{self.redis.port}")
@@ -198,7 +198,7 @@ class Trouble(RedisCase):
         self.up(self.one)
         self.calls()
         self.assertTrue(self.redis.keys("p2p:*"))
-        self.assertEqual(self.one.log().count(" is not reachable any more: "), 1, "said once")
+        self.assertEqual(self.one.log().count(" is no longer reachable: "), 1, "said once")
 
     def test_calls_work_while_redis_hangs(self):
         self.one = self.node(P2P_CACHE_REDIS_TIMEOUT=HASTY)

@@ -290,7 +290,7 @@ class TakenPort(Hostile):
         nodes = []
         thread = threading.Thread(target=lambda: nodes.append(Node(folders=folders, port=port)), daemon=True)
         thread.start()
-        until(lambda: any("is in use; trying" in f.read_text() for f in folders.path.glob("log-*")), "it says so")
+        until(lambda: any("is in use; retrying" in f.read_text() for f in folders.path.glob("log-*")), "it says so")
         wire.close()
         thread.join(60)
         self.assertEqual([node.port for node in nodes], [port])

@@ -15,9 +15,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: p2p, instance: 'a:8001'}
             exp_annotations:
-              summary: a:8001 does not answer
+              summary: a:8001 does not respond
               description: >-
-                It has ended, is blocked, or cannot be reached. Ask another node: p2p_admin nodes --status dead;
+                The node has stopped, is blocked, or cannot be reached. Ask another node: p2p_admin nodes --status dead;
                 then, on the machine itself: p2p_admin doctor
   - name: dead nodes are counted once, though every node sees them
     interval: 1m

@@ -49,7 +49,7 @@ class Peer(ClusterCase):
         self.assertEqual(self.send(token, body).status, 200)
         self.assertEqual(self.state(self.first), "draining")
         for _ in range(6):  # each on a connection of its own: on both loops
-            self.refused(token, body, "used before")
+            self.refused(token, body, "already been used")
 
     def test_a_peer_token_is_valid_only_for_the_request_it_was_signed_for(self):
         body = order()
@@ -69,14 +69,14 @@ class Peer(ClusterCase):
     def test_requests_of_other_senders_or_with_other_tokens_are_refused(self):
         body = order()
         self.refused(self.signed(body, sender=self.first.id), body, "by this node itself", status=403)
-        self.refused(self.signed(body, sender="nobody"), body, "not an alive member", status=403)
+        self.refused(self.signed(body, sender="nobody"), body, "not a live member", status=403)
         for changes, says in (
             ({"role": "admin"}, "not a node's token"),
             ({"aud": "p2p-api"}, "other audience"),
             ({"aud": f"p2p-node:{self.first.id}:"}, "other audience"),
             ({"aud": f"p2p-node:{self.first.id}:{self.instance(self.other)}"}, "other audience"),
             ({"req": ""}, "req is invalid"),
-            ({"exp": int(time.time()) + 60}, "lives longer than 30 s"),
+            ({"exp": int(time.time()) + 60}, "lifetime exceeds 30 s"),
             ({"secret": SECRET[::-1]}, "bad signature"),
         ):
             self.refused(self.signed(body, **changes), body, says)
@@ -84,7 +84,7 @@ class Peer(ClusterCase):
             self.refused(self.first.token(role), body, "other audience")
         self.kill(self.other)
         self.wait_status(self.first, self.other, "dead")
-        self.refused(self.signed(body), body, "not an alive member", status=403)
+        self.refused(self.signed(body), body, "not a live member", status=403)
         self.assertEqual(self.state(self.first), "ready")
 
     def test_an_invalid_actor_is_refused(self):

@@ -75,7 +75,7 @@ class Rotation(ClusterCase):
                 until(lambda before=before: self.calls > before or self.failed, "calls go on")
         self.assertEqual(self.failed, [])
         for node in self.nodes:
-            self.assertNotIn("does not have the JWT_SECRET_KEY", node.log())
+            self.assertNotIn("has a different JWT_SECRET_KEY", node.log())
 
 
 class AnotherSecret(ClusterCase):
@@ -88,7 +88,7 @@ class AnotherSecret(ClusterCase):
                 second = self.worker(first, env=env)
                 self.wait_all_see([first, second])
                 for node, other in ((first, second), (second, first)):
-                    node.wait_log(f"{other.id} does not have the JWT_SECRET_KEY of this node")
+                    node.wait_log(f"{other.id} has a different JWT_SECRET_KEY than this node")
                     row = self.rows(node)[other.id]
                     self.assertEqual((row["state"], row["degraded"]), ("degraded", f"not the JWT_SECRET_KEY of {node.id}"))
                     self.assertEqual(row["tags"], {})

@@ -89,7 +89,7 @@ class Stop(unittest.TestCase):
         self.assertEqual(node.wait(25), 0)
         thread.join(30)
         self.assertFalse(isinstance(answers[0], Answer) and answers[0].status == 200, answers)
-        self.assertIn("cancelled", node.log())
+        self.assertIn("cancelling calls", node.log())
         self.assertIn("cleaning cleaned up", node.log())
 
     def test_a_service_is_cleaned_up_before_its_dependencies(self):

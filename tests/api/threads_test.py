@@ -406,7 +406,7 @@ class Stop(unittest.TestCase):
         for thread, answers in running:
             thread.join(30)
             self.assertEqual((answers[0].status, answers[0].code), (503, "draining"))
-        self.assertIn("3 calls did not finish in time", node.log())
+        self.assertIn("calls that did not finish in time: 3", node.log())
         self.assertIn("loops cleaned up", node.log())
 
     def test_a_blocked_loop_does_not_prevent_the_node_from_stopping(self):
@@ -418,7 +418,7 @@ class Stop(unittest.TestCase):
         until(lambda: home.ask("GET", "/health").json["state"] == "degraded", "the loop is kept")
         ready = home.ask("GET", "/readyz?verbose")
         self.assertEqual(ready.status, 503)
-        self.assertIn(b"[-]loops failed: one has been blocked for", ready.body)
+        self.assertIn(b"[-]loops failed: an event loop has been blocked for", ready.body)
         node.signal()
         self.assertEqual(node.wait(40), 1)
         self.assertIn("loop 1 has been blocked for", node.log())

@@ -87,7 +87,7 @@ class Watchdog(unittest.TestCase):
         self.file.touch()
         self.assertEqual(call.result(60).status, 200)
         kept.wait_log(" s by spin/until_there")
-        self.assertIn("INFO  | Watchdog | the main loop runs again; it was blocked for ", kept.log())
+        self.assertIn("INFO  | Watchdog | the main loop is running again; it was blocked for ", kept.log())
         until(lambda: self.row(first, kept)["state"] == "ready", "it is well again", 60)
         self.assertNotIn("degraded", self.row(first, kept))
         self.assertGreater(kept.metric("p2p_loop_stall_seconds_sum"), 2)
@@ -125,7 +125,7 @@ class Watchdog(unittest.TestCase):
         kept.signal(signal.SIGTERM)
         until(lambda: self.row(first, kept)["state"] in ("draining", "left"), "others know at once that it goes", 60)
         self.assertEqual(kept.wait(60), 1)
-        self.assertIn("it is running spin/until_there, called by 'client'): the process ends without waiting for it", kept.log())
+        self.assertIn("it is running spin/until_there, called by 'client'): exiting without waiting for it", kept.log())
         until(lambda: self.row(first, kept)["status"] == "left", lambda: self.row(first, kept), 60)
         self.assertNotIn("is dead", first.log())
         self.assertEqual(kept.audit()[0]["action"], "node.start")  # and each line is whole

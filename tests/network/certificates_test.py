@@ -89,7 +89,7 @@ class WrongClocks(NetworkCase):
             second.stop()
             before = renewals(first)
             second.start("worker", env={"LD_PRELOAD": str(OTHER_DAY), "DAYS_AHEAD": "15"})
-            until(lambda: "is due by this machine's clock only" in second.text(), second.text)
+            until(lambda: "is due only by this machine's clock" in second.text(), second.text)
             self.assertEqual(renewals(first), before)
 
 

@@ -66,7 +66,7 @@ class JoinTokens(NetworkCase):
         join = ".".join
         self.refused(join([purpose, number, "A" + secret[1:] if secret[0] != "A" else "B" + secret[1:], ca]), "unknown")
         self.refused(join([purpose, number, secret, "A" + ca[1:] if ca[0] != "A" else "B" + ca[1:]]), "copy the whole token")
-        self.refused(join([purpose, number, secret]), "copy all of it", code=USAGE)
+        self.refused(join([purpose, number, secret]), "copy the whole token", code=USAGE)
 
     def test_a_worker_is_no_coordinator(self):
         self.worker.joins(self.first)

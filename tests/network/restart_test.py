@@ -29,7 +29,7 @@ class Restarting(NetworkCase):
             second.start("worker", env={"JWT_SECRET_KEY": "tX3-vQ2mZ9tLw4RbN8sYc3HdJ6gFp1Ua5eTo0iBqVnM"})
             self.assertIn("JWT_SECRET_KEY has no effect on this worker", second.text())
             second.wait_nodes("web1", "web2")
-            self.assertNotIn("does not have the JWT_SECRET_KEY", second.text())
+            self.assertNotIn("has a different JWT_SECRET_KEY", second.text())
 
     def test_workers_go_on_without_the_coordinator_and_find_it_again(self):
         with cluster("web1", "web2", "web3", spare=["web4"]) as net:

@@ -44,12 +44,12 @@ class Restoring(NetworkCase):
 
             second.stop()
             restore(first)
-            self.assertIn("no other machine has answered", first.run("status"))
+            self.assertIn("no other machine has responded", first.run("status"))
             for number in range(6):  # its version passes that of the worker
                 first.ran("user", "add", f"new{number}")
             second.start("worker")
             until(lambda: "the user eve stays removed" in first.run("status"), lambda: first.run("status") + first.text(), 60)
-            self.assertNotIn("no other machine has answered", first.run("status"))
+            self.assertNotIn("no other machine has responded", first.run("status"))
             for machine in (first, second):
                 until(lambda m=machine: "new5" in m.run("user", "ls", "-o", "name"), machine.text, 30)
                 self.assertNotIn("eve", machine.run("user", "ls", "-o", "name"))

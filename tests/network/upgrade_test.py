@@ -46,7 +46,7 @@ class Growing(NetworkCase):
             first.wait_nodes("coordinator-8001", "worker-8002")
             rows = {row["node_id"]: row["address"] for row in first.json("nodes")["nodes"]}
             self.assertEqual(set(rows.values()), {first.address}, "others reach both")
-            self.assertIn("running already, at port 8001", first.run("coordinator", "--port", "8005", code=1))
+            self.assertIn("already running on port 8001", first.run("coordinator", "--port", "8005", code=1))
 
     def test_the_own_cluster_of_a_machine_that_joins_is_set_aside(self):
         with Machines("web1", "web2") as net:

@@ -150,7 +150,7 @@ class InDebian(unittest.TestCase):
         self.refuses_to_go_back()
         self.inside("apt-get", "remove", "-y", "p2p-admin")
         text = self.inside("apt-get", "purge", "-y", "p2p-admin")
-        self.assertIn("/var/lib/p2p_admin has your data and was kept", text)
+        self.assertIn("/var/lib/p2p_admin contains your data and was kept", text)
         self.leaves_data_alone()
 
     def refuses_to_go_back(self):

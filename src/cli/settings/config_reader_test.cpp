@@ -176,7 +176,7 @@ TEST_F(ConfigReaderTest, a_tilde_in_any_source_is_the_home_folder) {
   EXPECT_EQ(
       in_toml("[node]\nstate_dir = \"$HOME/p2p\""),
       (Lines{"c.toml:2:13: node.state_dir = \"$HOME/p2p\" must not contain a variable, which only a shell "
-             "replaces: write the whole path"}));
+             "expands; write the full path"}));
 }
 
 TEST_F(ConfigReaderTest, the_end_of_a_windows_line_is_no_part_of_a_variable) {

@@ -154,7 +154,7 @@ void GossipLoop::save_members_when_due() {
 
 void GossipLoop::keys_changed(std::string_view what) {
   dependencies_.log.warn(
-      "Gossip", "another member has changed the cluster's keys: one was {}; there are {} now{}", what,
+      "Gossip", "another member changed the cluster's keys: a key was {}; keys in use: {}{}", what,
       keys_.keys().size(), settings_.save_keys ? "" : "; they are not saved for the next start");
   save_keys_due_ = settings_.save_keys != nullptr;
   save_keys();
@@ -231,8 +231,8 @@ std::string GossipLoop::name_conflict_status() const {
   const std::string& id = settings_.node_id;
   if (stale_endpoint_)
     return id + " is still registered at " + stale_endpoint_->text() +
-           ", which does not respond; the other nodes accept this one some time after they have found "
-           "that one dead, or then at once with: p2p_admin forget " +
+           ", which does not respond; the other nodes will accept this node some time after they declare "
+           "that one dead; once it is dead, you can skip the wait with: p2p_admin forget " +
            id;
   return conflicting_node_ ? id + " is also registered at " + conflicting_node_->endpoint.text() +
                                  ", which is being checked"

@@ -37,7 +37,7 @@ void GossipLog::event(const gossip::MemberEvent& event, gossip::TimePoint now) {
 void GossipLog::summarise(gossip::TimePoint now) {
   for (std::size_t kind = 0; kind < LogRateLimiter::kinds; ++kind)
     if (const std::size_t more = events_.take_suppressed(kind, now); more != 0)
-      log_.warn("Gossip", "{}: {} more times within a minute",
+      log_.warn("Gossip", "{}: further occurrences within a minute: {}",
                 describe_event_kind(static_cast<gossip::MemberEventKind>(kind)), more);
 }
 
@@ -48,8 +48,8 @@ void GossipLog::rejected(const Endpoint& from, std::string_view what, gossip::Ti
     return;
   if (last_rejected_.size() >= max_warned_sources) last_rejected_.clear();
   last_rejected_[source] = now;
-  log_.warn("Gossip", "rejected gossip from {}: {}; more of this within a minute is only counted",
-            from.text(), what);
+  log_.warn("Gossip", "rejected gossip from {}: {}; repeats within a minute are only counted", from.text(),
+            what);
 }
 
 void GossipLog::write(const gossip::MemberEvent& event) const {

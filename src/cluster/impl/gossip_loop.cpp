@@ -146,11 +146,10 @@ void GossipLoop::log_rejected_streams() {
   const std::uint64_t all = streams_.rejected();
   dependencies_.counters.rejected_streams += all - std::exchange(rejected_streams_counted_, all);
   if (const std::uint64_t more = rejected_streams_warning_.take(all, now()); more != 0)
-    dependencies_.log.warn(
-        "Gossip",
-        "too many gossip connections at once: {} were closed, the last one from {}; this may be an attempt "
-        "to keep nodes from joining",
-        more, streams_.last_rejected().text());
+    dependencies_.log.warn("Gossip",
+                           "too many concurrent gossip connections: closed {}, most recently from {}; this "
+                           "may be an attempt to keep nodes from joining",
+                           more, streams_.last_rejected().text());
 }
 
 void GossipLoop::on_frame(gossip::StreamId id, std::string frame) {
@@ -296,7 +295,7 @@ void GossipLoop::user_event(std::string name, std::string payload) {
 void GossipLoop::set_keys(const std::vector<Secret>& keys) {
   for (const Secret& key : keys)
     if (auto added = keys_.add(key.clone()); !added)
-      dependencies_.log.error("Gossip", "keys: a new one cannot be used: {}", added.error().message());
+      dependencies_.log.error("Gossip", "keys: a new key cannot be used: {}", added.error().message());
   if (keys.empty() || !keys_.use(keys.front().reveal())) return;
   std::vector<Secret> old;
   for (const std::string_view known : keys_.keys())
@@ -347,11 +346,10 @@ void GossipLoop::update_detached() {
 void GossipLoop::warn_of_forged_incarnations() {
   const gossip::Membership::ForgedIncarnations& forged = core_.swim().forged_incarnations();
   if (const std::uint64_t more = forged_incarnations_warning_.take(forged.count, now()); more != 0)
-    dependencies_.log.warn(
-        "Gossip",
-        "{} messages, the last one about {}, had an impossibly high incarnation: a node with "
-        "the cluster's key is faulty or hostile",
-        more, forged.last);
+    dependencies_.log.warn("Gossip",
+                           "messages with an impossibly high incarnation: {}, most recently about {}; a node "
+                           "with the cluster's key is faulty or hostile",
+                           more, forged.last);
 }
 
 void GossipLoop::record_round_trip() {

@@ -261,7 +261,7 @@ Result<StartedChild> run_child_plan(ChildPlan& plan) {
   if (!plan.output)
     if (auto opened = open_output_file(plan); !opened) return fail(std::move(opened.error()));
   int ends[2];
-  if (::pipe2(ends, report_flags) != 0) return exec_failed("cannot make a pipe", errno);
+  if (::pipe2(ends, report_flags) != 0) return exec_failed("cannot create a pipe", errno);
   const UniqueFd report_reader(ends[0]);
   UniqueFd report(ends[1]);
   plan.report = duplicate_above_stderr(report.get());

@@ -50,8 +50,8 @@ void HttpServerContext::close_largest() {
     if (weight(most) == 0) return;
     ++counters.rejected_full;
     log_limit_hit(Errc::too_large, most->client_name(),
-                  "closed: this connection had the most unsent or incomplete data of all, " +
-                      std::to_string(most->buffered() >> 20) + " MiB; there is no room for others");
+                  "closed: this connection had the most unsent or incomplete data, " +
+                      std::to_string(most->buffered() >> 20) + " MiB, and other connections need the memory");
     most->close();
   }
 }

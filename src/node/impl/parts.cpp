@@ -62,9 +62,8 @@ void P2PAdminSystem::Parts::make_call_path() {
   runner->on_slow_step([this](std::string_view service, std::chrono::milliseconds time) {
     counters.stalled(time);
     log.warn("Main",
-             "{} blocked the main loop for {} ms and delayed everything else: blocking work belongs into "
-             "run_blocking, and very "
-             "large parameters or results take time, too",
+             "{} blocked the main loop for {} ms and delayed everything else; move blocking work into "
+             "run_blocking (very large parameters or results also take time)",
              service, time.count());
   });
   bridge.emplace(*runner, log, LocalNode{facts.node_id, facts.role, &tags});

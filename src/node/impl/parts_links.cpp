@@ -50,11 +50,10 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, const Clu
     hooks.save_keys = [this, is_logged = false](const std::vector<Secret>& newest) mutable {
       const Result<void> saved = write_gossip_keys(*state, newest);
       if (!std::exchange(is_logged, !saved) && !saved)
-        log.error(
-            "Cluster",
-            "gossip.keys: the keys in use could not be saved, so nodes that start now cannot join: {}; it is "
-            "tried again each second",
-            saved.error().message());
+        log.error("Cluster",
+                  "gossip.keys: the keys in use could not be saved, so nodes that start now cannot join: {}; "
+                  "retrying every second",
+                  saved.error().message());
       return saved.has_value();
     };
   hooks.sign = [this](const PeerHttpClient::UnsignedRequest& request) {

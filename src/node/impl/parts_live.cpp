@@ -79,8 +79,8 @@ void P2PAdminSystem::Parts::log_startup(const Config& config) {
            state->path().string());
   if (is_networked && facts.role == "worker" && config.jwt_secret)
     log.warn("Auth",
-             "JWT_SECRET_KEY has no effect on this worker: between machines only the coordinator accepts "
-             "tokens that are signed with it");
+             "JWT_SECRET_KEY has no effect on this worker: in network mode, only the coordinator accepts "
+             "tokens signed with it");
   report_data_at_other_port();
   if (!sides.empty())
     log.info("Main", "{} event loops: threadsafe methods run on the loop where the call arrives",
@@ -109,13 +109,12 @@ void P2PAdminSystem::Parts::report_data_at_other_port() {
   if (is_running && !other->has_same_id) return;
   const std::string choice =
       is_running
-          ? fmt::format("another node '{}' is running there: start this one with a --node-id of its own", id)
+          ? fmt::format("another node '{}' is running there; start this one with a different --node-id", id)
           : fmt::format("to use it, start the node with --port {}, or stop it and move the files",
                         other->port);
   log.warn(
       "Main",
-      "data_dir: node '{}' has files of its services in {}, from port {}; at port {} it uses {}, which is "
-      "empty; {}",
+      "data_dir: node '{}' has service data in {}, from port {}; on port {} it uses {}, which is empty; {}",
       id, other->expected, other->port, listen.port, other->used, choice);
 }
 
@@ -128,7 +127,7 @@ void P2PAdminSystem::Parts::listen_on_api_socket() {
   if (listens)
     log.info("Http", "Unix socket {}, for root and this user", path);
   else
-    log.error("Http", "{}; the API has no Unix socket until this is corrected and the node started again",
+    log.error("Http", "{}; the API has no Unix socket until this is corrected and the node is restarted",
               listens.error().message());
 }
 
@@ -147,7 +146,7 @@ void P2PAdminSystem::Parts::refresh_phase() {
 
 void P2PAdminSystem::Parts::drain(bool drained) {
   if (node->set_drained(drained) == drained) return;
-  log.info("Main", "{}; {} calls are running",
+  log.info("Main", "{}; running calls: {}",
            drained ? "drained: new calls are refused" : "resumed: new calls are accepted",
            node->running_calls());
   node_events->drain_changed(drained, node->self());
@@ -183,7 +182,8 @@ void P2PAdminSystem::Parts::look_for_proxy() {
       [this](const std::optional<PortHolder>& proxy) {
         const std::string warning = proxy ? proxy_warning(*proxy) : std::string();
         if (std::exchange(known_proxy, warning) != warning && proxy)
-          log.warn("Auth", "{}; let it send X-Forwarded-For, or set auth.local_trust = false", warning);
+          log.warn("Auth", "{}; configure it to send X-Forwarded-For, or set auth.local_trust = false",
+                   warning);
         loop.post_at(clock.now() + std::chrono::minutes(1), [this] { look_for_proxy(); });
       });
 }

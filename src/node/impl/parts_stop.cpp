@@ -21,7 +21,7 @@ void P2PAdminSystem::Parts::stop() {
   folder->stop();
   const auto drain_timeout = live.current().drain_timeout;
   drain_timer = loop.post_at(clock.now() + drain_timeout, [this] {
-    log.warn("Main", "{} calls did not finish in time and are cancelled", calls.running());
+    log.warn("Main", "cancelling calls that did not finish in time: {}", calls.running());
     for_each_runner([](CallRunner& call_runner) { call_runner.fail_all(); });
     drain_timer = loop.post_at(clock.now() + cancelled_answer_time, [this] {
       for_each_server([](HttpServer& http_server) { http_server.close_all(); });
@@ -51,7 +51,7 @@ void P2PAdminSystem::Parts::server_is_empty() {
 }
 
 void P2PAdminSystem::Parts::give_up_joining() {
-  log.error("Cluster", "no coordinator responded within {} (join.timeout), so this worker ends; {}",
+  log.error("Cluster", "no coordinator responded within {} (join.timeout), so this worker exits; {}",
             duration_text(live.current().join_timeout), cluster->view()->join_status);
   exit_code = exit_no_coordinator;
   stop();

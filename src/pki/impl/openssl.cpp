@@ -41,10 +41,9 @@ std::string first_openssl_error(std::string_view otherwise) {
 }
 
 std::unexpected<Error> openssl_failed(std::string_view what) {
-  return fail(Errc::internal,
-              fmt::format("{}: OpenSSL cannot make it ({}); check the machine's OpenSSL 3 and "
-                          "the file that OPENSSL_CONF names",
-                          what, first_openssl_error("no reason given")));
+  return fail(Errc::internal, fmt::format("{}: OpenSSL cannot create it ({}); check the machine's OpenSSL 3 "
+                                          "and the file that OPENSSL_CONF names",
+                                          what, first_openssl_error("no reason given")));
 }
 
 }  // namespace p2p::pki

@@ -11,10 +11,13 @@ namespace {
 
 Result<int> show_version(const Invocation&, CliContext& cli) {
   const std::string version(product_version);
+  const std::string commit(product_commit());
+  Value document{{"name", "p2p_admin"}, {"version", version}, {"api", 1}};
+  if (!commit.empty()) document.set("commit", commit);
   if (is_machine_readable(cli.output))
-    print_document(cli.terminal, cli.output, Value{{"name", "p2p_admin"}, {"version", version}, {"api", 1}});
+    print_document(cli.terminal, cli.output, document);
   else
-    cli.terminal.out("p2p_admin " + version + '\n');
+    cli.terminal.out("p2p_admin " + version + (commit.empty() ? "" : " (commit " + commit + ')') + '\n');
   return 0;
 }
 
