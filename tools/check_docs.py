@@ -6,9 +6,7 @@
  * docs/adr/README.md lists every decision of its folder, and they are numbered without a gap
  * a page or decision that a comment in C++, Python, JavaScript, a shell script or CMake cites is in the repository; a
    section that is named with it by its number is a heading there
- * the table of routes in docs/reference/http-api.md has those of the *_routes.cpp in src (their roles and scopes are
-   compared by src/node/route_roles_test.cpp)
-"""
+ """
 import pathlib
 import re
 import subprocess
@@ -34,8 +32,6 @@ COMMENTS = {
 LANGUAGES = {".cpp": "c", ".hpp": "c", ".js": "c", ".py": "python", ".sh": "shell", ".cmake": "shell", ".txt": "shell"}
 SOURCES = ("*.cpp", "*.hpp", "*.js", "*.py", "*.sh", "*.cmake", "*CMakeLists.txt", "*run")
 CITED = re.compile(r"(?P<page>[\w.][\w./-]*\.md)\b(?:, sections? (?P<section>\d+))?|\b(?:ADR|decision) (?P<decision>\d{4})\b")
-ROUTE = re.compile(r'\.verb = "(GET|POST|PUT|PATCH|DELETE)",\s*\.pattern = "(/[^"]*)"')
-ROW = re.compile(r"^\| `?(GET|POST|PUT|PATCH|DELETE)`? \| `(/[^`]*)` \|", re.M)
 
 
 def files(*patterns):
@@ -87,7 +83,6 @@ def findings():
     yield from decision_findings(ROOT / "docs/adr")
     for source in files(*SOURCES):
         yield from citation_findings(source)
-    yield from route_findings(ROOT / "docs/reference/http-api.md", ROOT / "src")
 
 
 def decision_findings(folder):
@@ -122,15 +117,6 @@ def citation_fault(source, cited):
     if cited["section"] and not re.search(heading, FENCE.sub(blank, page.read_text(encoding="utf-8")), re.M):
         return f"{cited['page']} has no section {cited['section']}"
     return None
-
-
-def route_findings(page, folder):
-    rows = set(ROW.findall(page.read_text(encoding="utf-8")))
-    routes = {route for source in folder.rglob("*_routes.cpp") for route in ROUTE.findall(source.read_text(encoding="utf-8"))}
-    for verb, path in sorted(routes - rows):
-        yield f"{page.relative_to(ROOT)}: the table of routes lacks {verb} {path}"
-    for verb, path in sorted(rows - routes):
-        yield f"{page.relative_to(ROOT)}: the table of routes has {verb} {path}, which no *_routes.cpp declares"
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-CHECKED_CODE = ["web/src"]
+CHECKED_CODE = ["src", "services", "sdk", "web/src"]
 GENERATED_PAGES = ["docs/reference/commands.md"]
 
 END_OF_CLAUSE = r"(?= ?(?:[.,;:)|]|$))"

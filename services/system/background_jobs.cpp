@@ -173,8 +173,8 @@ std::string note_of(const std::vector<EndedJob>& jobs) {
   for (const EndedJob& job : jobs | std::views::take(most_named))
     names += (names.empty() ? "" : ", ") + job.name + " (pid " + std::to_string(job.pid) + ')';
   if (jobs.size() > most_named) names += " and " + std::to_string(jobs.size() - most_named) + " more";
-  return "background jobs ended with the command: " + names +
-         "; to let one run on, start it with nohup or setsid";
+  return "background jobs were terminated with the command: " + names +
+         "; to keep one running, start it with nohup or setsid";
 }
 
 }  // namespace system_service

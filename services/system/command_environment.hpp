@@ -34,10 +34,10 @@ inline constexpr std::size_t max_environment_bytes = std::size_t{96} << 10;
       return "env: a name must have 1 to 128 letters, digits and underscores, and not begin with a digit";
     if (value.is_null()) continue;
     if (!value.is_string() || value.as_string().contains('\0'))
-      return "env: the value of " + name + " must be a text without zero bytes";
+      return "env: the value of " + name + " must be a string without NUL bytes";
     bytes += value.as_string().size();
   }
-  return bytes > max_environment_bytes ? "env: the values are longer than 96 KiB together" : "";
+  return bytes > max_environment_bytes ? "env: the values exceed 96 KiB in total" : "";
 }
 
 /// Why a command cannot start with `values`, when its job has the variables `names`; empty when it can.

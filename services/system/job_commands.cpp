@@ -27,7 +27,7 @@ void JobCommands::start(const std::string& job, CommandRequest request, std::str
   if (pool_.running() >= CommandPool::max_commands)
     throw p2p::Error(p2p::Errc::overloaded,
                      std::to_string(CommandPool::max_commands) +
-                         " commands of jobs run on this node already; start it again when one has ended",
+                         " job commands are already running on this node; try again when one has finished",
                      p2p::Value{{"hint", "p2p_admin jobs"}, {"retry_after", 60}});
   request.sink = running->output;
   running->ticket.emplace(pool_.start(std::move(request), [output = running->output, file = running->script] {

@@ -42,12 +42,12 @@ void add_line_rows(const OutputChunk& chunk, std::string_view line, Value& rows)
 std::string error_of(const CommandOutcome& outcome, bool is_cancelled) {
   switch (outcome.end) {
     case CommandOutcome::End::ended: return "";
-    case CommandOutcome::End::timed_out: return "ended by its time limit";
+    case CommandOutcome::End::timed_out: return "terminated at its time limit";
     case CommandOutcome::End::no_directory: return "working_dir: " + outcome.failure;
     case CommandOutcome::End::not_started: return "cannot be started: " + outcome.failure;
     case CommandOutcome::End::stopped: break;
   }
-  return is_cancelled ? "cancelled" : "ended, since the node was stopped";
+  return is_cancelled ? "cancelled" : "terminated because the node was stopped";
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ Error not_allowed_error(std::string message, std::string_view hint = {}) {
 Error another_process(const std::string& process, double began, double expected_create_time) {
   return Error(
       Errc::conflict,
-      process + " is another process than expected: it started at " + seconds(began) + ", not at " +
+      process + " is not the expected process: it started at " + seconds(began) + ", not at " +
           seconds(expected_create_time),
       Value{{"create_time", began}, {"hint", "list the processes again with system/list_processes"}});
 }
@@ -42,7 +42,7 @@ std::optional<Error> signal_denial(const SignalTarget& target, const KillRules& 
   const ProcessStat& stat = target.stat;
   const std::string process = "process " + std::to_string(stat.pid) + " (" + stat.name + ")";
   if (rules.scope == KillScope::none)
-    return not_allowed_error("ending processes is disabled on this node",
+    return not_allowed_error("terminating processes is disabled on this node",
                              "system.processes_kill is \"none\"");
   if (expected_create_time && !(std::abs(target.create_time - *expected_create_time) < same_time))
     return another_process(process, target.create_time, *expected_create_time);
@@ -52,9 +52,9 @@ std::optional<Error> signal_denial(const SignalTarget& target, const KillRules& 
     return not_allowed_error(process + " is this node itself", "stop it with its service manager");
   if (stat.ppid == rules.node_pid)
     return not_allowed_error(process + " is a child of this node",
-                             "a service is ended with `service disable`, a command by ending its call");
+                             "stop a service with `service disable`, or a command by cancelling its call");
   if (rules.scope == KillScope::own && target.real_uid != rules.own_uid)
-    return not_allowed_error(process + " belongs to another user than the node",
+    return not_allowed_error(process + " does not belong to the node's user",
                              "set system.processes_kill to \"any\" to allow it");
   return std::nullopt;
 }

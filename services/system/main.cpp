@@ -36,7 +36,7 @@ Run::Run()
       systemctl_(systemctl_environment(environment_of_commands()), guard_),
       job_pool_(environment_of_commands(), guard_),
       processes_(std::make_shared<Processes>()) {
-  info.description = "Information and metrics of this machine, its processes and services; runs commands";
+  info.description = "Reports on this machine, its processes and its services, and runs commands";
   info.domain = "system";
   describe();
 }
@@ -77,8 +77,8 @@ void Run::describe() {
                       {"minimum", 1},
                       {"default", 30},
                       {"description",
-                       "seconds, at most system.execute_timeout_max, 590 unless set; absent: the time that "
-                       "the caller gives the call, if any"}});
+                       "in seconds, up to system.execute_timeout_max (default 590); if omitted, the call's "
+                       "own timeout applies, if it has one"}});
       parameter(method, "working_dir", or_null(text(1, 4096), "string"));
     } else if (method.name == "list_processes") {
       parameter(method, "filter_name", or_null(text(1, 255), "string"));
@@ -145,7 +145,7 @@ Task<> Run::cleanup() {
   try {
     while (commands_.running() + systemctl_.running() + job_pool_.running() > 0) co_await sleep(10_ms);
   } catch (const Error&) {
-    logger.warning("stopped before all commands had ended: killing them");  // by the pools' destructors
+    logger.warning("stopped before all commands had finished; killing them");  // by the pools' destructors
   }
 }
 

@@ -55,29 +55,31 @@ class Run : public p2p::BaseService {
 
   // ---- metrics
 
-  SERVICE_METHOD(get_system_info, (),
-                 description = "The machine: name, system, CPUs, memory, disks, interfaces", public = true,
-                 role = "viewer", cache_ttl = 60);
+  SERVICE_METHOD(
+      get_system_info, (),
+      description =
+          "Returns the machine's name, operating system, CPUs, memory, disks and network interfaces",
+      public = true, role = "viewer", cache_ttl = 60);
   Task<SystemInfo> get_system_info();
 
   SERVICE_METHOD(get_system_metrics, (),
-                 description = "CPU, memory, disk and network figures of the last second", public = true,
-                 role = "viewer", idempotent = true);
+                 description = "Returns CPU, memory, disk and network metrics for the last second",
+                 public = true, role = "viewer", idempotent = true);
   Value get_system_metrics();
 
   SERVICE_METHOD(
       get_activity, (),
       description =
-          "How busy the node is: CPU, memory, calls and errors a second, durations of the last seconds",
+          "Returns the node's load: CPU, memory, calls and errors per second, and recent call durations",
       public = true, role = "viewer", idempotent = true);
   Value get_activity() { return records().load(); }
 
   SERVICE_METHOD(get_problems, (),
-                 description = "What is wrong with the node and its services, and which versions they have",
-                 public = true, role = "viewer", idempotent = true);
+                 description = "Lists the problems and versions of the node and its services", public = true,
+                 role = "viewer", idempotent = true);
   Value get_problems() { return records().problems(); }
 
-  SERVICE_METHOD(ping, (), description = "Responds at once, to check the connection", public = true,
+  SERVICE_METHOD(ping, (), description = "Responds immediately, to check the connection", public = true,
                  role = "viewer", idempotent = true, threadsafe = true);
   Pong ping() { return {true, std::string(node_id()), timestamp()}; }
 
@@ -87,14 +89,14 @@ class Run : public p2p::BaseService {
   SERVICE_METHOD(
       execute_command, (command, timeout = null, working_dir = null),
       description =
-          "Runs a shell command as the node's user; its output is cut at system.output_max a stream",
+          "Runs a shell command as the node's user; each output stream is truncated at system.output_max",
       public = true, role = "admin", timeout = 600, failed_if = "!success");
   Task<Value> execute_command(std::string command, std::optional<std::int64_t> timeout,
                               std::optional<std::string> working_dir);
 
   SERVICE_METHOD(execute_simple_test, (),
-                 description = "Runs echo 'Hello World': can this node start commands?", public = true,
-                 role = "operator", failed_if = "!success");
+                 description = "Runs echo 'Hello World' to check that this node can start commands",
+                 public = true, role = "operator", failed_if = "!success");
   Task<Value> execute_simple_test() { return run_command("echo 'Hello World'", 5, "/"); }
 
   // ---- jobs: commands on many nodes, POST /jobs
@@ -103,7 +105,7 @@ class Run : public p2p::BaseService {
   SERVICE_METHOD(start_command,
                  (job, command = "", script = "", arguments = [], timeout_ms = 0, working_dir = "/",
                   script_base64 = "", env = null),
-                 description = "Starts the command of a job on this node, once for each job", public = true,
+                 description = "Starts a job's command on this node, at most once per job", public = true,
                  role = "admin", timeout = 30, broadcastable = false, max_body = 2097152, secret = "env");
   Task<Value> start_command(std::string job, std::string command, std::string script,
                             std::vector<std::string> arguments, std::int64_t timeout_ms,
@@ -111,58 +113,59 @@ class Run : public p2p::BaseService {
 
   SERVICE_METHOD(read_command, (job, after = 0, max_bytes = 65536, attach = false),
                  description =
-                     "The output of a job's command on this node from byte offset `after`, and its end. "
-                     "Waits up to 5 s for either",
+                     "Returns the output of a job's command on this node from byte offset `after`, and its "
+                     "result. Waits up to 5 s for either",
                  public = true, role = "admin", idempotent = true, timeout = 60, broadcastable = false);
   Task<Value> read_command(std::string job, std::int64_t after, std::int64_t max_bytes, bool attach);
 
-  SERVICE_METHOD(follow_command, (job, after = 0),
-                 description = "The output of a job's command on this node, behind line `after`, and its end",
-                 public = true, role = "admin", idempotent = true, stream = true, timeout = 600,
-                 broadcastable = false);
+  SERVICE_METHOD(
+      follow_command, (job, after = 0),
+      description = "Returns the output of a job's command on this node after line `after`, and its result",
+      public = true, role = "admin", idempotent = true, stream = true, timeout = 600, broadcastable = false);
   p2p::Stream<Value> follow_command(std::string job, std::int64_t after);
 
-  SERVICE_METHOD(stop_command, (job), description = "Ends the command of a job on this node", public = true,
+  SERVICE_METHOD(stop_command, (job), description = "Terminates a job's command on this node", public = true,
                  role = "admin", idempotent = true, broadcastable = false);
   Value stop_command(std::string job);
 
   // The jobs that this node keeps, for /jobs of any node.
-  SERVICE_METHOD(list_jobs, (), description = "The jobs that were started at this node, newest first",
+  SERVICE_METHOD(list_jobs, (), description = "Lists the jobs that were started from this node, newest first",
                  public = true, role = "admin", idempotent = true);
   std::vector<Value> list_jobs() { return jobs().list(); }
 
   SERVICE_METHOD(get_job, (job, with_request = false),
-                 description = "A job that was started at this node, with its nodes", public = true,
+                 description = "Returns a job that was started from this node, with its nodes", public = true,
                  role = "admin", idempotent = true);
   Value get_job(std::string job, bool with_request);
 
   SERVICE_METHOD(read_job, (job, after = 0, node = "", follow = false, format = "lines", reader = ""),
                  description =
-                     "What a job has printed after the position `after`, as lines or chunks; with `follow` "
-                     "until it ends",
+                     "Returns a job's output after the position `after`, as lines or chunks; with `follow`, "
+                     "until the job finishes",
                  public = true, role = "admin", idempotent = true, stream = true, timeout = 600);
   p2p::Stream<Value> read_job(std::string job, std::int64_t after, std::string node, bool follow,
                               std::string format, std::string reader);
 
-  SERVICE_METHOD(cancel_job, (job), description = "Ends a job on all of its nodes", public = true,
+  SERVICE_METHOD(cancel_job, (job), description = "Cancels a job on all of its nodes", public = true,
                  role = "admin", idempotent = true);
   Value cancel_job(std::string job) { return jobs().cancel(job); }
 
   // ---- processes
 
-  SERVICE_METHOD(list_processes, (filter_name = null, limit = 1000, sort = "pid"),
-                 description = "Processes; filter_name is a part of the name, sort cpu, memory or pid",
-                 public = true, role = "operator", idempotent = true);
+  SERVICE_METHOD(
+      list_processes, (filter_name = null, limit = 1000, sort = "pid"),
+      description = "Lists processes; filter_name matches part of the name, and sort is cpu, memory or pid",
+      public = true, role = "operator", idempotent = true);
   Task<Value> list_processes(std::optional<std::string> filter_name, std::int64_t limit, std::string sort);
 
-  SERVICE_METHOD(get_process_info, (pid), description = "Details of one process", public = true,
+  SERVICE_METHOD(get_process_info, (pid), description = "Returns the details of one process", public = true,
                  role = "operator", idempotent = true);
   Task<ProcessInfo> get_process_info(std::int64_t pid);
 
   SERVICE_METHOD(terminate_process, (pid, force = false, create_time = null, grace = 5),
                  description =
-                     "Asks a process to end (SIGTERM; with force SIGKILL) and waits up to `grace` s; "
-                     "create_time guards against a number that was given to another meanwhile",
+                     "Sends SIGTERM to a process (SIGKILL with force) and waits up to `grace` seconds; "
+                     "create_time guards against a reused pid",
                  public = true, role = "admin", timeout = 45, broadcastable = false, failed_if = "!success");
   Task<Termination> terminate_process(std::int64_t pid, bool force, std::optional<double> create_time,
                                       std::int64_t grace);
@@ -170,34 +173,34 @@ class Run : public p2p::BaseService {
   // ---- units of systemd
 
   SERVICE_METHOD(list_services, (pattern = "*.service", limit = 500),
-                 description = "Units of systemd and their states", public = true, role = "operator",
+                 description = "Lists systemd units and their states", public = true, role = "operator",
                  cache_ttl = 5, idempotent = true);
   Task<UnitList> list_services(std::string pattern, std::int64_t limit);
 
   SERVICE_METHOD(service_action, (service_name, action),
                  description =
-                     "start, stop, restart, reload, enable, disable or status of a unit that "
-                     "system.services_allow names; status of any. Waits until it has the state",
+                     "Starts, stops, restarts, reloads, enables or disables a unit listed in "
+                     "system.services_allow and waits for the new state; status works for any unit",
                  public = true, role = "admin", timeout = 300, failed_if = "!success");
   Task<ServiceActionResult> service_action(std::string service_name, std::string action);
 
   // ---- what the node has recorded, for GET /cluster/logs, /cluster/audit and /cluster/traces of any node
 
-  SERVICE_METHOD(
-      read_log,
-      (level = "trace", logger = [], service = [], text = "", grep = "", since = "", tail = 100, before = {},
-       follow = false, after = ""),
-      description =
-          "The last lines of the node's log, and with `follow` new ones; filters are those of GET /logs",
-      public = true, role = "operator", idempotent = true, stream = true, timeout = 600);
+  SERVICE_METHOD(read_log,
+                 (level = "trace", logger = [], service = [], text = "", grep = "", since = "", tail = 100,
+                  before = {}, follow = false, after = ""),
+                 description =
+                     "Returns the last lines of the node's log, and new ones with `follow`; takes the same "
+                     "filters as GET /logs",
+                 public = true, role = "operator", idempotent = true, stream = true, timeout = 600);
   p2p::Stream<Value> read_log(std::string level, std::vector<std::string> logger,
                               std::vector<std::string> service, std::string text, std::string grep,
                               std::string since, std::int64_t tail, Positions before, bool follow,
                               std::string after);
 
   SERVICE_METHOD(read_audit, (text = "", limit = 100, before = {}, user = "", action = "", since = ""),
-                 description = "The last records of the node's audit log, newest first", public = true,
-                 role = "admin", idempotent = true);
+                 description = "Returns the latest records of the node's audit log, newest first",
+                 public = true, role = "admin", idempotent = true);
   Task<std::vector<Value>> read_audit(std::string text, std::int64_t limit, Positions before,
                                       std::string user, std::string action, std::string since);
 
@@ -208,7 +211,7 @@ class Run : public p2p::BaseService {
 
   SERVICE_METHOD(
       read_calls, (method = "", errors = false, slow = "", text = "", limit = 100, before = {}, sort = ""),
-      description = "The last calls that reached the node, newest first unless `sort` names columns",
+      description = "Lists the latest calls that reached the node, newest first unless `sort` names columns",
       public = true, role = "viewer", idempotent = true);
   std::vector<Value> read_calls(std::string method, bool errors, std::string slow, std::string text,
                                 std::int64_t limit, Positions before, std::string sort);

@@ -24,8 +24,8 @@ void add_bytes(CommandResult& result, const char* stream, const std::string& byt
   if (bytes.empty()) return;
   member = Bytes{{bytes.begin(), bytes.end()}};
   const std::string name(stream);
-  add_note(result, name + " is not UTF-8: what is no character is U+FFFD there, and " + name +
-                       "_base64 has the bytes");
+  add_note(result, name + " is not valid UTF-8: invalid bytes were replaced with U+FFFD, and " + name +
+                       "_base64 has the original bytes");
 }
 
 CommandResult result_of(const CommandOutcome& outcome) {
@@ -96,7 +96,7 @@ Task<Value> Run::run_command(std::string command, std::optional<std::int64_t> ti
   for (const char* member : {"error", "note", "stdout_base64", "stderr_base64"})
     document = omit_null(std::move(document), member);
   if (outcome.end == End::timed_out && time.is_of_call)
-    throw Error(Errc::timeout, "the command was ended, since the time of the call was up")
+    throw Error(Errc::timeout, "the command was terminated because the call timed out")
         .with("hint", "allow more time: --timeout 2m")
         .with("result", std::move(document));
   co_return document;

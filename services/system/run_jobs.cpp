@@ -110,7 +110,7 @@ Run::~Run() {
 }
 
 NodeJobs& Run::jobs() const {
-  if (jobs_ == nullptr) throw Error(Errc::unavailable, "this node keeps no jobs");
+  if (jobs_ == nullptr) throw Error(Errc::unavailable, "this node does not store jobs");
   return *jobs_;
 }
 

@@ -40,7 +40,7 @@ void set_node_records(BaseService& system, NodeRecords& records) {
 }
 
 NodeRecords& Run::records() const {
-  if (records_ == nullptr) throw Error(Errc::unavailable, "this node keeps no records");
+  if (records_ == nullptr) throw Error(Errc::unavailable, "this node does not store records");
   return *records_;
 }
 

@@ -60,12 +60,12 @@ std::int64_t action_ms(const Context& context) {
 /// Why systemctl did not do it, where the state of the unit does not tell.
 std::string explain_refusal(const std::string& unit, const CommandOutcome& done) {
   if (done.end == CommandOutcome::End::timed_out)
-    return unit + ": systemctl did not end in the time of the call; systemd goes on";
+    return unit + ": systemctl did not finish before the call timed out; systemd continues the action";
   if (needs_root(done))
     return "the node's user may not change " + unit +
            "; as root: systemctl enable --now p2p-admin-root.socket";
   const std::string_view line = systemctl_complaint(done.err);
-  return line.empty() ? "systemctl ended with " + std::to_string(done.return_code.value_or(-1))
+  return line.empty() ? "systemctl exited with status " + std::to_string(done.return_code.value_or(-1))
                       : std::string(line);
 }
 
@@ -186,9 +186,9 @@ Task<std::string> Run::failed_dependencies(UnitState state) {
 Task<UnitList> Run::list_services(std::string pattern, std::int64_t limit) {
   ParameterValidator parameters;
   if (!is_unit_pattern(pattern))
-    parameters.add_error("pattern",
-                         "must be 1 to 255 of A-Z a-z 0-9 @ . _ : \\ - * ? [ ] ! and not begin with -",
-                         pattern.substr(0, 64));
+    parameters.add_error(
+        "pattern", "must be 1 to 255 characters from A-Z a-z 0-9 @ . _ : \\ - * ? [ ] ! and not begin with -",
+        pattern.substr(0, 64));
   parameters.check_range("limit", limit, 1, 1000);
   parameters.throw_if_invalid();
   if (pattern.find_first_of("*?[") == pattern.npos) pattern = full_unit_name(pattern);
@@ -210,7 +210,8 @@ Task<UnitList> Run::list_services(std::string pattern, std::int64_t limit) {
 Task<ServiceActionResult> Run::service_action(std::string service_name, std::string action) {
   ParameterValidator parameters;
   if (!is_unit_name(service_name))
-    parameters.add_error("service_name", "must be 1 to 255 of A-Z a-z 0-9 @ . _ : \\ - and not begin with -",
+    parameters.add_error("service_name",
+                         "must be 1 to 255 characters from A-Z a-z 0-9 @ . _ : \\ - and not begin with -",
                          service_name.substr(0, 64));
   check_action(action, parameters);
   parameters.throw_if_invalid();

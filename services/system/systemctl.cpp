@@ -94,7 +94,8 @@ void check_systemctl(const CommandOutcome& outcome) {
   switch (outcome.end) {
     case End::ended: break;
     case End::timed_out:
-      throw Error(Errc::timeout, "systemctl did not end within 20 s; systemd may still complete the action",
+      throw Error(Errc::timeout,
+                  "systemctl did not finish within 20 s; systemd may still complete the action",
                   Value{{"hint", "check the unit with action \"status\""}});
     case End::stopped: throw Error(Errc::cancelled, "the node is stopping");
     case End::no_directory:

@@ -22,8 +22,8 @@ namespace system_service {
 /// Whether systemd refused an action for lack of rights.
 [[nodiscard]] bool needs_root(const CommandOutcome& outcome);
 constexpr std::string_view enable_root_helper =
-    "The node's user may not do that. With the package p2p-admin it can, after this command as root:\n"
-    "  systemctl enable --now p2p-admin-root.socket\n";
+    "The node's user is not allowed to do that. If the p2p-admin package is installed, allow it by running "
+    "this as root:\n  systemctl enable --now p2p-admin-root.socket\n";
 
 /// `environment` with variables that make the output easy to parse.
 [[nodiscard]] std::vector<std::string> systemctl_environment(std::vector<std::string> environment);

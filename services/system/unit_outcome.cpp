@@ -12,19 +12,19 @@ std::string end_of_process(const UnitState& state) {
   constexpr std::string_view exited = "1", killed = "2", dumped = "3", no_program = "203";
   if (state.exit_code == exited && state.exit_status == no_program) return "its program cannot be run";
   if (state.exit_code == exited && state.exit_status != "0")
-    return "its process ended with exit code " + state.exit_status;
+    return "its process exited with status " + state.exit_status;
   if (state.exit_code == killed || state.exit_code == dumped)
-    return "its process was ended by signal " + state.exit_status;
-  return "a command of its start or stop failed";
+    return "its process was killed by signal " + state.exit_status;
+  return "one of its start or stop commands failed";
 }
 
 /// By the property Result of systemd.
 std::string reason_of_failure(std::string_view unit, const UnitState& state) {
   if (state.result == "timeout") return "it was not ready in time";
-  if (state.result == "watchdog") return "it gave no sign of life in time";
-  if (state.result == "oom-kill") return "the machine had no memory left for it";
+  if (state.result == "watchdog") return "its watchdog timed out";
+  if (state.result == "oom-kill") return "it ran out of memory";
   if (state.result == "resources") return "the machine lacks a file or resource that it needs";
-  if (state.result == "protocol") return "it ended without telling that it is ready";
+  if (state.result == "protocol") return "it exited without reporting that it was ready";
   if (state.result == "start-limit-hit")
     return "it was started too often in a short time; wait, or run: systemctl reset-failed " +
            std::string(unit);
@@ -35,34 +35,35 @@ std::string explain_load(const std::string& unit, const UnitState& state) {
   if (state.load == "not-found") return "there is no unit " + unit;
   if (state.load == "masked") return unit + " is masked; to allow it again: systemctl unmask " + unit;
   if (state.load == "error" || state.load == "bad-setting")
-    return "the file of " + unit + " is wrong; see: systemd-analyze verify " + unit;
+    return "the unit file of " + unit + " is invalid; see: systemd-analyze verify " + unit;
   return {};
 }
 
 std::string explain_start(const std::string& unit, const UnitState& first, const UnitState& state) {
   if (state.active == "failed") return unit + " has failed: " + reason_of_failure(unit, state);
   if (state.sub == "auto-restart")
-    return unit + " has failed, and systemd starts it again: " + reason_of_failure(unit, state);
+    return unit + " has failed, and systemd is restarting it: " + reason_of_failure(unit, state);
   if (state.active == "deactivating") return unit + " is still stopping (" + state.sub + ')';
   if (state.active == "activating") return unit + " is still starting (" + state.sub + ')';
   if (state.active == "active" || state.active == "reloading") {
     if (state.invocation == first.invocation) return {};
-    return unit + " has failed after its start, and systemd has started it again";
+    return unit + " failed after it started, and systemd has restarted it";
   }
   if (state.active == "inactive" && ends_by_itself(state)) return {};
-  return unit + " does not run: it has ended by itself";
+  return unit + " is not running: it exited on its own";
 }
 
 std::string explain_stop(const std::string& unit, const UnitState& state) {
   if (state.active == "inactive" || state.active == "failed") return {};
   if (state.active == "deactivating") return unit + " is still stopping (" + state.sub + ')';
-  return unit + " runs again: something has started it after the stop, such as its socket or another unit";
+  return unit +
+         " is running again: something, such as its socket or another unit, started it after it was stopped";
 }
 
 /// systemctl exits with 0 also for a unit that cannot be enabled or disabled.
 std::string explain_file_state(const std::string& unit, std::string_view action, const UnitState& state) {
   if (state.file_state == "static")
-    return unit + " cannot be " + std::string(action) + "d: its file has no [Install] section";
+    return unit + " cannot be " + std::string(action) + "d: its unit file has no [Install] section";
   if (action == "enable" && state.file_state == "disabled") return unit + " is still disabled";
   if (action == "disable" && state.file_state.starts_with("enabled"))
     return unit + " is still " + state.file_state + ": a link outside /etc/systemd/system enables it";
@@ -104,7 +105,7 @@ std::string_view systemctl_complaint(std::string_view errors) noexcept {
 
 std::string unit_warning(std::string_view unit, const UnitState& state, std::string_view errors) {
   if (state.needs_daemon_reload == "yes" || errors.contains("daemon-reload"))
-    return "the file of " + std::string(unit) +
+    return "the unit file of " + std::string(unit) +
            " has changed, but systemd still uses the old version; run: systemctl daemon-reload";
   if (errors.contains("can still be activated by") || errors.contains("triggering units are still active"))
     return std::string(unit) +

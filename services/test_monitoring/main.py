@@ -36,7 +36,7 @@ class Run(BaseService):
             seen = await self.proxy.system.coordinator.get_system_metrics()
         except RpcError as why:
             self.errors += 1
-            self.logger.warning("no metrics of the coordinator: %s", why)  # the log has equal ones once a minute
+            self.logger.warning("cannot get the coordinator's metrics: %s", why)  # the log has equal ones once a minute
             return
         self.samples += 1
         sample = {
@@ -55,7 +55,7 @@ class Run(BaseService):
                 *(sample[name] for name in FIGURES),
             )
 
-    @service_method(description="What was seen so far, and its average", public=True, role="viewer")
+    @service_method(description="Returns a summary of the samples so far, with averages", public=True, role="viewer")
     async def get_monitoring_stats(self) -> dict:
         count = max(1, len(self.history))
         return {
@@ -68,26 +68,26 @@ class Run(BaseService):
             "timestamp": self.timestamp(),
         }
 
-    @service_method(description="The last samples, the newest last", public=True, role="viewer")
+    @service_method(description="Returns the latest samples, oldest first", public=True, role="viewer")
     async def get_recent_metrics(self, limit: int = 10) -> dict:
         if not 1 <= limit <= 100:
             raise RpcError(Errc.invalid_params, "limit: must be 1 to 100")
         return {"metrics": list(self.history)[-limit:], "total": len(self.history)}
 
-    @service_method(description="Starts or stops the watching", public=True)
+    @service_method(description="Starts or stops monitoring", public=True)
     async def control_monitoring(self, action: Literal["start", "stop", "restart", "status"]) -> dict:
         before = self.running
         if action != "status":
             self.running = action != "stop"
         return {"running": self.running, "action": action, "changed": self.running != before or action == "restart"}
 
-    @service_method(description="Forgets the samples", public=True)
+    @service_method(description="Clears the samples", public=True)
     async def clear_history(self) -> dict:
         cleared = len(self.history)
         self.history.clear()
         return {"cleared": cleared}
 
-    @service_method(description="One call in each way that a proxy knows", public=True)
+    @service_method(description="Makes one call in each style that the proxy supports", public=True)
     async def test_proxy_calls(self) -> dict:
         return {target: await self.ping(target) for target in ("local", "coordinator", "worker")}
 

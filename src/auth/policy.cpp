@@ -40,8 +40,8 @@ Result<void> check_access(const RoutePolicy& route, const Caller& caller) {
                              : route.min_role == Role::none || covers(caller.role, route.min_role);
   if (!role_fits) {
     return fail(Errc::forbidden,
-                "this needs role " + std::string(role_name(route.min_role)) + ", the token has " +
-                    std::string(role_name(caller.role)),
+                "this requires the " + std::string(role_name(route.min_role)) +
+                    " role, but the token has the " + std::string(role_name(caller.role)) + " role",
                 Value{{"reason", "role"}});
   }
   if (!route.scope.empty() && !caller.has_scope(route.scope)) return fail(missing_scope(route.scope, caller));

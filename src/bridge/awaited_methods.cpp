@@ -60,7 +60,7 @@ std::string AwaitedMethods::reason_for_node(Instant now) const {
 std::string AwaitedMethods::reason(std::string_view path, Instant now) const {
   if (std::string joining = reason_for_node(now); !joining.empty()) return joining;
   for (const auto& [node, since] : missing_since_)
-    if (is_recent(since, now)) return "what " + node + " offers is not known here yet";
+    if (is_recent(since, now)) return "the services of " + node + " are not known here yet";
   if (const auto starts = starting_.find(path.substr(0, path.find('/'))); starts != starting_.end())
     return "its service is starting on " + starts->second;
   auto found = withdrawn_.find(path);

@@ -126,7 +126,7 @@ TEST_F(AwaitedMethodsTest, a_service_is_awaited_as_long_as_another_node_starts_i
 
 TEST_F(AwaitedMethodsTest, any_method_is_awaited_while_a_catalogue_is_missing) {
   see({node("web-1", nullptr)});
-  EXPECT_EQ(reason(), "what web-1 offers is not known here yet");
+  EXPECT_EQ(reason(), "the services of web-1 are not known here yet");
   now_ += AwaitedMethods::patience - 1s;
   see({node("web-1", nullptr)});
   EXPECT_NE(reason(), "");

@@ -157,9 +157,9 @@ Result<void> check_ranges(const std::vector<std::string>& nodes, const std::vect
       return value == tag || matches_glob(tag, value);
     };
     if (!values || !std::ranges::all_of(*values, is_matched))
-      return fail(
-          Errc::invalid_request,
-          "tag: '" + tag.substr(0, 64) + "': tags have no ranges of numbers; use a glob such as [1-9] or 1?");
+      return fail(Errc::invalid_request,
+                  "tag: '" + tag.substr(0, 64) +
+                      "': tags do not support numeric ranges; use a glob such as [1-9] or 1?");
   }
   return {};
 }

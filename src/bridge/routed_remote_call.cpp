@@ -63,7 +63,7 @@ void RoutedRemoteCall::on_result(Result<Value> result) {
   if (!result)
     error = std::move(result.error());
   else if (!result->is_null())
-    error.emplace(Errc::invalid_request, path_ + " is no stream: call it without .stream(...)");
+    error.emplace(Errc::invalid_request, path_ + " does not return a stream; call it without .stream(...)");
   items_.end(std::move(error));
   items_.wake_reader(caller_, *record_);
 }

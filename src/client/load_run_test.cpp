@@ -68,7 +68,8 @@ TEST(LoadRun, fails_with_the_first_error_if_no_call_succeeds) {
 TEST(LoadRun, ends_at_a_response_that_makes_further_calls_pointless) {
   ClientHarness node;
   node.handler = [](const HttpRequest&, HttpExchange& exchange) {
-    exchange.respond({.status = 403, .body = R"({"code":"forbidden","detail":"this needs role admin"})"});
+    exchange.respond(
+        {.status = 403, .body = R"({"code":"forbidden","detail":"this requires the admin role"})"});
   };
   const auto client = node.client();
   LoadRun load(*client, {.target = "/"});

@@ -204,7 +204,7 @@ Result<std::string> LoadBalancer::choose_named(std::string_view node, const Meth
   if (is_dead_or_left(*member)) return fail(dead_node_error(*member));
   if (member->draining() && !is_maintenance(path) &&
       !reads_records(path))  // else the node says whether it is stopping
-    return fail(Errc::draining, member->id + " takes no new calls",
+    return fail(Errc::draining, member->id + " accepts no new calls",
                 Value{{"retry_after", 1}, {"node_id", member->id}, {"sent", false}});
   return member->id;
 }

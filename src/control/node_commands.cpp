@@ -41,10 +41,9 @@ void NodeCommands::run(const std::string& id, const NodeCommandRequest& request,
     return done(
         fail(Errc::node_not_found, "no node " + id.substr(0, 64), Value{{"hint", "p2p_admin nodes"}}));
   if (!is_self && request.command != NodeCommand::forget && !is_node_id(id))
-    return done(
-        fail(Errc::node_not_found,
-             "not a node of p2p_admin: " + id.substr(0, 64) + " is another member of the gossip cluster",
-             Value{{"hint", "p2p_admin nodes"}}));
+    return done(fail(Errc::node_not_found,
+                     "not a p2p_admin node: " + id.substr(0, 64) + " is another member of the gossip cluster",
+                     Value{{"hint", "p2p_admin nodes"}}));
   if (stopped_ && is_self) return done(fail(Errc::conflict, id + " is stopping"));
   if (stopped_)
     return done(fail(Errc::unavailable, peers_.self() + " is stopping",
@@ -147,12 +146,11 @@ void NodeCommands::forget(const ClusterMember& member, Done done) {
                            done = std::move(done)](const Result<void>& forgotten) mutable {
     if (forgotten) return done(std::move(row.set("forgotten", true)));
     if (forgotten.error().code() != Errc::conflict) return done(fail(forgotten.error()));
-    done(fail(
-        Errc::conflict, id + " is still a member of the cluster",
-        Value{{"hint",
-               "if it runs, stop it (SIGTERM) first; if it has crashed, wait until 'p2p_admin nodes' shows "
-               "it as dead. To keep it running without calls: p2p_admin drain " +
-                   id}}));
+    done(fail(Errc::conflict, id + " is still a member of the cluster",
+              Value{{"hint",
+                     "if it is running, stop it (SIGTERM) first; if it has crashed, wait until 'p2p_admin "
+                     "nodes' shows it as dead. To keep it running without calls: p2p_admin drain " +
+                         id}}));
   });
 }
 
@@ -169,9 +167,8 @@ void NodeCommands::stop() {
     order.done(fail(Errc::unavailable,
                     peers_.self() + " is stopping; " + order.id + " may or may not have run the command",
                     Value{{"hint",
-                           "look at its state through any other node, and repeat the command there if "
-                           "needed: p2p_admin nodes "
-                           "--coord HOST:PORT"}}));
+                           "check its state through any other node, and repeat the command there if needed: "
+                           "p2p_admin nodes --coord HOST:PORT"}}));
 }
 
 }  // namespace p2p

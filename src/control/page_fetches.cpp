@@ -4,7 +4,8 @@ namespace p2p {
 
 void PageFetches::fetch(std::string_view service, std::string_view path, Done done) {
   const auto refuse = [&done] {
-    done(fail(Errc::overloaded, "too many files of pages are being fetched from other nodes; try again later",
+    done(fail(Errc::overloaded,
+              "too many service page files are being fetched from other nodes; try again later",
               Value{{"retry_after", 1}}));
   };
   if (waiting_count_ >= max_waiting) return refuse();

@@ -41,7 +41,7 @@ void read_page(ServicePages& pages, std::string_view service, std::string_view p
   };
   if (!is_page_path(path))
     return or_later(
-        fail(Errc::not_found, "no file of a page has the name " + std::string(path.substr(0, 128))));
+        fail(Errc::not_found, "invalid file name for a service page: " + std::string(path.substr(0, 128))));
   const ServiceSlot* slot = node.services.find(service);
   if (slot == nullptr) slot = node.services.find_folder(service);
   if (slot != nullptr && slot->has_page) {

@@ -204,10 +204,10 @@ Result<void> DeploymentTable::add(Deployment deployment) {
           (oldest == deployments.end() || each->at < oldest->at))
         oldest = each;
     if (oldest == deployments.end())
-      return fail(Errc::conflict,
-                  std::to_string(max_deployments) +
-                      " services are deployed, which is the most; remove one: p2p_admin deploy rm "
-                      "NAME");
+      return fail(
+          Errc::conflict,
+          std::to_string(max_deployments) +
+              " services are already deployed, which is the limit; remove one: p2p_admin deploy rm NAME");
     deployments.erase(oldest);
   }
   deployments.push_back(std::move(deployment));

@@ -77,11 +77,11 @@ Result<void> check_by_hand(const DeploymentRequest& request, const Chosen& chose
     return report != nullptr && report->is_by_hand && report->package != request.package;
   });
   if (by_hand.empty() || request.replace) return {};
-  return fail(Error(Errc::conflict,
-                    fmt::format("{} {} a folder {} that was put there by hand", fmt::join(by_hand, ", "),
-                                by_hand.size() == 1 ? "has" : "have", request.service))
-                  .with("reason", "by_hand")
-                  .with("hint", "--replace takes its place; the old one is kept for a rollback"));
+  return fail(
+      Error(Errc::conflict, fmt::format("{} {} a manually installed copy of {}", fmt::join(by_hand, ", "),
+                                        by_hand.size() == 1 ? "has" : "have", request.service))
+          .with("reason", "by_hand")
+          .with("hint", "use --replace to overwrite it; a backup is kept for rollback"));
 }
 
 Result<void> check_canary(const Deployment& current, const Chosen& chosen) {
@@ -195,12 +195,12 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
       return fail(
           Errc::invalid_params,
           key.substr(0, 64) +
-              ": expected service and package as texts, select, batch, max_failures, "
-              "healthy_for_ms up to 3600000, and rollback, replace, canary and dry_run as true or false");
+              ": expected service and package as strings, select, batch, max_failures, healthy_for_ms up to "
+              "3600000, and rollback, replace, canary and dry_run as true or false");
     }
   }
   if (!is_service_name(request.service) || request.service == "system")
-    return fail(Errc::invalid_params, "service: expected the name of a service's folder, and not system");
+    return fail(Errc::invalid_params, "service: expected the name of a service folder other than system");
   if (!is_package_hash(request.package))
     return fail(Errc::invalid_params, "package: expected its hash, 64 hexadecimal digits");
   if (options["batch"].is_null()) options.set("batch", "25%");
@@ -223,8 +223,8 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
   const bool is_canary = request.is_canary && current != nullptr && !current->package.empty();
   if (is_canary) *chosen = with_neighbours(*chosen, fleet);
   if (current != nullptr && current->is_rolling())
-    return fail(Error(Errc::conflict,
-                      fmt::format("a rollout of {} is running, which {} began", request.service, current->by))
+    return fail(Error(Errc::conflict, fmt::format("a rollout of {} is in progress, started by {}",
+                                                  request.service, current->by))
                     .with("hint", fmt::format("p2p_admin deploy watch {0}, or: deploy rollback {0}",
                                               request.service)));
   if (auto checked = check_by_hand(request, *chosen); !checked) return fail(checked.error());
@@ -261,12 +261,12 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
 
 Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet, const Author& author) {
   if (current.rollout.is_rolling_back)
-    return fail(Errc::conflict, current.service + " is being rolled back already");
+    return fail(Errc::conflict, current.service + " is already being rolled back");
   if (current.is_rolling() || current.rollout.status == RolloutStatus::failed)
     return plan_stop(current, fleet, author);
   const bool has_canaries = !current.canaries.empty();
   if (!has_canaries && current.history.empty())
-    return fail(Error(Errc::conflict, "no version of " + current.service + " is known from before")
+    return fail(Error(Errc::conflict, "no previous version of " + current.service + " is known")
                     .with("hint", "p2p_admin deploy rm " + current.service + " removes it from all nodes"));
   Deployment next = current;
   next.canaries.clear();

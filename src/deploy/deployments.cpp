@@ -74,7 +74,7 @@ void Deployments::cluster_changed(const ClusterViewPtr& view) {
 bool Deployments::refresh_table() {
   const Result<bool> newer = store_.refresh();
   if (!newer && std::exchange(problem_, newer.error().message()) != newer.error().message())
-    node_.log.error("Deploy", "{}; until it is corrected or removed, nothing is deployed from it", problem_);
+    node_.log.error("Deploy", "{}; nothing is deployed from it until it is fixed or removed", problem_);
   const bool is_signed_now =
       store_.lacks_signature() && save([](DeploymentTable&) { return Result<void>(); });
   if (!is_signed_now && !newer.value_or(false)) return false;
@@ -235,7 +235,7 @@ void Deployments::advance_rollouts() {
     const auto look = [&](const std::string& node) { return progress_of(node, deployment.service); };
     const bool is_revoked = deployment.is_rolling() && !deployment.rollout.is_rolling_back &&
                             node_.peers.revocations().is_revoked(deployment.credential);
-    if (is_revoked) stop_rollout(deployment, "the access of " + deployment.by + " has ended");
+    if (is_revoked) stop_rollout(deployment, "the access of " + deployment.by + " was revoked");
     if (is_revoked || watches_[deployment.service].advance(deployment, look, now))
       changed.push_back(std::move(deployment));
   }

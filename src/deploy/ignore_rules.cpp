@@ -82,7 +82,9 @@ Result<std::string> decode_rules(std::string_view bytes) {
     const std::uint32_t second = static_cast<unsigned char>(bytes[at + 1]);
     return is_big_endian ? (first << 8U) | second : (second << 8U) | first;
   };
-  const auto mixed = [] { return fail(Errc::invalid_request, "is only partly UTF-16; save it as UTF-8"); };
+  const auto mixed = [] {
+    return fail(Errc::invalid_request, "is a mix of UTF-16 and another encoding; save it as UTF-8");
+  };
   if (bytes.size() % 2 != 0) return mixed();
   std::string text;
   for (std::size_t at = 2; at < bytes.size(); at += 2) {
@@ -107,7 +109,8 @@ bool is_windows_path(std::string_view line) {
 
 /// Why the line cannot be used as a rule; empty when it can.
 std::string rule_problem(std::string_view line) {
-  if (line.contains('\0')) return "has zero bytes, as UTF-16 without a byte order mark has; save it as UTF-8";
+  if (line.contains('\0'))
+    return "contains NUL bytes and may be UTF-16 without a byte order mark; save it as UTF-8";
   if (line.starts_with('#')) return {};
   if (valid_utf8_bytes(line) < line.size()) return "is not UTF-8 text; save it as UTF-8";
   if (is_windows_path(line)) return "has a backslash that escapes nothing; separate folders with /";

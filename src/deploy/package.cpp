@@ -39,8 +39,8 @@ std::unexpected<Error> refused(const fs::path& path, std::string_view why) {
 }
 
 std::unexpected<Error> too_much(const fs::path& folder, std::string_view what) {
-  return fail(Errc::too_large, folder.string() + " holds more than " + std::string(what) +
-                                   "; name what the service does not need in " +
+  return fail(Errc::too_large, folder.string() + " contains more than " + std::string(what) +
+                                   "; list the files that the service does not need in " +
                                    (folder / ".deployignore").string());
 }
 
@@ -90,11 +90,11 @@ class Collector {
       return {};
     }
     if (type != S_IFREG && type != S_IFDIR && type != S_IFLNK)
-      return refused(file, "is neither a file nor a folder; remove it, or name it in .deployignore");
+      return refused(file, "is neither a file nor a folder; remove it, or list it in .deployignore");
     if (items_.size() >= max_package_files)
       return too_much(folder_, std::to_string(max_package_files) + " files");
     if (const std::string problem = path_problem(path); !problem.empty())
-      return refused(file, problem + "; move it, or name it in .deployignore");
+      return refused(file, problem + "; move it, or list it in .deployignore");
     items_.push_back({path, type, package_mode(facts.st_mode)});
     if (type == S_IFDIR) return list(path);
     if (type != S_IFLNK) return {};
@@ -116,12 +116,12 @@ class Collector {
       if (error) return refused(link, leads + ", which cannot be followed: " + error.message());
       const std::string inside = real.lexically_relative(root).native();
       if (item.target.starts_with('/') || inside == ".." || inside.starts_with("../"))
-        return refused(link, leads +
-                                 ", outside the service's folder; replace it by a copy, or name it in "
-                                 ".deployignore");
+        return refused(
+            link,
+            leads + ", outside the service's folder; replace it with a copy, or list it in .deployignore");
       if (inside != "." && !packed.contains(inside))
         return refused(link,
-                       leads + ", which is not part of the package; name the link in .deployignore too");
+                       leads + ", which is not part of the package; list the link in .deployignore too");
     }
     return {};
   }
@@ -178,7 +178,7 @@ class ArchiveWriter {
 
 Result<Package> pack_folder(const fs::path& folder) {
   std::error_code error;
-  if (!fs::is_directory(folder, error)) return refused(folder, "is no folder");
+  if (!fs::is_directory(folder, error)) return refused(folder, "is not a folder");
   Package package;
   Result<std::vector<Item>> items = Collector(folder, package.left_out).collect();
   if (!items) return fail(items.error());

@@ -40,8 +40,7 @@ void PackageFetches::read_piece(const std::string& hash, std::uint64_t offset) {
     if (!fetch.problem)
       return finish(hash, fail(Errc::unavailable, name + ": cannot be fetched from another node: " +
                                                       fetch.problem.error().message()));
-    return finish(hash,
-                  fail(Errc::not_found, name + ": no node that can be reached has it; deploy it again"));
+    return finish(hash, fail(Errc::not_found, name + ": no reachable node has it; deploy it again"));
   }
   network_.read(fetch.nodes.front(), hash, offset,
                 [this, alive = std::weak_ptr(alive_), hash, offset](Result<std::string> piece) {

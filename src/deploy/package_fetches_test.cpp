@@ -85,7 +85,7 @@ TEST(PackageFetches, goes_on_at_another_node_when_one_is_lost) {
 TEST(PackageFetches, says_why_no_node_could_send_it) {
   FakeSources at;
   at.add("a", &has_none);
-  EXPECT_THAT(at.get(), HasSubstr("no node that can be reached has it"));
+  EXPECT_THAT(at.get(), HasSubstr("no reachable node has it"));
   at.add("b", &is_gone);
   EXPECT_THAT(at.get(), HasSubstr("cannot be fetched from another node: b cannot be reached"));
 }

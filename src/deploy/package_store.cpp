@@ -71,21 +71,21 @@ PackageStore::Progress PackageStore::progress(std::string_view hash) const {
 Result<PackageStore::Progress> PackageStore::add(std::string_view hash, std::uint64_t offset,
                                                  std::string_view piece, std::uint64_t size) const {
   if (!is_package_hash(hash))
-    return fail(Errc::invalid_request, "the name of a package has 64 hexadecimal digits in lower case");
+    return fail(Errc::invalid_request, "a package name must be 64 lowercase hexadecimal digits");
   const auto too_large = [] {
     return fail(Errc::too_large,
-                "a package has at most " + std::to_string(max_package_bytes / 1024 / 1024) + " MiB");
+                "a package may be at most " + std::to_string(max_package_bytes / 1024 / 1024) + " MiB");
   };
   if (size > max_package_bytes || offset > max_package_bytes) return too_large();
   if (size > 0 && offset + piece.size() > size)
-    return fail(Errc::invalid_request, "the piece goes beyond the size of the package");
+    return fail(Errc::invalid_request, "the chunk extends beyond the size of the package");
   const Result<UniqueFd> lock = lock_packages(directory_);
   if (!lock) return fail(lock.error());
   const Progress before = progress(hash);
   if (before.complete) return before;
   if (offset > before.received)
     return fail(Errc::conflict,
-                "the bytes before this piece are missing; go on at " + std::to_string(before.received),
+                "the bytes before this chunk are missing; resume at " + std::to_string(before.received),
                 Value{{"received", static_cast<std::int64_t>(before.received)}});
   const fs::path path = partial_file(hash);
   if (offset + piece.size() > max_package_bytes) {
@@ -114,9 +114,9 @@ Result<PackageStore::Progress> PackageStore::finish(std::string_view hash, int p
   if (hex(as_text(sha256(*all))) != hash) {
     if (!is_size_known) return Progress{0, size, false};
     ::unlink(path.c_str());
-    return fail(Errc::invalid_request,
-                "package " + std::string(short_hash(hash)) +
-                    ": the bytes do not have this hash, and were discarded; send them from the beginning");
+    return fail(Errc::invalid_request, "package " + std::string(short_hash(hash)) +
+                                           ": the uploaded bytes do not match this hash and were discarded; "
+                                           "upload them again from the beginning");
   }
   if (auto synced = sync_file(part, path.native()); !synced) return give_up(path, synced.error());
   if (::rename(path.c_str(), complete_file(hash).c_str()) != 0)
@@ -141,7 +141,8 @@ Result<std::string> PackageStore::load(std::string_view hash) const {
   Result<std::string> all = read_at(file.get(), 0, size, path.native());
   if (!all || hex(as_text(sha256(*all))) == hash) return all;
   ::unlink(path.c_str());
-  return fail(Errc::not_found, path.native() + ": was damaged, and has been removed; get it again");
+  return fail(Errc::not_found,
+              path.native() + ": was damaged and has been removed; fetch or upload it again");
 }
 
 void PackageStore::discard(std::string_view hash) const {

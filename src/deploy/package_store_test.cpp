@@ -58,7 +58,7 @@ TEST(PackageStore, a_gap_is_refused_with_where_to_go_on) {
   const auto refused = at.add(200, 100);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code(), Errc::conflict);
-  EXPECT_THAT(refused.error().message(), HasSubstr("go on at 100"));
+  EXPECT_THAT(refused.error().message(), HasSubstr("resume at 100"));
 }
 
 TEST(PackageStore, wrong_bytes_are_discarded) {
@@ -66,7 +66,7 @@ TEST(PackageStore, wrong_bytes_are_discarded) {
   const std::string wrong(at.package.archive.size(), 'x');
   const auto refused = at.store.add(at.package.hash, 0, wrong, wrong.size());
   ASSERT_FALSE(refused);
-  EXPECT_THAT(refused.error().message(), HasSubstr("do not have this hash"));
+  EXPECT_THAT(refused.error().message(), HasSubstr("do not match this hash"));
   EXPECT_EQ(names_in(at.temp / "store"), "lock");
 }
 

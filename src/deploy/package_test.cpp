@@ -115,16 +115,16 @@ TEST(Package, too_much_is_refused_with_what_to_do) {
   put(temp / "a/big", "");
   fs::resize_file(temp / "a/big", max_package_bytes + 1);
   EXPECT_THAT(message_of(pack_folder(temp / "a")),
-              testing::AllOf(HasSubstr("holds more than 64 MiB"), HasSubstr(".deployignore")));
+              testing::AllOf(HasSubstr("contains more than 64 MiB"), HasSubstr(".deployignore")));
   fs::remove(temp / "a/big");
   for (std::size_t i = 0; i < max_package_files; ++i)
     fs::create_hard_link(temp / "a/main.py", temp / "a" / std::to_string(i));
-  EXPECT_THAT(message_of(pack_folder(temp / "a")), HasSubstr("holds more than 10000 files"));
+  EXPECT_THAT(message_of(pack_folder(temp / "a")), HasSubstr("contains more than 10000 files"));
 }
 
 TEST(Package, a_missing_an_empty_and_a_strange_folder_are_refused) {
   const TempFolder temp;
-  EXPECT_THAT(message_of(pack_folder(temp / "a")), HasSubstr("is no folder"));
+  EXPECT_THAT(message_of(pack_folder(temp / "a")), HasSubstr("is not a folder"));
   fs::create_directories(temp / "a");
   EXPECT_THAT(message_of(pack_folder(temp / "a")), HasSubstr("is empty"));
   ASSERT_EQ(::mkfifo((temp / "a/pipe").c_str(), 0600), 0);
@@ -179,7 +179,7 @@ std::string refusal_of(const std::vector<Strange>& entries) {
 
 TEST(Package, an_archive_cannot_write_outside_its_folder) {
   for (const char* name : {"../x", "/tmp/x", "a/../../x", "a//x", "a/./x"})
-    EXPECT_THAT(refusal_of({{name}}), HasSubstr("is no name in the service's folder")) << name;
+    EXPECT_THAT(refusal_of({{name}}), HasSubstr("is not a valid path inside the service's folder")) << name;
   EXPECT_THAT(refusal_of({{"link", AE_IFLNK, ".."}, {"link/x"}}), HasSubstr("link"));
   EXPECT_THAT(refusal_of({{"link", AE_IFLNK, ".."}, {"link/x", AE_IFLNK, "to"}}), HasSubstr("link"));
   EXPECT_THAT(refusal_of({{"link", AE_IFLNK, ".."}}), HasSubstr("which is not in the service's folder"));

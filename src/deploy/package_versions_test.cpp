@@ -80,7 +80,7 @@ TEST(PackageVersions, a_version_is_fetched_installed_and_removed) {
 
 TEST(PackageVersions, a_package_that_no_node_has_is_an_error) {
   PackageNode at;
-  EXPECT_THAT(at.install(std::string(64, 'a')), HasSubstr("no node that can be reached has it"));
+  EXPECT_THAT(at.install(std::string(64, 'a')), HasSubstr("no reachable node has it"));
   EXPECT_TRUE(at.changes.empty());
 }
 

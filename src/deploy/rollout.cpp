@@ -102,7 +102,7 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
     return end_node(node, Outcome::skipped, std::string(older_program));
   if (progress.presence == Presence::gone) {
     if (reported_.contains(node.id))
-      return end_node(node, Outcome::failed, "the node ended after it had got the new version");
+      return end_node(node, Outcome::failed, "the node went down after it received the new version");
     return end_node(node, Outcome::skipped, std::string(not_reachable));
   }
   if (progress.presence == Presence::unknown && age > longest_silence)
@@ -127,7 +127,8 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
         node, Outcome::failed,
         fmt::format("it has not accepted the deployment within {} s; see its log", longest_unaware.count()));
   if (knows_it && report.state == ServiceState::failed)
-    return end_node(node, Outcome::failed, report.error.empty() ? "the service does not run" : report.error);
+    return end_node(node, Outcome::failed,
+                    report.error.empty() ? "the service is not running" : report.error);
   if (knows_it && has_package && report.state == ServiceState::running &&
       report.healthy_for >= rollout.healthy_for)
     return end_node(node, Outcome::good);

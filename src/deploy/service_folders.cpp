@@ -56,10 +56,10 @@ std::unexpected<Error> move_failure(const fs::path& path) {
   if (::faccessat(AT_FDCWD, parent.c_str(), W_OK | X_OK, AT_EACCESS) != 0) return not_writable(parent, error);
   errno = error;
   if (error != EXDEV) return system_failure(path.native(), "rename");
-  return fail(Errc::unavailable,
-              path.string() +
-                  ": cannot be moved, since it belongs to the image of a container; mount a "
-                  "volume as the services folder");
+  return fail(
+      Errc::unavailable,
+      path.string() +
+          ": cannot be moved because it is part of a container image; mount a volume as the services folder");
 }
 
 Result<void> move(const fs::path& from, const fs::path& to) {
@@ -287,9 +287,9 @@ Result<ServiceFolders::Change> ServiceFolders::install(const std::string& servic
     return fail(
         Errc::invalid_params,
         "'" + service + "' cannot be deployed: " +
-            (service == "system" ? "it is built in" : "a service's name matches [a-z][a-z0-9_-]{0,63}"));
+            (service == "system" ? "it is built in" : "a service name must match [a-z][a-z0-9_-]{0,63}"));
   if (!is_package_hash(package))
-    return fail(Errc::invalid_params, "the name of a package has 64 hexadecimal digits in lower case");
+    return fail(Errc::invalid_params, "a package name must be 64 lowercase hexadecimal digits");
   const Result<UniqueFd> locked = lock();
   if (!locked) return fail(locked.error());
   const fs::path folder = services_ / service;
@@ -312,10 +312,9 @@ Result<ServiceFolders::Change> ServiceFolders::install(const std::string& servic
     std::error_code error;
     if (mark && mark->package == package && !fs::is_symlink(folder, error)) return undo_edits(*mark, store);
     if (!mark && !replace)
-      return fail(Errc::conflict,
-                  folder.string() +
-                      " was put there by hand; deploy with --replace to set it aside, where a "
-                      "rollback finds it");
+      return fail(Errc::conflict, folder.string() +
+                                      " was installed manually; deploy with --replace to overwrite it (a "
+                                      "backup is kept for rollback)");
   }
   if (auto prepared = prepare(next, store); !prepared) return fail(prepared.error());
   if (auto exchanged = exchange(service); !exchanged) return fail(exchanged.error());
@@ -388,7 +387,8 @@ Result<ServiceFolders::Change> ServiceFolders::remove(const std::string& service
   if (!locked) return fail(locked.error());
   if (!is_there(folder)) return Change{};
   if (!read_mark(folder, service))
-    return fail(Errc::conflict, folder.string() + " was put there by hand, so it stays; remove it by hand");
+    return fail(Errc::conflict,
+                folder.string() + " was installed manually, so it is not removed; remove it yourself");
   if (auto moved = move(folder, place("swap") / service); !moved) return fail(moved.error());
   Result<fs::path> kept = put_away(service);
   return Change{true, kept ? *std::move(kept) : fs::path()};

@@ -133,7 +133,7 @@ TEST(ServiceFolders, a_folder_that_people_put_there_is_replaced_only_when_told_a
   put(at.temp / "services/web/main.py", "by hand");
   put(at.temp / "services/web/.git/config", "history");
   const std::string hash = at.package("1");
-  EXPECT_THAT(at.install(hash), HasSubstr("was put there by hand; deploy with --replace"));
+  EXPECT_THAT(at.install(hash), HasSubstr("was installed manually; deploy with --replace"));
   EXPECT_EQ(at.folders.remove("web").error().code(), Errc::conflict);
   EXPECT_EQ(at.running(), "by hand");
   EXPECT_EQ(at.folders.installed().size(), 0U);

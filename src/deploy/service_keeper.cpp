@@ -99,7 +99,7 @@ void ServiceKeeper::restore(const std::string& name, Service& service) {
 
 void ServiceKeeper::remove(const std::string& name, Service& service) {
   service.work = Work::removing;
-  log_.info("Deploy", "{}: removing it, since no deployment wants it here", name);
+  log_.info("Deploy", "{}: removing it because no deployment selects this node", name);
   versions_.remove(name, [this, alive = alive_, name](const Result<void>& done) {
     if (!*alive) return;
     end_work(name, "remove", done);
@@ -140,7 +140,7 @@ void ServiceKeeper::end_work(const std::string& name, const std::string& what, c
       service.is_final || is_full_disk(done.error());  // reported at once, and retried as usual
   service.next_try = loop_.clock().now() + pause;
   service.error = first_line(done.error().message());
-  log_.warn("Deploy", "{}: {}: {}; next try in {} s", name, what, service.error, pause.count());
+  log_.warn("Deploy", "{}: {}: {}; retrying in {} s", name, what, service.error, pause.count());
 }
 
 void ServiceKeeper::check_health(const std::string& name, Service& service) {

@@ -55,7 +55,7 @@ Result<std::string> name_in_package(archive_entry* entry) {
   if (name.starts_with("./")) name.remove_prefix(2);
   if (name.ends_with('/')) name.remove_suffix(1);
   if (const std::string problem = path_problem(name); !problem.empty()) return bad_package(name, problem);
-  if (!stays_inside(name)) return bad_package(name, "is no name in the service's folder");
+  if (!stays_inside(name)) return bad_package(name, "is not a valid path inside the service's folder");
   if (name.substr(0, name.find('/')) == deployed_mark) return bad_package(name, "must not be in a package");
   return std::string(name);
 }
@@ -161,7 +161,7 @@ class PackageLister {
       return bad_package(entry.path, "is in the archive twice, or is both a folder and a file or link");
     if (is_listed) known->second.mode = entry.mode;
     if (entries_.size() - 1 > max_package_files)
-      return bad_package("the archive", fmt::format("holds more than {} files", max_package_files));
+      return bad_package("the archive", fmt::format("contains more than {} files", max_package_files));
     return {};
   }
 

@@ -82,7 +82,7 @@ Result<AuditEvent> forwarded_event(const PeerCall& call, std::string action, std
   by->role = role_of(role.as_string());
   by->amr = "node";
   if (!covers(by->role, Role::operator_))
-    return fail(Errc::forbidden, "this needs role operator", Value{{"reason", "role"}});
+    return fail(Errc::forbidden, "this requires the operator role", Value{{"reason", "role"}});
   AuditEvent event = call.event;
   event.caller = std::move(by);
   event.peer = "via " + call.from.subject + ' ' + event.peer;

@@ -22,7 +22,7 @@ void put_default(Value& params_schema, const std::string& name, const Value& fal
 std::optional<FailureReason> read_default(MethodInfo& method, Parameter& parameter, std::size_t index) {
   const auto failure = [&](const std::string& why) {
     return FailureReason{
-        "load", method.name + ": the default of " + parameter.name + " is wrong: " + why, {}, 0, 0, {}};
+        "load", method.name + ": the default of " + parameter.name + " is invalid: " + why, {}, 0, 0, {}};
   };
   Result<Value> value = json::parse(parameter.fallback_text);
   if (!value) return failure(value.error().message());

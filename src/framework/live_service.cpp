@@ -168,7 +168,8 @@ void LiveService::wait_for_calls(Instant cancel_at, Instant leave_at) {
   const Instant now = executor_.clock().now();
   if (now >= leave_at) {
     runtime_.stop_tasks([] {});
-    return leak(std::to_string(running_calls()) + " calls did not end when they were cancelled");
+    return leak(std::to_string(running_calls()) + (running_calls() == 1 ? " call" : " calls") +
+                " did not end after cancellation");
   }
   if (now >= cancel_at) {
     cancel_calls_of(generation_);
@@ -234,9 +235,9 @@ void LiveService::wait_for_threads(Instant leave_at) {
   if (left.why != CodeLeft::Why::nothing)
     dependencies_.log.write(
         left.why == CodeLeft::Why::callable ? LogLevel::info : LogLevel::warn, "Hosting",
-        fmt::format("{}: the code of generation {} stays in memory ({} KiB) until the node ends: {}{}", name_,
-                    number_, (left.bytes + 1023) / 1024, left.reason,
-                    left.why == CodeLeft::Why::threads ? "; end threads in cleanup()" : ""));
+        fmt::format("{}: the code of generation {} stays in memory ({} KiB) until the node exits: {}{}",
+                    name_, number_, (left.bytes + 1023) / 1024, left.reason,
+                    left.why == CodeLeft::Why::threads ? "; stop threads in cleanup()" : ""));
   leaked_ = left.why == CodeLeft::Why::threads;  // which may still use the object and its logger
   std::exchange(on_retired_, {})(leaked_                             ? End::leaked
                                  : left.why == CodeLeft::Why::loader ? End::mapped

@@ -46,8 +46,8 @@ TEST_F(HandOver, a_new_version_that_refuses_the_state_is_dropped_and_the_old_one
   node.offer("a", "a1", hands_over(Value(1)));
   Value got;
   node.offer("a", "a2", takes_over(got, [] { throw std::runtime_error("too new"); }));
-  EXPECT_TRUE(
-      node.log.has("take_over() failed: too new; the new version is not used, the running version stays"))
+  EXPECT_TRUE(node.log.has(
+      "take_over() failed: too new; the new version was rejected, and the old version keeps running"))
       << node.log.text();
   EXPECT_EQ(node.update("a"), "take_over() failed: too new");
   EXPECT_EQ(node.call("a/version"), R"(ok "a1")");
@@ -161,7 +161,7 @@ TEST_F(StopFirst, if_the_new_version_fails_the_old_one_is_restarted_with_its_sta
   EXPECT_EQ(got, Value(5));
   EXPECT_EQ(node.events, (Events{"start a1", "cleanup a1", "take over a2", "start a2", "destroy a1",
                                  "take over a1", "start a1", "destroy a2"}));
-  EXPECT_TRUE(node.log.has("the previous version is started again")) << node.log.text();
+  EXPECT_TRUE(node.log.has("restarting the previous version")) << node.log.text();
   node.offer("a", "a3", stop_first());
   node.executor.advance(1s);
   EXPECT_EQ(node.call("a/version"), R"(ok "a3")");

@@ -80,7 +80,7 @@ void ServiceRegistry::publish(Slot& at, ServiceStatus status) {
     entry.own_generation = at.running->generation();
     entry.startup_wait = held_call_wait;
   }
-  if (at.reason) entry.reason = "does not run: " + at.reason->text();
+  if (at.reason) entry.reason = "is not running: " + at.reason->text();
   if (status == ServiceStatus::stopped) entry.reason = "is stopped: " + at.disabled_reason;
   if (at.step == "compile" || at.step == "load") entry.startup_wait = compile_wait;
   if (status == ServiceStatus::starting) {

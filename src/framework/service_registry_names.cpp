@@ -133,15 +133,16 @@ void ServiceRegistry::offer_free_name(const std::string& name, const std::string
 }
 
 void ServiceRegistry::hold_back(Slot& at) {
-  reject(at,
-         {"load",
-          "the folder " + at.copy_of + " was removed, and " + at.folder + ", a copy of it, does not serve " +
-              at.refused_name + " by itself. To use it, rename the folder to " + at.refused_name +
-              " or run `p2p_admin service reload " + at.folder + "`; else move it out of the services folder",
-          {},
-          0,
-          0,
-          {}});
+  reject(at, {"load",
+              "the folder " + at.copy_of + " was removed, and " + at.folder +
+                  ", a copy of it, does not take over " + at.refused_name +
+                  " automatically. To use it, rename the folder to " + at.refused_name +
+                  " or run `p2p_admin service reload " + at.folder +
+                  "`; otherwise move it out of the services folder",
+              {},
+              0,
+              0,
+              {}});
 }
 
 void ServiceRegistry::report_renamed(const std::string& folder) {

@@ -99,10 +99,10 @@ TEST_F(ServiceNamesTest, a_backup_of_a_removed_folder_serves_only_when_the_opera
   node.executor.advance(1s);
   EXPECT_EQ(node.retries, Events{});
   const std::string why = node.reason("report-2024-12-01");
-  EXPECT_TRUE(
-      why.starts_with("the folder report was removed, and report-2024-12-01, a copy of it, does not serve "
-                      "report by itself. To use it, rename the folder to report or run `p2p_admin service "
-                      "reload report-2024-12-01`"))
+  EXPECT_TRUE(why.starts_with(
+      "the folder report was removed, and report-2024-12-01, a copy of it, does not take over "
+      "report automatically. To use it, rename the folder to report or run `p2p_admin service "
+      "reload report-2024-12-01`"))
       << why;
   node.offer("report-2024-12-01", "report", "changed backup");
   EXPECT_EQ(node.status("report"), "none") << "a changed file is no wish to use it";

@@ -193,7 +193,8 @@ void ServiceRegistry::on_initialized(Slot& at, std::optional<FailureReason> fail
   } else {
     if (failure && at.running != nullptr &&
         failure->message.find("ddress already in use") != std::string::npos)
-      failure->message += "; if the running version has it, set `reload = \"stop-first\"` in service.toml";
+      failure->message +=
+          "; if the running version holds the port, set `reload = \"stop-first\"` in service.toml";
     retire(std::move(at.candidate), !failure, {});
     resume_calls(at);
     if (!cancelled && at.halted != nullptr && at.halted->instance().has_loaded_code())
@@ -238,8 +239,8 @@ void ServiceRegistry::switch_to_candidate(Slot& at, bool rolled_back) {
   const auto& methods = at.running->generation()->methods();
   const auto open =
       std::count_if(methods.begin(), methods.end(), [](const MethodEntry* m) { return m->is_public; });
-  log_.info("Registry", "{}: {} methods, {} public{}{}", at.service, methods.size(), open,
-            is_reload ? ", reloaded" : "",
+  log_.info("Registry", "{}: {} {}, {} public{}{}", at.service, methods.size(),
+            methods.size() == 1 ? "method" : "methods", open, is_reload ? ", reloaded" : "",
             at.folder == at.service ? std::string() : ", from the folder " + at.folder);
   for (const MethodEntry* method : methods) log_.debug("Registry", "registered {}", method->path);
   if (hooks_.loaded) hooks_.loaded(at.service, at.running->instance().content_hash(), true);
@@ -336,7 +337,7 @@ bool ServiceRegistry::restart(const std::string& folder) {
 void ServiceRegistry::halt_running(Slot& at, Activity why) {
   at.activity = why;
   at.applying.reset();
-  at.step = "stop the version that ran";
+  at.step = "stop the running version";
   at.held_generation = at.running->generation();
   at.halted = std::move(at.running);
   publish(at, ServiceStatus::starting);
@@ -378,14 +379,14 @@ void ServiceRegistry::restart_halted(Slot& at, Activity how) {
   at.activity = Activity::idle;
   if (at.halted == nullptr) {
     schedule_restart(
-        at, {"initialize", "the previous version did not end; loading the one in the folder", {}, 0, 0, {}});
+        at, {"initialize", "the previous version did not stop; loading the one in the folder", {}, 0, 0, {}});
     return start_queued_change(at);
   }
   ServiceOffer offer{at.halted->release(), at.halted->settings()};
   const ServiceInstance::Recreated again = offer.instance->recreate();
   if (again.left.why == CodeLeft::Why::threads) {
     log_.warn("Hosting",
-              "{}: {}; the memory of this version is freed when the node ends; end threads in cleanup()",
+              "{}: {}; the memory of this version is freed when the node exits; stop threads in cleanup()",
               at.service, again.left.reason);
     leaked_services_.push_back(std::move(at.halted));  // their logger
   }
@@ -411,12 +412,12 @@ void ServiceRegistry::reject(Slot& at, FailureReason reason) {
   const bool rests = at.running == nullptr && at.halted != nullptr;
   // Not while the previous version is started again: each try would stop it.
   const bool passes = !rests && names_transient_error(reason.message);
-  if (passes) reason.message += "; it is tried again until this has passed";
+  if (passes) reason.message += "; retrying until the error clears";
   const std::optional<FailureReason>& last = at.running != nullptr ? at.update_reason : at.reason;
   if (!passes || !last || last->message != reason.message) {  // else it has been reported already
     log_.error("Hosting", "{}: {}{}", at.service, reason.text(),
-               at.running != nullptr ? "; the new version is not used, the running version stays"
-               : at.activity == Activity::rolling_back ? "; the previous version is started again"
+               at.running != nullptr ? "; the new version was rejected, and the old version keeps running"
+               : at.activity == Activity::rolling_back ? "; restarting the previous version"
                                                        : "");
     if (hooks_.loaded) hooks_.loaded(at.service, {}, false);
   }
@@ -459,11 +460,11 @@ void ServiceRegistry::schedule_restart(Slot& at, FailureReason reason) {
   at.failures.push_back(now);
   if (at.failures.size() >= most_failures && !names_transient_error(reason.message)) {
     reason.message +=
-        "; given up after " + std::to_string(most_failures) + " tries: fix the service, then reload it";
+        "; gave up after " + std::to_string(most_failures) + " attempts: fix the service, then reload it";
     return reject(at, std::move(reason));
   }
   const auto pause = restart_pauses.pause(at.failures.size() - 1);
-  log_.error("Hosting", "{}: {}; next try in {} s", at.service, reason.text(), pause.count());
+  log_.error("Hosting", "{}: {}; retrying in {} s", at.service, reason.text(), pause.count());
   at.reason = std::move(reason);
   try_again(at, pause);
   publish(at, ServiceStatus::error);

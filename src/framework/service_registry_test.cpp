@@ -149,7 +149,7 @@ TEST_F(ServiceRegistryTest, callers_get_the_reason_why_a_folder_could_not_be_loa
                                                           {"log", "build/a/3f.log"},
                                                           {"message", "no member named 'x'"}}));
   EXPECT_EQ(node.call("a/version"),
-            "unavailable: service a does not run: compile: a/main.cpp:18:5: no member named 'x' (log "
+            "unavailable: service a is not running: compile: a/main.cpp:18:5: no member named 'x' (log "
             "build/a/3f.log in the state directory)");
   EXPECT_TRUE(node.log.has("ERROR | Hosting | a: compile: a/main.cpp:18:5: no member named 'x'"))
       << node.log.text();
@@ -169,7 +169,7 @@ TEST_F(ServiceRegistryTest, a_start_that_throws_is_tried_again_after_1_2_4_and_8
   }
   node.offer("a", "a1", broken());
   EXPECT_EQ(node.status("a"), "failed");
-  EXPECT_TRUE(node.reason("a").ends_with("given up after 5 tries: fix the service, then reload it"));
+  EXPECT_TRUE(node.reason("a").ends_with("gave up after 5 attempts: fix the service, then reload it"));
   node.executor.advance(600s);
   EXPECT_EQ(node.retries.size(), 4u);
   EXPECT_EQ(node.count("cleanup a1"), 0);
@@ -184,7 +184,7 @@ TEST_F(ServiceRegistryTest, a_version_that_met_a_full_disk_is_tried_again_until_
     node.services.report_failure("a", full);
     EXPECT_EQ(node.call("a/version"), R"(ok "a1")");
     EXPECT_EQ(node.update("a"),
-              "cannot be written: No space left on device; it is tried again until this has passed");
+              "cannot be written: No space left on device; retrying until the error clears");
     node.executor.advance(pause - 1ms);
     EXPECT_EQ(node.retries.size(), tries);
     node.executor.advance(1ms);
@@ -218,15 +218,15 @@ TEST_F(ServiceRegistryTest, a_crashed_process_is_restarted_up_to_five_times_a_mi
     Planned& serves = node.offer("a", "a1");
     ASSERT_EQ(node.call("a/version"), R"(ok "a1")");
     const auto tries = node.retries.size();
-    serves.broken("was ended by signal 11 (SIGSEGV)");
+    serves.broken("was killed by signal 11 (SIGSEGV)");
     node.executor.run_ready();
     EXPECT_EQ(node.status("a"), "error");
-    EXPECT_EQ(node.reason("a"), "its process was ended by signal 11 (SIGSEGV)");
+    EXPECT_EQ(node.reason("a"), "its process was killed by signal 11 (SIGSEGV)");
     EXPECT_TRUE(node.call("a/version").starts_with("unavailable: ")) << node.call("a/version");
     node.executor.advance(pause);
     EXPECT_EQ(node.retries.size(), tries + 1);
   }
-  node.offer("a", "a1").broken("ended with code 1");
+  node.offer("a", "a1").broken("exited with status 1");
   node.executor.advance(1h);
   EXPECT_EQ(node.status("a"), "failed");
   EXPECT_EQ(node.retries.size(), 4U);
@@ -237,14 +237,14 @@ TEST_F(ServiceRegistryTest, crashes_far_apart_do_not_add_up) {
   for (int i = 0; i < 8; ++i) {
     Planned& serves = node.offer("a", "a1");
     node.executor.advance(4min);
-    serves.broken("ended with code 1");
+    serves.broken("exited with status 1");
     node.executor.advance(1s);
     EXPECT_EQ(node.retries.size(), static_cast<std::size_t>(i) + 1);
   }
 }
 
 TEST_F(ServiceRegistryTest, a_restart_that_fails_is_retried_and_a_first_start_that_fails_is_not) {
-  node.offer("a", "a1").broken("ended with code 1");
+  node.offer("a", "a1").broken("exited with status 1");
   node.executor.advance(1s);
   ASSERT_EQ(node.retries.size(), 1U);
   node.services.report_start_failure("a", {"start", "the database is away", {}, 0, 0, {}});
@@ -258,7 +258,7 @@ TEST_F(ServiceRegistryTest, a_restart_that_fails_is_retried_and_a_first_start_th
 TEST_F(ServiceRegistryTest, the_end_of_a_replaced_process_causes_no_restart) {
   auto broken = std::move(node.offer("a", "a1").broken);
   node.offer("a", "a2");
-  broken("ended with code 1");
+  broken("exited with status 1");
   node.executor.run_ready();
   EXPECT_EQ(node.call("a/version"), R"(ok "a2")");
   EXPECT_TRUE(node.retries.empty());
@@ -269,7 +269,7 @@ TEST_F(ServiceRegistryTest, errors_of_a_failed_service_have_retry_after) {
   FakeCall call;
   node.rpc.call(FakeNode::request("a/version"), call);
   EXPECT_EQ(call.error->code(), Errc::unavailable);
-  EXPECT_EQ(call.error->message(), "service a does not run: initialize: initialize() failed: no database");
+  EXPECT_EQ(call.error->message(), "service a is not running: initialize: initialize() failed: no database");
   EXPECT_EQ(call.error->detail()["retry_after"].as_double(), 1);
   EXPECT_EQ(call.error->detail()["status"], Value("error"));
 }

@@ -77,7 +77,7 @@ TEST_F(ServiceReload, a_version_that_fails_to_start_never_replaces_a_running_one
   EXPECT_EQ(node.call("a/version"), R"(ok "a1")");
   EXPECT_EQ(node.status("a"), "running");
   EXPECT_EQ(node.update("a"), "initialize() failed: no database");
-  EXPECT_TRUE(node.log.has("the running version stays")) << node.log.text();
+  EXPECT_TRUE(node.log.has("the old version keeps running")) << node.log.text();
   node.services.report_failure("a", {"compile", "expected ';'", "a/main.cpp", 3, 1, {}});
   EXPECT_EQ(node.call("a/version"), R"(ok "a1")");
   EXPECT_EQ(node.update("a"), "expected ';'");
@@ -160,7 +160,7 @@ TEST_F(ServiceReload, a_call_that_never_ends_keeps_the_code_loaded_but_stops_bac
   EXPECT_EQ(node.services.leaked(), 1u);
   EXPECT_EQ(node.count("cleanup a1"), 0);
   EXPECT_EQ(node.count("destroy a1"), 0);
-  EXPECT_TRUE(node.log.has("WARN | Hosting | a: generation 1 stays in memory: 1 calls did not end"))
+  EXPECT_TRUE(node.log.has("WARN | Hosting | a: generation 1 stays in memory: 1 call did not end"))
       << node.log.text();
   const int before = ticks;
   node.executor.advance(10s);

@@ -95,7 +95,8 @@ TEST_F(ServiceRuntimeTest, an_exception_in_a_timer_is_logged_and_the_timer_conti
   service.fails = true;
   node.executor.advance(20s);
   EXPECT_EQ(service.begun, 3);
-  EXPECT_EQ(node.log.count("ERROR | Service.a | timer failed, next run as usual: sensor gone"), 2u)
+  EXPECT_EQ(node.log.count("ERROR | Service.a | timer failed and will run again as scheduled: sensor gone"),
+            2u)
       << node.log.text();
   service.fails = false;
   node.executor.advance(10s);

@@ -90,7 +90,7 @@ void read_parameters(MethodInfo& method, const std::vector<std::string>& secrets
   for (const auto& [name, schema] : properties.as_object()) {
     if (!is_parameter_name(name))
       return reader.add_error("parameter " + name.substr(0, 64),
-                              "named with ASCII letters, digits and _ alone");
+                              "named with only ASCII letters, digits and _");
     Parameter parameter;
     parameter.name = name;
     const Value* fallback = schema.find("default");
@@ -107,7 +107,7 @@ void read_failed_if(MethodInfo& method, MemberReader& reader) {
   const std::string rule = reader.text("failed_if");
   if (rule.empty()) return;
   if (!detail::is_failure_rule(rule))
-    return reader.add_error("failed_if", "the name of a member of the result, perhaps after !");
+    return reader.add_error("failed_if", "the name of a member of the result, optionally prefixed with !");
   set_failed_if(method, rule);
 }
 
@@ -182,7 +182,7 @@ Result<DeclaredService> parse_declared_service(const Value& service) {
   declared.info.metadata = reader.object("metadata");
   const Value& methods = service["methods"];
   if (!methods.is_array() || methods.size() > max_methods)
-    reader.add_error("methods", "a list of 1000 at most");
+    reader.add_error("methods", "a list of at most 1000 items");
   if (!reader.error().empty()) return fail(Errc::invalid_params, reader.error());
   std::size_t parameters = 0, size = 0;
   for (const Value& document : methods.as_array()) {
@@ -192,10 +192,10 @@ Result<DeclaredService> parse_declared_service(const Value& service) {
     size += json::dump(method->params_schema).size() + json::dump(method->result_schema).size();
     if (parameters > max_total_parameters)
       return fail(Errc::invalid_params,
-                  "its methods have more than 5000 parameters in all: split the service");
+                  "its methods have more than 5000 parameters in total; split the service");
     if (size > max_schema_size)
       return fail(Errc::invalid_params,
-                  "the schemas of its methods have more than 256 KiB in all: split the service");
+                  "the schemas of its methods exceed 256 KiB in total; split the service");
     const auto same = [&](const MethodInfo& other) { return other.name == method->name; };
     if (std::ranges::any_of(declared.methods, same))
       return fail(Errc::invalid_params, "the method " + method->name + " is declared twice");

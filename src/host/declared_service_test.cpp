@@ -75,7 +75,7 @@ TEST(DeclaredService, omitted_members_have_their_defaults) {
 }
 
 TEST(DeclaredService, an_invalid_member_is_named) {
-  EXPECT_EQ(trouble("7"), "service.methods must be a list of 1000 at most");
+  EXPECT_EQ(trouble("7"), "service.methods must be a list of at most 1000 items");
   EXPECT_EQ(trouble("[{}]"), "a method has no name");
   EXPECT_EQ(trouble(R"([{"name":"a"},{"name":"a"}])"), "the method a is declared twice");
   EXPECT_EQ(trouble(R"([{"name":"a","public":"yes"}])"), "a: public must be true or false");
@@ -83,7 +83,7 @@ TEST(DeclaredService, an_invalid_member_is_named) {
   EXPECT_EQ(trouble(R"([{"name":"a","timeout":1e9}])"), "a: timeout must be a number from 0 to 600");
   EXPECT_EQ(trouble(R"([{"name":"a","secret":"key"}])"), "a: secret must be a list of strings");
   EXPECT_EQ(trouble(R"([{"name":"a","params":{"properties":{"first-name":{}}}}])"),
-            "a: parameter first-name must be named with ASCII letters, digits and _ alone");
+            "a: parameter first-name must be named with only ASCII letters, digits and _");
 }
 
 TEST(DeclaredService, names_and_types_of_arguments_are_checked_before_calling_the_process) {

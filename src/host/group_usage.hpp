@@ -40,7 +40,7 @@ class ResourceLimiter {
 
   explicit ResourceLimiter(const ProcessSettings::Limits& limits) : limits_(limits) {}
 
-  /// Why the processes must be stopped: "used too much memory: 612 MiB, 512 are allowed"; empty within the
+  /// Why the processes must be stopped: "used too much memory: 612 MiB, the limit is 512"; empty within the
   /// limits.
   [[nodiscard]] std::string check(const GroupUsage& usage, Instant now);
 

@@ -247,7 +247,7 @@ std::string HostChannel::fail_message(std::string_view frame, Error why) {
                       Value{{"id", stream}, {"reason", "caller"}});  // a gap must not go unnoticed
     listener_.on_response(stream, fail(result_without_memory(why)));
   } else if (!has_method) {
-    return "it has sent a message for which there is not enough memory, and whose id is not at its beginning";
+    return "it has sent a message that does not fit in memory and does not begin with its id";
   }
   return {};
 }

@@ -36,9 +36,9 @@ bool is_for_clients(int descriptor) {
 
 std::string exit_text(const ChildResult& result) {
   if (result.not_started) return "cannot be started: " + result.not_started->message();
-  if (result.signal == 0) return fmt::format("ended with code {}", result.exit_code);
+  if (result.signal == 0) return fmt::format("exited with status {}", result.exit_code);
   const char* name = ::sigabbrev_np(result.signal);
-  return fmt::format("was ended by signal {} (SIG{})", result.signal, name == nullptr ? "?" : name);
+  return fmt::format("was killed by signal {} (SIG{})", result.signal, name == nullptr ? "?" : name);
 }
 
 }  // namespace
@@ -52,7 +52,8 @@ Result<std::unique_ptr<HostProcess>> HostProcess::start(Loop& loop, Log& log, st
     return fail(Errc::unavailable, "cannot create a pipe: " + system_error_text(EMFILE));
   if (is_for_clients(errors.get()))
     return fail(Errc::unavailable,
-                "no process for another service, because the last descriptors are kept for clients: " +
+                "cannot start another service process, because the remaining file descriptors are reserved "
+                "for clients: " +
                     system_error_text(EMFILE));
   spec.output = output.get();
   spec.errors = errors.get();

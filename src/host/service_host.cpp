@@ -106,7 +106,7 @@ void ServiceHost::on_hello(std::int64_t id, const Value& params) {
   if (!declared_) return channel_->send_response(id, fail(Errc::invalid_request, "hello was already sent"));
   if (!token.is_string() || launch_.token.empty() ||
       !equal_in_constant_time(token.as_string(), launch_.token))
-    return refuse({Errc::unauthenticated, "hello has a wrong token"});
+    return refuse({Errc::unauthenticated, "hello has the wrong token"});
   if (params["protocol"] != Value(1))
     return refuse(
         {Errc::invalid_request, "its protocol version is not supported: this node supports version 1"});
@@ -233,7 +233,7 @@ void ServiceHost::on_request(std::int64_t id, std::string_view method, Value par
 
 void ServiceHost::start_nested_call(std::int64_t id, bool is_broadcast, Value params) {
   const auto most = static_cast<std::size_t>(launch_.limits.in_flight);
-  if (nested_.contains(id)) return channel_->close("it has used the id of a running call again");
+  if (nested_.contains(id)) return channel_->close("it reused the id of a running call");
   if (launch_.limits.in_flight > 0 && nested_.size() >= 2 * most)
     return channel_->send_response(
         id,
@@ -406,8 +406,9 @@ void ServiceHost::tick() {
       abandoned_calls_, [&](const auto& entry) { return now - entry.second > abandoned_call_timeout; }));
   const bool hangs = ping_id_ != 0 && now - pinged_at_ > launch_.limits.hang_timeout;
   if (process_ != nullptr && launch_.limits.hang_timeout.count() > 0 && (hangs || stuck >= max_stuck_calls))
-    process_->terminate_gracefully(hangs ? "does not respond"
-                                         : fmt::format("has not ended {} cancelled calls", stuck));
+    process_->terminate_gracefully(
+        hangs ? "does not respond"
+              : fmt::format("has not finished {} cancelled {}", stuck, stuck == 1 ? "call" : "calls"));
   if (ping_id_ != 0 || now - pinged_at_ < ping_interval || !end_reason_.empty()) return;
   pinged_at_ = now;
   ping_id_ = channel_->send_request("ping", Value::object()).value_or(0);
@@ -419,7 +420,7 @@ void ServiceHost::on_closed(const std::string& why, bool by_us) {
   connection_closed_ = true;
   if (!exit_reason_.empty()) return finish(exit_reason_);
   if (process_ == nullptr) return finish((by_us ? "was disconnected: " : "has disconnected: ") + why);
-  if (by_us) return process_->kill("was ended: " + why);
+  if (by_us) return process_->kill("was terminated: " + why);
   const auto later = [&](std::chrono::milliseconds time, auto step) {
     loop_.post_at(loop_.clock().now() + time, [this, alive = alive_, step] {
       if (*alive && process_ != nullptr) step(*this);

@@ -67,10 +67,9 @@ HostingResult<Value> DescribingChild::parse_result(const ChildResult& end, const
   const std::string when = " while it was loaded and its object created and destroyed",
                     last_lines = last_output(printed);
   if (end.timed_out)
-    return failed_step("load",
-                       fmt::format("it took longer than {} s{}; do not wait in the constructor but in "
-                                   "initialize(){}",
-                                   limit_.count() / 1000, when, last_lines));
+    return failed_step(
+        "load", fmt::format("it took longer than {} s{}; wait in initialize(), not in the constructor{}",
+                            limit_.count() / 1000, when, last_lines));
   if (end.signal != 0)
     return failed_step(
         "load", fmt::format("it crashed with signal {} (SIG{}){}; it would crash a node in the same way{}",
@@ -78,7 +77,7 @@ HostingResult<Value> DescribingChild::parse_result(const ChildResult& end, const
   Result<Value> description = json::parse(output);
   if (end.exit_code != 0 || !description || !description->is_object())
     return failed_step(
-        "load", fmt::format("it exited the process with code {}{}{}", end.exit_code, when, last_lines));
+        "load", fmt::format("it exited the process with status {}{}{}", end.exit_code, when, last_lines));
   const Value* error = description->find("error");
   if (error == nullptr) return *std::move(description);
   FailureReason reason{"load", error->as_string(), {}, 0, 0, {}};

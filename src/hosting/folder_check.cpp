@@ -55,7 +55,7 @@ std::string check_each_parent(const fs::path& absolute, uid_t us) {
 
 std::string permission_problem(const struct stat& facts, const std::string& path, uid_t us) {
   if (S_ISLNK(facts.st_mode))
-    return path + " is a symbolic link, which is not allowed; replace it by its target";
+    return path + " is a symbolic link, which is not allowed; replace it with its target";
   if (S_ISCHR(facts.st_mode) || S_ISBLK(facts.st_mode)) return path + " is a device";
   if (!S_ISREG(facts.st_mode) && !S_ISDIR(facts.st_mode))
     return path + " is neither a file nor a folder; run: rm " + quoted_for_shell(path);
@@ -66,8 +66,8 @@ std::string permission_problem(const struct stat& facts, const std::string& path
 std::string parent_permission_problem(const struct stat& facts, const std::string& path, uid_t us) {
   if (!is_trusted(facts.st_uid, us)) {  // no chown: it may be the home of that user
     const std::string owner = user_in_words(facts.st_uid), node = user_in_words(us);
-    return path + " belongs to " + owner + ", who can replace what is in it, but the node runs as " + node +
-           "; run the node as " + owner + ", or move the services to a folder of " +
+    return path + " belongs to " + owner + ", who can replace its contents, but the node runs as " + node +
+           "; run the node as " + owner + ", or move the services to a folder owned by " +
            (us == 0 ? node : node + " or root");
   }
   if (S_ISLNK(facts.st_mode)) return {};

@@ -35,7 +35,7 @@ TEST(FolderCheck, a_foreign_owner_is_reported_with_the_chown_command) {
 
 TEST(FolderCheck, a_foreign_folder_above_the_services_is_not_to_be_given_away) {
   const std::string problem = parent_permission_problem(facts_of(S_IFDIR | 0755, 54322), "/home/other", 0);
-  EXPECT_TRUE(problem.ends_with("run the node as uid 54322, or move the services to a folder of root"))
+  EXPECT_TRUE(problem.ends_with("run the node as uid 54322, or move the services to a folder owned by root"))
       << problem;
   EXPECT_EQ(problem.find("chown"), problem.npos) << problem;
 }

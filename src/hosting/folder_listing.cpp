@@ -66,7 +66,7 @@ class Lister {
     listing_.folders.push_back(inside);
     for (const std::string& name : names_in(folder, FolderListing::max_files)) {
       if (listing_.files.size() >= FolderListing::max_files || level > FolderListing::max_levels)
-        return add_problem(path, "too many files or levels: at most 1000 files, 8 folders deep, are allowed");
+        return add_problem(path, "too many files or levels: the limit is 1000 files and 8 levels of folders");
       struct stat facts{};
       if (::fstatat(folder.get(), name.c_str(), &facts, AT_SYMLINK_NOFOLLOW) != 0)
         continue;  // gone meanwhile
@@ -146,7 +146,7 @@ class Lister {
              "; run: rm " + word;
     if (target.inside.empty())
       return link + " is a symbolic link to " + target.path +
-             ", outside the services folder; replace it by a copy: rm " + word + " && cp -r " +
+             ", outside the services folder; replace it with a copy: rm " + word + " && cp -r " +
              quoted_for_shell(target.path) + ' ' + word;
     if ((path + '/').starts_with(target.inside + '/'))
       return link + " is a symbolic link to a folder that contains it; run: rm " + word;

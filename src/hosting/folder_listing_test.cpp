@@ -82,10 +82,10 @@ TEST(FolderListing, other_links_are_refused_with_what_to_do) {
   fs::permissions(services + "/open", fs::perms::all);
   const std::string wanted[][2] = {
       {"a", "/a/more.py is a symbolic link to " + outside +
-                "/main.py, outside the services folder; replace it by a copy: rm " + services +
+                "/main.py, outside the services folder; replace it with a copy: rm " + services +
                 "/a/more.py && cp -r " + outside + "/main.py " + services + "/a/more.py"},
       {"b", "/b is a symbolic link to " + outside +
-                ", outside the services folder; replace it by a copy: rm " + services + "/b && cp -r " +
+                ", outside the services folder; replace it with a copy: rm " + services + "/b && cp -r " +
                 outside + " " + services + "/b"},
       {"c", "/c is a symbolic link to releases/5, which does not exist; create that, or run: rm " + services +
                 "/c"},

@@ -81,8 +81,7 @@ class LibraryInstance final : public ServiceInstance {
   void destroy_object() {
     if (object_ == nullptr || library_.has_detached_threads()) return;
     if (!destroy(*entry_, std::exchange(object_, nullptr)))
-      abandoned_ =
-          "its destructor has called std::terminate, as that of a std::thread does that was not joined";
+      abandoned_ = "its destructor called std::terminate, for example because a std::thread was not joined";
   }
 
   SharedObject library_;

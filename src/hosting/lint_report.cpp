@@ -73,8 +73,7 @@ std::size_t count_public(const Value& methods) {
 /// "4 methods (2 of every service), 4 public, ", counted as on a node.
 std::string count_of(const Value& methods) {
   const std::size_t declared = rows_of(methods).size(), all = methods.size();
-  return count_text(all, "method") +
-         (declared < all ? fmt::format(" ({} of every service)", all - declared) : "") +
+  return count_text(all, "method") + (declared < all ? fmt::format(" ({} built in)", all - declared) : "") +
          fmt::format(", {} public, ", count_public(methods));
 }
 

@@ -65,8 +65,8 @@ class Lint : public testing::Test {
   static constexpr auto template_report =
       "METHOD        PARAMETERS  ROLE      DESCRIPTION\n"
       "greet         name?       viewer    Greets someone by name\n"
-      "set_greeting  greeting    operator  What to say instead of hello\n"
-      "prices: 4 methods (2 of every service), 4 public, no errors, no warnings\n";
+      "set_greeting  greeting    operator  Sets the greeting to use instead of hello\n"
+      "prices: 4 methods (2 built in), 4 public, no errors, no warnings\n";
   TempFolder folder;
 };
 
@@ -113,7 +113,7 @@ TEST_F(Lint, a_python_service_is_checked_like_a_cpp_one) {
       "services/prices/main.py:4:11: warning: get has no description\n"
       "METHOD  PARAMETERS  ROLE      DESCRIPTION\n"
       "get     id          operator  -\n"
-      "prices: 3 methods (2 of every service), 3 public, 1 error, 2 warnings\n");
+      "prices: 3 methods (2 built in), 3 public, 1 error, 2 warnings\n");
 }
 
 TEST_F(Lint, a_python_result_that_cannot_be_sent_gives_a_warning) {
@@ -159,7 +159,7 @@ TEST_F(Lint, a_command_that_sends_no_hello_is_reported_with_its_output) {
   put("ends/service.toml", "command = [\"sh\", \"-c\", \"echo no disk; echo bye >&2; exit 3\"]\n");
   EXPECT_EQ(
       text_of("ends"),
-      "services/ends: error: it ended with code 3; it printed: no disk\nbye\nends: 1 error, 0 warnings\n");
+      "services/ends: error: it exited with status 3; it printed: no disk\nbye\nends: 1 error, 0 warnings\n");
   put("silent/service.toml", "command = [\"sh\", \"-c\", \"tail -f /dev/null\"]\n");
   EXPECT_EQ(text(of("silent", std::chrono::seconds(1))),
             "services/silent: error: it has not sent hello within 1 s\nsilent: 1 error, 0 warnings\n");
@@ -198,7 +198,7 @@ TEST_F(Lint, a_hanging_constructor_times_out) {
 
 TEST_F(Lint, a_constructor_that_exits_or_throws_is_reported) {
   put("ends/main.cpp", "#include <cstdlib>\n" + service_with("  Run() { std::_Exit(0); }\n"));
-  EXPECT_NE(text_of("ends").find("error: it exited the process with code 0 while"), std::string::npos);
+  EXPECT_NE(text_of("ends").find("error: it exited the process with status 0 while"), std::string::npos);
   put("throws/main.cpp", service_with("  Run() { throw Error(Errc::unavailable, \"no disk\"); }\n"));
   EXPECT_EQ(text_of("throws"),
             "services/throws: error: the constructor threw: no disk\nthrows: 1 error, 0 warnings\n");
@@ -251,7 +251,7 @@ TEST_F(Lint, a_symbolic_link_to_a_folder_elsewhere_is_refused) {
   fs::create_directories(folder.path("services"));
   fs::create_symlink(folder.path("elsewhere"), folder.path("services/link"));
   const std::string text = text_of("link");
-  EXPECT_NE(text.find("outside the services folder; replace it by a copy: rm "), std::string::npos) << text;
+  EXPECT_NE(text.find("outside the services folder; replace it with a copy: rm "), std::string::npos) << text;
 }
 
 TEST_F(Lint, a_path_that_is_no_service_folder_is_refused_with_the_reason) {

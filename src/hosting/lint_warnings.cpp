@@ -71,7 +71,7 @@ class DescriptionChecker {
       add_method_finding(name, ' ' + warning.as_string(), Level::warning);
     if (method["public"].as_bool() && method["role"].as_string() == "admin")
       add_method_finding(
-          name, " is public and needs admin: it can be called over HTTP, with a token of the highest role",
+          name, " is public and requires the admin role: it can be called over HTTP with an admin token",
           Level::warning);
     if (method["cache_ttl_ms"].as_int() > 0 &&
         (method["role"].as_string() == "admin" || method["stream"].as_bool()))

@@ -56,7 +56,7 @@ TEST(LintWarnings, a_service_without_public_methods_gets_a_warning) {
 
 TEST(LintWarnings, a_public_method_with_role_admin_gets_a_warning) {
   EXPECT_TRUE(lines(described(Value::array({method("wipe", true, "admin")})))
-                  .starts_with("warning: wipe is public and needs admin"));
+                  .starts_with("warning: wipe is public and requires the admin role"));
 }
 
 TEST(LintWarnings, failed_if_must_name_a_member_that_the_result_can_have) {

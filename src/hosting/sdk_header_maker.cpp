@@ -88,7 +88,7 @@ void SdkHeaderMaker::on_made(const std::string& key, std::shared_ptr<const SdkHe
   making_.clear();
   if (header) {
     header_ = std::move(header);
-    return log_.debug("Hosting", "the SDK's header is precompiled: services compile in less time");
+    return log_.debug("Hosting", "precompiled the SDK header, so services compile faster");
   }
   if (!names_transient_error(why)) failed_ = key;  // else the next builds try again
   log_.warn("Hosting", "the SDK's header cannot be precompiled, so services take longer to compile: {}", why);

@@ -103,7 +103,7 @@ class SdkHeaderOfNode : public testing::Test {
 
 TEST_F(SdkHeaderOfNode, serves_all_services_and_changes_no_message) {
   start_with_three_services({});
-  ASSERT_TRUE(node.until([&] { return node.log.has("the SDK's header is precompiled"); })) << node.log.text();
+  ASSERT_TRUE(node.until([&] { return node.log.has("precompiled the SDK header"); })) << node.log.text();
 
   node.folder.write("runs", "");
   node.put("d/main.cpp", saying("d"));

@@ -75,7 +75,7 @@ void ServiceActions::run_as(Role role, ServiceAction action, std::string_view se
   if (role == Role::admin || !ends_commands) return run(action, service, limit, std::move(done));
   // The action would wait, and then end an instance that the guard has not seen.
   if (!slot->is_idle() || pending_.contains(slot->folder))
-    return done(fail(Errc::conflict, "system is being started or changed; try again when it runs"));
+    return done(fail(Errc::conflict, "system is being started or changed; try again when it is running"));
   if (auto closed = guard_.close(); !closed) return done(fail(std::move(closed.error())));
   run(action, service, limit, [this, done = std::move(done)](Result<Value> result) mutable {
     guard_.reopen();

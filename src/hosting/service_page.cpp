@@ -36,7 +36,7 @@ Result<std::string> read_page_file(const std::string& services_folder, const std
     text.append(part, static_cast<std::size_t>(got));
     if (text.size() > max_page_file)
       return fail(Errc::too_large,
-                  folder + '/' + inside + " is larger than 4 MiB, the most for a file of a page");
+                  folder + '/' + inside + " is larger than 4 MiB, the limit for a file of a service page");
   }
 }
 

@@ -56,7 +56,7 @@ void failed_if(TomlReader& reader, const Node& node, const std::string& path, Me
   settings.failed_if = reader.text(node, path);
   if (!settings.failed_if->empty() && !detail::is_failure_rule(*settings.failed_if))
     reader.add_error(node.value_position,
-                     path + ": expected the name of a member of the result, perhaps after !");
+                     path + ": expected the name of a member of the result, optionally prefixed with !");
 }
 
 constexpr Key<MethodOverride> method_keys[] = {
@@ -180,7 +180,7 @@ std::vector<std::string> variables(TomlReader& reader, const Node& node, const s
   std::vector<std::string> list = reader.words(node, path);
   for (const std::string& name : list)
     if (name.find('=') != name.npos)
-      reader.add_error(node.value_position, path + ": \"" + name + "\" is not a valid name of a variable");
+      reader.add_error(node.value_position, path + ": \"" + name + "\" is not a valid variable name");
     else if (name == "JWT_SECRET_KEY" || name.starts_with("P2P_"))
       reader.add_error(node.value_position,
                        path + ": " + name + " belongs to the node and cannot be passed to a service");

@@ -128,8 +128,9 @@ TEST(ServiceToml, an_invalid_value_is_reported_with_what_is_expected) {
   EXPECT_EQ(refused("restart.max_failures = 0"),
             "1:24: restart.max_failures: expected a whole number from 1 to 1000, got 0");
   EXPECT_EQ(refused("entry = \"\"").substr(0, 42), "1:9: entry: expected a string of 1 to 1024");
-  EXPECT_EQ(refused("methods.x.failed_if = \"a > 3\""),
-            "1:23: methods.x.failed_if: expected the name of a member of the result, perhaps after !");
+  EXPECT_EQ(
+      refused("methods.x.failed_if = \"a > 3\""),
+      "1:23: methods.x.failed_if: expected the name of a member of the result, optionally prefixed with !");
   EXPECT_EQ(refused("methods.x.failed_if = \"\""), "it is taken") << "no result means failure";
   EXPECT_EQ(refused("methods = 1"), "1:11: methods: expected a table, got 1");
   EXPECT_EQ(refused("methods.x = 1"), "1:13: methods.x: expected a table, got 1");
@@ -169,7 +170,7 @@ limits = { memory_mib = 64, cpu_percent = 50, processes = 2, open_files = 32, in
             "1:12: unknown key limits.memory_mb; did you mean limits.memory_mib?");
   EXPECT_EQ(refused("env = [\"JWT_SECRET_KEY\"]"),
             "1:7: env: JWT_SECRET_KEY belongs to the node and cannot be passed to a service");
-  EXPECT_EQ(refused("env = [\"A=1\"]"), "1:7: env: \"A=1\" is not a valid name of a variable");
+  EXPECT_EQ(refused("env = [\"A=1\"]"), "1:7: env: \"A=1\" is not a valid variable name");
 }
 
 TEST(ServiceToml, build_flags_cannot_name_files_or_change_the_output) {

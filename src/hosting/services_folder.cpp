@@ -124,7 +124,7 @@ void ServicesFolder::read_disabled() {
   if (!settings_.read_disabled) return;
   const Result<std::string> text = settings_.read_disabled();
   if (!text && text.error().code() != Errc::not_found)
-    log_.error("Hosting", "the list of disabled services cannot be read, all are enabled: {}",
+    log_.error("Hosting", "the list of disabled services cannot be read, so all services are enabled: {}",
                text.error().message());
   if (!text) return;
   for (std::string_view rest = without_byte_order_mark(*text); !rest.empty();) {
@@ -286,10 +286,10 @@ void ServicesFolder::log_scan(const ServicesListing& all) {
   if (all.builtin_ignored && is_first_time("/system"))
     log_.debug("Hosting", "system: built in, its folder is ignored");
   if (all.too_many && is_first_time("/many"))
-    log_.warn(
-        "Hosting",
-        "{} has more than {} folders, and only so many are loaded: move those that are no services elsewhere",
-        settings_.services_dir, ServicesListing::max_folders);
+    log_.warn("Hosting",
+              "{} has more than {} folders, and the rest are not loaded; move folders that are not services "
+              "elsewhere",
+              settings_.services_dir, ServicesListing::max_folders);
 }
 
 /// What is wrong with the folder as a whole, or with parts that belong to no service.
@@ -298,7 +298,7 @@ void ServicesFolder::report_problems(const ServicesListing& all) {
   std::vector<std::string> problems;
   if (!all.unreadable.empty())
     problems.push_back(services + " cannot be read: " + all.unreadable +
-                       "; until you correct this, running services go on");
+                       "; running services continue until you fix this");
   for (const std::string& name : all.invalid_names) {
     const std::string close = suggest_service_name(name);
     problems.push_back(name + ": not a valid name for a service" +

@@ -97,7 +97,7 @@ std::shared_ptr<void> ServicesFolder::start_process(const std::string& name, std
                                                     ExaminationResult result) {
   const std::size_t waiting = starts_.waiting();
   log_.info("Hosting", "starting the process of {}{}", name,
-            waiting > 0 ? "; " + std::to_string(waiting) + " more wait for their turn" : "");
+            waiting > 0 ? "; " + std::to_string(waiting) + " more waiting" : "");
   std::string runs = result.staged_library;
   if (result.kind == ServiceSource::Kind::python)
     runs = result.environment ? result.environment->python() : result.settings.process.python;

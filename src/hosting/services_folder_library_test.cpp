@@ -94,7 +94,7 @@ TEST_F(ServicesFolderWithLibrary, a_broken_library_does_not_replace_one_that_ser
   EXPECT_EQ(node.registry.describe("steady")["update"]["reason"]["message"].as_string(),
             "is not a complete library for this machine");
   EXPECT_EQ(node.call("steady", "say"), "built");
-  EXPECT_TRUE(node.log.has("the running version stays")) << node.log.text();
+  EXPECT_TRUE(node.log.has("the old version keeps running")) << node.log.text();
 }
 
 TEST_F(ServicesFolderWithLibrary, force_load_loads_an_unchanged_service_again) {

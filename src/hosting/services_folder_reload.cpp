@@ -137,9 +137,10 @@ bool ServicesFolder::waits_for_missing(Folder& at, const FolderListing& listing)
   const auto end = at.missing_since + settings_.missing_grace;
   if (at.missing.empty() || !serves || at.request == Request::load || now >= end) return false;
   if (is_new)
-    log_.info("Hosting",
-              "{}: its {} is missing; the service runs on for {:.0f} s, in case it is being replaced",
-              at.name, at.missing, seconds(settings_.missing_grace));
+    log_.info(
+        "Hosting",
+        "{}: its {} is missing; the service keeps running for {:.0f} s in case the file is being replaced",
+        at.name, at.missing, seconds(settings_.missing_grace));
   if (at.timer == 0)
     schedule_listing(at, std::chrono::duration_cast<std::chrono::milliseconds>(end - now) + next_loop_turn);
   at.unsettled_since = {};  // this wait is none for files to settle
@@ -349,15 +350,14 @@ void ServicesFolder::load(Folder& at, ExaminationResult& result) {
   if (mark.crashed_before()) {
     std::error_code ignored;
     std::filesystem::remove(result.staged_library, ignored);
-    return on_failure(at,
-                      {"load",
-                       "a node crashed while loading this version; correct the service, or try again with "
-                       "`p2p_admin service reload " +
-                           at.name + '`',
-                       result.shown,
-                       0,
-                       0,
-                       {}});
+    return on_failure(at, {"load",
+                           "a node crashed while loading this version; fix the service, or try again with "
+                           "`p2p_admin service reload " +
+                               at.name + '`',
+                           result.shown,
+                           0,
+                           0,
+                           {}});
   }
   // Logged before any code of the service runs: if it crashes or hangs the node, this is the last line.
   log_.info("Hosting", "loading {}", at.name);

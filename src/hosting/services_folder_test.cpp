@@ -70,8 +70,8 @@ TEST(ServicesFolder, a_service_runs_on_while_its_program_is_briefly_missing) {
     fs::rename(node.settings.services_dir + from, node.settings.services_dir + to);
   };
   move("/greeter/main.cpp", "/greeter/x");
-  ASSERT_TRUE(
-      node.until([&] { return node.log.has("greeter: its main.cpp is missing; the service runs on"); }));
+  ASSERT_TRUE(node.until(
+      [&] { return node.log.has("greeter: its main.cpp is missing; the service keeps running"); }));
   EXPECT_EQ(node.call("greeter", "say"), "one");
   auto before = node.generation("greeter");
   node.put("greeter/main.cpp", saying("two"));
@@ -79,7 +79,7 @@ TEST(ServicesFolder, a_service_runs_on_while_its_program_is_briefly_missing) {
 
   move("/greeter", "/old.greeter");
   ASSERT_TRUE(
-      node.until([&] { return node.log.has("greeter: its folder is missing; the service runs on"); }));
+      node.until([&] { return node.log.has("greeter: its folder is missing; the service keeps running"); }));
   EXPECT_EQ(node.call("greeter", "say"), "two");
   before = node.generation("greeter");
   node.put("new.greeter/main.cpp", saying("three"));
@@ -141,8 +141,7 @@ TEST(ServicesFolder, an_update_that_met_a_full_disk_is_loaded_once_there_is_room
     ASSERT_TRUE(node.until_update_refused("greeter")) << node.log.text();
     EXPECT_EQ(
         node.registry.describe("greeter")["update"]["reason"]["message"].as_string(),
-        "the state directory cannot be written: No space left on device; it is tried again until this has "
-        "passed");
+        "the state directory cannot be written: No space left on device; retrying until the error clears");
     EXPECT_NE(node.call("greeter", "say"), word);
     fs::remove(state + "/ballast");
     ASSERT_TRUE(node.until_newer("greeter", before)) << node.log.text();
@@ -196,7 +195,7 @@ TEST(ServicesFolder, a_service_removed_during_its_build_is_never_loaded) {
   node.take_out("fleeting");
   ASSERT_TRUE(node.until_status("fleeting", "none")) << node.log.text();
   EXPECT_FALSE(node.log.has("reloaded"));
-  EXPECT_FALSE(node.log.has("1 methods")) << node.log.text();
+  EXPECT_FALSE(node.log.has("1 method,")) << node.log.text();
 }
 
 TEST(ServicesFolder, a_changed_contract_rebuilds_those_that_include_it) {

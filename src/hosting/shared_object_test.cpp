@@ -133,7 +133,7 @@ TEST_F(CodeOfAnOldVersion, stays_while_its_threads_run_and_goes_otherwise) {
   const auto told =
       "mine: the code of generation " + std::to_string(node.generation("mine") - 1) + " stays in memory (";
   ASSERT_TRUE(node.until([&] { return node.log.has(told); })) << node.log.text();
-  EXPECT_TRUE(node.log.has("2 threads that it has started still run; end threads in cleanup()"))
+  EXPECT_TRUE(node.log.has("2 threads that it started are still running; stop threads in cleanup()"))
       << node.log.text();
   EXPECT_EQ(node.log.count("stays in memory"), 1u) << node.log.text();
   EXPECT_EQ(node.registry.leaked(), 1u);
@@ -152,7 +152,7 @@ TEST_F(CodeOfAnOldVersion, stays_with_a_thread_that_nobody_joins) {
   const auto before = thread_count();
   const std::string folder = node.call("mine", "begin");
   ASSERT_TRUE(reload(node, "mine"));
-  ASSERT_TRUE(node.until([&] { return node.log.has("its destructor has called std::terminate"); }))
+  ASSERT_TRUE(node.until([&] { return node.log.has("its destructor called std::terminate"); }))
       << node.log.text();
   EXPECT_EQ(node.registry.leaked(), 1u);
   node.folder.write(folder.substr(node.folder.path("").size()) + "/end", "");
@@ -165,7 +165,7 @@ TEST_F(CodeOfAnOldVersion, stays_callable_after_its_static_variables_were_destro
   fs::create_directories(fs::path(file).parent_path());
   ASSERT_TRUE(reload(node, "mine"));
   ASSERT_TRUE(node.until([&] {
-    return node.log.has("until the node ends: signal() may have pointers to it");
+    return node.log.has("until the node exits: signal() may have pointers to it");
   })) << node.log.text();
   EXPECT_TRUE(fs::exists(file));
   fs::remove(file);

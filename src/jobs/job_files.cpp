@@ -148,7 +148,7 @@ Result<JobRecord> JobFiles::read_record(const std::string& id) const {
   const Result<Secret> text = state_->read(record_of(id));
   const Result<Value> saved = text ? json::parse(text->reveal(), saved_limits) : fail(text.error());
   Result<JobRecord> job = saved ? JobRecord::from_saved(*saved) : fail(saved.error());
-  if (job && job->id != id) return fail(Errc::parse_error, "it has another id");
+  if (job && job->id != id) return fail(Errc::parse_error, "it contains a different job id");
   std::error_code ignored;
   if (job && job->ended_at.empty() && job->stopped_by.empty() &&
       std::filesystem::exists(mark_of(id), ignored))

@@ -12,7 +12,7 @@
 namespace p2p {
 
 /// Each costs a call.
-inline constexpr StreamKind job_streams{128, "{} jobs are already followed at this node"};
+inline constexpr StreamKind job_streams{128, "{} jobs are already being followed on this node"};
 
 struct FollowedJob {
   std::string job, keeper;  ///< the job, and the node that keeps it

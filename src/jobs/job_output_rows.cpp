@@ -26,11 +26,10 @@ void add_dropped_row(JobNode& node, std::uint64_t count, std::string_view text, 
 void skip_to(std::uint64_t offset, JobNode& node, std::string& rows) {
   if (offset <= node.output_bytes) return;
   const std::uint64_t count = offset - std::exchange(node.output_bytes, offset);
-  add_dropped_row(
-      node, count,
-      fmt::format("{} bytes of output are missing here: the node could not keep them until they were read",
-                  count),
-      rows);
+  add_dropped_row(node, count,
+                  fmt::format("{} {} missing here: the node could not buffer the output until it was read",
+                              count, count == 1 ? "byte of output is" : "bytes of output are"),
+                  rows);
 }
 
 void add_chunk(const Value& chunk, std::string_view bytes, JobNode& node, bool has_room, std::string& rows) {
@@ -42,7 +41,7 @@ void add_chunk(const Value& chunk, std::string_view bytes, JobNode& node, bool h
     if (chunk["continues"] == Value(true)) row.set("continues", true);
     append_byte_row(std::move(row), bytes, rows);
   } else if (!node.has_dropped_output) {  // once: these rows take room too
-    add_dropped_row(node, bytes.size(), "output is missing from here on: the job's node cannot store it",
+    add_dropped_row(node, bytes.size(), "the rest of the output is missing: the job's node cannot store it",
                     rows);
   }
 }
@@ -61,18 +60,19 @@ void add_chunks(const Value& item, JobNode& node, bool has_room, std::string& ro
   if (const Value& last = item["last_line"]; last.is_string())
     node.last_line = shortened(last.as_string(), max_last_line);
   if (item["ended"]["output_dropped"] == Value(true))
-    add_dropped_row(
-        node, 0, "output may be missing here: a filter of the command stayed silent too long, and was ended",
-        rows);
+    add_dropped_row(node, 0,
+                    "output may be missing here: an output filter of the command was silent for too long and "
+                    "was terminated",
+                    rows);
 }
 
 /// Lines of one stream that follow each other become one chunk.
 void add_lines(const Value& item, JobNode& node, bool has_room, std::string& rows) {
   if (const std::uint64_t dropped = unsigned_in(item["dropped"]); dropped > 0)
-    add_dropped_row(
-        node, dropped,
-        fmt::format("{} lines are missing here: the node could not keep them until they were read", dropped),
-        rows);
+    add_dropped_row(node, dropped,
+                    fmt::format("{} {} missing here: the node could not buffer the output until it was read",
+                                dropped, dropped == 1 ? "line is" : "lines are"),
+                    rows);
   const Value& lines = item["lines"];
   std::string bytes;
   for (std::size_t i = 0; i < lines.size(); ++i) {

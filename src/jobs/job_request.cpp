@@ -34,8 +34,8 @@ Result<void> check_members(const Value& body) {
 
 Result<void> check_text(const Value& text, const std::string& name) {
   if (!text.is_string() || text.as_string().find_first_not_of(" \t\r\n") == std::string::npos)
-    return invalid(name + ": expected a text that is not empty");
-  if (text.as_string().contains('\0')) return invalid(name + ": contains a zero byte");
+    return invalid(name + ": expected a non-empty string");
+  if (text.as_string().contains('\0')) return invalid(name + ": contains a NUL byte");
   return {};
 }
 
@@ -56,13 +56,13 @@ Result<void> check_what_runs(const Value& body) {
 Result<void> check_arguments(const Value& body) {
   const Value& arguments = body["arguments"];
   if (arguments.is_null()) return {};
-  if (!body["command"].is_null()) return invalid("arguments: only a script takes them");
+  if (!body["command"].is_null()) return invalid("arguments: only valid with a script");
   if (!arguments.is_array() ||
       !std::ranges::all_of(arguments.as_array(), [](const Value& each) { return each.is_string(); }))
-    return invalid("arguments: expected a list of texts");
+    return invalid("arguments: expected a list of strings");
   if (std::ranges::any_of(arguments.as_array(),
                           [](const Value& each) { return each.as_string().contains('\0'); }))
-    return invalid("arguments: one contains a zero byte");
+    return invalid("arguments: an argument contains a NUL byte");
   return {};
 }
 

@@ -54,7 +54,7 @@ void call_keeper(ApiContext& api, const Request& request, std::string_view metho
   const std::string_view job = request.path_params[0], keeper = keeper_of(job);
   if (keeper.empty())
     return done(fail(Errc::not_found, "no job " + std::string(job.substr(0, 300)),
-                     Value{{"hint", "GET /jobs lists them; an id is as in k7m2xq-web-1"}}));
+                     Value{{"hint", "GET /jobs lists the jobs; an id looks like k7m2xq-web-1"}}));
   if (auto allowed = api.node.leadership().check_may_write(); !allowed && keeper != api.settings.self.node_id)
     return done(fail(allowed.error()));
   CallRequest call;
@@ -228,25 +228,27 @@ std::vector<Route> job_routes(Jobs& jobs) {
   // clang-format off
   return {
       {.verb = "POST", .pattern = "/jobs", .handler = bound(&start_job, jobs), .policy = policies::run_jobs,
-       .doc = {.id = "startJob", .tag = "Administration", .summary = "A shell command on many nodes",
-               .description = "The job is on disk before the response, and continues without the client.",
+       .doc = {.id = "startJob", .tag = "Administration", .summary = "Run a shell command on many nodes",
+               .description = "The job is saved to disk before the response is sent, and continues if the "
+                              "client disconnects.",
                .body = "JobRequest", .example = R"({"command": "uptime"})", .response = "Job",
                .errors = {Errc::invalid_params, Errc::node_not_found, Errc::overloaded, Errc::unavailable,
                           Errc::audit_unavailable}}},
       {.verb = "GET", .pattern = "/jobs", .handler = &list_jobs, .policy = policies::run_jobs,
        .query = {"limit"},
-       .doc = {.id = "listJobs", .tag = "Administration", .summary = "The jobs of all nodes, newest first",
+       .doc = {.id = "listJobs", .tag = "Administration",
+               .summary = "List the jobs of all nodes, newest first",
                .response = R"({"type": "object", "required": ["jobs", "total", "nodes"], "properties": {
                  "jobs": {"type": "array", "items": {"$ref": "#/components/schemas/Job"}},
                  "total": {"type": "integer"}, "nodes": {"$ref": "#/components/schemas/ReadNodes"}}})"}},
       {.verb = "GET", .pattern = "/jobs/{id}", .handler = &show_job, .policy = policies::run_jobs,
        .query = {"request"},
-       .doc = {.id = "getJob", .tag = "Administration", .summary = "A job, and how far each node is",
+       .doc = {.id = "getJob", .tag = "Administration", .summary = "Get a job and the progress of each node",
                .parameters = {{"id", "job_id"}, {"request", "job_request"}}, .response = "Job",
                .errors = {Errc::not_found, Errc::node_not_found}}},
       {.verb = "GET", .pattern = "/jobs/{id}/output", .handler = &job_output, .policy = policies::run_jobs,
        .query = {"after", "node", "follow", "format", "reader"},
-       .doc = {.id = "getJobOutput", .tag = "Administration", .summary = "What a job has printed",
+       .doc = {.id = "getJobOutput", .tag = "Administration", .summary = "Get a job's output",
                .parameters = {{"id", "job_id"}, {"node", "job_node"}, {"format", "job_format"},
                               {"reader", "job_reader"}},
                .response = "JobOutput", .streams = true, .errors = {Errc::not_found, Errc::node_not_found}}},

@@ -290,11 +290,11 @@ void JobRun::on_write_error(const Written& written) {
   });
   if (std::exchange(write_error_, error.message()).empty()) {
     hooks_.on_write_error(error);
-    add_notice_row(
-        job_.node_id,
-        "the job cannot be saved: " + write_error_ +
-            "; commands that have started continue, and their results are kept in memory until it can",
-        pending_);
+    add_notice_row(job_.node_id,
+                   "the job cannot be saved: " + write_error_ +
+                       "; commands that have started continue, and their results are kept in memory until it "
+                       "can be saved",
+                   pending_);
   }
   bool has_unstarted = false;
   for (std::size_t i = 0; i < job_.nodes.size(); ++i)
@@ -303,8 +303,8 @@ void JobRun::on_write_error(const Written& written) {
   job_.stopped_by = "write_failed";
   if (error.detail()["is_marked"] != Value(true))
     add_notice_row(job_.node_id,
-                   "the stop of the job cannot be saved either: if this node restarts first, the remaining "
-                   "nodes may begin",
+                   "the job's stopped state cannot be saved either: if this node restarts first, the job may "
+                   "start on the remaining nodes",
                    pending_);
 }
 

@@ -30,9 +30,9 @@ TEST(JobRequest, names_the_member_that_is_wrong) {
   EXPECT_EQ(wrong({{"command", "uptime"}, {"batch", "25%"}, {"timeout_ms", 36'000'000}}), "accepted");
   EXPECT_EQ(wrong(Value::object()), "command: expected either command or script");
   EXPECT_EQ(wrong({{"command", "a"}, {"script", "b"}}), "command: expected either command or script");
-  EXPECT_EQ(wrong({{"command", "  "}}), "command: expected a text that is not empty");
+  EXPECT_EQ(wrong({{"command", "  "}}), "command: expected a non-empty string");
   EXPECT_EQ(wrong({{"command", "a"}, {"arguments", Value::array({"b"})}}),
-            "arguments: only a script takes them");
+            "arguments: only valid with a script");
   EXPECT_EQ(wrong({{"command", "a"}, {"working_dir", "tmp"}}),
             "working_dir: expected a path that starts with /");
   EXPECT_EQ(wrong({{"command", "a"}, {"batch", "many"}}), "batch: expected a number or \"25%\"");

@@ -31,7 +31,7 @@ Jobs::Jobs(Parts parts, std::string node_id, std::string folder)
       calls_{parts_.loop, parts_.peers, [this](const std::string& node) { return known(node).is_up; },
              [this](const std::string& node) { return known(node).protocol_level; }} {
   if (!files_) {
-    parts_.log.error("Jobs", "no jobs can be kept: {}", files_.error().message());
+    parts_.log.error("Jobs", "jobs cannot be stored: {}", files_.error().message());
     return;
   }
   for (JobFiles::Loaded& loaded : files_->load(parts_.log)) add(std::move(loaded.job), std::move(loaded.log));
@@ -49,7 +49,7 @@ JobRun& Jobs::add(JobRecord job, std::shared_ptr<JobLog> log) {
     parts_.log.error("Jobs", "job {} cannot be saved: {}", id, error.message());
   };
   hooks.on_revoked = [this](const JobRecord& revoked) {
-    parts_.log.warn("Jobs", "job {} is cancelled: the access of {} has ended", revoked.id,
+    parts_.log.warn("Jobs", "job {} is cancelled: the access of {} was revoked", revoked.id,
                     revoked.by.subject);
   };
   return runs_.emplace_front(calls_, *files_, std::move(job), std::move(log), std::move(hooks));
@@ -102,7 +102,7 @@ Result<void> Jobs::check_room() {
   if (!files_) files_ = JobFiles::open(parts_.state, folder_);  // the disk may have been full at the start
   if (!files_) return fail(not_started(files_.error()));
   if (std::ranges::count_if(runs_, &JobRun::is_running) < static_cast<std::ptrdiff_t>(max_running)) return {};
-  return fail(Errc::overloaded, std::to_string(max_running) + " jobs run at this node already",
+  return fail(Errc::overloaded, std::to_string(max_running) + " jobs are already running on this node",
               Value{{"hint", "p2p_admin jobs"}, {"retry_after", 60}});
 }
 
@@ -115,7 +115,7 @@ Result<JobRecord> Jobs::plan(JobStart& start) {
   // One node has all attempts, so that none is overlooked while another node is down.
   const std::string first = text_in(request->body["retry_of"]), keeper = first.substr(first.find('-') + 1);
   if (!first.empty() && keeper != node_id_)
-    return fail(Errc::conflict, "retry_of: a job can be retried only at the node that keeps it, " + keeper,
+    return fail(Errc::conflict, "retry_of: a job can be retried only on the node that stores it, " + keeper,
                 Value{{"keeper", keeper}});
   BroadcastOptions options = request->nodes;
   options.include_left = true;
@@ -229,9 +229,10 @@ void Jobs::add_hooks(const void* instance, system_service::CommandHooks hooks) {
 
 Result<void> Jobs::close_commands() {
   if (std::ranges::any_of(hooks_, [](const auto& each) { return each.second.has_admin_work(); }))
-    return fail(Errc::conflict,
-                "system is running a command of an administrator, which this would end; nothing was changed",
-                Value{{"hint", "try again when the command has ended, or ask an administrator"}});
+    return fail(
+        Errc::conflict,
+        "system is running an administrator's command, which this would terminate; nothing was changed",
+        Value{{"hint", "try again when the command has finished, or ask an administrator"}});
   for (const auto& [instance, hooks] : hooks_) hooks.set_closed(true);
   return {};
 }

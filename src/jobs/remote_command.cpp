@@ -39,11 +39,11 @@ CommandEnd refused_start(const Error& error) {
   if (error.code() == Errc::invalid_params &&
       error.detail()["errors"][0]["pointer"] == Value("#/script_base64"))
     return {.certainty = Certainty::not_run,
-            .error = "the node runs an earlier release, which takes only scripts in UTF-8; upgrade it"};
+            .error = "the node runs an earlier release that accepts only UTF-8 scripts; upgrade it"};
   return {.status = is_unreachable(error) ? JobNodeStatus::unreachable : JobNodeStatus::failed,
           .certainty = Certainty::not_run,
           .error = error.code() == Errc::method_not_found
-                       ? "the node runs an earlier version, which has no jobs; upgrade it"
+                       ? "the node runs an earlier release that does not support jobs; upgrade it"
                        : error.message()};
 }
 
@@ -231,7 +231,7 @@ void RemoteCommand::on_not_found(const Error& error) {
   const std::chrono::milliseconds uptime(unsigned_in(error.detail()["uptime_ms"]));
   if (!may_start_again_ || uptime <= now() - first_start_)
     return end({.certainty = Certainty::unknown,
-                .error = "outcome unknown: a node was restarted before the end of the command was recorded"});
+                .error = "outcome unknown: a node was restarted before the command's result was recorded"});
   unreachable_since_.reset();
   if (!is_lost_ && !wants_stop_ && starts_ < max_starts)
     return schedule(State::starting, pause_between_tries, &RemoteCommand::send_start);

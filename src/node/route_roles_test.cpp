@@ -1,6 +1,7 @@
 // What holds for all routes of a node: their roles, their rows in the guide and their descriptions.
 #include <fstream>
 #include <iterator>
+#include <regex>
 #include <set>
 #include <string>
 
@@ -201,6 +202,9 @@ TEST(Policy, the_guide_lists_each_route_with_its_role) {
         << " has no row that begins with\n"
         << documented_row(route);
   }
+  const std::regex row(R"(\n\| (GET|POST|PUT|PATCH|DELETE) \| `(/[^`]*)` \|)");
+  for (std::sregex_iterator found(guide.begin(), guide.end(), row), end; found != end; ++found)
+    EXPECT_NE(route_at(found->str(1), found->str(2)), nullptr) << "no route for the row" << found->str();
 }
 
 TEST(Policy, a_caller_with_role_none_is_refused_everywhere) {
@@ -241,7 +245,7 @@ TEST(Policy, scopes_restrict_which_routes_can_be_read) {
 TEST(Policy, a_refusal_names_the_role_that_is_needed) {
   const auto refused = check_access(route_at("GET", "/debug/registry")->policy, route_caller(Role::viewer));
   ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().message(), "this needs role operator, the token has viewer");
+  EXPECT_EQ(refused.error().message(), "this requires the operator role, but the token has the viewer role");
 }
 
 TEST(OpenApi, each_route_for_users_is_described) {

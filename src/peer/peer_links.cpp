@@ -91,7 +91,7 @@ std::uint64_t PeerLinks::send(std::string_view node, const RemoteCall& call, Rem
   } else if (stopped_) {
     fail_later(id, unreachable_error(name, "refused", false, "this node is stopping"));
   } else if (peer.is_draining) {
-    fail_later(id, Error(Errc::draining, name + " takes no new calls",
+    fail_later(id, Error(Errc::draining, name + " accepts no new calls",
                          Value{{"retry_after", 1}, {"node_id", name}, {"sent", false}}));
   } else if (peer.pending_calls > max_calls_per_node) {
     fail_later(

@@ -24,7 +24,7 @@ AuditChecks::Done copyable(NodeDone reply) {
 Result<std::string> read_reason(const Value& body) {
   const Value& reason = body["reason"];
   if (!reason.is_string() || reason.as_string().empty() || reason.as_string().size() > max_reason_bytes)
-    return fail(Errc::invalid_request, "reason: expected a text of 1 to 500 bytes that explains the gap");
+    return fail(Errc::invalid_request, "reason: expected a string of 1 to 500 bytes that explains the gap");
   return reason.as_string();
 }
 
@@ -59,7 +59,7 @@ void acknowledge_for_peer(AuditChecks& checks, const std::string& self, const Pe
   Result<AuditEvent> event = reason ? forwarded_event(call, acknowledge_action, self) : fail(reason.error());
   if (!event) return reply(fail(event.error()));
   if (event->caller->role != Role::admin)
-    return reply(fail(Errc::forbidden, "this needs role admin", Value{{"reason", "role"}}));
+    return reply(fail(Errc::forbidden, "this requires the admin role", Value{{"reason", "role"}}));
   checks.acknowledge(*std::move(event), *reason, copyable(std::move(reply)));
 }
 
@@ -77,7 +77,7 @@ void add_audit_check_routes(NodeContext& node, AuditChecks& checks) {
        .handler = bound(&acknowledge_audit, checks), .policy = policies::manage_nodes,
        .accepts_idempotency_key = true,
        .doc = {.id = "acknowledgeAuditGap", .tag = "Administration",
-               .summary = "Accept the faults of a node's audit log",
+               .summary = "Acknowledge the faults in a node's audit log",
                .description = "Records the reason and the faults in that log, so that system.verify_audit "
                               "passes again.",
                .body = R"({"type": "object", "required": ["reason"],

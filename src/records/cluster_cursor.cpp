@@ -26,10 +26,10 @@ const std::string& later_end(const RowOrder& order, const std::string& a, const 
 Result<PageEnd> PageEnd::read(std::string_view text) {
   Result<Value> parts = json::parse(text);
   if (!parts || !parts->is_array() || parts->size() != 3)
-    return fail(Errc::invalid_params, "before: not the end of a page");
+    return fail(Errc::invalid_params, "before: invalid cursor; start again without it");
   Array& items = parts->make_array();
   if (!items[0].is_object() || !items[1].is_string() || !items[2].is_string())
-    return fail(Errc::invalid_params, "before: not the end of a page");
+    return fail(Errc::invalid_params, "before: invalid cursor; start again without it");
   return PageEnd{.key = std::move(items[0]), .node = items[1].as_string(), .position = items[2].as_string()};
 }
 
@@ -41,8 +41,8 @@ Result<ClusterCursor> ClusterCursor::read(std::string_view text) {
   if (text.empty()) return cursor;
   const Result<Value> parts = json::parse(text);
   if (parts && parts->is_object())
-    return fail(bad_cursor("of an earlier version of p2p_admin, which this one does not read"));
-  const Error invalid = bad_cursor("not a cursor of this list");
+    return fail(bad_cursor("comes from an earlier version of p2p_admin and is no longer supported"));
+  const Error invalid = bad_cursor("not valid for this list");
   if (!parts || !parts->is_array() || parts->size() % 2 != 1) return fail(invalid);
   const Array& items = parts->as_array();
   for (const Value& item : items)

@@ -323,7 +323,7 @@ TEST_F(EventFollow, each_topic_needs_the_role_of_its_list) {
   };
   EXPECT_EQ(refusal("topics=nodes,services,samples,calls", Role::viewer), "allowed");
   EXPECT_EQ(refusal("topics=nodes,logs", Role::viewer),
-            "topic logs: this needs role operator, the token has viewer");
+            "topic logs: this requires the operator role, but the token has the viewer role");
   EXPECT_EQ(refusal("topics=nodes,logs", Role::operator_), "allowed");
 }
 
@@ -333,14 +333,13 @@ TEST_F(EventFollow, an_unknown_topic_is_refused_with_the_known_ones) {
     return query ? std::string("taken") : query.error().message();
   };
   EXPECT_EQ(refusal("topics=nodes,services,samples"), "taken");
-  EXPECT_EQ(
-      refusal("topics=nodes,audit"),
-      "topics: this version has no events of audit; there are nodes, services, samples, calls and logs");
+  EXPECT_EQ(refusal("topics=nodes,audit"),
+            "topics: this version does not support the topic audit; valid topics are nodes, services, "
+            "samples, calls and logs");
   EXPECT_EQ(refusal("topics=node"),
             "topics: unknown topic node; there are nodes, services, samples, calls and logs");
-  EXPECT_EQ(
-      refusal("topics="),
-      "topics: expected one or several of nodes, services, samples, calls and logs, separated by commas");
+  EXPECT_EQ(refusal("topics="),
+            "topics: expected one or more of nodes, services, samples, calls and logs, separated by commas");
   EXPECT_EQ(refusal("since=soon"),
             "since: expected a duration such as 5m or 1h30m, today, yesterday, a date such as 2026-11-22, "
             "or a time such as 2026-11-22T05:52:35Z");

@@ -29,15 +29,15 @@ Error unknown_topic(std::string_view topic) {
   const std::string name(topic.substr(0, 64));
   if (std::ranges::find(unsupported_topics, topic) == std::end(unsupported_topics)) {
     Error error(Errc::invalid_request,
-                "topics: unknown topic " + name + "; there are " + std::string(topic_names));
+                "topics: unknown topic " + name + "; valid topics are " + std::string(topic_names));
     std::vector<std::string_view> known;
     for (const Topic& each : topics) known.push_back(each.name);
     if (const std::string close = nearest(topic, known); !close.empty())
       error.with("hint", "did you mean " + close + "?");
     return error;
   }
-  Error error(Errc::invalid_request,
-              "topics: this version has no events of " + name + "; there are " + std::string(topic_names));
+  Error error(Errc::invalid_request, "topics: this version does not support the topic " + name +
+                                         "; valid topics are " + std::string(topic_names));
   if (topic == "audit") error.with("hint", "GET /audit");
   return error;
 }
@@ -55,7 +55,7 @@ Result<void> read_topics(std::string_view names, EventQuery& result) {
   }
   if (any) return {};
   return fail(Errc::invalid_request,
-              "topics: expected one or several of " + std::string(topic_names) + ", separated by commas");
+              "topics: expected one or more of " + std::string(topic_names) + ", separated by commas");
 }
 
 }  // namespace

@@ -47,10 +47,10 @@ std::vector<Route> event_routes(NodeContext& context) {
       {.verb = "GET", .pattern = "/events", .handler = bound(&follow_events, context),
        .policy = policies::read_cluster,
        .query = {EventQuery::parameters.begin(), EventQuery::parameters.end()},
-       .doc = {.id = "followEvents", .tag = "Observation", .summary = "What happens in the cluster, live",
-               .description = "A stream until the token expires or the node stops. A client that "
-                              "reconnects sends the last `id` as `Last-Event-ID` and misses nothing, or "
-                              "gets the event `reset`.",
+       .doc = {.id = "followEvents", .tag = "Observation", .summary = "Stream live cluster events",
+               .description = "The stream stays open until the token expires or the node stops. A client "
+                              "that reconnects sends the last `id` as `Last-Event-ID` and receives either "
+                              "all missed events or the event `reset`.",
                .response = R"({"type": "string",
                  "description": "Server-sent events `node`, `service`, `samples`, `log`, `call` and `reset`"})",
                .media = "text/event-stream"}},

@@ -23,7 +23,7 @@ class LineFilter {
     if (!end) throw Error(end.error());
     const Value& time = end->key["timestamp"];
     const auto parsed = time.is_string() ? read_rfc3339(time.as_string()) : std::nullopt;
-    if (!parsed) throw Error(Errc::invalid_params, "before: not the end of a page of log lines");
+    if (!parsed) throw Error(Errc::invalid_params, "before: invalid log cursor; start again without it");
     time_ = shown_time(*parsed);
     // of the lines at that time: those before the last one shown, all or none
     before_number_ = origin.node == end->node  ? origin.number_in(end->position)
@@ -51,7 +51,7 @@ LogRing::Line lost_lines_notice(const LogRing& ring, WallTime since) {
               .level = LogLevel::warn,
               .trace = {},
               .logger = "Log",
-              .message = "older lines of this node are no longer kept; the setting log.ring keeps more",
+              .message = "older lines of this node are no longer kept; raise log.ring to keep more",
               .fields = {}});
 }
 

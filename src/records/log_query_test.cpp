@@ -103,7 +103,7 @@ TEST(LogQuery, an_invalid_parameter_is_named) {
   refused("follow=1&cursor=x", "cursor: not valid with follow=1");
   refused("sort=level", "sort: expected timestamp");
   refused("limit=1001", "limit: expected a number from 1 to 1000");
-  refused("cursor=x", "cursor: not a cursor of this list");
+  refused("cursor=x", "cursor: not valid for this list");
   refused("foolow=1", "unknown query parameter foolow");
   refused("level=info&level=warn", "query parameter level appears twice");
 }

@@ -214,12 +214,12 @@ std::vector<Route> log_routes() {
   return {
       {.verb = "GET", .pattern = "/logs", .handler = &logs, .policy = policies::read_logs,
        .query = {LogQuery::parameters.begin(), LogQuery::parameters.end()},
-       .doc = {.id = "listLogs", .tag = "Observation", .summary = "The log of this node",
+       .doc = {.id = "listLogs", .tag = "Observation", .summary = "Read the log of this node",
                .parameters = {{"service", "logging_service"}}, .response = "LogPage", .streams = true}},
       {.verb = "GET", .pattern = "/cluster/logs", .handler = &cluster_logs, .policy = policies::read_logs,
        .query = {LogQuery::parameters.begin(), LogQuery::parameters.end()},
        .doc = {.id = "listClusterLogs", .tag = "Observation",
-               .summary = "The logs of all nodes, merged by time",
+               .summary = "Read the logs of all nodes, merged by time",
                .parameters = {{"service", "logging_service"}}, .response = "ClusterLogPage",
                .streams = true}},
   };

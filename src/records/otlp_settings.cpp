@@ -62,8 +62,8 @@ class Reader {
     const std::string protocol = exporter_variable("PROTOCOL");
     if (get(protocol) != "grpc") return false;
     warn(protocol,
-         "traces are not exported: this program speaks http/json only; name the collector's port for HTTP, "
-         "usually 4318, and set http/json");
+         "traces are not exported: only http/json is supported; use the collector's HTTP port, usually 4318, "
+         "and set http/json");
     return true;
   }
 
@@ -99,7 +99,7 @@ class Reader {
       if (key && !key->empty() && value)
         pairs.emplace_back(*key, *value);
       else  // the text may be a secret
-        warn(name, "a member that is not key=value has no effect");
+        warn(name, "an entry that is not key=value is ignored");
     }
     return pairs;
   }
@@ -167,7 +167,7 @@ Result<void> read_url(std::string_view url, bool is_common, OtlpSettings& settin
   if (!settings.target.starts_with('/')) settings.target.insert(0, "/");
   if (is_common) settings.target += settings.target.ends_with('/') ? "v1/traces" : "/v1/traces";
   if (!std::ranges::all_of(settings.target, [](char c) { return c > ' ' && c <= '~'; }))
-    return fail(Errc::invalid_params, "the path may have neither blanks nor control characters");
+    return fail(Errc::invalid_params, "the path must not contain spaces or control characters");
   settings.url = name + "://" + settings.host + settings.target.substr(0, settings.target.find('?'));
   return {};
 }

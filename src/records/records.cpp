@@ -29,21 +29,20 @@ Result<std::string> installation_of(const NodeContext& node) {
 
 void add_trace_export(MetricsText& text, const TraceExporter::Stats& stats) {
   const auto spans = [&](const char* outcome, std::uint64_t count) {
-    text.counter("p2p_trace_spans_total", "Spans for the OpenTelemetry collector, by what became of them",
+    text.counter("p2p_trace_spans_total", "Spans for the OpenTelemetry collector, by outcome",
                  static_cast<double>(count), {{"outcome", outcome}});
   };
   spans("exported", stats.exported);
   spans("rejected", stats.rejected);
   spans("dropped", stats.dropped);
-  text.gauge("p2p_trace_spans_waiting", "Spans that wait for their export",
-             static_cast<double>(stats.waiting));
+  text.gauge("p2p_trace_spans_waiting", "Spans waiting to be exported", static_cast<double>(stats.waiting));
   text.counter("p2p_trace_export_failures_total", "Requests to the OpenTelemetry collector that failed",
                static_cast<double>(stats.failures));
 }
 
 void add_refusals(MetricsText& text, const NodeAudit::Refusals& refusals) {
   for (const auto& [reason, count] : refusals)
-    text.counter("p2p_auth_failures_total", "Requests and calls refused for missing rights",
+    text.counter("p2p_auth_failures_total", "Requests and calls refused for lack of permission",
                  static_cast<double>(count), {{"reason", reason}});
 }
 
@@ -61,7 +60,7 @@ void add_audit(MetricsText& text, const NodeAudit& audit) {
 
 void add_streams(MetricsText& text, const FollowedStreams& streams) {
   const auto refused = [&](const char* limit, const StreamKind& one, const StreamKind& other) {
-    text.counter("p2p_limit_hits_total", "Times that a limit was reached",
+    text.counter("p2p_limit_hits_total", "Number of times a limit was reached",
                  static_cast<double>(streams.counts(one).refused + streams.counts(other).refused),
                  {{"limit", limit}});
   };

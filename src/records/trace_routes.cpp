@@ -72,7 +72,7 @@ struct TraceSearch {
   void end() {
     if (spans.empty())
       return respond(
-          fail(Errc::not_found, "unknown trace " + trace + ": this node keeps only its last calls"));
+          fail(Errc::not_found, "unknown trace " + trace + ": this node keeps only its most recent calls"));
     std::ranges::sort(spans, {}, [](const Value& span) { return span["started_at"].get<std::string>(); });
     respond(Value{{"trace_id", trace}, {"spans", Value(std::move(spans))}});
   }
@@ -177,20 +177,23 @@ void add_trace_routes(NodeContext& node) {
       {.verb = "GET", .pattern = "/traces", .handler = bound(&list_traces, node),
        .policy = policies::read_cluster,
        .query = {"limit", "cursor", "sort", "fields", "q", "method", "errors", "slow"},
-       .doc = {.id = "listTraces", .tag = "Observation", .summary = "The last calls that came to this node",
+       .doc = {.id = "listTraces", .tag = "Observation",
+               .summary = "List the latest calls that reached this node",
                .response = "TraceList"}},
       {.verb = "GET", .pattern = "/cluster/traces", .handler = &cluster_traces,
        .policy = policies::read_cluster,
        .query = {"limit", "cursor", "sort", "fields", "q", "method", "errors", "slow", "node", "role", "tag",
                  "service", "status"},
-       .doc = {.id = "listClusterTraces", .tag = "Observation", .summary = "The last calls on all nodes",
+       .doc = {.id = "listClusterTraces", .tag = "Observation",
+               .summary = "List the latest calls on all nodes",
                .response = R"({"type": "object", "required": ["traces", "nodes", "next_cursor"],
                  "properties": {"traces": {"type": "array", "items": {"$ref": "#/components/schemas/Span"}},
                  "nodes": {"$ref": "#/components/schemas/ReadNodes"},
                  "next_cursor": {"type": ["string", "null"]}}})"}},
       {.verb = "GET", .pattern = "/traces/{trace_id}", .handler = bound(&show_trace, node),
        .policy = policies::read_cluster,
-       .doc = {.id = "getTrace", .tag = "Observation", .summary = "One call on all its nodes",
+       .doc = {.id = "getTrace", .tag = "Observation",
+               .summary = "Get the trace of one call across all nodes",
                .response = R"({"type": "object", "required": ["trace_id", "spans"], "properties": {
                  "trace_id": {"type": "string"}, "spans": {"type": "array",
                  "items": {"$ref": "#/components/schemas/Span"}}}})",

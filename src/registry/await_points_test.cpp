@@ -241,7 +241,7 @@ TEST(RunBlocking, returns_the_result_of_the_work_or_throws_its_exception) {
   FakeReceiver good, bad, refused, nothing;
   node.start(service.method("work"), good, Value{{"fail", false}});
   node.start(service.method("work"), refused, Value{{"fail", false}});
-  EXPECT_EQ(refused.response, "overloaded: 256 blocking jobs are waiting for a thread already; retry later");
+  EXPECT_EQ(refused.response, "overloaded: 256 blocking jobs are already waiting for a thread; retry later");
   node.executor.run_pool();
   EXPECT_EQ(good.response, R"(ok "done")");
   node.start(service.method("work"), bad, Value{{"fail", true}});

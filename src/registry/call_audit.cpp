@@ -34,7 +34,7 @@ std::string reason_of(const CallAudit& audit) {
 
 Error audit_unavailable(const CallAudit& audit) {
   return Error(Errc::audit_unavailable, "the audit log cannot be written" + reason_of(audit) +
-                                            "; admin methods are refused until it can");
+                                            "; admin methods are refused until it is writable again");
 }
 
 Error not_recorded(const CallAudit& audit) {

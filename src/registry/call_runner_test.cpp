@@ -176,7 +176,8 @@ TEST_F(CallRunnerTest, a_nested_admin_call_is_refused_while_the_audit_log_cannot
   node.audit.is_writable = false;
   start("reboot", Value{{"password", "x"}});
   EXPECT_EQ(receiver.response,
-            "audit_unavailable: the audit log cannot be written; admin methods are refused until it can");
+            "audit_unavailable: the audit log cannot be written; admin methods are refused until it is "
+            "writable again");
 }
 
 TEST_F(CallRunnerTest, positional_arguments_are_checked_against_the_parameters) {
@@ -402,9 +403,9 @@ TEST_F(CallRunnerTest, calls_to_a_stopping_or_failed_service_fail_at_once) {
   callee.publish(ServiceStatus::stopping);
   start("ask", method_params("who"));
   EXPECT_EQ(receiver.response, "draining: service callee is stopping");
-  callee.publish(ServiceStatus::failed, "does not run: compile: x");
+  callee.publish(ServiceStatus::failed, "is not running: compile: x");
   start("ask", method_params("who"));
-  EXPECT_EQ(receiver.response, "unavailable: service callee does not run: compile: x");
+  EXPECT_EQ(receiver.response, "unavailable: service callee is not running: compile: x");
   callee.withdraw();
   start("ask", method_params("who"));
   EXPECT_EQ(receiver.response, "service_not_found: no service callee");

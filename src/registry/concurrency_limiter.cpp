@@ -11,8 +11,9 @@ namespace p2p {
 void ConcurrencyLimiter::check_capacity(const std::string& path) const {
   if (running_ < limit_ || waiting_.size() < 2 * limit_) return;
   throw Error(Errc::overloaded,
-              path + " is at its max_concurrency: " + std::to_string(running_) + " calls running, " +
-                  std::to_string(waiting_.size()) + " queued; retry later",
+              path + " is at its max_concurrency: " + std::to_string(running_) +
+                  (running_ == 1 ? " call" : " calls") + " running, " + std::to_string(waiting_.size()) +
+                  " queued; retry later",
               Value{{"retry_after", 1}});
 }
 

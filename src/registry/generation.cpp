@@ -63,7 +63,8 @@ Value MethodEntry::params_by_name(Value params) const {
                 "parameters must be an object or an array, not " + std::string(kind_name(params.kind())));
   Array items = std::move(params.make_array());
   if (items.size() > parameters.size())
-    throw Error(Errc::invalid_params, "takes " + std::to_string(parameters.size()) + " parameters, got " +
+    throw Error(Errc::invalid_params, "takes " + std::to_string(parameters.size()) +
+                                          (parameters.size() == 1 ? " parameter" : " parameters") + ", got " +
                                           std::to_string(items.size()));
   Value object = Value::object();
   for (std::size_t i = 0; i < items.size(); ++i) object.set(parameters[i], std::move(items[i]));

@@ -117,7 +117,7 @@ Error not_running(const ServiceEntry& entry) {
     case ServiceStatus::pending: break;
   }
   return Error(
-      Errc::unavailable, message("does not run"),
+      Errc::unavailable, message("is not running"),
       Value{{"retry_after", entry.retry_after}, {"status", status_name(entry.status)}, {"sent", false}});
 }
 

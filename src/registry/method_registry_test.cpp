@@ -176,9 +176,9 @@ TEST_F(MethodRegistryTest, an_error_says_why_a_service_does_not_run_and_when_to_
   EXPECT_EQ(error(ServiceStatus::stopped, "").code(), Errc::service_not_found);
   EXPECT_EQ(error(ServiceStatus::starting, "is starting (compile)").message(),
             "service a is starting (compile)");
-  const Error broken = error(ServiceStatus::error, "does not run: initialize: no database");
+  const Error broken = error(ServiceStatus::error, "is not running: initialize: no database");
   EXPECT_EQ(broken.code(), Errc::unavailable);
-  EXPECT_EQ(broken.message(), "service a does not run: initialize: no database");
+  EXPECT_EQ(broken.message(), "service a is not running: initialize: no database");
   EXPECT_EQ(broken.detail()["retry_after"].as_double(), 8);
   EXPECT_EQ(broken.detail()["status"], Value("error"));
   EXPECT_EQ(error(ServiceStatus::failed, "").code(), Errc::unavailable);

@@ -186,7 +186,7 @@ bool RPCMethods::refuses(const MethodPath& path) const {
 }
 
 Error RPCMethods::draining_error() const {
-  return {Errc::draining, "node " + runner_.node_id() + " takes no new calls",
+  return {Errc::draining, "node " + runner_.node_id() + " accepts no new calls",
           Value{{"retry_after", 1},
                 {"hint", "call another node, or run: p2p_admin resume " + runner_.node_id()}}};
 }

@@ -111,7 +111,7 @@ TEST_F(RPCMethodsTest, while_draining_new_calls_are_refused_and_running_ones_fin
   begin(running, "sample/slow");
   node.rpc.set_draining(true);
   begin(refused, "sample/slow");
-  EXPECT_EQ(refused.response, "draining: node " + node.runner.node_id() + " takes no new calls");
+  EXPECT_EQ(refused.response, "draining: node " + node.runner.node_id() + " accepts no new calls");
   EXPECT_TRUE(response_of("sample/nope", Value::object()).starts_with("method_not_found"))
       << "it would be the same on every node";
   EXPECT_EQ(running.responses, 0);
@@ -272,7 +272,8 @@ TEST_F(RPCMethodsTest, an_admin_method_does_not_run_when_its_start_cannot_be_rec
   node.audit.finish_writes(false);
   node.audit.finish_writes(false);
   EXPECT_EQ(call.response,
-            "audit_unavailable: the audit log cannot be written; admin methods are refused until it can");
+            "audit_unavailable: the audit log cannot be written; admin methods are refused until it is "
+            "writable again");
   EXPECT_EQ(sample.object().reboots, 0);
   EXPECT_EQ(node.stats.running(), 0u);
 }
@@ -442,12 +443,12 @@ TEST_F(RPCMethodsTest, a_service_that_vanishes_while_a_call_waits_is_not_found) 
 TEST_F(RPCMethodsTest, calls_to_a_service_that_will_not_start_fail_at_once_with_the_reason) {
   sample.publish(ServiceStatus::stopping);
   EXPECT_EQ(response_of("sample/echo"), "draining: service sample is stopping");
-  sample.publish(ServiceStatus::error, "does not run: initialize() failed: no database");
+  sample.publish(ServiceStatus::error, "is not running: initialize() failed: no database");
   EXPECT_EQ(response_of("sample/echo"),
-            "unavailable: service sample does not run: initialize() failed: no database");
-  sample.publish(ServiceStatus::failed, "does not run: compile: main.cpp:1:1: no");
+            "unavailable: service sample is not running: initialize() failed: no database");
+  sample.publish(ServiceStatus::failed, "is not running: compile: main.cpp:1:1: no");
   EXPECT_EQ(response_of("sample/echo"),
-            "unavailable: service sample does not run: compile: main.cpp:1:1: no");
+            "unavailable: service sample is not running: compile: main.cpp:1:1: no");
 }
 
 TEST_F(RPCMethodsTest, find_public_returns_only_callable_public_methods) {

@@ -190,7 +190,7 @@ Result<void> check_no_body(const Request& request, const json::Limits& limits) {
   if (body->is_object() && body->size() == 0) return {};
   const std::string key = body->is_object() ? body->as_object().front().first : std::string();
   return fail(Errc::invalid_request,
-              key.empty() ? "body: this route takes none; leave it out"
+              key.empty() ? "body: this route does not accept a body; omit it"
                           : "unknown member " + key.substr(0, 64) + ": this route takes no body");
 }
 

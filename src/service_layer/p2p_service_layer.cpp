@@ -80,7 +80,7 @@ void P2PServiceLayer::on_request(const HttpRequest& http, HttpExchange& exchange
   if (api_.log.enabled(LogLevel::debug)) request.started = api_.clock.now();
   if (!is_allowed_host(request))
     return respond_error(api_, request, exchange,
-                         Error(Errc::wrong_host, "Host: this node has another name or address",
+                         Error(Errc::wrong_host, "Host: does not match a name or address of this node",
                                Value{{"hint", "use http://" + api_.settings.listen_address + ':' +
                                                   std::to_string(api_.settings.port)}}));
   if (!request.headers.origin.empty()) {
@@ -201,7 +201,7 @@ Result<CallerPtr> P2PServiceLayer::authenticate(const Request& request) {
       return with_token(std::move(session->error()));
     if (session) return *std::move(session);
     return fail(Errc::unauthenticated, "a token is needed",
-                Value{{"hint", "POST /auth/token gives one; send it as Authorization: Bearer TOKEN"}});
+                Value{{"hint", "get one from POST /auth/token and send it as Authorization: Bearer TOKEN"}});
   }
   if (request.headers.authorization_repeated)
     return with_token(Error(Errc::unauthenticated, "Authorization: sent more than once"));
@@ -209,7 +209,7 @@ Result<CallerPtr> P2PServiceLayer::authenticate(const Request& request) {
   if (!token) return with_token(token.error());
   if (ApiKeyText::is_one(*token))
     return with_token(Error(
-        Errc::unauthenticated, "an API key is no token",
+        Errc::unauthenticated, "an API key is not an access token",
         Value{{"hint", "exchange it for one at the coordinator: POST /auth/token with the same header"}}));
   Result<CallerPtr> caller = by_peer
                                  ? api_.settings.authenticate_peer(

@@ -99,7 +99,7 @@ class OneNode(NodeCase):
     def test_the_topic_logs_needs_the_role_of_the_log(self):
         answer = self.node.request("GET", "/events?topics=nodes,logs", token=self.node.token("viewer"))
         self.assertError(answer, 403, "forbidden")
-        self.assertEqual(answer.json["detail"], "topic logs: this needs role operator, the token has viewer")
+        self.assertEqual(answer.json["detail"], "topic logs: this requires the operator role, but the token has the viewer role")
         with contextlib.ExitStack() as open_streams:
             for _ in range(32):
                 open_streams.enter_context(stream(self.node, "topics=logs", role="operator"))

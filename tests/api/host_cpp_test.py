@@ -139,8 +139,8 @@ class Crash(NodeCase):
         node = self.node
         with unharmed(node, "beside/mark"):
             for how, words in (
-                ("null", "ended with code" if SANITIZED else "was ended by signal 11 (SIGSEGV)"),
-                ("abort", "was ended by signal 6 (SIGABRT)"),
+                ("null", "exited with status" if SANITIZED else "was killed by signal 11 (SIGSEGV)"),
+                ("abort", "was killed by signal 6 (SIGABRT)"),
             ):
                 with self.subTest(how):
                     node.wait_call("apart/pid")

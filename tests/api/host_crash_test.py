@@ -13,11 +13,11 @@ from stream_test import Reading
 from wire import until
 
 CRASHES = {  # what ends the process: what is said of it
-    "segv": ("ctypes.string_at(0)", "was ended by signal 11 (SIGSEGV)"),
-    "abort": ("os.abort()", "was ended by signal 6 (SIGABRT)"),
-    "kill": ("os.kill(os.getpid(), signal.SIGKILL)", "was ended by signal 9 (SIGKILL)"),
-    "leave": ("os._exit(4)", "ended with code 4"),
-    "exit": ("sys.exit(3)", "ended with code 3"),
+    "segv": ("ctypes.string_at(0)", "was killed by signal 11 (SIGSEGV)"),
+    "abort": ("os.abort()", "was killed by signal 6 (SIGABRT)"),
+    "kill": ("os.kill(os.getpid(), signal.SIGKILL)", "was killed by signal 9 (SIGKILL)"),
+    "leave": ("os._exit(4)", "exited with status 4"),
+    "exit": ("sys.exit(3)", "exited with status 3"),
 }
 HANGS = {  # what keeps it from answering: how many calls of it
     "spin": ("while True: pass", 1),
@@ -107,12 +107,12 @@ class Trouble(NodeCase):
                 self.assertNotEqual(self.node.wait_call(name + "/pid"), pid)
         for name in ("spin", "sleep", "stop"):
             self.assertIn(f"{name}: run: its process does not respond", self.node.log())
-        self.assertIn("has not ended 32 cancelled calls", self.node.log())
+        self.assertIn("has not finished 32 cancelled calls", self.node.log())
         self.assertIn('main.py", line', self.node.log())  # where it spins
 
     def test_a_service_that_crashed_5_times_is_not_restarted_until_its_file_changes(self):
         entry = self.node.wait_service("dying", lambda entry: entry["status"] == "failed")
-        self.assertRegex(entry["reason"]["message"], r"signal 6 \(SIGABRT\).*given up after 5 tries")
+        self.assertRegex(entry["reason"]["message"], r"signal 6 \(SIGABRT\).*gave up after 5 attempts")
         self.assertNotIn("retry_at", entry)
         self.assertError(self.node.rpc("dying/pid"), 503, "unavailable")
         self.assertEqual(self.node.log().count("starting the process of dying"), 5)

@@ -86,7 +86,7 @@ os.kill(parent, signal.SIGCONT)
 """
 # What it does at its start: what the node says of it.
 FAIL = {
-    "token": ("hello(token='0' * 32); serve()", "hello has a wrong token"),
+    "token": ("hello(token='0' * 32); serve()", "hello has the wrong token"),
     "protocol": ("hello(protocol=2); serve()", "its protocol version is not supported"),
     "methodless": ("hello(methods=7); serve()", "service.methods must be a list"),
     "doubled": ("hello(methods=METHODS * 2); serve()", "the method do is declared twice"),
@@ -98,8 +98,8 @@ FAIL = {
     "giant": ("node.sendall(b'\\xff' * 4 + b'x' * 100); time.sleep(600)", "a frame of 4294967295 bytes"),
     "silent": ("time.sleep(600)", "it has not sent hello within 1 s"),
     "closing": ("node.close(); time.sleep(600)", "closed its connection"),
-    "leaving": ("print('no luck', file=sys.stderr); sys.exit(3)", "ended with code 3; its last output: no luck"),
-    "hasty": (HASTY, "ended with code 5; .*given up after 2 tries"),
+    "leaving": ("print('no luck', file=sys.stderr); sys.exit(3)", "exited with status 3; its last output: no luck"),
+    "hasty": (HASTY, "exited with status 5; .*gave up after 2 attempts"),
     "failing": ("send(method='failed', params={'message': 'no database'}); serve()", "no database"),
 }
 

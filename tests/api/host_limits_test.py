@@ -189,7 +189,7 @@ class Descriptors(unittest.TestCase):
             "a service too many",
             120,
         )
-        self.assertIn("kept for clients", refused[0]["reason"]["message"])
+        self.assertIn("reserved for clients", refused[0]["reason"]["message"])
         self.assertIn(f"ulimit -n is {used + 60}", refused[0]["reason"]["message"])
         with contextlib.ExitStack() as stack:
             for _ in range(8):

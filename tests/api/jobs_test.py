@@ -127,7 +127,7 @@ class Jobs(ClusterCase):
         until(lambda: self.others[0].get("/debug/registry").status == 200, "it responds")
         document = self.wait_end(self.start("true", select={"nodes": [self.others[0].id]}))
         self.assertEqual(document["status"], "failed")
-        self.assertIn("8 commands of jobs run on this node already", document["nodes"][0]["error"])
+        self.assertIn("8 job commands are already running on this node", document["nodes"][0]["error"])
         for job in jobs:
             self.assertEqual(self.first.request("DELETE", f"/jobs/{job}", token=self.first.token()).status, 200)
             self.assertEqual(self.wait_end(job)["status"], "cancelled")
@@ -148,7 +148,7 @@ class Jobs(ClusterCase):
 
     def test_a_time_limit_ends_the_command(self):
         document = self.wait_end(self.start("exec sleep 600", select={"nodes": [self.others[0].id]}, timeout_ms=200))
-        self.assertEqual(document["nodes"][0]["error"], "ended by its time limit")
+        self.assertEqual(document["nodes"][0]["error"], "terminated at its time limit")
 
 
 if __name__ == "__main__":

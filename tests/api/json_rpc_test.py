@@ -169,7 +169,7 @@ class StrictJsonRpc(RpcCase):
         status, answer = self.send([*naps, entry(8, "probe/much", 9), entry(9, "probe/much", 9), *naps])
         self.assertEqual(status, 200)
         self.assertFailed(answer, -32009)
-        self.assertIn("together", answer["error"]["message"])
+        self.assertIn("in total", answer["error"]["message"])
         until(lambda: cancelled() - before >= 2, "the naps to be cancelled")
         status, answer = self.send(entry(7, "probe/much", 17))
         self.assertFailed(answer, -32009, 7)

@@ -191,7 +191,7 @@ class Logs(NodeCase):
                 answer = self.logs(query)
                 self.assertError(answer, 400, "invalid_request", -32600)
                 self.assertIn(word, answer.json["detail"])
-        self.assertIn("leave cursor out", self.logs("cursor=abc").json["hint"])
+        self.assertIn("omit cursor", self.logs("cursor=abc").json["hint"])
         self.assertIn("level", self.logs("leven=info").json["hint"])
         self.assertIn("message", self.logs("fields=mesage").json["hint"])
 

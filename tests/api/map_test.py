@@ -104,7 +104,7 @@ class Map(ClusterCase):
                 once = self.share(service, items, "grind_once")
                 told = {(one["node"], one["result"]["spoilt"], one["error"]) for one in once}
                 self.assertEqual(
-                    told, {(self.first.id, False, ""), (self.second.id, True, "mill/grind_once has reported failure")}
+                    told, {(self.first.id, False, ""), (self.second.id, True, "mill/grind_once reported a failure")}
                 )
                 refused = self.share(service, [{"grian": 1}])[0]
                 self.assertIn("grian", refused["error"])

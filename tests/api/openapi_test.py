@@ -44,7 +44,7 @@ class OpenApi(unittest.TestCase):
         until(lambda: "/rpc/greeter/hello" in self.paths(), 60)
         described = self.paths()["/rpc/greeter/hello"]["post"]
         self.assertEqual((described["operationId"], described["summary"]), ("greeter_hello", "Greets"))
-        self.assertEqual(described["description"], f"Role viewer, at most 7 s.\n\nRuns on {worker.id}.")
+        self.assertEqual(described["description"], f"Required role: viewer, timeout 7 s.\n\nRuns on {worker.id}.")
         self.assertNotIn("/rpc/greeter/secret", self.paths())
         alone = self.paths("?service=greeter")
         self.assertIn("/rpc/greeter/hello", alone)

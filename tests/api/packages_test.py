@@ -56,7 +56,7 @@ class Packages(NodeCase):
         archive, name = package({"main.py": b"pass"})
         wrong = self.put("1" * 64, archive, f"?size={len(archive)}")
         self.assertEqual((wrong.status, wrong.json["code"]), (400, "invalid_request"), wrong)
-        self.assertIn("do not have this hash", wrong.json["detail"])
+        self.assertIn("do not match this hash", wrong.json["detail"])
         gap = self.put(name, archive, "?offset=100")
         self.assertEqual((gap.status, gap.json["received"]), (409, 0), gap)
         for query in ("?offset=-1", "?offset=x", "?size=1x", "?offest=1"):

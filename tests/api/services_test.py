@@ -218,7 +218,7 @@ class Broken(Folder):
         mistakes = {
             "arity": (
                 small("x", members="  SERVICE_METHOD(two, (a));\n  int two(int a, int b) { return a + b; }"),
-                "another number of parameters",
+                "a different number of parameters",
             ),
             "option": (
                 small("x", members="  SERVICE_METHOD(two, (), pubic = true);\n  int two() { return 2; }"),

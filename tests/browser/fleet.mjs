@@ -98,7 +98,7 @@ test('a unit is restarted in batches, and says why it does not run', async () =>
   await dialog(page).getByText("p2p_admin unit restart web-shop.service --node 'web-*' --batch 1").waitFor();
   await button(dialog(page), 'Restart').click();
   await row(page, 'web-2').getByText('cancelled').waitFor(); // the first failure ends it
-  await row(page, 'web-1').getByText('its process ended with exit code 1').waitFor();
+  await row(page, 'web-1').getByText('its process exited with status 1').waitFor();
   await page.getByText("shop.conf:3: unknown word 'prot'").waitFor();
   assert.deepEqual(await faultsOf(page), []);
   await close(page);

@@ -236,7 +236,7 @@ class Calling(CliCase):
     def test_a_command_that_the_timeout_ends_has_printed_its_output(self):
         done = self.cli("call", "system.execute_command", "echo here; sleep 60", "--timeout", "4s")
         self.assertEqual((done.code, done.json["stdout"]), (6, "here\n"), done)
-        self.assertIn("error: the command was ended, since the time of the call was up", done.err)
+        self.assertIn("error: the command was terminated because the call timed out", done.err)
 
     def test_bench_counts_errors_by_kind_and_fails_if_no_call_succeeds(self):
         done = self.cli("bench", "echo.fail_always", "-n", "10", "--yes")

@@ -132,8 +132,8 @@ class Lint(InFolders):
                 0,
                 "METHOD        PARAMETERS  ROLE      DESCRIPTION\n"
                 "greet         name?       viewer    Greets someone by name\n"
-                "set_greeting  greeting    operator  What to say instead of hello\n"
-                "prices: 4 methods (2 of every service), 4 public, no errors, no warnings\n",
+                "set_greeting  greeting    operator  Sets the greeting to use instead of hello\n"
+                "prices: 4 methods (2 built in), 4 public, no errors, no warnings\n",
                 "",
             ),
         )

@@ -93,7 +93,7 @@ class Events(CliCase):
     def test_an_unknown_topic_is_refused(self):
         done = self.cli("events", "--topic", "audit")
         self.assertEqual(done.code, 2, done)
-        self.assertIn("this version has no events of audit", done.err)
+        self.assertIn("this version does not support the topic audit", done.err)
         self.block(self.cli("events", "-o", "name"), 2, "events cannot be printed with -o name",
                    "use -o table, json, yaml or ndjson")
         self.assertEqual(self.cli("events", "--since", "soon").code, 2)

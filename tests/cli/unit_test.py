@@ -26,7 +26,7 @@ class Units(CliCase):
         for action in "restart", "status":
             done = self.cli("unit", action, "web-shop")
             self.assertEqual(done.code, 7, done)
-            self.assertIn("web-shop.service has failed: its process ended with exit code 1", done.lines[0])
+            self.assertIn("web-shop.service has failed: its process exited with status 1", done.lines[0])
             self.assertEqual(done.lines[-2], f"{self.node.id}:")
             self.assertIn("shop.conf:3", done.lines[-1])
 

@@ -55,7 +55,8 @@ class Clock(Host):
         self.assertRegex(node.call("get_time")["time"], r"^20\d\d-\d\d-\d\d \d\d:\d\d:\d\d$")
         self.assertEqual(node.call("get_time", {"zone": "Asia/Tokyo"})["zone"], "Asia/Tokyo")
         error = node.answer(node.invoke("get_time", {"zone": "Mars"}))["error"]
-        self.assertEqual((error["code"], error["message"]), (-32602, "zone: there is no Mars; Europe/Berlin is one"))
+        self.assertEqual(error["code"], -32602)
+        self.assertEqual(error["message"], "zone: unknown time zone Mars; use a name such as Europe/Berlin")
 
     def test_the_countdown_ends_when_its_reader_leaves(self):
         node = self.start()
@@ -70,7 +71,7 @@ class Clock(Host):
         node.welcome()
         asked = node.invoke("compare")
         line = node.heard("log")["params"]
-        self.assertEqual(line, {"level": "info", "message": "tester wants to know how late it is", "parent": asked})
+        self.assertEqual(line, {"level": "info", "message": "tester asked for the time", "parent": asked})
         call = node.heard("call")
         wanted = {"service": "system", "method": "ping", "target": "coordinator", "args": {}, "parent": asked}
         self.assertEqual(call["params"], wanted)

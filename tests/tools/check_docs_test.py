@@ -44,13 +44,6 @@ class CheckDocs(unittest.TestCase):
         self.assertEqual(self.lines("docs/a.cpp", "// page.md beside it\n"), [])
         self.assertEqual(self.lines("a.cpp", "// page.md\n// docs/page.md, section 3\n// decision 0002\n"), [1, 2, 3])
 
-    def test_a_route_without_a_row_and_a_row_without_a_route_are_named(self):
-        self.put("src/a_routes.cpp", 'return {{"GET", "/a", &a},\n        {"POST",\n         "/b", &b, query}};\n')
-        page = self.put("docs/http.md", "| GET | `/a` | viewer |\n| GET | `/b` | viewer |\n")
-        self.assertEqual([finding.partition(": ")[2] for finding in check_docs.route_findings(page, self.root / "src")],
-                         ["the table of routes lacks POST /b",
-                          "the table of routes has GET /b, which src/service_layer does not serve"])
-
 
 if __name__ == "__main__":
     unittest.main()

@@ -51,7 +51,7 @@ bool Blocking::begin() {
 
 void Blocking::await_resume() {
   if (refused_)
-    throw Error(Errc::overloaded, "256 blocking jobs are waiting for a thread already; retry later",
+    throw Error(Errc::overloaded, "256 blocking jobs are already waiting for a thread; retry later",
                 Value{{"retry_after", 1}, {"sent", true}});
   throw_if_stopped(waiting_.stopped);
   if (job_->error) std::rethrow_exception(job_->error);

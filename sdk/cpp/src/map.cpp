@@ -173,7 +173,7 @@ struct SharedWork::State {
     if (result) {
       answer.success = !call.reported_failure();
       answer.result = *std::move(result);
-      if (!answer.success) answer.error.emplace(Errc::method_failed, path() + " has reported failure");
+      if (!answer.success) answer.error.emplace(Errc::method_failed, path() + " reported a failure");
     } else {
       answer.error = std::move(result.error());
     }

@@ -127,8 +127,7 @@ Error current_error() {
   } catch (const Error& error) {
     return error;
   } catch (const std::bad_alloc&) {
-    return {Errc::overloaded,
-            "the method needs more memory than there is at the moment; it may have done a part of its work",
+    return {Errc::overloaded, "the method ran out of memory; it may have done part of its work",
             Value{{"retry_after", 1}, {"reason", "memory"}, {"sent", true}}};
   } catch (const std::exception& error) {
     const char* text = error.what();
@@ -146,7 +145,7 @@ void rethrow_as_error() { throw current_error(); }
 Error bad_result() {
   const Error why = current_error();
   if (why.detail()["reason"] == Value("memory"))
-    return {why.code(), "the method has run, but there is not enough memory for its result", why.detail()};
+    return {why.code(), "the method ran, but there is not enough memory for its result", why.detail()};
   return {Errc::method_failed, "the result cannot be sent: " + why.message()};
 }
 

@@ -16,10 +16,10 @@ constexpr auto inherited = [] {
 
 BaseService::BaseService() {
   MethodOptions options = inherited;
-  options.description = "\"What this service is, and what it offers\"";
+  options.description = "\"Describes this service and its methods\"";
   declare_method<&BaseService::get_service_info>(*this, "get_service_info", options,
                                                  std::array<detail::ParameterText, 0>{});
-  options.description = "\"Is this service well?\"";
+  options.description = "\"Checks whether this service is healthy\"";
   declare_method<&BaseService::health_check>(*this, "health_check", options,
                                              std::array<detail::ParameterText, 0>{});
 }

@@ -48,7 +48,7 @@ def run(work: Coroutine[Any, Any, int]) -> int:
     try:
         exit_code = loop.run_until_complete(work)
     except SystemExit as end:
-        print(f"the service ended its process with sys.exit({end.code!r})", file=sys.stderr, flush=True)
+        print(f"the service exited its process with sys.exit({end.code!r})", file=sys.stderr, flush=True)
         sys.stdout.flush()
         os._exit(end.code if isinstance(end.code, int) else end.code is not None)
     loop.run_until_complete(_cancel_the_rest())

@@ -38,7 +38,7 @@ class Background:
             try:
                 await self._run(tick)
             except Exception as error:
-                self._failed("timer failed, next run as usual", error)
+                self._failed("timer failed and will run again as scheduled", error)
             await asyncio.sleep(seconds)
 
     async def _run(self, tick: Ticker) -> None:

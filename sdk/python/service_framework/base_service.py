@@ -75,7 +75,7 @@ class BaseService:
 
     # Not `dict[str, Any]`: that has another JSON Schema, which callers would see.
     @service_method(
-        description="What this service is, and what it offers", public=True, role="viewer", idempotent=True
+        description="Describes this service and its methods", public=True, role="viewer", idempotent=True
     )
     async def get_service_info(self) -> dict:  # type: ignore[type-arg]
         methods, info = declared_methods(type(self)).items(), info_of(self)
@@ -90,7 +90,7 @@ class BaseService:
             "metadata": info.metadata,
         }
 
-    @service_method(description="Is this service well?", public=True, role="viewer", idempotent=True)
+    @service_method(description="Checks whether this service is healthy", public=True, role="viewer", idempotent=True)
     async def health_check(self) -> dict:  # type: ignore[type-arg]
         return {
             "status": "healthy",

@@ -79,9 +79,9 @@ class Connection(asyncio.BufferedProtocol):
         except UnicodeEncodeError:  # a file name in a log line or an error
             frame = HALVES.sub("\ufffd", text).encode()  # as the node writes what is not UTF-8
         if len(frame) > LIMIT:
-            raise RpcError(Errc.too_large, f"{len(frame):,} bytes cannot be sent, at most {LIMIT:,}")
+            raise RpcError(Errc.too_large, f"cannot send {len(frame):,} bytes; the limit is {LIMIT:,}")
         if len(frame) > BUFFER and self._unread_size > MOST_UNREAD:
-            raise MemoryError("the node has not read the messages before")
+            raise MemoryError("the node has not read the previous messages")
         if not self._frames:
             self._loop.call_soon(self._flush)
         self._frames += (len(frame).to_bytes(HEAD, "big"), frame)
@@ -166,7 +166,7 @@ class Connection(asyncio.BufferedProtocol):
         if found is None:  # a notification
             return {"method": "$/lost"}
         error: dict[str, Any] = {"code": Errc.overloaded, "data": {"retry_after": 1, "reason": "memory"}}
-        error["message"] = "the process has not enough memory for this message"
+        error["message"] = "the process does not have enough memory for this message"
         answer = {"jsonrpc": "2.0", "id": int(found[1]), "error": error}
         if found[2] == b"result":
             error["data"]["sent"] = True

@@ -62,7 +62,7 @@ CHECKS: dict[str, tuple[Callable[[Any], bool], str]] = {
     "stream": (_flag, "True or False"),
     "max_concurrency": (_number(0, 1e6), "a number of calls"),
     "max_body": (_number(1, 2**24), "a number of bytes, at most 16 MiB"),
-    "failed_if": (_failure_rule, "the name of a member of the result, perhaps after !"),
+    "failed_if": (_failure_rule, "the name of a member of the result, optionally prefixed with !"),
     "secret": (lambda value: isinstance(value, (str, tuple, list)), "names of parameters"),
 }
 

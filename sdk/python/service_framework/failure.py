@@ -39,7 +39,7 @@ def summary(error: BaseException) -> str:
         return str(error)
     text = error.msg if isinstance(error, SyntaxError) else str(error)  # the place is reported separately
     if isinstance(error, MemoryError) and not text:
-        text = "the process needs more memory than it may use; raise limits.memory_mib in service.toml"
+        text = "the process exceeded its memory limit; raise limits.memory_mib in service.toml"
     return f"{type(error).__name__}: {text}" if text else type(error).__name__
 
 

@@ -53,7 +53,7 @@ class BaseService(base_service.BaseService):
     def context(self) -> NodeContext:
         facts = facts_of(self)
         if facts.runtime is None:
-            raise AttributeError("self.context is available from initialize() on")
+            raise AttributeError("self.context is not available before initialize()")
         return NodeContext(facts.welcome)
 
     if TYPE_CHECKING:
@@ -112,7 +112,7 @@ class BaseService(base_service.BaseService):
             "timestamp": time.time(),
         }
 
-    @service_method(description="Is this service there?", public=True, role="viewer", idempotent=True)
+    @service_method(description="Checks whether this service responds", public=True, role="viewer", idempotent=True)
     async def ping(self) -> dict:  # type: ignore[type-arg]
         uptime = BaseService._get_uptime(self)
         return {"status": "alive", "service": name_of(self), "uptime": uptime, "timestamp": time.time()}

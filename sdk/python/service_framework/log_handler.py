@@ -98,7 +98,7 @@ class LogHandler(logging.Handler):
 
     def _loss(self) -> dict[str, Any]:
         dropped, self._dropped = self._dropped, 0
-        text = f"{dropped} lines are missing here: the log was not read in time"
+        text = f"{dropped} {'line is' if dropped == 1 else 'lines are'} missing here: the log was not read in time"
         return {"level": "warn", "message": text, "lost": dropped}
 
     def _line(self, record: logging.LogRecord) -> dict[str, Any]:

@@ -155,7 +155,7 @@ class Mapping:
             self._notify()
         if answer["outcome"] == "ok":
             return ItemAnswer(index, node, True, answer["result"], None)
-        failure = RpcError(Errc.method_failed, f"{self._name} has reported failure")
+        failure = RpcError(Errc.method_failed, f"{self._name} reported a failure")
         return ItemAnswer(index, node, False, answer["result"], failure)
 
     def _may_repeat(self, answer: ItemAnswer) -> bool:

@@ -43,7 +43,7 @@ def sendable(value: Any, levels: int = MOST_LEVELS) -> Any:
     if kind is float:
         return _number(value)
     if not levels:
-        raise misfit(f"more than {MOST_LEVELS} levels cannot be sent")
+        raise misfit(f"values nested more than {MOST_LEVELS} levels deep cannot be sent")
     if kind is dict:
         return _members(value.items(), levels - 1)
     if kind is list:
@@ -68,8 +68,8 @@ def _text(value: str) -> str:
         value.encode()
     except UnicodeEncodeError:  # a file name may have any bytes
         raise misfit(
-            f"text that is not Unicode cannot be sent: {ascii(value[:80])}; "
-            "if it is the name of a file, rename that, or send the bytes that os.fsencode() returns"
+            f"text that is not valid Unicode cannot be sent: {ascii(value[:80])}; if it is a file name, "
+            "rename the file or send the bytes that os.fsencode() returns"
         ) from None
     return value
 
@@ -96,7 +96,7 @@ def _members(members: Iterable[tuple[Any, Any]], levels: int) -> dict[str, Any]:
         except Misfit as wrong:
             raise wrong.under(name) from None
     if len(sent) < count:
-        raise misfit("two keys are the same as text")
+        raise misfit("two keys are identical when converted to strings")
     return sent
 
 
@@ -104,7 +104,7 @@ def _name(key: Any) -> str:
     """A key as text, the only type that keys have in JSON: 1 becomes "1", True "true"."""
     name = sendable(key)
     if isinstance(name, (list, dict)):
-        raise misfit(f"the key {key!r} cannot be written as text")
+        raise misfit(f"the key {key!r} cannot be converted to a string")
     return name if isinstance(name, str) else json.dumps(name)
 
 

@@ -123,8 +123,8 @@ class Serving:
             del result  # the error below waits for its turn, and must hold neither the result nor its copies
         raise RpcError(
             Errc.overloaded,
-            "the method has run, but its process has not enough memory for the result; raise limits.memory_mib in "
-            "service.toml, or return less at once",
+            "the method ran, but its process does not have enough memory for the result; raise "
+            "limits.memory_mib in service.toml, or return less at once",
             {"retry_after": 1, "reason": "memory", "sent": True},
         )
 
@@ -168,7 +168,7 @@ class Serving:
         await self._wait(LAST_WORDS)
         for id in list(self._running):
             self._running.pop(id).responded = True
-            self._node.respond_error(id, RpcError(Errc.cancelled, "the service stopped before the method had ended"))
+            self._node.respond_error(id, RpcError(Errc.cancelled, "the service stopped before the method finished"))
 
     async def _wait(self, seconds: float) -> None:
         if self._running:

@@ -106,7 +106,7 @@ def _key_shape(key: Any) -> Shape:
     if "enum" in shape.schema:
         return shape._replace(read=functools.partial(_read_choice, shape))
     if "string" not in kinds_of(shape.schema):
-        raise TypeError("the keys of a dict must be str, int, or another type that is text in JSON")
+        raise TypeError("the keys of a dict must be str, int, or another type that is a string in JSON")
     return shape
 
 

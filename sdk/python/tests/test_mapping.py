@@ -105,7 +105,7 @@ class Mapping(unittest.IsolatedAsyncioTestCase):
 
         cluster = Cluster(a=bad, b=bad)
         [one] = [one async for one in cluster.map([1], idempotent=True)]
-        self.assertEqual((one.success, one.result, one.error.message), (False, "bad", "a/b has reported failure"))
+        self.assertEqual((one.success, one.result, one.error.message), (False, "bad", "a/b reported a failure"))
         self.assertEqual([node for node, _ in cluster.ran], ["a", "b"], "each node was tried once")
 
     async def test_a_node_that_takes_no_calls_gets_the_item_later(self):

@@ -84,8 +84,8 @@ class Memory(HostCase):
             return node.fails(node.ask("invoke", method=method, args=args), code).message
 
         self.assertIn("limits.memory_mib", refused(Errc.method_failed, "text", mib=100))
-        self.assertIn("the method has run", refused(Errc.overloaded, "text", mib=14))
-        self.assertIn("not enough memory", refused(Errc.overloaded, "length", text="x" * 14 * MIB))
+        self.assertIn("the method ran", refused(Errc.overloaded, "text", mib=14))
+        self.assertIn("enough memory", refused(Errc.overloaded, "length", text="x" * 14 * MIB))
         self.assertEqual(node.invoke("length", text="xyz"), 3)
 
 

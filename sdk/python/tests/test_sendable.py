@@ -81,8 +81,8 @@ class Sendable(unittest.TestCase):
             ([Decimal("nan")], "[0]: Decimal cannot be sent"),
             ([{"a": float("nan")}], "[0].a: nan cannot be sent"),
             ({"n": 2**63}, "n: an integer beyond signed 64 bits cannot be sent"),
-            ({(1, 2): "a"}, "the key (1, 2) cannot be written as text"),
-            ({1: "a", "1": "b"}, "two keys are the same as text"),
+            ({(1, 2): "a"}, "the key (1, 2) cannot be converted to a string"),
+            ({1: "a", "1": "b"}, "two keys are identical when converted to strings"),
             (Row, "type cannot be sent"),
         ):
             with self.subTest(message), self.assertRaises(Misfit) as caught:
@@ -90,9 +90,9 @@ class Sendable(unittest.TestCase):
             self.assertEqual(str(caught.exception), message)
         name = os.fsdecode(b"caf\xe9")
         for value in ([name], [pathlib.Path(name)], [{pathlib.Path(name): 1}], [type("Name", (str,), {})(name)]):
-            with self.subTest(value), self.assertRaisesRegex(Misfit, r"\[0\]: .* not Unicode .*'caf\\udce9'; .*os.fsencode"):
+            with self.subTest(value), self.assertRaisesRegex(Misfit, r"\[0\]: .* Unicode .*'caf\\udce9'; .*os.fsencode"):
                 sendable(value)
-        with self.assertRaisesRegex(Misfit, "more than 60 levels cannot be sent"):
+        with self.assertRaisesRegex(Misfit, "more than 60 levels deep cannot be sent"):
             sendable(endless)
 
 

@@ -8,7 +8,7 @@ class Run : public BaseService {
  public:
   static constexpr auto SERVICE_NAME = "counter";
 
-  Run() { info.description = "Counts, and tells as the count grows"; }
+  Run() { info.description = "A counter that streams its changes"; }
 
   // threadsafe: runs on the event loop where the call arrives, not on the service's home loop. Several calls
   // can run at the same time, so the data they use must be thread-safe: here an atomic.
@@ -25,13 +25,13 @@ class Run : public BaseService {
   };
 
   // cache_ttl: for one second after a call, the node returns its result again without calling the method.
-  SERVICE_METHOD(get_total, (), description = "The total, up to a second old", public = true, role = "viewer",
-                 cache_ttl = 1);
+  SERVICE_METHOD(get_total, (), description = "Returns the total, cached for up to a second", public = true,
+                 role = "viewer", cache_ttl = 1);
   Total get_total() { return {total_.load(std::memory_order_relaxed), timestamp()}; }
 
   // stream: the result is sent item by item. co_yield waits while 64 items are unread, and throws when the
   // reader has disconnected. The stream ends after `changes` changes or when the timeout has passed.
-  SERVICE_METHOD(watch, (changes = 10), description = "The total now, and each time it has grown",
+  SERVICE_METHOD(watch, (changes = 10), description = "Streams the current total and each increase",
                  public = true, role = "viewer", stream = true, timeout = 600);
   Stream<Total> watch(int changes) {
     if (changes < 0 || changes > 10'000) throw Error(Errc::invalid_params, "changes: must be 0 to 10000");
@@ -47,7 +47,7 @@ class Run : public BaseService {
   }
 
   // progress: the latest report is sent to the caller if it listens for progress, and dropped otherwise.
-  SERVICE_METHOD(count_to, (to, step_ms = 10), description = "Adds one by one, and tells how far it is",
+  SERVICE_METHOD(count_to, (to, step_ms = 10), description = "Adds one at a time and reports its progress",
                  public = true, role = "operator", timeout = 600);
   Task<std::int64_t> count_to(std::int64_t to, std::int64_t step_ms) {
     if (to < 1 || to > 1'000'000) throw Error(Errc::invalid_params, "to: must be 1 to 1000000");

@@ -50,7 +50,7 @@ socket.on('close', () => process.exit()); // the node has ended, or we have shut
 function send(message) {
   const text = JSON.stringify({ jsonrpc: '2.0', ...message });
   const length = Buffer.byteLength(text);
-  if (length > largest) throw failure(-32009, `${length} bytes are more than a frame holds`);
+  if (length > largest) throw failure(-32009, `a message of ${length} bytes exceeds the frame size limit`);
   const frame = Buffer.allocUnsafe(4 + length);
   frame.writeUInt32BE(length);
   frame.write(text, 4);

@@ -8,13 +8,13 @@ const takes = (properties) => ({ type: 'object', properties, additionalPropertie
 
 module.exports = class Run {
   static SERVICE_NAME = 'node_clock';
-  static info = { description: 'Tells the time anywhere', dependencies: ['system'] };
+  static info = { description: 'Tells the time in any time zone', dependencies: ['system'] };
 
   // The options are those of C++. `public: true`: callable from outside this node. `role` is the minimum role of the
   // caller. `params` is a JSON Schema: the node rejects arguments that do not match it.
   static methods = {
     get_time: {
-      description: 'The time in a zone',
+      description: 'Returns the time in a time zone',
       public: true,
       role: 'viewer',
       params: takes({ zone: { type: 'string', default: 'UTC' } }),
@@ -29,7 +29,7 @@ module.exports = class Run {
       result: { type: 'integer' },
     },
     compare: {
-      description: "How far this clock is ahead of the coordinator's",
+      description: "Returns how far this clock is ahead of the coordinator's",
       public: true,
       role: 'viewer',
       params: takes({}),
@@ -40,7 +40,7 @@ module.exports = class Run {
     try {
       return { zone, time: new Date().toLocaleString('sv-SE', { timeZone: zone }) };
     } catch {
-      throw invalid_params(`zone: there is no ${zone}; Europe/Berlin is one`);
+      throw invalid_params(`zone: unknown time zone ${zone}; use a name such as Europe/Berlin`);
     }
   }
 
@@ -56,7 +56,7 @@ module.exports = class Run {
   // The second parameter describes the running call: its caller, deadline and trace. Calls through `proxy` are made
   // for the same caller.
   async compare(_, { caller }) {
-    console.log(`${caller.user} wants to know how late it is`);
+    console.log(`${caller.user} asked for the time`);
     const began = Date.now();
     const { node_id, timestamp } = await this.proxy.system.coordinator.ping();
     const middle = (began + Date.now()) / 2;

@@ -7,7 +7,7 @@ class Run : public BaseService {
   static constexpr auto SERVICE_NAME = "visitors";
 
   Run() {
-    info.description = "Greets visitors by way of hello, and counts them";
+    info.description = "Greets visitors through the hello service and counts them";
     info.dependencies = {"hello"};  // visitors starts only when hello is running
   }
 
@@ -24,7 +24,8 @@ class Run : public BaseService {
   SERVICE_METHOD(visit, (name), description = "Greets a visitor and counts the visit", public = true,
                  role = "viewer");
   Task<Visit> visit(std::string name) {
-    if (name.empty() || name.size() > 64) throw Error(Errc::invalid_params, "name: must have 1 to 64 bytes");
+    if (name.empty() || name.size() > 64)
+      throw Error(Errc::invalid_params, "name: must be 1 to 64 bytes long");
     if (visits_.size() >= most_names && !visits_.contains(name))
       throw Error(Errc::overloaded, "the limit of 1000 names is reached");
     // If the call fails, it throws the Error of `hello`, which our caller then gets.
@@ -33,7 +34,8 @@ class Run : public BaseService {
     co_return Visit{answer["greeting"].as_string(), ++visits_[name]};
   }
 
-  SERVICE_METHOD(get_visits, (), description = "Visits by name", public = true, role = "viewer");
+  SERVICE_METHOD(get_visits, (), description = "Returns the number of visits per name", public = true,
+                 role = "viewer");
   std::map<std::string, std::int64_t> get_visits() {
     return visits_;
   }  // a method that never waits needs no Task
@@ -42,7 +44,7 @@ class Run : public BaseService {
   static constexpr std::size_t most_names = 1000;  // limits the memory that callers can use
 
   Task<> report() {
-    if (!visits_.empty()) logger.info("{} visitors so far", visits_.size());
+    if (!visits_.empty()) logger.info("visitors so far: {}", visits_.size());
     co_return;
   }
 

@@ -96,7 +96,7 @@ TEST(JobCommands, refuses_more_than_a_few_at_once) {
     FAIL() << "it was started";
   } catch (const p2p::Error& error) {
     EXPECT_EQ(error.code(), p2p::Errc::overloaded);
-    EXPECT_NE(std::string(error.message()).find("8 commands of jobs run on this node already"),
+    EXPECT_NE(std::string(error.message()).find("8 job commands are already running on this node"),
               std::string::npos);
   }
 }

@@ -49,18 +49,17 @@ TEST(KillRules, init_kernel_threads_and_the_node_with_its_children_are_always_pr
 TEST(KillRules, processes_of_other_users_need_the_scope_any) {
   SignalTarget other = someone();
   other.real_uid = 0;
-  EXPECT_THAT(why(other), HasSubstr("belongs to another user"));
+  EXPECT_THAT(why(other), HasSubstr("does not belong to the node's user"));
   EXPECT_EQ(why(other, {}, KillScope::any), "");
-  EXPECT_THAT(why(someone(), {}, KillScope::none), HasSubstr("ending processes is disabled"));
+  EXPECT_THAT(why(someone(), {}, KillScope::none), HasSubstr("terminating processes is disabled"));
 }
 
 TEST(KillRules, a_reused_pid_is_refused) {
   EXPECT_EQ(why(someone(), 1'700'000'000.25), "");
   EXPECT_EQ(why(someone(), 1'699'999'999.25), "") << "the time of boot may turn over between two looks";
-  EXPECT_THAT(
-      why(someone(), 1'699'999'000.0),
-      HasSubstr("is another process than expected: it started at 1700000000.25, not at 1699999000.00"));
-  EXPECT_THAT(why(someone(), std::nan("")), HasSubstr("is another process than expected"));
+  EXPECT_THAT(why(someone(), 1'699'999'000.0),
+              HasSubstr("is not the expected process: it started at 1700000000.25, not at 1699999000.00"));
+  EXPECT_THAT(why(someone(), std::nan("")), HasSubstr("is not the expected process"));
 }
 
 }  // namespace

@@ -180,7 +180,8 @@ TEST(System, output_in_another_encoding_is_also_given_as_it_is) {
   EXPECT_EQ(result["stdout_base64"].as_string(), "Y2Fm6Q==");
   EXPECT_EQ(result.find("stderr_base64"), nullptr);
   EXPECT_EQ(result["note"].as_string(),
-            "stdout is not UTF-8: what is no character is U+FFFD there, and stdout_base64 has the bytes");
+            "stdout is not valid UTF-8: invalid bytes were replaced with U+FFFD, and stdout_base64 has the "
+            "original bytes");
 }
 
 TEST(System, a_background_job_that_ended_with_its_command_is_named) {
@@ -189,8 +190,8 @@ TEST(System, a_background_job_that_ended_with_its_command_is_named) {
       system.call("execute_command", Value{{"command", "sleep 1000 >/dev/null 2>&1 & echo $!"}});
   std::string pid = result["stdout"].as_string();
   pid.pop_back();
-  EXPECT_EQ(result["note"].as_string(), "background jobs ended with the command: sleep (pid " + pid +
-                                            "); to let one run on, start it with nohup or setsid");
+  EXPECT_EQ(result["note"].as_string(), "background jobs were terminated with the command: sleep (pid " +
+                                            pid + "); to keep one running, start it with nohup or setsid");
 }
 
 TEST(System, the_simple_test_runs_a_fixed_command) {

@@ -186,7 +186,7 @@ TEST(System, a_unit_that_fails_a_moment_after_its_start_has_failed_and_shows_its
   EXPECT_FALSE(result["success"].as_bool());
   EXPECT_EQ(result["return_code"].as_int(), 0);
   EXPECT_EQ(result["active_state"].as_string(), "failed");
-  EXPECT_EQ(result["reason"].as_string(), "nginx.service has failed: its process ended with exit code 3");
+  EXPECT_EQ(result["reason"].as_string(), "nginx.service has failed: its process exited with status 3");
   ASSERT_EQ(result["log"].size(), 2U);
   EXPECT_THAT(
       result["log"][0].as_string(),

@@ -27,13 +27,14 @@ TEST(UnitOutcome, a_unit_that_runs_has_the_state_that_a_start_asks_for) {
 
 TEST(UnitOutcome, a_task_that_has_ended_well_needs_not_run) {
   EXPECT_THAT(after("start", "Type=oneshot\nActiveState=inactive\nSubState=dead\n"), IsEmpty());
-  EXPECT_THAT(after("start", "ActiveState=inactive\nSubState=dead\n"), HasSubstr("web.service does not run"));
+  EXPECT_THAT(after("start", "ActiveState=inactive\nSubState=dead\n"),
+              HasSubstr("web.service is not running"));
 }
 
 TEST(UnitOutcome, a_failed_unit_says_how_it_failed) {
   const std::string failed = "ActiveState=failed\nSubState=failed\nResult=exit-code\nExecMainCode=1\n";
   EXPECT_EQ(after("start", failed + "ExecMainStatus=3\n"),
-            "web.service has failed: its process ended with exit code 3");
+            "web.service has failed: its process exited with status 3");
   EXPECT_THAT(after("start", failed + "ExecMainStatus=203\n"), HasSubstr("its program cannot be run"));
   EXPECT_THAT(after("start", failed + "Result=signal\nExecMainCode=2\nExecMainStatus=9\n"),
               HasSubstr("signal 9"));
@@ -45,8 +46,8 @@ TEST(UnitOutcome, a_failed_unit_says_how_it_failed) {
 TEST(UnitOutcome, a_unit_that_systemd_starts_again_and_again_has_failed) {
   EXPECT_THAT(
       after("start", "ActiveState=activating\nSubState=auto-restart\nExecMainCode=1\nExecMainStatus=1\n"),
-      HasSubstr("systemd starts it again: its process ended with exit code 1"));
-  EXPECT_THAT(after("start", "InvocationID=b2\n"), HasSubstr("failed after its start"));
+      HasSubstr("systemd is restarting it: its process exited with status 1"));
+  EXPECT_THAT(after("start", "InvocationID=b2\n"), HasSubstr("failed after it started"));
 }
 
 TEST(UnitOutcome, a_unit_that_is_not_ready_yet_is_still_starting) {
@@ -57,7 +58,7 @@ TEST(UnitOutcome, a_unit_that_is_not_ready_yet_is_still_starting) {
 TEST(UnitOutcome, a_stopped_unit_does_not_run_however_it_ended) {
   EXPECT_THAT(after("stop", "ActiveState=inactive\n"), IsEmpty());
   EXPECT_THAT(after("stop", "ActiveState=failed\nResult=timeout\n"), IsEmpty());
-  EXPECT_THAT(after("stop", ""), HasSubstr("runs again"));
+  EXPECT_THAT(after("stop", ""), HasSubstr("is running again"));
   EXPECT_THAT(after("stop", "ActiveState=deactivating\nSubState=stop-sigterm\n"),
               HasSubstr("still stopping"));
 }

@@ -21,13 +21,13 @@ class Run : public BaseService {
     co_return Greeting{greeting_ + ", " + name, std::string(node_id())};
   }
 
-  SERVICE_METHOD(set_greeting, (greeting), description = "What to say instead of hello", public = true,
-                 role = "operator");
+  SERVICE_METHOD(set_greeting, (greeting), description = "Sets the greeting to use instead of hello",
+                 public = true, role = "operator");
   Task<> set_greeting(std::string greeting) {
     // The caller gets this Error: a code for programs and a message for people.
     if (greeting.empty() || greeting.size() > 100)
-      throw Error(Errc::invalid_params, "greeting: must have 1 to 100 bytes");
-    logger.info("says {} from now on", greeting);
+      throw Error(Errc::invalid_params, "greeting: must be 1 to 100 bytes long");
+    logger.info("greeting changed to {}", greeting);
     greeting_ = greeting;
     co_return;
   }

@@ -19,7 +19,7 @@ module.exports = class Run {
       params: takes({ name: { type: 'string', default: 'world' } }),
     },
     set_greeting: {
-      description: 'What to say instead of hello',
+      description: 'Sets the greeting to use instead of hello',
       public: true,
       role: 'operator',
       params: takes({ greeting: { type: 'string' } }, 'greeting'),
@@ -35,8 +35,8 @@ module.exports = class Run {
   set_greeting({ greeting }) {
     // The caller gets this error. `code` is one of the API's error codes; -32602 is invalid_params.
     if (greeting.length < 1 || greeting.length > 100)
-      throw Object.assign(new Error('greeting: must have 1 to 100 characters'), { code: -32602 });
-    console.log(`says ${greeting} from now on`);
+      throw Object.assign(new Error('greeting: must be 1 to 100 characters long'), { code: -32602 });
+    console.log(`greeting changed to ${greeting}`);
     this.greeting = greeting;
   }
 };

@@ -17,10 +17,10 @@ class Run(BaseService):
     async def greet(self, name: str = "world") -> dict:
         return {"greeting": f"{self.greeting}, {name}", "node_id": self.node_id}
 
-    @service_method(description="What to say instead of hello", public=True, role="operator")
+    @service_method(description="Sets the greeting to use instead of hello", public=True, role="operator")
     async def set_greeting(self, greeting: str) -> None:
         # The caller gets this RpcError: a code for programs and a message for people.
         if not 1 <= len(greeting) <= 100:
-            raise RpcError(Errc.invalid_params, "greeting: must have 1 to 100 characters")
-        self.logger.info("says %s from now on", greeting)
+            raise RpcError(Errc.invalid_params, "greeting: must be 1 to 100 characters long")
+        self.logger.info("greeting changed to %s", greeting)
         self.greeting = greeting

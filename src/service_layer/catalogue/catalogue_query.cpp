@@ -43,7 +43,7 @@ Result<CatalogueQuery> read_catalogue_query(ApiContext& api, const Query& query,
     if (!of_service && !NodeFilter::is_status(word))
       return fail(
           Errc::invalid_request,
-          "status: unknown value; use a state of services (running, failed, ...) or of nodes (alive, ...)");
+          "status: unknown value; use a service state (running, failed, ...) or a node status (alive, ...)");
     (of_service ? result.status : of_nodes).push_back(std::move(word));
   }
   Result<NodeFilter> nodes = NodeFilter::read(query, of_nodes, NodeFilter::ServiceParameter::filters_rows);

@@ -16,13 +16,13 @@ Result<void> check_request_rate(ApiContext& api, const Request& request, std::si
   const auto wait = std::chrono::ceil<std::chrono::seconds>(refusal->wait).count();
   if (refusal->is_first)
     api.log.warn("Http",
-                 "rate_limited from {}: user {} sends more than {} requests a second (http.rate_per_user)",
+                 "rate_limited from {}: user {} sends more than {} requests per second (http.rate_per_user)",
                  request.http.client_name().text(), user, refusal->limit);
   return fail(
       Errc::rate_limited,
-      fmt::format("user {} sends more than {} requests a second; wait {} s", user, refusal->limit, wait),
+      fmt::format("user {} sends more than {} requests per second; wait {} s", user, refusal->limit, wait),
       Value{{"retry_after", wait},
-            {"hint", "send fewer at a time, or raise http.rate_per_user in the node's configuration"}});
+            {"hint", "send requests more slowly, or raise http.rate_per_user in the node's configuration"}});
 }
 
 }  // namespace p2p

@@ -42,7 +42,7 @@ bool contains_text(std::string_view text, std::string_view lowercase_text) {
 
 Error bad_cursor(std::string_view why) {
   return {Errc::invalid_request, "cursor: " + std::string(why),
-          Value{{"hint", "leave cursor out to start from the first page"}}};
+          Value{{"hint", "omit cursor to start from the first page"}}};
 }
 
 std::string digest_of_query(const Query& query, std::string_view list) {
@@ -56,7 +56,7 @@ std::string make_cursor(std::string_view query_digest, std::string_view position
 
 Result<std::string> read_cursor(std::string_view query_digest, std::string_view cursor) {
   const auto text = cursor.size() > max_cursor ? std::nullopt : from_base64url(cursor);
-  if (!text || text->size() <= digest_size) return fail(bad_cursor("not a cursor of this list"));
+  if (!text || text->size() <= digest_size) return fail(bad_cursor("not valid for this list"));
   if (text->substr(0, digest_size) != query_digest)
     return fail(bad_cursor("belongs to another query; keep filters and sort unchanged between pages"));
   return text->substr(digest_size);

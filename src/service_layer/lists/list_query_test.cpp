@@ -69,13 +69,13 @@ TEST(ListQuery, a_page_continues_after_its_cursor_despite_inserted_rows) {
 
 TEST(ListQuery, an_invalid_cursor_is_refused_with_a_hint_to_start_again) {
   const std::string cursor = page("").value()["next_cursor"].as_string();
-  const std::string hint = "|leave cursor out to start from the first page";
+  const std::string hint = "|omit cursor to start from the first page";
   EXPECT_EQ(refused_list("sort=size&cursor=" + cursor),
             "cursor: belongs to another query; keep filters and sort unchanged between pages" + hint);
-  EXPECT_EQ(refused_list("cursor=!!"), "cursor: not a cursor of this list" + hint);
-  EXPECT_EQ(refused_list("cursor=YQ"), "cursor: not a cursor of this list" + hint);
-  EXPECT_EQ(refused_list("cursor="), "cursor: not a cursor of this list" + hint);
-  EXPECT_EQ(refused_list("cursor=" + std::string(9000, 'Y')), "cursor: not a cursor of this list" + hint);
+  EXPECT_EQ(refused_list("cursor=!!"), "cursor: not valid for this list" + hint);
+  EXPECT_EQ(refused_list("cursor=YQ"), "cursor: not valid for this list" + hint);
+  EXPECT_EQ(refused_list("cursor="), "cursor: not valid for this list" + hint);
+  EXPECT_EQ(refused_list("cursor=" + std::string(9000, 'Y')), "cursor: not valid for this list" + hint);
   Value fewer = rows();
   std::erase_if(fewer.make_array(), [](const Value& row) { return row["name"] == "b"; });
   EXPECT_EQ(page("cursor=" + cursor, fewer).error().message(),

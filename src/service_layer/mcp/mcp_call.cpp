@@ -243,7 +243,7 @@ Result<Value> broadcast_body(const Value& arguments) {
       select.set(name, value);
     } else {
       return fail(Errc::invalid_params,
-                  name.substr(0, 64) + ": unknown argument; known are tool, arguments, nodes and tags");
+                  name.substr(0, 64) + ": unknown argument; expected tool, arguments, nodes or tags");
     }
   }
   if (select["nodes"].is_null()) select.set("nodes", Value::array({"*"}));  // this node as well
@@ -266,7 +266,7 @@ void call_method(ApiContext& api, const Request& request, McpReply reply, std::s
   if (method == nullptr || !mcp::has_node_parameter(*method)) {
     const Value* node = arguments.find(mcp::node_argument);
     if (node != nullptr && !node->is_string() && !node->is_null())
-      return reply.send_tool_failure("_node: expected the id of a node; list_nodes has them");
+      return reply.send_tool_failure("_node: expected a node id; list_nodes returns them");
     if (node != nullptr && node->is_string()) target = node->as_string();
     std::erase_if(arguments.make_object(),
                   [](const Member& member) { return member.first == mcp::node_argument; });

@@ -18,8 +18,7 @@ constexpr std::array<std::string_view, 2> versions{"2025-11-25", "2025-06-18"};
 
 constexpr std::string_view instructions =
     "Each tool runs a method of a service on a node (machine) of this cluster. The argument _node chooses "
-    "the node; "
-    "list_nodes has the ids. broadcast runs a tool on many nodes at once.";
+    "the node; list_nodes returns the ids. broadcast runs a tool on many nodes at once.";
 
 bool is_supported(std::string_view version) { return std::ranges::find(versions, version) != versions.end(); }
 
@@ -31,7 +30,7 @@ Result<void> check_origin(const ApiContext& api, const Request& request) {
       check_own_page(request.headers.page()))
     return {};
   return fail(Errc::forbidden,
-              "Origin: pages of " + std::string(origin.substr(0, 128)) + " may not use this node",
+              "Origin: pages from " + std::string(origin.substr(0, 128)) + " may not use this node",
               Value{{"reason", "cross_site"}, {"hint", "add the origin to http.allowed_origins"}});
 }
 
@@ -74,7 +73,8 @@ Value initialize(const ApiContext& api, const Value& params) {
 
 Result<Value> list_tools(const ApiContext& api, const Request& request, const Value& params) {
   const Value& cursor = params["cursor"];
-  if (!cursor.is_null() && !cursor.is_string()) return fail(Errc::invalid_params, "cursor: expected a text");
+  if (!cursor.is_null() && !cursor.is_string())
+    return fail(Errc::invalid_params, "cursor: expected a string");
   return mcp::list_tools(*api.node.catalogue(), *request.caller,
                          cursor.is_string() ? std::string_view(cursor.as_string()) : std::string_view());
 }
@@ -100,8 +100,8 @@ void mcp_message(ApiContext& api, const Request& request, HttpExchange& exchange
   if (method == "initialize") return reply.send_result(initialize(api, params));
   if (method == "ping") return reply.send_result(Value::object());
   if (method != "tools/list")
-    return reply.send_protocol_error(
-        Error(Errc::method_not_found, "no method " + method.substr(0, 64) + ": this node has only tools"));
+    return reply.send_protocol_error(Error(
+        Errc::method_not_found, "no method " + method.substr(0, 64) + ": this node supports only tools"));
   const Result<Value> page = list_tools(api, request, params);
   page ? reply.send_result(*page) : reply.send_protocol_error(page.error());
 }
@@ -118,7 +118,7 @@ std::vector<Route> mcp_routes() {
                .body = R"({"type": "object"})",
                .example = R"({"jsonrpc": "2.0", "id": 1, "method": "tools/list"})",
                .response = R"({"type": "object"})",
-               .other_statuses = {{202, "There were only notifications"}}}},
+               .other_statuses = {{202, "The request contained only notifications"}}}},
   };
   // clang-format on
 }

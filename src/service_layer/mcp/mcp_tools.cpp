@@ -17,17 +17,20 @@ Value texts_schema(std::string_view description) {
 }
 
 Value describe_list_nodes() {
-  return Value{{"name", list_nodes_tool},
-               {"description", "The nodes (machines) of the cluster: id, role, state, tags, services, load"},
-               {"inputSchema", Value{{"type", "object"}, {"additionalProperties", false}}},
-               {"outputSchema", Value{{"type", "object"}}},
-               {"annotations", Value{{"readOnlyHint", true}, {"destructiveHint", false}}}};
+  return Value{
+      {"name", list_nodes_tool},
+      {"description",
+       "Lists the nodes (machines) of the cluster with their id, role, state, tags, services and load"},
+      {"inputSchema", Value{{"type", "object"}, {"additionalProperties", false}}},
+      {"outputSchema", Value{{"type", "object"}}},
+      {"annotations", Value{{"readOnlyHint", true}, {"destructiveHint", false}}}};
 }
 
 Value describe_broadcast() {
   return Value{
       {"name", broadcast_tool},
-      {"description", "Runs another tool on many nodes at once, by default on all; a result for each node"},
+      {"description",
+       "Runs another tool on many nodes at once (all by default) and returns one result per node"},
       {"inputSchema",
        Value{{"type", "object"},
              {"properties", Value{{"tool", text_schema("name of the tool to run, such as system-ping")},
@@ -102,7 +105,7 @@ Result<Value> list_tools(const CatalogueView& view, const Caller& caller, std::s
     if (check_access(policies::broadcast, caller)) tools.push_back(describe_broadcast());
   } else {
     const auto last = method_of_tool(cursor);
-    if (!last) return fail(Errc::invalid_params, "cursor: not one of this list; start without it");
+    if (!last) return fail(Errc::invalid_params, "cursor: not valid for this list; start again without it");
     next = view.methods().upper_bound(last->text());
   }
   std::string last_name;

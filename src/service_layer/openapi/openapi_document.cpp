@@ -61,13 +61,14 @@ Value components(const OpenApiRequest& request, const ApiTexts& texts, std::stri
   }
   Value all_schemas = Value::object();
   for (auto& [name, schema] : schemas) all_schemas.set(name, std::move(schema));
-  const Value bearer{{"type", "http"}, {"scheme", "bearer"}, {"description", "A token of POST /auth/token"}};
+  const Value bearer{
+      {"type", "http"}, {"scheme", "bearer"}, {"description", "An access token from POST /auth/token"}};
   const Value session{{"type", "apiKey"},
                       {"in", "cookie"},
                       {"name", "p2p_session_" + std::to_string(request.port)},
                       {"description",
-                       "The cookie of POST /auth/session, for browsers. Requests that change something "
-                       "also send the header `X-P2P-CSRF: 1`"}};
+                       "The cookie from POST /auth/session, for browsers. Requests that change something "
+                       "must also send the header `X-P2P-CSRF: 1`"}};
   return Value{{"schemas", std::move(all_schemas)},
                {"responses", std::move(responses)},
                {"parameters", std::move(parameters)},
@@ -88,9 +89,8 @@ Value info(const OpenApiRequest& request, std::size_t left_out) {
       "and send it as `Authorization: Bearer TOKEN`.";
   if (left_out > 0)
     text += "\n\n" + std::to_string(left_out) +
-            " methods are left out, because there are too many for one document: `GET "
-            "/openapi.json?service=NAME` "
-            "has those of one service.";
+            " of the methods did not fit into one document and were omitted: `GET "
+            "/openapi.json?service=NAME` returns the methods of one service.";
   return Value{{"title", "p2p_admin"},
                {"version", request.version},
                {"description", std::move(text)},

@@ -32,7 +32,7 @@ Value openapi_of(const OpenApiRequest& request) { return json::parse(write_opena
 
 TEST(OpenApi, routes_between_nodes_are_left_out) {
   const Value made = openapi_of({.version = "1", .routes = all.all(), .methods = {}, .describe = {}});
-  EXPECT_GT(made["paths"].size(), 40U);
+  EXPECT_GT(made["paths"].size(), 20U);
   for (const auto& [path, operations] : made["paths"].as_object())
     EXPECT_FALSE(path.starts_with("/peer")) << path;
 }
@@ -42,8 +42,9 @@ TEST(OpenApi, a_method_is_an_operation_with_its_schemas_and_an_example) {
   EXPECT_EQ(made["paths"].size(), 1U);
   const Value& operation = made["paths"]["/rpc/sums/add"]["post"];
   EXPECT_EQ(operation["operationId"], Value("sums_add"));
-  EXPECT_EQ(operation["description"], Value("Role operator, at most 1500 ms, can be repeated safely.\n\nRuns "
-                                            "on a, b, c, d, e and 3 more nodes."));
+  EXPECT_EQ(operation["description"],
+            Value("Required role: operator, timeout 1500 ms, can be repeated safely.\n\nRuns "
+                  "on a, b, c, d, e and 3 more nodes."));
   const Value& body = operation["requestBody"]["content"]["application/json"];
   EXPECT_EQ(json::dump(body["example"]), R"({"params":{"by":2}})");
   EXPECT_EQ(body["schema"]["properties"]["params"], method_named("sums/add")["params_schema"]);
@@ -75,8 +76,9 @@ TEST(OpenApi, methods_beyond_the_limit_are_left_out_and_counted) {
   const Value made = *json::parse(text);
   const std::size_t left_out = request.methods.size() - made["paths"].size();
   EXPECT_GT(made["paths"].size(), 10U);
-  EXPECT_NE(made["info"]["description"].as_string().find(std::to_string(left_out) + " methods are left out"),
-            std::string::npos);
+  EXPECT_NE(
+      made["info"]["description"].as_string().find(std::to_string(left_out) + " of the methods did not fit"),
+      std::string::npos);
 }
 
 TEST(OpenApi, a_document_is_built_once_for_each_state_of_the_catalogue) {

@@ -44,7 +44,7 @@ std::string nodes_text(const Value& nodes) {
     const bool is_last = i + 1 == nodes.size();
     text += (i == 0 ? "" : is_last ? " and " : ", ") + nodes[i].as_string();
   }
-  if (shown < nodes.size()) text += " and " + std::to_string(nodes.size() - shown) + " more nodes";
+  if (shown < nodes.size()) text += " and " + std::to_string(nodes.size() - shown) + " more";
   return text;
 }
 
@@ -55,8 +55,8 @@ std::string failure_text(std::string_view rule) {
 }
 
 std::string details(const Value& method) {
-  std::string text =
-      "Role " + method["role"].as_string() + ", at most " + duration_text(method["timeout_ms"].as_int());
+  std::string text = "Required role: " + method["role"].as_string() + ", timeout " +
+                     duration_text(method["timeout_ms"].as_int());
   if (method["idempotent"].get<bool>()) text += ", can be repeated safely";
   if (method["stream"].get<bool>()) text += ", streams its result";
   if (const std::int64_t kept = method["cache_ttl_ms"].as_int(); kept > 0)
@@ -65,7 +65,7 @@ std::string details(const Value& method) {
     text += ", its result means failure if " + failure_text(rule.as_string());
   text += ".\n\nRuns on " + nodes_text(method["nodes"]) + '.';
   if (method["variants"].get<std::int64_t>() > 1)
-    text += " Nodes have different versions of it; this is the most frequent one.";
+    text += " Nodes have different versions of this method; this is the most common one.";
   return text;
 }
 

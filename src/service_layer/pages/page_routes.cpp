@@ -79,7 +79,7 @@ std::vector<Route> page_routes() {
   // clang-format off
   return {
       {.verb = "GET", .pattern = "/", .handler = &root, .policy = policies::everyone,
-       .doc = {.id = "getRoot", .tag = "Health", .summary = "Name and status of the program",
+       .doc = {.id = "getRoot", .tag = "Health", .summary = "Get the name and status of the program",
                .response = R"({"type": "object", "required": ["message", "status"],
                  "properties": {"message": {"type": "string"}, "status": {"type": "string"}}})"}},
       {.verb = "GET", .pattern = "/ui", .handler = &to_page, .policy = policies::everyone},

@@ -161,7 +161,7 @@ class Batch final : public HttpExchangeListener {
     const std::string limit = std::to_string(api_.settings.result_limit / (1024 * 1024)) + " MiB";
     respond_error(Error(Errc::too_large,
                         single_ ? "the result is larger than " + limit
-                                : "the responses of this batch are larger than " + limit + " together"));
+                                : "the responses of this batch are larger than " + limit + " in total"));
   }
   /// One error instead of all responses.
   void respond_error(const Error& error) {
@@ -256,7 +256,7 @@ std::vector<Route> json_rpc_routes() {
                .example = R"({"jsonrpc": "2.0", "method": "system/ping", "id": 1})",
                .response = R"({"anyOf": [{"$ref": "#/components/schemas/JsonRpcResponse"}, {"type": "array",
                  "items": {"$ref": "#/components/schemas/JsonRpcResponse"}}]})",
-               .other_statuses = {{204, "There were only notifications"}}}},
+               .other_statuses = {{204, "The request contained only notifications"}}}},
   };
   // clang-format on
 }

@@ -112,8 +112,8 @@ std::vector<Route> rpc_routes() {
       {.verb = "POST", .pattern = "/rpc/{service}/{method}", .handler = &rpc, .policy = policies::call,
        .query = {"meta"}, .accepts_idempotency_key = true,
        .doc = {.id = "callMethod", .tag = "Calls", .summary = "Call a method",
-               .description = "For clients that learn the names while they run. The routes of the services"
-                              " below say what each method takes and returns.",
+               .description = "For clients that discover method names at run time. The routes of the "
+                              "services below describe what each method takes and returns.",
                .body = "Call", .example = R"({"params": {}})", .response = "CallResult", .streams = true,
                .is_call = true}},
       {.verb = "POST", .pattern = "/rpc/{service.method}", .handler = &rpc_dotted, .policy = policies::call,
@@ -124,7 +124,7 @@ std::vector<Route> rpc_routes() {
       {.verb = "POST", .pattern = "/local/call/{service}/{method}", .handler = &local_call,
        .policy = policies::call,
        .doc = {.id = "callLocalMethod", .tag = "Calls", .summary = "Call a method on this node",
-               .description = "The body is the parameters.",
+               .description = "The body contains the parameters.",
                .body = R"({"type": "object", "description": "Parameters by name"})", .example = R"({})",
                .response = R"({"type": "object", "required": ["result", "success"],
                  "properties": {"result": {}, "success": {"type": "boolean", "const": true}}})",

@@ -32,7 +32,7 @@ std::vector<Route> problem_routes() {
       {.verb = "GET", .pattern = "/cluster/problems", .handler = &cluster_problems,
        .policy = policies::read_cluster, .query = {"node", "role", "tag", "service", "status"},
        .doc = {.id = "listClusterProblems", .tag = "Observation",
-               .summary = "What is wrong on all nodes, and where their versions differ",
+               .summary = "List problems and version differences across all nodes",
                .response = R"({"type": "object", "required": ["problems", "nodes"], "properties": {
                  "problems": {"type": "array", "items": {"type": "object", "required": ["kind"],
                  "properties": {"kind": {"type": "string", "enum": ["service", "folder", "audit", "config",

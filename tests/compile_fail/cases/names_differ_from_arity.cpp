@@ -1,4 +1,4 @@
-// expect: SERVICE_METHOD(add): (a) names another number of parameters than the method has
+// expect: SERVICE_METHOD(add): (a) lists a different number of parameters than the method has
 #include <p2p/service.hpp>
 using namespace p2p;
 

@@ -1,4 +1,4 @@
-// expect: conversion function from 'int' to 'Task<int>' invokes a deleted function: write co_return in place
+// expect: conversion function from 'int' to 'Task<int>' invokes a deleted function: use co_return instead
 // of return
 #include <p2p/service.hpp>
 using namespace p2p;

@@ -153,7 +153,7 @@ class Method<Declaration, R(A...)> {
   static constexpr std::string_view name = detail::trim(text.substr(0, text.find('(')));
   static constexpr std::size_t named = detail::count_parameters(text.substr(text.find('(')));
   static_assert(named == sizeof...(A),
-                "p2p: this Method names another number of parameters than its function type has");
+                "p2p: the number of parameter names in this Method does not match its function type");
   static constexpr auto texts = detail::parse_parameters<sizeof...(A)>(text.substr(text.find('(')));
 
   static void to_object([[maybe_unused]] void* tuple, [[maybe_unused]] Value& object) {

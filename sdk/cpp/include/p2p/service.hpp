@@ -231,10 +231,10 @@ class P2P_API BaseService {
       } catch (const std::exception& error) {
         failure = error.what();
       } catch (...) {
-        failure = "an exception that is no std::exception";
+        failure = "an exception that is not a std::exception";
       }
       if (!failure.empty() && !context.cancelled())
-        logger.error("timer failed, next run as usual: {}", failure);
+        logger.error("timer failed and will run again as scheduled: {}", failure);
       co_await sleep(interval);
     }
   }
@@ -323,7 +323,7 @@ inline constexpr PluginEntry plugin_entry = {P2P_ABI,
       "SERVICE_METHOD(" #NAME "): bad value in [" #__VA_ARGS__                                             \
       "]; values are literals: numbers, true, false, \"text\"; role is viewer, operator or admin; "        \
       "cache_scope is node, cluster or caller; timeout at most 600; failed_if is the name of a member of " \
-      "the result, perhaps after !");                                                                      \
+      "the result, optionally prefixed with !");                                                           \
   static_assert(::p2p::detail::parameters_sound(#PARAMETERS),                                              \
                 "SERVICE_METHOD(" #NAME                                                                    \
                 "): parameters are (name, name = JSON literal, ...), not " #PARAMETERS);                   \
@@ -331,7 +331,7 @@ inline constexpr PluginEntry plugin_entry = {P2P_ABI,
     using Self_ = std::remove_reference_t<decltype(*this)>;                                                \
     static_assert(::p2p::detail::count_parameters(#PARAMETERS) == ::p2p::detail::arity_of<&Self_::NAME>,   \
                   "SERVICE_METHOD(" #NAME "): " #PARAMETERS                                                \
-                  " names another number of parameters than the method has");                              \
+                  " lists a different number of parameters than the method has");                          \
     static_assert(::p2p::detail::takes_values<&Self_::NAME>,                                               \
                   "SERVICE_METHOD(" #NAME                                                                  \
                   "): parameters are taken by value, not by reference, pointer or view: a "                \

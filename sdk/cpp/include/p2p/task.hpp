@@ -118,7 +118,7 @@ class [[nodiscard("a Task does nothing until it is co_await'ed")]] Task {
   template <class U>
     requires(!std::is_same_v<std::remove_cvref_t<U>, Task> &&
              !std::is_same_v<std::remove_cvref_t<U>, handle_type>)
-  Task(U&&) = delete("write co_return in place of return");  // NOLINT(google-explicit-constructor)
+  Task(U&&) = delete("use co_return instead of return");  // NOLINT(google-explicit-constructor)
 #pragma clang diagnostic pop
 #endif
 
