@@ -88,7 +88,7 @@ TEST(SideLoop, sends_remote_calls_through_the_home_loop_even_if_some_are_cancell
                                       .placement = placement,
                                       .remote = local_links,
                                       .catalogue = [&] { return catalogue; },
-                                      .nodes = [] { return Value::array(); },
+                                      .make_broadcast = {},
                                       .rpc = local.rpc,
                                       .stats = away.loop(0),
                                       .traces = traces,
