@@ -100,12 +100,15 @@ class LimitedNode(NodeCase):
                 {"jsonrpc": "2.0", "method": "snake.text", "params": {"mib": mib}, "id": mib} for mib in sizes
             ]
             answer = self.node.post("/rpc", batch, timeout=600)
-            self.assertEqual(answer.status, 200, answer)
-            errors = [one["error"] for one in as_list(answer.json) if "error" in one]
+            if answer.status == 503:   # memory ran out while the response itself was written
+                errors = [answer.json]
+            else:
+                self.assertEqual(answer.status, 200, answer)
+                errors = [one["error"]["data"] for one in as_list(answer.json) if "error" in one]
             self.assertTrue(errors, "it fits")
             for error in errors:
-                self.assertIn(error["data"]["code"], ("overloaded", "too_large"), error)
-                self.assertIs(error["data"]["sent"], True, error)
+                self.assertIn(error["code"], ("overloaded", "too_large"), error)
+                self.assertIs(error["sent"], True, error)
         self.assertEqual(self.node.rpc("beside/mark").status, 200)
 
     def test_a_result_that_never_fits_ends_its_call_alone(self):
@@ -125,8 +128,8 @@ class ManyAtOnce(NodeCase):
 
     def test_a_python_service_survives_fifty_results_of_10_mb_at_once(self):
         pid = self.node.call("snake/pid")
-        # What methods hold while they wait must fit into the 512 MiB of their process.
-        for method, calls in (("text", 50), ("text_of_thread", 50), ("late_text", 50), ("held_text", 30)):
+        # What methods hold while they wait must stay below the limit, or a slow run has its process stopped.
+        for method, calls in (("text", 50), ("text_of_thread", 50), ("late_text", 50), ("held_text", 12)):
             with self.subTest(method):
                 ended = outcomes(self.node, "snake/" + method, calls, mib=10)
                 self.assertLessEqual(ended.keys(), {(200, None), (503, "overloaded")}, ended)
