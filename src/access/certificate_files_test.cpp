@@ -68,7 +68,7 @@ TEST_F(CertificateFilesTest, changed_links_are_followed_within_a_minute) {
   link("key.pem", "one.key");
   files.start(config);
   EXPECT_EQ(used, "one.example");
-  EXPECT_TRUE(log.has("for one.example, valid until 2026-12-22T")) << log.text();
+  EXPECT_TRUE(log.has("for one.example to browsers, valid until 2026-12-22T")) << log.text();
   link("cert.pem", "two.pem");
   pass_minute();  // in the middle of the change
   EXPECT_EQ(used, "one.example");
@@ -123,7 +123,7 @@ TEST_F(CertificateFilesTest, its_end_is_announced_once_a_day_from_the_last_third
   for (std::size_t day = 1; day <= 2; ++day) {
     clock.advance(24h);
     for (int i = 0; i < 3; ++i) pass_minute();
-    EXPECT_EQ(log.count("ends 2026-12-22T"), day) << log.text();
+    EXPECT_EQ(log.count("expires at 2026-12-22T"), day) << log.text();
   }
 }
 

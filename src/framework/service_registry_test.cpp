@@ -347,7 +347,7 @@ TEST_F(ServiceRegistryTest, a_default_of_the_wrong_type_is_found_when_the_servic
                                              "in_process", false));
   node.executor.run_ready();
   EXPECT_EQ(node.status("a"), "failed");
-  EXPECT_EQ(node.reason("a"), "go: the default of times is wrong: expected integer, got string");
+  EXPECT_EQ(node.reason("a"), "go: the default of times is invalid: expected integer, got string");
   EXPECT_EQ(node.events, Events{"destroy a1"});
 }
 

@@ -209,7 +209,7 @@ TEST_F(Lint, a_default_of_the_wrong_type_is_an_error) {
       service_with("  SERVICE_METHOD(get, (id = \"x\"), description = \"Gets\", public = true);\n"
                    "  int get(int id) { return id; }\n"));
   const std::string output = text_of("prices");
-  EXPECT_NE(output.find("error: get: the default of id is wrong: "), output.npos) << output;
+  EXPECT_NE(output.find("error: get: the default of id is invalid: "), output.npos) << output;
 }
 
 TEST_F(Lint, an_error_in_service_toml_has_its_position_and_the_rest_is_checked) {

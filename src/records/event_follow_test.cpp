@@ -337,7 +337,7 @@ TEST_F(EventFollow, an_unknown_topic_is_refused_with_the_known_ones) {
             "topics: this version does not support the topic audit; valid topics are nodes, services, "
             "samples, calls and logs");
   EXPECT_EQ(refusal("topics=node"),
-            "topics: unknown topic node; there are nodes, services, samples, calls and logs");
+            "topics: unknown topic node; valid topics are nodes, services, samples, calls and logs");
   EXPECT_EQ(refusal("topics="),
             "topics: expected one or more of nodes, services, samples, calls and logs, separated by commas");
   EXPECT_EQ(refusal("since=soon"),

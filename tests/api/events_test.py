@@ -89,7 +89,7 @@ class OneNode(NodeCase):
         for topic in ("broadcasts", "audit", "nodes,audit"):
             answer = self.node.get("/events?topics=" + topic)
             self.assertError(answer, 400, "invalid_request")
-            self.assertIn("there are nodes, services", answer.json["detail"])
+            self.assertIn("valid topics are nodes, services", answer.json["detail"])
         self.assertEqual(self.node.get("/events?topics=node").json["hint"], "did you mean nodes?")
         self.assertError(self.node.get("/events?topic=nodes"), 400, "invalid_request")
         self.assertError(self.node.get("/events?since=lately"), 400, "invalid_request")

@@ -67,7 +67,7 @@ class Doctor(unittest.TestCase):
         self.assertIn(f"web2 at {self.second.address}:8001 does not respond to web1 over UDP", found["network"][0][1])
         self.assertTrue(found["network"][0][2].startswith("on web2: ufw allow 8001/udp "), found)
         self.assertIn("the clocks of 3 nodes differ by ", found["clocks"][0][1])
-        self.assertIn("web1's until ", found["certificates"][0][1])
+        self.assertIn("web1 is valid until ", found["certificates"][0][1])
         found = self.checks(self.second, "network")["network"]
         self.assertEqual([line[1] for line in found],
                          [f"web2 at {self.second.address}:8001 does not respond to web1, web3 over UDP"])

@@ -44,7 +44,9 @@ std::string nodes_text(const Value& nodes) {
     const bool is_last = i + 1 == nodes.size();
     text += (i == 0 ? "" : is_last ? " and " : ", ") + nodes[i].as_string();
   }
-  if (shown < nodes.size()) text += " and " + std::to_string(nodes.size() - shown) + " more";
+  if (shown < nodes.size())
+    text += " and " + std::to_string(nodes.size() - shown) +
+            (nodes.size() - shown == 1 ? " more node" : " more nodes");
   return text;
 }
 

@@ -86,10 +86,10 @@ TEST(DeploymentLines, tell_why_a_node_was_left_out) {
   EXPECT_NE(text.find("step 1  0 of 1 running; left out: a\n"), text.npos) << text;
   EXPECT_EQ(rollout_exit_code(last), 0);
   EXPECT_EQ(rollout_exit_code(last, true), 7);
-  EXPECT_TRUE(
-      text.ends_with("web_check 7f3a91c runs on 0 nodes\n"
-                     "pending: b (off; it catches up when it returns)\n"
-                     "left out: a: it runs an older p2p_admin, without deployments; upgrade it\n"))
+  EXPECT_TRUE(text.ends_with(
+      "web_check 7f3a91c runs on 0 nodes\n"
+      "pending: b (off; it catches up when it returns)\n"
+      "left out: a: it runs an older p2p_admin that does not support deployments; upgrade it\n"))
       << text;
 }
 

@@ -174,7 +174,8 @@ void report_certificates(const Value& found, WallTime now, DoctorReport& report)
     report.warn(name, fmt::format("the certificate for browsers expires on {}", day(*browsers)),
                 "renew the certificate in the tls.cert file");
   if (report.lines().size() == lines)
-    report.ok(name, fmt::format("{} is valid until {}, the CA until {}{}", self, day(*own), day(*ca),
+    report.ok(name, fmt::format("the certificate of {} is valid until {}, that of the CA until {}{}", self,
+                                day(*own), day(*ca),
                                 browsers ? ", the browser certificate until " + day(*browsers) : ""));
 }
 

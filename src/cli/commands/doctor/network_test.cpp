@@ -117,7 +117,8 @@ TEST_F(DoctorTest, certificates_are_reported_before_they_end) {
   judge("2026-11-21T00:00:00.000Z", "2036-12-20T00:00:00.000Z", false);
   report_certificates(found({}), now, report);  // local mode
   EXPECT_EQ(output(),
-            "ok certificates: web1 is valid until 2026-12-20, the CA until 2036-12-20, the browser "
+            "ok certificates: the certificate of web1 is valid until 2026-12-20, that of the CA until "
+            "2036-12-20, the browser "
             "certificate until 2026-12-01\n"
             "warn certificates: the certificate of web1 expires on 2026-11-29 and could not be renewed -> "
             "start the coordinator; the reason is in p2p_admin logs --level warn\n"
