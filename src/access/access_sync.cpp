@@ -31,7 +31,7 @@ void survey(Peers& peers, std::vector<ServerAddress> machines,
                            asked(Value());
                          });
       },
-      [done = std::move(done)](const std::vector<BroadcastRow>&) mutable { done(); });
+      [done = std::move(done)](const std::vector<FanOutRow>&) mutable { done(); });
 }
 
 }  // namespace

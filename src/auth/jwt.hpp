@@ -35,7 +35,7 @@ struct TokenClaims {
   WallTime issued{};
   WallTime not_before{};
   WallTime expires{};
-  /// hash of the one request that the token is valid for (auth/peer_request.hpp); empty: any
+  /// hash of the one request that the token is valid for (auth/authenticator.hpp); empty: any
   std::string request{};
   std::optional<std::uint64_t> epoch{};  ///< this and the next: see model/token_origin.hpp
   std::vector<std::string> ancestors{};

@@ -17,7 +17,7 @@ enum class Access {
   open,        ///< everyone
   local,       ///< everyone on a loopback node, otherwise as `role`
   role,        ///< a token of at least `min_role`
-  peer,        ///< a node that signed this request (auth/peer_request.hpp)
+  peer,        ///< a node that signed this request (auth/authenticator.hpp)
   by_method,   ///< a token; the called method decides what it permits
   credential,  ///< checked by the token endpoint itself
 };

@@ -44,15 +44,17 @@ void run_on_nodes(NodeContext& node, ServiceAction action, const AuditEvent& eve
   const Value order{
       {"service", event.object}, {"act", action_name(action)}, {"actor", forwarded_actor(*event.caller)}};
   const auto run = [&node, action, event, order](std::size_t, const std::string& id, NodeDone done) {
+    if (node.peers.revocations().is_revoked(*event.caller))
+      return done(fail(Errc::unauthenticated, "revoked"));
     if (id == node.facts.node_id) return run_here(node, action, event, std::move(done));
     node.peers.request(command_route, {.node = id, .body = order, .purpose = "service " + event.object},
                        std::move(done));
   };
-  fan_out(node.loop, std::move(nodes), Peers::request_rules, run, [respond](std::vector<BroadcastRow> rows) {
+  fan_out(node.loop, std::move(nodes), Peers::request_rules, run, [respond](std::vector<FanOutRow> rows) {
     Value results = Value::array();
-    for (BroadcastRow& row : rows) results.push_back(row.take_value());
+    for (FanOutRow& row : rows) results.push_back(row.take_value());
     respond(Value{{"results", std::move(results)},
-                  {"success_count", std::ranges::count_if(rows, &BroadcastRow::ok)},
+                  {"success_count", std::ranges::count_if(rows, &FanOutRow::ok)},
                   {"total_count", rows.size()}});
   });
 }

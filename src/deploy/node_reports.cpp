@@ -20,7 +20,7 @@ void NodeReports::refresh(std::vector<std::string> nodes, std::chrono::milliseco
                    });
   };
   fan_out(peers_.loop(), std::move(nodes), Peers::request_rules, ask,
-          [done = std::move(done)](const std::vector<BroadcastRow>&) mutable { done(); });
+          [done = std::move(done)](const std::vector<FanOutRow>&) mutable { done(); });
 }
 
 void NodeReports::take(const std::string& node, const Result<Value>& document) {

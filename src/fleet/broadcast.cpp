@@ -16,7 +16,7 @@ bool is_expected(const Value& row, const BroadcastOptions& options) {
   return !is_off(row) || row["in_inventory"] != Value(false);
 }
 
-BroadcastRow off_row(const Value& node, std::size_t index) {
+FanOutRow off_row(const Value& node, std::size_t index) {
   const std::string& id = node["node_id"].as_string();
   std::string text = id + (node["status"] == Value("left") ? " has left" : " is dead");
   if (const Value& seen = node["last_seen"]; seen.is_string()) text += "; last seen " + seen.as_string();
@@ -59,7 +59,7 @@ Broadcast::Broadcast(BroadcastOptions options, std::vector<std::string> nodes, B
 
 Broadcast::~Broadcast() = default;
 
-void Broadcast::start(std::vector<BroadcastRow> off) {
+void Broadcast::start(std::vector<FanOutRow> off) {
   self_ = shared_from_this();
   revocation_ = rpc_.revocations().watch(caller_.caller->credential, [this] { stop("revoked"); });
   loop().post([this, self = self_, off = std::move(off)]() mutable { begin(std::move(off)); });
@@ -90,7 +90,7 @@ void Broadcast::cancel_node(std::size_t at) {
 }
 
 void Broadcast::on_result(std::size_t at, Result<Value> result, std::chrono::nanoseconds duration) {
-  BroadcastRow row = BroadcastRow::of(nodes()[at], std::move(result));
+  FanOutRow row = FanOutRow::of(nodes()[at], std::move(result));
   row.duration_ms = std::round(milliseconds(duration) * 1e3) / 1e3;
   if (row.ok()) {
     row.age_ns = calls_[at]->age_ns;
@@ -105,7 +105,7 @@ void Broadcast::on_result(std::size_t at, Result<Value> result, std::chrono::nan
   finish_node(at, std::move(row));
 }
 
-std::string_view Broadcast::on_row(BroadcastRow row) {
+std::string_view Broadcast::on_row(FanOutRow row) {
   return listener_ == nullptr ? row.outcome : listener_->on_row(std::move(row));
 }
 
@@ -146,9 +146,9 @@ ChosenNodes choose_nodes(const BroadcastOptions& options, const Value& rows, con
   return chosen;
 }
 
-std::vector<BroadcastRow> plan_broadcast(const std::vector<std::string>& ids, const Value& rows,
-                                         const CatalogueView& offers, const MethodPath& path) {
-  std::vector<BroadcastRow> plan;
+std::vector<FanOutRow> plan_broadcast(const std::vector<std::string>& ids, const Value& rows,
+                                      const CatalogueView& offers, const MethodPath& path) {
+  std::vector<FanOutRow> plan;
   const CatalogueView::Nodes with = offers.nodes_offering(path.text());
   for (const std::string& id : ids) {
     const auto row = std::ranges::find_if(

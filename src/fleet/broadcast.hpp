@@ -25,7 +25,7 @@ class BroadcastListener {
  public:
   /// Returns the outcome to count: that of the row, or another one if the listener has no room for the
   /// result.
-  virtual std::string_view on_row(BroadcastRow row) = 0;
+  virtual std::string_view on_row(FanOutRow row) = 0;
   virtual void on_broadcast_ended() = 0;
 
  protected:
@@ -47,7 +47,7 @@ class Broadcast final : public FanOut {
   ~Broadcast() override;
 
   /// Never calls the listener inside. `off`: ChosenNodes::off.
-  void start(std::vector<BroadcastRow> off = {});
+  void start(std::vector<FanOutRow> off = {});
   /// From now on no listener is notified.
   void detach_listener() noexcept { listener_ = nullptr; }
 
@@ -56,7 +56,7 @@ class Broadcast final : public FanOut {
 
   void start_node(std::size_t at) override;
   void cancel_node(std::size_t at) override;
-  std::string_view on_row(BroadcastRow row) override;
+  std::string_view on_row(FanOutRow row) override;
   void on_end() override;
   [[nodiscard]] std::chrono::nanoseconds time_of_call() const;
   void on_result(std::size_t at, Result<Value> result, std::chrono::nanoseconds duration);
@@ -76,7 +76,7 @@ class Broadcast final : public FanOut {
 struct ChosenNodes {
   std::vector<std::string> ids;
   bool self_excluded = false;
-  std::vector<BroadcastRow> off{};  ///< the rows of the chosen nodes that are dead or have left
+  std::vector<FanOutRow> off{};  ///< the rows of the chosen nodes that are dead or have left
   std::vector<std::string>
       left{};  ///< machines of the inventory that match, but were not chosen because they have left
 };
@@ -84,8 +84,8 @@ struct ChosenNodes {
                                        const TraceId& chance);
 
 /// The expected outcome of each node, for a dry run. Calls nothing.
-[[nodiscard]] std::vector<BroadcastRow> plan_broadcast(const std::vector<std::string>& ids, const Value& rows,
-                                                       const CatalogueView& offers, const MethodPath& path);
+[[nodiscard]] std::vector<FanOutRow> plan_broadcast(const std::vector<std::string>& ids, const Value& rows,
+                                                    const CatalogueView& offers, const MethodPath& path);
 
 /// forbidden when `caller` lacks the role for the method, or the method does not allow broadcasts.
 [[nodiscard]] Result<void> may_broadcast(const Caller& caller, const OfferedMethod* method);

@@ -15,7 +15,7 @@ namespace {
 using namespace std::chrono_literals;
 
 struct RecordingBroadcast final : BroadcastListener {
-  std::string_view on_row(BroadcastRow row) override {
+  std::string_view on_row(FanOutRow row) override {
     rows += row.node + " " + std::string(row.outcome) + "; ";
     if (row.error) last = *row.error;
     if (then) then();
@@ -63,7 +63,7 @@ class BroadcastTest : public testing::Test {
     return start(std::move(nodes), more);
   }
   Broadcast& start(std::vector<std::string> nodes, const std::string& more = {},
-                   std::vector<BroadcastRow> off = {}) {
+                   std::vector<FanOutRow> off = {}) {
     listener_ = RecordingBroadcast();
     auto options = BroadcastOptions::read(*json::parse(R"({"method":"shop/get")" + more + "}"));
     BroadcastOrigin origin{FakeNode::request("a/b").caller, "127.0.0.1:1"};
@@ -283,7 +283,7 @@ TEST_F(BroadcastTest, a_service_that_is_cancelled_cancels_its_broadcast) {
   EXPECT_EQ(cluster_.placement.calls(), 0);
 }
 
-BroadcastRow dead_at(std::size_t index) {
+FanOutRow dead_at(std::size_t index) {
   return {
       .node = "web-" + std::to_string(index), .outcome = "dead", .result = {}, .error = {}, .index = index};
 }
@@ -304,7 +304,7 @@ TEST_F(BroadcastTest, with_any_nodes_off_each_gets_one_row_and_only_failures_of_
   std::minstd_rand random(1);
   for (int round = 0; round < 200; ++round) {
     std::vector<std::string> nodes;
-    std::vector<BroadcastRow> off;
+    std::vector<FanOutRow> off;
     for (std::size_t at = 0, count = 1 + random() % 4; at < count; ++at) {
       nodes.push_back("web-" + std::to_string(at));
       if (random() % 2 == 0) off.push_back(dead_at(at));

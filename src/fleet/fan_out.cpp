@@ -43,11 +43,11 @@ class CollectingFanOut final : public FanOut {
  private:
   void start_node(std::size_t at) override {
     start_(at, nodes()[at], [this, self = shared_from_this(), at](Result<Value> result) {
-      finish_node(at, BroadcastRow::of(nodes()[at], std::move(result)));
+      finish_node(at, FanOutRow::of(nodes()[at], std::move(result)));
     });
   }
-  std::string_view on_row(BroadcastRow row) override {
-    BroadcastRow& kept = rows_[row.index];
+  std::string_view on_row(FanOutRow row) override {
+    FanOutRow& kept = rows_[row.index];
     kept = std::move(row);
     return kept.outcome;
   }
@@ -55,7 +55,7 @@ class CollectingFanOut final : public FanOut {
 
   const StartNode start_;
   RowsDone done_;
-  std::vector<BroadcastRow> rows_;
+  std::vector<FanOutRow> rows_;
 };
 
 }  // namespace
@@ -91,7 +91,7 @@ std::string_view outcome_of(const Error& error) {
   }
 }
 
-Value BroadcastRow::take_value() {
+Value FanOutRow::take_value() {
   Value row{
       {"node_id", node}, {"success", outcome == "planned" ? Value() : Value(ok())}, {"outcome", outcome}};
   if (ok() || outcome == failed_outcome) row.set("result", std::move(result));
@@ -101,7 +101,7 @@ Value BroadcastRow::take_value() {
   return row;
 }
 
-BroadcastRow BroadcastRow::of(std::string node, Result<Value> result) {
+FanOutRow FanOutRow::of(std::string node, Result<Value> result) {
   if (result) return {.node = std::move(node), .outcome = "ok", .result = *std::move(result), .error = {}};
   const std::string_view outcome = outcome_of(result.error());
   return {.node = std::move(node), .outcome = outcome, .result = {}, .error = std::move(result.error())};
@@ -114,7 +114,7 @@ FanOut::FanOut(const FanOutRules& rules, std::vector<std::string> nodes, Executo
       states_(nodes_.size()),
       started_at_(loop.clock().now()) {}
 
-void FanOut::begin(std::vector<BroadcastRow> off) {
+void FanOut::begin(std::vector<FanOutRow> off) {
   if (ended_at_) return;  // it was stopped before
   if (rules_.total_timeout.count() > 0)
     total_timer_ = loop_.post_at(started_at_ + rules_.total_timeout, [this] {
@@ -122,8 +122,8 @@ void FanOut::begin(std::vector<BroadcastRow> off) {
       stop("total_timeout");
     });
   if (!rules_.skip_off) off.clear();
-  for (const BroadcastRow& row : off) states_[row.index] = State::done;  // `on_row` may call `stop`
-  for (BroadcastRow& row : off) {
+  for (const FanOutRow& row : off) states_[row.index] = State::done;  // `on_row` may call `stop`
+  for (FanOutRow& row : off) {
     ++skipped_;
     const std::size_t at = row.index;
     record(at, std::move(row));
@@ -152,7 +152,7 @@ void FanOut::set_paused(bool paused) {
   if (!paused && batch_timer_ == 0) start_due();  // else the batch timer calls it
 }
 
-void FanOut::record(std::size_t at, BroadcastRow row) {
+void FanOut::record(std::size_t at, FanOutRow row) {
   states_[at] = State::done;
   ++done_;
   row.index = at;
@@ -165,7 +165,7 @@ void FanOut::record(std::size_t at, BroadcastRow row) {
     ++known->second;
 }
 
-void FanOut::finish_node(std::size_t at, BroadcastRow row) {
+void FanOut::finish_node(std::size_t at, FanOutRow row) {
   const auto self = shared_from_this();
   if (states_[at] == State::running) --running_;
   record(at, std::move(row));
@@ -219,7 +219,7 @@ void FanOut::cancel_unstarted() {
     if (states_[next_] != State::waiting) continue;
     const std::string_view why =
         quorum_reached_ == false ? "its quorum can no longer be reached" : stopped_by_;
-    finish_node(next_, BroadcastRow::of(nodes_[next_], fail(not_begun(why))));
+    finish_node(next_, FanOutRow::of(nodes_[next_], fail(not_begun(why))));
   }
 }
 

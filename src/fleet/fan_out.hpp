@@ -3,7 +3,7 @@
 //
 //   fan_out(loop, nodes, {.batch = {16}},
 //           [&](std::size_t index, const std::string& node, NodeDone done) { peers.request(route, {node}, std::move(done)); },
-//           [](std::vector<BroadcastRow> rows) { ... });
+//           [](std::vector<FanOutRow> rows) { ... });
 //
 // Broadcast derives from the class to call methods, and reports the rows as they arrive. Jobs and rollouts outlive the
 // process, so they keep their progress in their own records and share only FanOutRules.
@@ -61,7 +61,7 @@ struct FanOutRules {
 /// "no_such_method", "cancelled" or "method_failed".
 [[nodiscard]] std::string_view outcome_of(const Error& error);
 
-struct BroadcastRow {
+struct FanOutRow {
   std::string node;
   std::string_view
       outcome;  ///< "ok", "failed" (`result` says so), one of outcome_of(), or "planned" in a dry run
@@ -72,7 +72,7 @@ struct BroadcastRow {
   std::size_t index = 0;     ///< index among the chosen nodes: rows arrive in any order
 
   /// The row with the outcome of this result.
-  [[nodiscard]] static BroadcastRow of(std::string node, Result<Value> result);
+  [[nodiscard]] static FanOutRow of(std::string node, Result<Value> result);
   [[nodiscard]] bool ok() const noexcept { return outcome == "ok"; }
   /// The row as a JSON object of the API. Moves the result out.
   [[nodiscard]] Value take_value();
@@ -101,9 +101,9 @@ class FanOut : public std::enable_shared_from_this<FanOut> {
   FanOut(const FanOutRules& rules, std::vector<std::string> nodes, Executor& loop);
 
   /// Starts the first batch. `off`: the rows of the nodes that are off, for FanOutRules::skip_off.
-  void begin(std::vector<BroadcastRow> off = {});
+  void begin(std::vector<FanOutRow> off = {});
   /// Call it exactly once for each `start_node`, inside or later.
-  void finish_node(std::size_t at, BroadcastRow row);
+  void finish_node(std::size_t at, FanOutRow row);
 
   [[nodiscard]] Executor& loop() const noexcept { return loop_; }
   [[nodiscard]] Instant started_at() const noexcept { return started_at_; }
@@ -116,11 +116,11 @@ class FanOut : public std::enable_shared_from_this<FanOut> {
   /// Without an override, the fan-out waits for the node.
   virtual void cancel_node(std::size_t /*at*/) {}
   /// Returns the outcome to count.
-  virtual std::string_view on_row(BroadcastRow row) = 0;
+  virtual std::string_view on_row(FanOutRow row) = 0;
   virtual void on_end() = 0;
 
   void start_due();
-  void record(std::size_t at, BroadcastRow row);
+  void record(std::size_t at, FanOutRow row);
   void proceed();
   void check_stop_rules();
   void cancel_unstarted();
@@ -143,7 +143,7 @@ class FanOut : public std::enable_shared_from_this<FanOut> {
 
 using NodeDone = std::move_only_function<void(Result<Value>)>;
 using StartNode = std::function<void(std::size_t index, const std::string& node, NodeDone done)>;
-using RowsDone = std::move_only_function<void(std::vector<BroadcastRow> rows)>;
+using RowsDone = std::move_only_function<void(std::vector<FanOutRow> rows)>;
 
 /// Runs `start` for each node. `done` gets the rows in the order of `nodes`, perhaps inside this call. The callbacks of
 /// the running nodes own the fan-out: if they are discarded, as when the node stops, `done` does not run.

@@ -25,7 +25,7 @@ struct FanOutTest : testing::Test {
           if (at_once && at_once(index)) return done(Value(1));
           running.push_back(std::move(done));
         },
-        [this](std::vector<BroadcastRow> all) {
+        [this](std::vector<FanOutRow> all) {
           EXPECT_FALSE(rows) << "it ends once";
           rows = std::move(all);
         });
@@ -40,7 +40,7 @@ struct FanOutTest : testing::Test {
   ManualExecutor loop{clock};
   std::vector<NodeDone> running;
   std::vector<int> starts;
-  std::optional<std::vector<BroadcastRow>> rows;
+  std::optional<std::vector<FanOutRow>> rows;
 };
 
 TEST_F(FanOutTest, every_node_gets_one_row_and_no_more_than_a_batch_runs) {
@@ -67,7 +67,7 @@ TEST_F(FanOutTest, every_node_gets_one_row_and_no_more_than_a_batch_runs) {
       EXPECT_EQ((*rows)[i].node, "web-" + std::to_string(i));
       EXPECT_EQ(starts[i], (*rows)[i].outcome == "cancelled" ? 0 : 1);
     }
-    EXPECT_EQ(std::ranges::count(*rows, "timeout", &BroadcastRow::outcome), failures);
+    EXPECT_EQ(std::ranges::count(*rows, "timeout", &FanOutRow::outcome), failures);
   }
 }
 

@@ -12,6 +12,26 @@ HttpFetchRequest http_request(const PeerRoute& route, const PeerMessage& message
           .timeout = message.timeout.count() > 0 ? message.timeout : route.timeout};
 }
 
+/// Deletes itself after the last row.
+class RowCallbacks final : public BroadcastListener {
+ public:
+  RowCallbacks(std::function<void(FanOutRow&)> on_row, Job done)
+      : on_row_(std::move(on_row)), done_(std::move(done)) {}
+
+ private:
+  std::string_view on_row(FanOutRow row) override {
+    on_row_(row);
+    return row.outcome;
+  }
+  void on_broadcast_ended() override {
+    const std::unique_ptr<RowCallbacks> self(this);
+    done_();
+  }
+
+  const std::function<void(FanOutRow&)> on_row_;
+  Job done_;
+};
+
 }  // namespace
 
 std::vector<std::string> Peers::live_others() const {
@@ -48,6 +68,14 @@ void Peers::request(const PeerRoute& route, PeerMessage message, NodeDone done) 
 void Peers::request_at(const ServerAddress& address, const PeerRoute& route, const PeerMessage& message,
                        HttpFetchCallback done) const {
   http_fetch(*network_.sockets, address, http_request(route, message), std::move(done));
+}
+
+void Peers::call_all(BroadcastOptions options, std::vector<std::string> nodes, BroadcastOrigin origin,
+                     std::function<void(FanOutRow& row)> on_row, Job done) const {
+  auto listener = std::make_unique<RowCallbacks>(std::move(on_row), std::move(done));
+  std::make_shared<Broadcast>(std::move(options), std::move(nodes), std::move(origin), *network_.rpc, loop_,
+                              *listener.release())
+      ->start();
 }
 
 void Peers::call_as_node(OwnCall own, NodeDone done) const {

@@ -25,7 +25,7 @@
 #include "base/json.hpp"
 #include "cluster/cluster_view.hpp"
 #include "cluster/peer_http_client.hpp"
-#include "fleet/fan_out.hpp"
+#include "fleet/broadcast.hpp"
 #include "model/audit_event.hpp"
 #include "registry/rpc_methods.hpp"
 
@@ -143,6 +143,10 @@ class Peers {
   }
   void cancel(RpcCall& call) const { network_.rpc->cancel(call); }
   [[nodiscard]] Revocations& revocations() const noexcept { return network_.rpc->revocations(); }
+
+  /// Calls a method on many nodes. `on_row` gets each node's row as it arrives, and `done` runs after the last one.
+  void call_all(BroadcastOptions options, std::vector<std::string> nodes, BroadcastOrigin origin,
+                std::function<void(FanOutRow& row)> on_row, Job done) const;
 
   struct OwnCall {
     std::string node, method;

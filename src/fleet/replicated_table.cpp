@@ -21,9 +21,9 @@ std::string start_of(const ClusterMember& member) {
 }
 
 /// The result of a row is that node's save error, if it has one.
-Confirmations count_confirmations(const std::vector<BroadcastRow>& rows, std::vector<std::string> off) {
+Confirmations count_confirmations(const std::vector<FanOutRow>& rows, std::vector<std::string> off) {
   Confirmations all{.unreachable = std::move(off)};
-  for (const BroadcastRow& row : rows) {
+  for (const FanOutRow& row : rows) {
     if (row.result.is_string())
       all.unsaved.emplace(row.node, row.result.as_string().substr(0, max_save_error));
     if (row.ok() && !row.result.is_string())
@@ -202,7 +202,7 @@ void Replication::confirm(Confirmed done) {
         notify(notice, node, std::move(told));
       },
       [this, notice, off = std::move(off),
-       done = std::move(done)](const std::vector<BroadcastRow>& rows) mutable {
+       done = std::move(done)](const std::vector<FanOutRow>& rows) mutable {
         if (notice->has_learnt) return confirm(std::move(done));
         done(count_confirmations(rows, std::move(off)));
       });

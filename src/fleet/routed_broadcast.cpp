@@ -43,7 +43,7 @@ Result<void> RoutedBroadcast::start() {
   if (options->dry_run) {
     const auto slash = path_.find('/');
     const std::string_view path = path_;
-    for (BroadcastRow& row :
+    for (FanOutRow& row :
          plan_broadcast(chosen.ids, rows, *offers, {path.substr(0, slash), path.substr(slash + 1)}))
       on_row(std::move(row));
     home_.post([this, self = shared_from_this()] {
@@ -58,7 +58,7 @@ Result<void> RoutedBroadcast::start() {
   return {};
 }
 
-std::string_view RoutedBroadcast::on_row(BroadcastRow row) {
+std::string_view RoutedBroadcast::on_row(FanOutRow row) {
   if (rows_.size() <= row.index) rows_.resize(row.index + 1);
   rows_[row.index] = row.take_value();
   return row.outcome;

@@ -33,7 +33,7 @@ class RoutedBroadcast final : public RoutedCall, private BroadcastListener {
   void begin() override;
   void stop(Stop why) override;
   [[nodiscard]] Result<void> start();
-  std::string_view on_row(BroadcastRow row) override;
+  std::string_view on_row(FanOutRow row) override;
   [[nodiscard]] Value results();
   void on_broadcast_ended() override;
 

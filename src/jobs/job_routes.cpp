@@ -12,7 +12,7 @@
 namespace p2p {
 namespace {
 
-std::string_view keeper_of(std::string_view job) {
+std::string_view owner_of(std::string_view job) {
   const auto mark = job.find('-');
   return mark == job.npos ? std::string_view() : job.substr(mark + 1);
 }
@@ -49,17 +49,17 @@ class ReadRecord {
 };
 
 /// Calls the node that keeps the job.
-void call_keeper(ApiContext& api, const Request& request, std::string_view method, Value params,
-                 NodeDone done) {
-  const std::string_view job = request.path_params[0], keeper = keeper_of(job);
-  if (keeper.empty())
+void call_owner(ApiContext& api, const Request& request, std::string_view method, Value params,
+                NodeDone done) {
+  const std::string_view job = request.path_params[0], owner = owner_of(job);
+  if (owner.empty())
     return done(fail(Errc::not_found, "no job " + std::string(job.substr(0, 300)),
                      Value{{"hint", "GET /jobs lists the jobs; an id looks like k7m2xq-web-1"}}));
-  if (auto allowed = api.node.leadership().check_may_write(); !allowed && keeper != api.settings.self.node_id)
+  if (auto allowed = api.node.leadership().check_may_write(); !allowed && owner != api.settings.self.node_id)
     return done(fail(allowed.error()));
   CallRequest call;
   call.path = {"system", method};
-  call.target = keeper;
+  call.target = owner;
   call.params = std::move(params.set("job", job));
   call.caller = cluster_reader(request, method);
   call.options = method == "cancel_job" ? request.call_options() : cluster_read_options(request);
@@ -96,7 +96,7 @@ void show_job(ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
   Value params = is_on(query->get("request")) ? Value{{"with_request", true}} : Value::object();
-  call_keeper(api, request, "get_job", std::move(params), responder(api, request, exchange));
+  call_owner(api, request, "get_job", std::move(params), responder(api, request, exchange));
 }
 
 void cancel_job(ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -104,7 +104,7 @@ void cancel_job(ApiContext& api, const Request& request, HttpExchange& exchange)
       make_audit_event(request, "job.cancel", std::string(request.path_params[0].substr(0, 300)));
   event.outcome = "started";
   api.node.audit().record(event);
-  call_keeper(api, request, "cancel_job", Value::object(), responder(api, request, exchange));
+  call_owner(api, request, "cancel_job", Value::object(), responder(api, request, exchange));
 }
 
 /// Running jobs are always listed, however old they are: the list is how users find them again.
@@ -139,7 +139,7 @@ void list_jobs(ApiContext& api, const Request& request, HttpExchange& exchange) 
   all.include_left = true;
   read_nodes(
       api, request, "list_jobs", Value::object(), choose_nodes(all, api.node.known_nodes(), {}).ids,
-      [found, limit = *limit](BroadcastRow& row) {
+      [found, limit = *limit](FanOutRow& row) {
         if (!row.ok() || !row.result.is_array()) return;
         found->total += row.result.size();
         std::ranges::move(row.result.make_array(), std::back_inserter(found->jobs));
@@ -175,7 +175,7 @@ void follow_output(ApiContext& api, const Request& request, HttpExchange& exchan
   params.set("job", job).set("follow", true);
   follow_job(api, exchange,
              {.job = job,
-              .keeper = std::string(keeper_of(job)),
+              .keeper = std::string(owner_of(job)),
               .params = std::move(params),
               .caller = cluster_reader(request, "read_job"),
               .peer = request.http.client_name().text(),
@@ -204,14 +204,14 @@ void job_output(ApiContext& api, const Request& request, HttpExchange& exchange)
   if (!format.empty() && format != "lines") params.set("format", format);
   const ReadRecord record(request, params);
   if (!follows)
-    return call_keeper(api, request, "read_job", std::move(params),
-                       [&api, record, respond = responder(api, request, exchange)](Result<Value> rows) {
-                         if (!rows) return respond(rows);
-                         record.write(api);
-                         respond(output_document(*std::move(rows)));
-                       });
+    return call_owner(api, request, "read_job", std::move(params),
+                      [&api, record, respond = responder(api, request, exchange)](Result<Value> rows) {
+                        if (!rows) return respond(rows);
+                        record.write(api);
+                        respond(output_document(*std::move(rows)));
+                      });
   // The job is looked up before the stream begins, so that an unknown one is an error with its status.
-  call_keeper(
+  call_owner(
       api, request, "get_job", Value::object(),
       [&api, &exchange, record, params, copy = copy_request(request),
        job = std::string(request.path_params[0]),

@@ -77,7 +77,7 @@ void Reachability::check_all(Done done) {
                    });
   };
   fan_out(loop_, std::move(ids), Peers::request_rules, ask,
-          [this](const std::vector<BroadcastRow>&) { finish_one(); });
+          [this](const std::vector<FanOutRow>&) { finish_one(); });
 }
 
 /// When there are too many, those that are not alive and a random part of the others.

@@ -14,7 +14,7 @@ struct PageRows {
   PageRows(ClusterPage wanted, ClusterCursor from)
       : page(std::move(wanted)), cursor(std::move(from)), rows(page.order, page.limit) {}
 
-  void add(BroadcastRow& row) {
+  void add(FanOutRow& row) {
     const bool has_rows = row.ok() && row.result.is_array();
     (has_rows ? responded : missed).push_back(row.node);
     if (!has_rows) return;
@@ -78,7 +78,7 @@ void respond_cluster_page(ApiContext& api, const Request& request, HttpExchange&
   const auto rows = std::make_shared<PageRows>(std::move(page), *std::move(cursor));
   read_nodes(
       api, request, rows->page.method, std::move(params), std::move(chosen),
-      [rows](BroadcastRow& row) { rows->add(row); },
+      [rows](FanOutRow& row) { rows->add(row); },
       [rows, respond = responder(api, request, exchange)](Array accounts) {
         respond(rows->document(std::move(accounts)));
       });

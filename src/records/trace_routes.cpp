@@ -47,9 +47,9 @@ struct TraceSearch {
   Array spans{};
 
   /// If a node does not respond, its spans are missing.
-  static void take(const std::shared_ptr<TraceSearch>& search, const std::vector<BroadcastRow>& responses) {
+  static void take(const std::shared_ptr<TraceSearch>& search, const std::vector<FanOutRow>& responses) {
     std::vector<std::string> next;
-    for (const BroadcastRow& response : responses) search->add(response.result["spans"], next);
+    for (const FanOutRow& response : responses) search->add(response.result["spans"], next);
     if (next.empty()) return search->end();
     fan_out(
         search->peers.loop(), std::move(next), Peers::request_rules,
@@ -135,7 +135,7 @@ void show_trace(NodeContext& node, ApiContext& api, const Request& request, Http
   const std::string trace(request.path_params[0]), &self = node.facts.node_id;
   TraceSearch::take(
       std::make_shared<TraceSearch>(node.peers, trace, responder(api, request, exchange), std::set{self}),
-      {BroadcastRow::of(self, own_spans(node, trace))});
+      {FanOutRow::of(self, own_spans(node, trace))});
 }
 
 }  // namespace

@@ -151,7 +151,7 @@ Result<std::vector<std::string>> select_machines(const Invocation& args, CliCont
   options->include_left = true;
   const ChosenNodes chosen = choose_nodes(*options, *rows, {});
   if (chosen.off.empty()) return off;
-  for (const BroadcastRow& row : chosen.off) {
+  for (const FanOutRow& row : chosen.off) {
     off.push_back(row.node);
     if (row.error) cli.terminal.err("not included: " + escape_control(row.error->message()) + '\n');
   }

@@ -75,6 +75,13 @@ class HandlerProxy final : public HttpHandler {
   HttpHandler* handler_ = nullptr;
 };
 
+/// Destroys the features in reverse order, since later ones may refer to what `access` has set up.
+struct FeatureList : std::vector<std::unique_ptr<Feature>> {
+  ~FeatureList() {
+    while (!empty()) pop_back();
+  }
+};
+
 /// The parts in the order of their creation; they are destroyed in reverse order.
 struct P2PAdminSystem::Parts {
   Parts(Config config, ReadConfig read)
@@ -121,8 +128,7 @@ struct P2PAdminSystem::Parts {
   std::optional<Leadership> leadership;
   ApiSettings api;
   std::optional<NodeContext> context;
-  std::vector<std::unique_ptr<Feature>>
-      features;                     // used by the service `system`, so they outlive the services
+  FeatureList features;             // used by the service `system`, so they outlive the services
   AccessFeature* access = nullptr;  // the first of them
   TlsServerPtr tls_server;          // null in local mode
   AccessTablePtr applied_table;     // null until the first one is applied

@@ -174,8 +174,7 @@ void P2PAdminSystem::Parts::open_link(ApiContext& http, const Request& request, 
                    [this, peer](RawConnection connection) { accept_link(peer, std::move(connection)); });
 }
 
-/// The link belongs to the current start of that node: the token for this request was signed by a living
-/// member.
+/// The link belongs to the current start of that node: the token for this request was signed by a live member.
 void P2PAdminSystem::Parts::accept_link(const std::string& from, RawConnection connection) {
   const ClusterViewPtr view = cluster->view();
   const ClusterMember* member = view->find(from);

@@ -26,7 +26,7 @@ inline constexpr std::chrono::milliseconds cluster_read_timeout{2000};
 /// Calls `method` of `system` on these nodes for the user of `request`. `on_row` gets each node's row as it arrives.
 /// `done` gets the member `nodes` of the response: {"node_id", "outcome"} for each node, with its error if it has one.
 void read_nodes(ApiContext& api, const Request& request, std::string_view method, Value params,
-                std::vector<std::string> nodes, std::function<void(BroadcastRow& row)> on_row,
+                std::vector<std::string> nodes, std::function<void(FanOutRow& row)> on_row,
                 std::function<void(Array accounts)> done);
 
 }  // namespace p2p

@@ -8,7 +8,7 @@ namespace {
 
 Value plan(ApiContext& api, const Value& rows, const ChosenNodes& nodes, const MethodPath& path) {
   Value results = Value::array();
-  for (BroadcastRow& row : plan_broadcast(nodes.ids, rows, *api.node.catalogue(), path))
+  for (FanOutRow& row : plan_broadcast(nodes.ids, rows, *api.node.catalogue(), path))
     results.push_back(row.take_value().set("success", nullptr));
   const std::size_t total = results.size();
   Value document{{"broadcast_id", nullptr}, {"dry_run", true},      {"results", std::move(results)},

@@ -14,7 +14,7 @@ namespace {
 constexpr std::chrono::seconds broadcast_keepalive{15};  // proxies close silent streams
 constexpr std::string_view digits = "0123456789abcdefghjkmnpqrstvwxyz";
 
-BroadcastRow too_large(BroadcastRow row, const char* what) {
+FanOutRow too_large(FanOutRow row, const char* what) {
   row.outcome = "method_failed";
   row.result = {};
   row.error.emplace(Errc::too_large, what);
@@ -97,9 +97,9 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     return json::dump(summary);
   }
 
-  std::string_view on_row(BroadcastRow row) override {
+  std::string_view on_row(FanOutRow row) override {
     std::string_view outcome = row.outcome;
-    BroadcastRow without{.node = row.node, .outcome = row.outcome, .result = {}, .error = {}};
+    FanOutRow without{.node = row.node, .outcome = row.outcome, .result = {}, .error = {}};
     without.duration_ms = row.duration_ms;
     without.age_ns = row.age_ns;
     std::string text = json::dump(row.take_value());

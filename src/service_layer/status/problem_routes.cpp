@@ -15,7 +15,7 @@ void cluster_problems(ApiContext& api, const Request& request, HttpExchange& exc
   const auto problems = std::make_shared<ClusterProblems>();
   read_nodes(
       api, request, "get_problems", Value::object(), nodes->choose(api.node.known_nodes()),
-      [problems](const BroadcastRow& row) {
+      [problems](const FanOutRow& row) {
         if (row.ok()) problems->add(row.node, row.result);
       },
       [&api, problems, respond = responder(api, request, exchange)](Array accounts) {
