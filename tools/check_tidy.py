@@ -26,7 +26,7 @@ import tempfile
 import time
 
 TIDY = "clang-tidy-19"
-TIME_LIMIT = 15 * 60  # seconds for all files; the rest of CI takes about 25 minutes
+TIME_LIMIT = 60 * 60  # seconds for all files; in CI it gets only the time that the tests leave
 BATCH = 32  # files, as in the build
 CPP = ["*.cpp", "*.hpp"]
 
