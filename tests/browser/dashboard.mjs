@@ -233,7 +233,7 @@ class Run(BaseService):
 `);
   const page = await open('services');
   await row(page, 'halved').getByText(new RegExp(`${worker}: .*this node has no printer`)).waitFor();
-  await row(page, 'halved').getByText('running').waitFor();
+  await row(page, 'halved').getByText('● running').waitFor();
   await page.goto(`${base}/ui/#/`);
   await page.getByRole('link', { name: new RegExp(`halved.*${worker}.*no printer`) }).waitFor();
   rmSync(folder, { recursive: true });
