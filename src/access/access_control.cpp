@@ -253,7 +253,8 @@ void AccessControl::add_user(const Value& request, const Caller& by, Done done) 
           if (!issued)
             return (*done)(fail(
                 partly_done(issued.error(),
-                            "the user " + name + " was added without a token or key; repeat the command")));
+                            "the user " + name +
+                                " was added, but no claim token or API key was issued; run user add again")));
           const bool is_accounted = issued->find("confirmed") != nullptr;
           (*done)(is_accounted ? *std::move(issued) : with_confirmations(*std::move(issued), of_user));
         });

@@ -54,7 +54,7 @@ Error change_not_recorded(const NodeAudit& audit, const Value& result) {
   if (!unconfirmed.is_array() || unconfirmed.size() == 0) return audit.not_recorded("the change was made");
   std::string names;
   for (const Value& node : unconfirmed.as_array()) names += (names.empty() ? "" : ", ") + node.as_string();
-  return audit.not_recorded("the change was made here, and is not confirmed by " + names)
+  return audit.not_recorded("the change was made on this node (not confirmed by " + names + ')')
       .with("unreachable", unconfirmed);
 }
 

@@ -26,7 +26,8 @@ constexpr Remedy remedies[] = {
     {"OOM", "raise maxmemory of Redis, or set its maxmemory-policy to volatile-lru"},
     {"MISCONF", "Redis cannot write to its disk; see the Redis log for the reason"},
     {"READONLY",
-     "this server is a replica: put the address of the master into REDIS_URL, or a name that follows it"},
+     "this server is a replica: put the address of the master into REDIS_URL, or a name that always resolves "
+     "to the master"},
     {"LOADING", "it is used as soon as it has loaded its data"},
     {"MASTERDOWN", "this server is a replica without a master: put the address of the master into REDIS_URL"},
     {"NOREPLICAS", "start the replicas of Redis, or lower its min-replicas-to-write"},
@@ -41,7 +42,7 @@ constexpr Remedy remedies[] = {
     {"ERR SELECT is not allowed in cluster mode",
      "a Redis Cluster has only database 0; omit the number from REDIS_URL"},
     {"ERR unknown command",
-     "this server does not keep data; if it is a Sentinel, put the address of the master into REDIS_URL, or "
+     "this server does not store data; if it is a Sentinel, set REDIS_URL to the master's address, or to "
      "a name that "
      "follows it"},
 };

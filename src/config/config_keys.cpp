@@ -133,7 +133,8 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                 "a non-loopback address lets other machines connect over TLS; each machine needs a "
                 "certificate, and each user must log in"),
     with_effect(text<AT(advertise)>("node.advertise", &is_advertised, "HOST or HOST:PORT"),
-                "the address that other nodes use to connect to this one", "node.address and the port"),
+                "the address that other nodes use to connect to this one",
+                "node.address, or for 0.0.0.0 the address of the route to the coordinator"),
     reloadable(
         with_effect(tags(), "labels that selectors use to find this node; they are sent to every node")),
     with_effect(integer<AT(threads)>("node.threads", 1, 64),

@@ -87,7 +87,7 @@ std::string config_template() {
       "default.\n"
       "# Flags override environment variables, which override this file.\n"
       "# Durations: 500ms, 30s, 5m, 1h. Sizes: 64KiB, 16MiB.\n"
-      "# 'p2p_admin config check' checks this file, 'config show --origin' shows the values in use.\n"
+      "# 'p2p_admin config check' checks this file, and 'config show --origin' shows the resulting values.\n"
       "# [live]: a running node applies the change when it gets SIGHUP.\n";
   std::string_view section;
   for (const ConfigKey& key : config_keys()) {

@@ -68,8 +68,8 @@ void ServiceHost::start(Declared declared) {
   }
   timer_ = loop_.post_at(loop_.clock().now() + launch_.start_timeout, [this] {
     timer_ = 0;
-    fail_start({Errc::timeout,
-                fmt::format("it has not sent hello within {:.4g} s", seconds(launch_.start_timeout))});
+    fail_start({Errc::timeout, fmt::format("its process did not complete the handshake within {:.4g} s",
+                                           seconds(launch_.start_timeout))});
   });
   ChildSpec spec;
   spec.argv = launch_.argv;

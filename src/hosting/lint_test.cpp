@@ -162,7 +162,8 @@ TEST_F(Lint, a_command_that_sends_no_hello_is_reported_with_its_output) {
       "services/ends: error: it exited with status 3; it printed: no disk\nbye\nends: 1 error, 0 warnings\n");
   put("silent/service.toml", "command = [\"sh\", \"-c\", \"tail -f /dev/null\"]\n");
   EXPECT_EQ(text(of("silent", std::chrono::seconds(1))),
-            "services/silent: error: it has not sent hello within 1 s\nsilent: 1 error, 0 warnings\n");
+            "services/silent: error: its process did not complete the handshake within 1 s\nsilent: 1 error, "
+            "0 warnings\n");
   put("none/service.toml", "command = [\"no-such-program\"]\n");
   EXPECT_TRUE(text_of("none").starts_with("services/none: error: program 'no-such-program' not found in "));
 }

@@ -96,7 +96,7 @@ FAIL = {
     "lister": ("node.sendall(frame(b'[]')); time.sleep(600)", "it has sent an invalid"),
     "deep": ("node.sendall(frame(b'[' * 10**6)); time.sleep(600)", "it has sent an invalid message"),
     "giant": ("node.sendall(b'\\xff' * 4 + b'x' * 100); time.sleep(600)", "a frame of 4294967295 bytes"),
-    "silent": ("time.sleep(600)", "it has not sent hello within 1 s"),
+    "silent": ("time.sleep(600)", "its process did not complete the handshake within 1 s"),
     "closing": ("node.close(); time.sleep(600)", "closed its connection"),
     "leaving": ("print('no luck', file=sys.stderr); sys.exit(3)", "exited with status 3; its last output: no luck"),
     "hasty": (HASTY, "exited with status 5; .*gave up after 2 attempts"),

@@ -72,8 +72,8 @@ void P2PAdminSystem::Parts::reload() {
 
 void P2PAdminSystem::Parts::log_startup(const Config& config) {
   log.info("Main", "p2p_admin {}, {} {}, pid {}, {} mode", facts.version, facts.role, facts.node_id, getpid(),
-           is_networked ? "network" : "loopback");
-  log.info("Config", "{} ('p2p_admin config show --origin' lists all)", config_origin_text(config));
+           is_networked ? "network" : "local");
+  log.info("Config", "{} (GET /config lists all settings)", config_origin_text(config));
   for (const std::string& note : config.warnings) log.warn("Config", "{}", note);
   log.info("Main", "tokens are signed with {}; state directory {}", authenticator->keys().signing().alg(),
            state->path().string());
