@@ -82,6 +82,7 @@ constexpr std::string_view service_with_members = R"(
 #include <thread>
 
 #include <p2p/service.hpp>
+#include <sanitizer/lsan_interface.h>
 using namespace p2p;
 
 class Run : public BaseService {
@@ -120,6 +121,9 @@ class CodeOfAnOldVersion : public testing::Test {
     node.start();
     ASSERT_TRUE(node.until_status("mine", "running")) << node.log.text();
   }
+#if __has_feature(address_sanitizer)
+  __lsan::ScopedDisabler leaks_are_intended;  // an object whose threads still run is never destroyed
+#endif
   TestNode node;
 };
 

@@ -15,6 +15,12 @@ using namespace std::chrono_literals;
 class JobsTest : public testing::Test {
  protected:
   JobsTest() { open(); }
+  /// Calls that nobody waits for keep themselves alive until they end.
+  ~JobsTest() override {
+    jobs_.reset();
+    cluster_.node.runner.fail_all();
+    executor_.run_ready();
+  }
 
   void open() {
     jobs_.reset();

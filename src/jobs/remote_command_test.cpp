@@ -27,6 +27,12 @@ class RemoteCommandTest : public testing::Test {
     node_.executor.run_ready();
   }
 
+  /// A stop that nobody waits for keeps itself alive until it ends.
+  ~RemoteCommandTest() override {
+    node_.runner.fail_all();
+    node_.executor.run_ready();
+  }
+
   /// The methods that were called so far.
   [[nodiscard]] std::string called() const {
     std::string all;

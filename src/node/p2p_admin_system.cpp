@@ -102,7 +102,6 @@ Result<void> P2PAdminSystem::start() {
   p.live.on_change([&p](const std::vector<ConfigChange>& changes) { p.config_changed(changes); });
   p.log_startup(config);
   p.listen_on_api_socket();
-  p.offer_builtin();  // last: nothing started before it, so an error above needs no cleanup
   return {};
 }
 
@@ -116,6 +115,7 @@ void P2PAdminSystem::print_warnings(std::function<void(const std::string&)> prin
 
 int P2PAdminSystem::run() {
   Parts& p = *parts_;
+  p.offer_builtin();  // not in `start`: it has threads, which only a node that runs can stop
   ::signal(SIGPIPE, SIG_IGN);
   set_crash_log(p.live.current().log_file, p.live.current().log_format == Log::Format::json);
   install_crash_handler();
