@@ -200,7 +200,7 @@ class Again(ClusterCase):
         self.assertEqual(again.id, f"worker-{second.port}", "an id that was refused is not remembered")
 
     def test_a_node_restarted_at_another_address_is_ready_once_its_old_address_is_dead(self):
-        self.env = {}  # default timing: the old node is not yet dead when the next one starts
+        self.env = {"P2P_GOSSIP_PROBE_INTERVAL": "2500ms"}  # the old node is not yet dead when the next one starts
         first = self.coordinator()
         holder = self.worker(first, args=["--node-id", "web"])
         self.wait_all_see([first, holder])

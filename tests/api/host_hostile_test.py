@@ -211,7 +211,7 @@ serve(do)
 """
 BESIDE = """
   SERVICE_METHOD(nap, (), public = true, role = "viewer");
-  Task<> nap() { co_await sleep(20_ms); }
+  Task<> nap() { co_await sleep(300_ms); }   // long enough for a slow node to reach its limit
   SERVICE_METHOD(much, (), public = true, role = "viewer");
   std::string much() { return std::string(100'000, 'x'); }"""
 
