@@ -10,12 +10,12 @@ namespace {
 
 class ReachabilityFeature final : public Feature {
  public:
-  ReachabilityFeature(NodeContext& node, Loop& loop, std::function<Value()> certificates,
+  ReachabilityFeature(NodeContext& node, Loop& loop, const AccessFeature& access,
                       std::function<void(const std::string&)> warn)
       : node_(node),
-        certificates_(std::move(certificates)),
+        access_(access),
         warn_(std::move(warn)),
-        checks_(loop, node.random, node.peers, [&node] { return read_gossip_keys(node.state); }) {
+        checks_(loop, node.random, node.peers, [this] { return gossip_keys(); }) {
     node.peers.handle(Reachability::route, [this](const PeerCall& call, NodeDone reply) {
       checks_.check_one(call.from.subject, std::move(reply));
     });
@@ -47,10 +47,17 @@ class ReachabilityFeature final : public Feature {
   static void check_all(ReachabilityFeature& self, ApiContext& api, const Request& request,
                         HttpExchange& exchange) {
     self.checks_.check_all([&self, respond = responder(api, request, exchange)](Result<Value> found) {
-      if (Value ends = self.certificates_(); found && !ends.is_null())
+      if (Value ends = self.access_.certificates(); found && !ends.is_null())
         found->set("certificates", std::move(ends));
       respond(found);
     });
+  }
+
+  /// In network mode the file is out of date while the disk is full.
+  [[nodiscard]] Result<std::vector<Secret>> gossip_keys() const {
+    const AccessTablePtr table = access_.table();
+    if (table == nullptr) return read_gossip_keys(node_.state);
+    return std::vector<Secret>(table->gossip_keys.begin(), table->gossip_keys.end());
   }
 
   void request_connection_back(int tries) {
@@ -81,7 +88,7 @@ class ReachabilityFeature final : public Feature {
   }
 
   NodeContext& node_;
-  const std::function<Value()> certificates_;
+  const AccessFeature& access_;
   const std::function<void(const std::string&)> warn_;
   Reachability checks_;
   bool is_address_checked_ = false;
@@ -89,9 +96,9 @@ class ReachabilityFeature final : public Feature {
 
 }  // namespace
 
-Installed install_reachability(NodeContext& node, Loop& loop, std::function<Value()> certificates,
+Installed install_reachability(NodeContext& node, Loop& loop, const AccessFeature& access,
                                std::function<void(const std::string&)> warn) {
-  return std::make_unique<ReachabilityFeature>(node, loop, std::move(certificates), std::move(warn));
+  return std::make_unique<ReachabilityFeature>(node, loop, access, std::move(warn));
 }
 
 }  // namespace p2p

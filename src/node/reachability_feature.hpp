@@ -5,13 +5,13 @@
 #include <functional>
 #include <string>
 
+#include "access/access.hpp"
 #include "feature/feature.hpp"
 
 namespace p2p {
 
-/// `certificates`: AccessFeature::certificates. `warn` also writes to the terminal.
-[[nodiscard]] Installed install_reachability(NodeContext& node, Loop& loop,
-                                             std::function<Value()> certificates,
+/// `warn` also writes to the terminal.
+[[nodiscard]] Installed install_reachability(NodeContext& node, Loop& loop, const AccessFeature& access,
                                              std::function<void(const std::string&)> warn);
 
 }  // namespace p2p

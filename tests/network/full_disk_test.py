@@ -72,6 +72,8 @@ class FullDisk(NetworkCase):
             self.assertRegex(removed.stdout, "web enforces the change but could not save it.*disk full")
             self.assertIn("revoked", self.web.run("nodes", "--token", token, code=4))
             self.assertIn("enforced from memory", self.hub.run("status"))
+            self.hub.run("keys", "rotate", "gossip", code=7)
+            self.assertIn("reach each other over TCP and UDP", self.hub.ran("doctor").stdout, "its key file is out of date")
         until(lambda: "problem" not in self.hub.run("status"), self.web.text, 30)
 
 

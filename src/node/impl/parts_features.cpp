@@ -16,12 +16,10 @@ namespace p2p {
 /// Those after `access`, in the order in which they are called.
 Result<void> P2PAdminSystem::Parts::install_features() {
   const auto reachability = [this](NodeContext& given) {
-    return install_reachability(
-        given, loop, [this] { return access->certificates(); },
-        [this](const std::string& text) {
-          log.warn("Cluster", "{}", text);
-          if (print_on_terminal && !live.current().log_file.empty()) print_on_terminal("warning: " + text);
-        });
+    return install_reachability(given, loop, *access, [this](const std::string& text) {
+      log.warn("Cluster", "{}", text);
+      if (print_on_terminal && !live.current().log_file.empty()) print_on_terminal("warning: " + text);
+    });
   };
   const std::vector<std::function<Installed(NodeContext&)>> all{
       install_records, install_jobs, install_control, install_deploy, reachability};
