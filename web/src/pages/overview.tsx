@@ -15,7 +15,7 @@ const t = texts({
   en: {
     overview: 'Overview', well: 'No problems detected.', attention: { one: '1 problem', other: '{n} problems' }, more: 'and {n} more', nodes: 'Live nodes',
     services: 'Running services', calls: 'Calls per second', slow: '95th percentile', median: 'Median', traffic: 'Calls in the last two minutes',
-    latency: 'Call duration, 95th percentile', errors: 'errors', events: 'Recent changes', quiet: 'Nothing has changed since you opened this page.', of: 'of {n}',
+    latency: '95th percentile duration', errors: 'errors', events: 'Recent changes', quiet: 'Nothing has changed since you opened this page.', of: 'of {n}',
     duration: 'call duration', all: 'All nodes', rate: 'calls',
   },
   ru: {
