@@ -37,8 +37,8 @@ void NodeReports::take(const std::string& node, const Result<Value>& document) {
     report.problem = problem.as_string().substr(0, 500);
   if (services.is_array())
     for (const Value& row : services.as_array())
-      if (Result<ServiceReport> service = ServiceReport::parse(row))
-        report.services[service->service] = *std::move(service);
+      if (const Result<ServiceReport> service = ServiceReport::parse(row))
+        report.services[service->service] = *service;
   reports_[node] = std::move(report);
 }
 
