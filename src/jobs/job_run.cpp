@@ -303,7 +303,7 @@ void JobRun::on_write_error(const Written& written) {
   job_.stopped_by = "write_failed";
   if (error.detail()["is_marked"] != Value(true))
     add_notice_row(job_.node_id,
-                   "the job's stopped state cannot be saved either: if this node restarts first, the job may "
+                   "cannot record that the job has stopped: if this node restarts before it can, the job may "
                    "start on the remaining nodes",
                    pending_);
 }
