@@ -178,7 +178,8 @@ void NodeAudit::record_outcome(AuditEvent event, Result<Value> result, Done done
     event.outcome = errc_name(result.error().code());
   else if (event.outcome.empty())
     event.outcome = "ok";
-  // Of strangers only refusals are recorded, and equal ones once a second: they must not fill the disk.
+  // For unauthenticated callers only refusals are recorded, and identical ones at most once a second, so
+  // that they cannot fill the disk.
   if (!result && event.caller == nullptr) return done(std::move(result));
   record(event, [this, result = std::move(result), done = std::move(done)](bool written) mutable {
     if (written || !result)

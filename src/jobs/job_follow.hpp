@@ -1,5 +1,5 @@
 // The streams of GET /jobs/{id}/output?follow=1. Each reads the job's rows from the node that keeps the
-// job, with system.read_job, and goes on behind the last row when the connection to that node breaks.
+// job, with system.read_job, and resumes after the last row when the connection to that node breaks.
 //
 // Threads: its own loop.
 #pragma once

@@ -39,9 +39,9 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, const Clu
   NodeCluster::Hooks hooks;
   hooks.join_failed = [this] { give_up_joining(); };
   hooks.id_in_use = [this](const Endpoint& at) { stop_for_duplicate_id(at); };
-  hooks.save_members = [this, peers_file](const std::vector<std::string>& living) {
+  hooks.save_members = [this, peers_file](const std::vector<std::string>& addresses) {
     Value list = Value::array();
-    for (const std::string& at : living) list.push_back(at);
+    for (const std::string& address : addresses) list.push_back(address);
     if (auto saved = state->write(peers_file, json::dump(Value{{"peers", std::move(list)}}) + '\n'); !saved)
       log.warn("Cluster", "peers.json: the members could not be saved for the next start: {}",
                saved.error().message());

@@ -24,7 +24,7 @@
 namespace p2p {
 namespace {
 
-// Uploads a package of a service to a node, in pieces, and goes on where an earlier upload has ended.
+// Uploads a service package to a node in pieces, and resumes an interrupted upload.
 
 constexpr std::chrono::seconds longest_piece{60};
 
