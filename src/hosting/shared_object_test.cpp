@@ -3,6 +3,9 @@
 #include <csignal>
 
 #include <gtest/gtest.h>
+#if __has_feature(address_sanitizer)
+#include <sanitizer/lsan_interface.h>
+#endif
 
 #include "hosting/services_folder_kit_test.hpp"
 
