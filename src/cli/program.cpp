@@ -12,6 +12,7 @@
 #include "cli/command_line/parser.hpp"
 #include "cli/commands/services/develop.hpp"
 #include "cli/output/errors.hpp"
+#include "cli/tasks.hpp"
 
 namespace p2p {
 namespace {
@@ -79,6 +80,8 @@ Result<int> dispatch(const Invocation& args, CliContext& cli) {
 
 int run_program(const std::vector<std::string>& words, CliContext& cli) {
   if (!words.empty() && words.front() == describe_verb) return describe_library(words);
+  if (!words.empty() && words.front() == task_verb)
+    return run_task(std::span(words).subspan(1), task_kinds(), cli.clock);
   if (!words.empty() && words.front() == "__complete") return run_completion(words, cli);
   ParsedCommandLine result = parse_command_line(words);
   if (auto prepared = apply_common_options(result.invocation, cli); !prepared && !result.error)

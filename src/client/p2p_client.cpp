@@ -4,6 +4,7 @@
 
 #include "base/json.hpp"
 #include "client/connection_error.hpp"
+#include "client/query_builder.hpp"
 #include "client/response_error.hpp"
 #include "model/byte_rows.hpp"
 #include "net/host_port.hpp"
@@ -236,6 +237,7 @@ struct P2PClient::Impl final : HttpResponseListener {
       result = send_once(request, media_type, take);
     }
     P2PClient* const other = result ? connect_to_coordinator(*result) : nullptr;
+    was_sent_to_coordinator = other != nullptr;
     return other == nullptr ? std::move(result) : other->impl_->send(request, media_type, take);
   }
 
@@ -384,6 +386,7 @@ struct P2PClient::Impl final : HttpResponseListener {
   std::optional<Result<void>> ended;
   const std::function<void()>* on_cancel = nullptr;
   std::unique_ptr<P2PClient> coordinator;  // once a node has named it
+  bool was_sent_to_coordinator = false;    // the last request
   bool wants_brief_token = false;          // the node cannot record who gets one
   bool has_responded = false, streaming = false, waiting = false, cancelled = false;
 };
@@ -439,6 +442,26 @@ Result<Value> P2PClient::issue_token(const Value& parameters) { return impl_->is
 Result<ClientResponse> P2PClient::stream(ClientRequest request, std::string_view media_type,
                                          LineHandler take) {
   return impl_->send(request, media_type, take);
+}
+
+Result<ChannelAccess> P2PClient::channel_access(const std::string& node) {
+  QueryBuilder target("/channels");
+  if (!node.empty()) target.add("node", node);
+  // The request renews an expired token, and leads to the coordinator if this node may not open the channel.
+  const Result<Value> listed = get(target.text());
+  if (!listed && listed.error().code() == Errc::not_found)
+    return fail(Error(Errc::not_found, address() + " runs an earlier release, which lacks this command")
+                    .with("hint", "upgrade the node"));
+  if (!listed) return fail(listed.error());
+  const Impl& to = impl_->was_sent_to_coordinator ? *impl_->coordinator->impl_ : *impl_;
+  ServerAddress checked(to.server);
+  checked.check_server = [address = to.settings.address,
+                          uri = to.identity->uri](const TlsPeer& peer) -> Result<void> {
+    if (peer.uri == uri) return {};
+    return fail(Errc::unauthenticated, "a different node now responds at " + address);
+  };
+  return ChannelAccess{std::move(checked), to.settings.address, std::string(to.settings.token.reveal()),
+                       &impl_->loop.clock()};
 }
 
 bool P2PClient::wait(std::chrono::milliseconds pause) {

@@ -26,6 +26,7 @@
 
 #include "base/result.hpp"
 #include "base/secret.hpp"
+#include "client/open_channel.hpp"
 #include "net/http_client_connection.hpp"
 
 namespace p2p {
@@ -114,6 +115,10 @@ class P2PClient {
   /// A response with another type than `media_type` is returned as a whole instead.
   [[nodiscard]] Result<ClientResponse> stream(ClientRequest request, std::string_view media_type,
                                               LineHandler take);
+
+  /// What open_channel needs: the node that may open channels to `node`, and a valid token for it. An empty `node` means
+  /// any node. Not to be called from a LineHandler.
+  [[nodiscard]] Result<ChannelAccess> channel_access(const std::string& node = {});
 
   /// Waits, and returns false when cancelled meanwhile.
   [[nodiscard]] bool wait(std::chrono::milliseconds pause);

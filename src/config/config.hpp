@@ -64,6 +64,7 @@ struct Config {
   int compile_jobs = 0;                  ///< 0: as many as there are idle cores
   std::string sdk_include, sdk_library;  ///< location of the SDK, next to the program
   std::string sdk_python, host_program;  ///< likewise
+  std::string program;                   ///< the path of p2p_admin itself
   /// Environment variables for services that request them.
   std::map<std::string, std::string, std::less<>> variables{};
 

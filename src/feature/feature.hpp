@@ -29,6 +29,7 @@
 namespace p2p {
 
 class BaseService;
+class ChannelHost;
 class ServiceActions;
 class ServiceRegistry;
 class ServicesFolder;
@@ -45,6 +46,7 @@ struct NodeContext {
   const std::string home;  ///< this node's folder in the state directory
   Peers& peers;
   Leadership& leadership;
+  ChannelHost& channels;
   NodeAudit& audit;
   NodeView& view;
   ServiceRegistry& services;

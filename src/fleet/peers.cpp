@@ -70,6 +70,20 @@ void Peers::request_at(const ServerAddress& address, const PeerRoute& route, con
   http_fetch(*network_.sockets, address, http_request(route, message), std::move(done));
 }
 
+void Peers::connect(const PeerRoute& route, PeerMessage message, ConnectionDone done) {
+  HttpFetchRequest http = http_request(route, message);
+  network_.connect({.node = std::move(message.node),
+                    .purpose = std::to_string(++requests_),
+                    .target = std::move(http.target),
+                    .json = std::move(http.json),
+                    .upgrade = std::string(channel_protocol),
+                    .timeout = http.timeout},
+                   [done = std::move(done)](Result<PeerHttpClient::Connection> connection) mutable {
+                     if (!connection) return done(fail(std::move(connection.error())));
+                     done(RawConnection{std::move(connection->socket), {}, std::move(connection->read)});
+                   });
+}
+
 void Peers::call_all(BroadcastOptions options, std::vector<std::string> nodes, BroadcastOrigin origin,
                      std::function<void(FanOutRow& row)> on_row, Job done) const {
   auto listener = std::make_unique<RowCallbacks>(std::move(on_row), std::move(done));

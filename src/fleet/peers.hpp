@@ -27,6 +27,7 @@
 #include "cluster/peer_http_client.hpp"
 #include "fleet/broadcast.hpp"
 #include "model/audit_event.hpp"
+#include "net/http_server.hpp"
 #include "registry/rpc_methods.hpp"
 
 namespace p2p {
@@ -72,14 +73,21 @@ class Peers {
 
   using Handler = std::function<void(const PeerCall& call, NodeDone reply)>;
   using TextDone = std::move_only_function<void(Result<std::string>)>;
+  using ConnectionDone = std::move_only_function<void(Result<RawConnection>)>;
+  /// `reply` gets an error, or the function that takes the connection. That is destroyed if the other node has gone.
+  using Acceptor = std::function<void(const PeerCall& call,
+                                      std::move_only_function<void(Result<RawConnectionHandler>)> reply)>;
   struct Handled {
     PeerRoute route;
-    Handler handler;
+    Handler handler{};
+    Acceptor acceptor{};  ///< instead of `handler`
   };
+  static constexpr std::string_view channel_protocol = "p2p-channel/1";
   /// The node's gossip and connections. Tests provide only what they use.
   struct Network {
     std::function<ClusterViewPtr()> members{};
     std::function<void(PeerHttpRequest, TextDone)> send{};
+    std::function<void(PeerHttpRequest, PeerHttpClient::ConnectCallback)> connect{};
     std::function<void(std::string_view key, std::string value)> set_tag{};
     std::function<void(std::string name)> send_event{};
     std::function<void(std::string node, std::move_only_function<void(Result<void>)> done)> forget{};
@@ -130,6 +138,15 @@ class Peers {
   /// Sends a request to an address, whatever gossip knows about it. `done` gets the response, whatever its status.
   void request_at(const ServerAddress& address, const PeerRoute& route, const PeerMessage& message,
                   HttpFetchCallback done) const;
+
+  // ---------------------------------------------------------------- channels
+
+  /// Like `handle`, for a POST route whose connection becomes a byte channel.
+  void accept(const PeerRoute& route, Acceptor acceptor) {
+    handlers_.push_back({route, {}, std::move(acceptor)});
+  }
+  /// Like `request`, for such a route.
+  void connect(const PeerRoute& route, PeerMessage message, ConnectionDone done);
 
   // ---------------------------------------------------------------- calls
 

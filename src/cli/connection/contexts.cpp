@@ -28,6 +28,7 @@ Result<void> read_member(const std::string& path, const TomlNode& node, SavedCon
   std::string* field = node.key == "coord"        ? &context.coord
                        : node.key == "token_file" ? &context.token_file
                        : node.key == "ca"         ? &context.ca
+                       : node.key == "as"         ? &context.account
                                                   : nullptr;
   if (node.key == "protected") {
     if (node.value.kind() != Value::Kind::boolean)
@@ -36,8 +37,9 @@ Result<void> read_member(const std::string& path, const TomlNode& node, SavedCon
     return {};
   }
   if (field == nullptr && node.key != "token")
-    return error_at(path, node.key_position, "unknown key '" + node.key + '\'',
-                    did_you_mean(close_words(node.key, {"coord", "token", "token_file", "ca", "protected"})));
+    return error_at(
+        path, node.key_position, "unknown key '" + node.key + '\'',
+        did_you_mean(close_words(node.key, {"coord", "token", "token_file", "ca", "as", "protected"})));
   if (!text) return error_at(path, node.value_position, node.key + ": must be a string");
   if (field != nullptr)
     *field = node.value.as_string();
@@ -151,6 +153,7 @@ Result<void> write_contexts(const std::string& config_dir, const Contexts& conte
     add_line(text, "token", context.token.reveal());
     add_line(text, "token_file", context.token_file);
     add_line(text, "ca", context.ca);
+    add_line(text, "as", context.account);
     if (context.is_protected) text += "protected = true\n";
   }
   return write_secret_file(config_dir + '/' + file_name, text);

@@ -17,6 +17,7 @@ struct SavedContext {
   Secret token;               ///< empty: none
   std::string token_file;     ///< empty: none
   std::string ca;             ///< root certificate, for network mode
+  std::string account;        ///< the default of --as; empty: none
   bool is_protected = false;  ///< changes need a confirmation
 };
 

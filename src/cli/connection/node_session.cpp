@@ -154,6 +154,7 @@ Result<NodeTarget> target_of(const SavedContext& context, const ClientEnvironmen
   target.coord = context.coord;
   target.context = context.name;
   target.is_protected = context.is_protected;
+  target.account = context.account;
   if (!context.ca.empty()) target.ca = read_text(context.ca, max_pem_bytes);
   if (needs_token) {
     Result<Secret> token = read_context_token(context);
@@ -222,7 +223,8 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open_any(const Invocation& arg
                     .context = target.context,
                     .is_protected = target.is_protected,
                     .ca = target.ca,
-                    .login = target.login};
+                    .login = target.login,
+                    .account = target.account};
     return open_at(args, cli, std::move(next), limited);
   };
   std::vector<std::string> addresses = target.others;
@@ -272,6 +274,7 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open_at(const Invocation& args
   if (args.has("timeout")) session->deadline_ = cli.clock.now() + *timeout;
   session->context_ = target.context;
   session->protected_ = target.is_protected;
+  session->account_ = target.account;
   Result<P2PClient::Settings> settings = connection_settings(target, cli);
   if (!settings) return fail(settings.error());
   settings->timeout = limited || session->deadline_ ? *timeout : std::chrono::milliseconds(0);

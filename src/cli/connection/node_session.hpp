@@ -25,6 +25,7 @@ struct NodeTarget {
   CredentialPtr login{};  ///< of the user, for tokens when `token` is empty; null: none
   /// Further nodes of the cluster that take this login. Empty when the user has named a node.
   std::vector<std::string> others{};
+  std::string account{};  ///< the default of --as
 };
 
 /// A context's token is sent only to that context's node, never to one named by --coord or P2P_COORD. Its CA and its
@@ -55,6 +56,7 @@ class NodeSession {
   [[nodiscard]] const std::string& address() const noexcept { return client_->address(); }
   [[nodiscard]] const std::string& context() const noexcept { return context_; }
   [[nodiscard]] bool is_protected() const noexcept { return protected_; }
+  [[nodiscard]] const std::string& default_account() const noexcept { return account_; }
   /// From now on cancels the running request when the reader of stdout has gone (`| head`). For streams that
   /// may be silent for a long time.
   void cancel_without_reader(Terminal& terminal);
@@ -80,7 +82,7 @@ class NodeSession {
   Loop loop_;
   std::unique_ptr<P2PClient> client_;
   std::optional<Signals> signals_;
-  std::string context_;
+  std::string context_, account_;
   bool protected_ = false, has_limit_ = false;
   std::optional<Instant> deadline_;
   std::chrono::milliseconds timeout_{30'000};

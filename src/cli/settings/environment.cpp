@@ -79,7 +79,8 @@ std::string default_state_dir(const Environment& environment) {
 
 void find_sdk(Config& config) {
   std::error_code error;
-  const std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
+  config.program = std::filesystem::read_symlink("/proc/self/exe", error).string();
+  const std::filesystem::path program = std::filesystem::path(config.program).parent_path();
   const std::filesystem::path places[][4] = {
       {program / "sdk/include", program / "libp2psdk.so", program / "sdk/python",
        program / "p2p_service_host"},

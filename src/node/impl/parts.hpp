@@ -24,6 +24,7 @@
 #include "bridge/service_bridge.hpp"
 #include "cache/invalidation_sender.hpp"
 #include "cache/two_level_cache.hpp"
+#include "channel/channel_host.hpp"
 #include "cluster/load_balancer.hpp"
 #include "config/live_config.hpp"
 #include "feature/feature.hpp"
@@ -126,6 +127,7 @@ struct P2PAdminSystem::Parts {
   std::optional<CallRouter> router;
   std::optional<Peers> peers;
   std::optional<Leadership> leadership;
+  std::optional<ChannelHost> channels;
   ApiSettings api;
   std::optional<NodeContext> context;
   FeatureList features;             // used by the service `system`, so they outlive the services
@@ -177,6 +179,7 @@ struct P2PAdminSystem::Parts {
   void cluster_changed(const ClusterViewPtr& view, const std::vector<gossip::MemberEvent>& events);
   void make_catalogue();
   void make_links();
+  [[nodiscard]] Result<std::string> prove_identity(const Request& request) const;
   void open_link(ApiContext& http, const Request& request, HttpExchange& exchange);
   void accept_link(const std::string& from, RawConnection connection);
   [[nodiscard]] static PeerHealth peer_health(const ClusterView& view, std::string_view id,

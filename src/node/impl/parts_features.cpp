@@ -2,12 +2,15 @@
 
 #include "control/control.hpp"
 #include "deploy/deploy.hpp"
+#include "files/files_feature.hpp"
+#include "gateway/gateway_feature.hpp"
 #include "hosting/builtin_instance.hpp"
 #include "jobs/jobs_feature.hpp"
 #include "node/impl/parts.hpp"
 #include "node/reachability_feature.hpp"
 #include "node/system_settings.hpp"
 #include "records/records.hpp"
+#include "shell/shell_feature.hpp"
 
 extern const p2p::PluginEntry p2p_builtin_system;
 
@@ -22,7 +25,8 @@ Result<void> P2PAdminSystem::Parts::install_features() {
     });
   };
   const std::vector<std::function<Installed(NodeContext&)>> all{
-      install_records, install_jobs, install_control, install_deploy, reachability};
+      install_records, install_jobs,    install_gateway, install_files,
+      install_shell,   install_control, install_deploy,  reachability};
   for (const auto& install : all) {
     Installed feature = install(*context);
     if (!feature) return fail(std::move(feature.error()));
@@ -55,6 +59,7 @@ Result<void> P2PAdminSystem::Parts::make_context(const Config& config) {
       .home = node_folder(listen.port),
       .peers = *peers,
       .leadership = *leadership,
+      .channels = channels.emplace(loop, config.program),
       .audit = *audit,
       .view = *node,
       .services = *services,

@@ -25,6 +25,9 @@ void P2PAdminSystem::Parts::make_peers() {
   network.send = [this](PeerHttpRequest request, Peers::TextDone done) {
     cluster->peer_client().send(std::move(request), std::move(done));
   };
+  network.connect = [this](PeerHttpRequest request, PeerHttpClient::ConnectCallback done) {
+    cluster->peer_client().connect(std::move(request), std::move(done));
+  };
   network.set_tag = [this](std::string_view key, std::string value) {
     cluster->set_tag(key, std::move(value));
   };
@@ -145,10 +148,20 @@ void P2PAdminSystem::Parts::make_links() {
                           peers->call_as_node({of, "get_system_metrics"}, std::move(done));
                         });
   });
+  api.prove_identity = std::bind_front(&Parts::prove_identity, this);
   context->add_routes({{.verb = "GET",
                         .pattern = "/peer",
                         .handler = std::bind_front(&Parts::open_link, this),
                         .policy = policies::peer}});
+}
+
+Result<std::string> P2PAdminSystem::Parts::prove_identity(const Request& request) const {
+  if (request.http.tls != nullptr) return std::string();  // the certificate is the proof
+  const Result<std::string_view> token = bearer_token(request.headers.authorization);
+  if (!token) return fail(token.error());
+  return access->identity()
+      .make_proof(request.caller->subject, *token)
+      .transform([](const std::string& proof) { return "X-P2P-Proof: " + proof + "\r\n"; });
 }
 
 /// GET /peer opens the connection on which two nodes call each other (docs/protocol/peer-rpc.md). The response proves this
@@ -161,14 +174,9 @@ void P2PAdminSystem::Parts::open_link(ApiContext& http, const Request& request, 
         Error(Errc::upgrade_required, "this path is for connections between nodes: send Upgrade: p2p-rpc/1"));
   }
   const std::string& peer = request.caller->subject;
-  std::string headers = "Upgrade: p2p-rpc/1\r\nConnection: Upgrade\r\n";
-  if (request.http.tls == nullptr) {  // with TLS, the certificate is the proof
-    const Result<std::string_view> token = bearer_token(request.headers.authorization);
-    const Result<std::string> proof =
-        token ? access->identity().make_proof(peer, *token) : fail(token.error());
-    if (!proof) return respond_error(http, request, exchange, proof.error());
-    headers += "X-P2P-Proof: " + *proof + "\r\n";
-  }
+  const Result<std::string> proof = http.settings.prove_identity(request);
+  if (!proof) return respond_error(http, request, exchange, proof.error());
+  const std::string headers = "Upgrade: p2p-rpc/1\r\nConnection: Upgrade\r\n" + *proof;
   record_response(http, request.route, 101, request.trace, "GET /peer", request.started);
   exchange.upgrade(headers,
                    [this, peer](RawConnection connection) { accept_link(peer, std::move(connection)); });

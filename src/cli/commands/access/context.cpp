@@ -21,6 +21,7 @@ constexpr Column context_columns[] = {
     {.title = "COORD", .member = "coord", .min_width = 20},
     {.title = "TOKEN", .member = "token", .min_width = 20},
     {.title = "PROTECTED", .member = "protected", .drop_order = 1},
+    {.title = "AS", .member = "as", .drop_order = 2},
     {.title = "STATE", .member = "state", .cell = Cell::state},
 };
 
@@ -44,6 +45,7 @@ Value row_of(const Contexts& contexts, const SavedContext& context, const Client
             {"coord", context.coord},
             {"token", token_words(context, user)},
             {"protected", context.is_protected ? "yes" : "no"}};
+  if (!context.account.empty()) row.set("as", context.account);
   if (!user.empty()) {
     row.set("user", user);
     row.set("cluster", (*login)->cluster_id);
@@ -82,6 +84,7 @@ Result<SavedContext> context_from_arguments(const Invocation& args, const std::s
                 Value{{"hint", fmt::format("p2p_admin context add {} --coord HOST:PORT", context.name)}});
   context.ca = absolute(args.text("ca"), home);
   context.is_protected = args.has("protected");
+  context.account = args.text("as");
   context.token_file = absolute(args.text("token-file"), home);
   if (args.has("token-stdin") && args.has("token-file"))
     return fail(Errc::invalid_params, "--token-stdin and --token-file cannot be combined: use one of them");
@@ -146,6 +149,8 @@ Result<int> use_context(const Invocation& args, CliContext& cli) {
   if (!node) return fail(node.error());
   cli.terminal.note(fmt::format("{} on {} responds\n", *node, (*context)->coord));
   contexts->current = (*context)->name;
+  if (args.has("as"))
+    std::ranges::find(contexts->all, contexts->current, &SavedContext::name)->account = args.text("as");
   if (auto written = write_contexts(cli.environment.config_dir, *contexts); !written)
     return fail(written.error());
   return 0;
@@ -198,6 +203,8 @@ Result<int> validate_contexts(const Invocation& args, CliContext& cli) {
 }
 
 constexpr Option context_timeout{"--timeout", "DUR", "time limit for the check", "30s"};
+constexpr Option account_option{"--as", "USER",
+                                "save the account that run, cp and shell use when they are given no --as"};
 constexpr Argument context_argument{
     .name = "NAME", .purpose = "the name of the context", .required = true, .value_kind = ValueKind::context};
 
@@ -219,6 +226,7 @@ Command context_command() {
                    .value = "FILE",
                    .purpose = "the CA certificate of a cluster in network mode",
                    .value_kind = ValueKind::file},
+                  account_option,
                   {.names = "--protected", .purpose = "ask for confirmation before every change"},
                   context_timeout},
       .examples = {"p2p_admin context add prod --coord 10.0.0.5:8001 --token-stdin --protected < token"}};
@@ -231,8 +239,8 @@ Command context_command() {
                     .purpose = "test a context and make it the default",
                     .run = &use_context,
                     .arguments = {context_argument},
-                    .options = {context_timeout},
-                    .examples = {"p2p_admin context use prod"}};
+                    .options = {account_option, context_timeout},
+                    .examples = {"p2p_admin context use prod", "p2p_admin context use prod --as root"}};
   const Command rm{.name = "rm",
                    .purpose = "remove a saved context",
                    .run = &remove_context,

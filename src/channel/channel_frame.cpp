@@ -1,0 +1,58 @@
+#include "channel/channel_frame.hpp"
+
+#include "base/json.hpp"
+#include "model/error_table.hpp"
+
+namespace p2p {
+namespace {
+
+Error error_in_frame(const Value& document) {
+  const Value &name = document["code"], &text = document["message"], &detail = document["detail"];
+  const std::optional<Errc> code = name.is_string() ? errc_of_name(name.as_string()) : std::nullopt;
+  return {code.value_or(Errc::method_failed),
+          text.is_string() ? text.as_string() : "the other end of the channel failed without giving a reason",
+          detail.is_object() ? detail : Value()};
+}
+
+}  // namespace
+
+Result<Value> ChannelFrame::message() const {
+  if (type != Type::message && type != Type::error)
+    return fail(Errc::parse_error, "channel: expected a message, but received data");
+  Result<Value> document = json::parse(body);
+  if (!document || !document->is_object())
+    return fail(Errc::parse_error, "channel: received a message that is not a JSON object");
+  if (type == Type::error) return fail(error_in_frame(*document));
+  return document;
+}
+
+void append_channel_frame(std::string& out, ChannelFrame::Type type, std::string_view body) {
+  do {
+    const std::string_view part =
+        type == ChannelFrame::Type::data ? body.substr(0, ChannelFrame::max_body) : body;
+    out += static_cast<char>(type);
+    for (int shift = 24; shift >= 0; shift -= 8) out += static_cast<char>(part.size() >> shift);
+    out += part;
+    body.remove_prefix(part.size());
+  } while (!body.empty());
+}
+
+std::string channel_error_body(const Error& error) {
+  return json::dump(Value{
+      {"code", error_entry(error.code()).name}, {"message", error.message()}, {"detail", error.detail()}});
+}
+
+Result<std::optional<ChannelFrame>> parse_channel_frame(std::string_view bytes) {
+  if (bytes.size() < ChannelFrame::head_size) return std::nullopt;
+  if (!std::string_view("DEMX").contains(bytes[0]))
+    return fail(Errc::parse_error, "channel: received a frame of an unknown type");
+  std::size_t length = 0;
+  for (const char byte : bytes.substr(1, 4)) length = length << 8 | static_cast<unsigned char>(byte);
+  if (length > ChannelFrame::max_body)
+    return fail(Errc::parse_error, "channel: received a frame of more than 1 MiB");
+  if (bytes.size() - ChannelFrame::head_size < length) return std::nullopt;
+  return ChannelFrame{static_cast<ChannelFrame::Type>(bytes[0]),
+                      bytes.substr(ChannelFrame::head_size, length)};
+}
+
+}  // namespace p2p

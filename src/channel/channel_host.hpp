@@ -1,0 +1,85 @@
+// ChannelHost: what features need to serve channels. A feature adds a kind while it is installed:
+//
+//   node.channels.add({.name = "files", .open = [&node](const ChannelRequest& request, SocketDone done) {
+//     node.channels.start_task({.kind = "files", .user = request.user, .params = request.params}, std::move(done));
+//   }});
+//
+// The feature `gateway` does the rest for every kind: it checks the caller, writes the audit records, reaches the node,
+// relays the bytes, and closes the channel when the caller's access is revoked.
+//
+// Threads:  the main loop. Bytes are relayed on a thread of its own, so that bulk data does not delay calls.
+// Lifetime: destroying it closes all channels without a callback. Tasks continue.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/executor.hpp"
+#include "base/unique_fd.hpp"
+#include "channel/splice.hpp"
+#include "model/caller.hpp"
+
+namespace p2p {
+
+/// Gets a connected Unix socket.
+using SocketDone = std::move_only_function<void(Result<UniqueFd>)>;
+
+struct TaskRequest {
+  std::string kind;
+  /// The account, which needs the root socket or a node that runs as root. Empty: the node's own, inside its sandbox.
+  std::string user{};
+  Value params = Value::object();       ///< at most 1 MiB as JSON
+  std::vector<UniqueFd> descriptors{};  ///< at most 4
+};
+
+struct ChannelRequest {
+  std::string id;    ///< unique; letters and digits. The audit records of both nodes have it
+  std::string node;  ///< where the channel ends
+  std::string user;  ///< of `--as`; empty: none
+  Value params;      ///< an object, not checked yet. It is recorded in the audit log
+  CallerPtr caller;  ///< an admin
+};
+
+struct ChannelKind {
+  std::string name;
+  /// On the node where the channel ends. `done` gets the socket to which the channel is relayed. An error becomes the
+  /// HTTP response. The request is valid during the call.
+  std::function<void(const ChannelRequest& request, SocketDone done)> open;
+  /// On the node that the client is connected to, after the audit record. It may add to `params`.
+  std::function<Result<void>(ChannelRequest& request)> prepare{};
+};
+
+class ChannelHost {
+ public:
+  /// `program`: the path of p2p_admin, with p2p_as_root beside it.
+  ChannelHost(Executor& loop, std::string program);
+  ChannelHost(const ChannelHost&) = delete;
+  ChannelHost& operator=(const ChannelHost&) = delete;
+  ~ChannelHost();
+
+  void add(ChannelKind kind) { kinds_.push_back(std::move(kind)); }
+  /// Null when it is unknown.
+  [[nodiscard]] const ChannelKind* find(std::string_view kind) const;
+
+  /// Starts a task (task.hpp). `done` gets the other end of its channel once it runs as the user. After an error its
+  /// function has not run. forbidden, with the detail `reason: "root_is_off"`, says how to enable the root socket.
+  void start_task(TaskRequest request, SocketDone done);
+
+  /// Closes both sockets when it is destroyed; `on_end` then does not run.
+  using Relay = std::shared_ptr<const void>;
+  /// Copies bytes between two sockets until one of them closes. `on_end` may destroy the Relay.
+  [[nodiscard]] Relay relay(SpliceEnd first, SpliceEnd second,
+                            std::function<void(const SpliceTotals&)> on_end);
+
+ private:
+  Executor& loop_;
+  const std::string program_;
+  std::vector<ChannelKind> kinds_;
+  struct Relays;
+  std::shared_ptr<Relays> relays_;  // created for the first channel
+  const std::shared_ptr<const void> alive_ = std::make_shared<int>();
+};
+
+}  // namespace p2p

@@ -1,0 +1,27 @@
+// System calls for the sockets of channels. Threads: any.
+#pragma once
+
+#include <utility>
+#include <vector>
+
+#include "base/result.hpp"
+#include "base/unique_fd.hpp"
+#include "net/stream_socket.hpp"
+
+namespace p2p {
+
+/// Two connected Unix sockets, which are closed on exec.
+[[nodiscard]] Result<std::pair<UniqueFd, UniqueFd>> socket_pair();
+
+/// The next connection of a non-blocking listening socket; none when no client is waiting.
+[[nodiscard]] UniqueFd accept_connection(int listener);
+
+/// Makes an idle TCP connection break about 25 s after its peer has vanished. Has no effect on a Unix socket.
+void detect_dead_peer(const StreamSocket& socket);
+
+inline constexpr std::size_t max_passed_descriptors = 4;
+/// Sends one byte, and copies of the descriptors with it.
+[[nodiscard]] Result<void> send_descriptors(int socket, const std::vector<UniqueFd>& descriptors);
+[[nodiscard]] Result<std::vector<UniqueFd>> receive_descriptors(int socket);
+
+}  // namespace p2p

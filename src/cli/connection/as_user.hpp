@@ -1,0 +1,20 @@
+// The option --as of the commands that act on a machine under one of its accounts.
+#pragma once
+
+#include <string>
+
+#include "cli/command_line/invocation.hpp"
+#include "cli/connection/node_session.hpp"
+
+namespace p2p {
+
+inline constexpr Option as_option{"--as", "USER",
+                                  "act as this account of the machine, outside the node's sandbox",
+                                  "the context's account"};
+
+/// The account named by --as, else by the context. Empty, also for `--as ''`: the node's own, inside its sandbox.
+[[nodiscard]] inline std::string as_user(const Invocation& args, const NodeSession& session) {
+  return args.has("as") ? args.text("as") : session.default_account();
+}
+
+}  // namespace p2p

@@ -1,0 +1,20 @@
+#include "cli/tasks.hpp"
+
+#include <array>
+
+#include "files/files_task.hpp"
+#include "gateway/forward_task.hpp"
+#include "jobs/command_task.hpp"
+#include "shell/shell_task.hpp"
+
+namespace p2p {
+
+std::span<const TaskKind> task_kinds() {
+  static constexpr std::array<TaskKind, 4> kinds{{{"command", &serve_command},
+                                                  {"files", &serve_files},
+                                                  {"shell", &serve_shell},
+                                                  {"forward", &serve_forward}}};
+  return kinds;
+}
+
+}  // namespace p2p

@@ -1,0 +1,39 @@
+#include "client/open_channel.hpp"
+
+#include "base/json.hpp"
+#include "channel/sockets.hpp"
+#include "client/query_builder.hpp"
+#include "client/response_error.hpp"
+#include "net/http_fetch.hpp"
+
+namespace p2p {
+
+Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& to) {
+  constexpr std::chrono::seconds time_to_open{30};
+  QueryBuilder target("/channels/" + percent_encoded(to.node) + '/' + to.kind);
+  if (!to.user.empty()) target.add("as", to.user);
+  if (to.params.size() > 0) target.add("params", json::dump(to.params));
+
+  Result<HttpFetchResponse> response;
+  Loop loop(*access.clock, nullptr);
+  http_fetch(
+      loop, access.server,
+      {.target = target.text(), .bearer = access.token, .upgrade = "p2p-channel/1", .timeout = time_to_open},
+      [&](Result<HttpFetchResponse> received) {
+        response = std::move(received);
+        loop.stop();
+      });
+  loop.run();
+  if (!response) return fail(response.error());
+  if (response->status == 101) {
+    detect_dead_peer(response->socket);
+    return Channel(std::move(response->socket), std::move(response->body));
+  }
+  const Result<Value> refusal = parse_response(
+      {response->status, std::move(response->fields), std::move(response->body), access.clock->wall()},
+      access.address);
+  return refusal ? fail(Errc::unavailable, access.address + " did not open the channel")
+                 : fail(refusal.error());
+}
+
+}  // namespace p2p

@@ -1,0 +1,33 @@
+// Opens a byte channel to a node, through the node that a client is connected to.
+//
+//   const Result<ChannelAccess> access = client.channel_access("web-1");
+//   Result<Channel> channel = open_channel(*access, {.node = "web-1", .kind = "shell", .user = "root"});
+//
+// Threads: any; it blocks. Threads may share a ChannelAccess.
+#pragma once
+
+#include <string>
+
+#include "channel/channel.hpp"
+#include "net/connect.hpp"
+
+namespace p2p {
+
+/// From P2PClient::channel_access. It works until its token expires.
+struct ChannelAccess {
+  ServerAddress server;
+  std::string address;  ///< as the user knows it
+  std::string token;
+  const Clock* clock = nullptr;
+};
+
+struct ChannelAddress {
+  std::string node, kind;
+  std::string user{};              ///< empty: the node's own
+  Value params = Value::object();  ///< small, because it is sent in the URL; recorded in the audit log
+};
+
+/// Gives the node's error when it refuses, and node_unreachable or timeout when there is no response within 30 s.
+[[nodiscard]] Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& to);
+
+}  // namespace p2p
