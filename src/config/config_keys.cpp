@@ -130,59 +130,65 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                 "the port to listen on, which the firewall must allow; 0 uses any free port",
                 "8001; for a worker, the first free port from 8002 to 8101"),
     with_effect(text<AT(address)>("node.address", &is_ip_address, "an IP address"),
-                "a non-loopback address lets other machines connect over TLS; each machine needs a "
-                "certificate, and each user must log in"),
+                "the address to listen on; a non-loopback address lets other machines connect over TLS; each "
+                "machine needs a certificate, and each user must log in"),
     with_effect(text<AT(advertise)>("node.advertise", &is_advertised, "HOST or HOST:PORT"),
                 "the address that other nodes use to connect to this one",
                 "node.address, or for 0.0.0.0 the address of the route to the coordinator"),
-    reloadable(
-        with_effect(tags(), "labels that selectors use to find this node; they are sent to every node")),
+    reloadable(with_effect(
+        tags(), "labels by which commands can select this node with --tag; they are sent to every node")),
     with_effect(integer<AT(threads)>("node.threads", 1, 64),
-                "more threads increase the throughput of threadsafe methods; other calls may take 30 to 75 "
-                "us longer"),
+                "the number of threads that handle calls; more threads increase the throughput of threadsafe "
+                "methods; other calls may take 30 to 75 us longer"),
     reloadable(with_effect(duration<AT(drain_timeout)>("node.drain_timeout", 0s, 10min),
                            "how long a stopping node waits for running calls before it cancels them")),
-    with_legacy_env(
-        "P2P_STATE_DIR",
-        with_effect(text<AT(state_dir)>("node.state_dir", &is_named_path, "a path"),
-                    "holds the node's id and keys (mode 0700); a new directory means a new id and new keys",
-                    "$XDG_STATE_HOME/p2p_admin, or ~/.local/state/p2p_admin")),
+    with_legacy_env("P2P_STATE_DIR",
+                    with_effect(text<AT(state_dir)>("node.state_dir", &is_named_path, "a path"),
+                                "the directory that holds the node's id and keys (mode 0700); a new "
+                                "directory means a new id and new keys",
+                                "$XDG_STATE_HOME/p2p_admin, or ~/.local/state/p2p_admin")),
 
     with_effect(at_least_one(list<AT(coordinators)>("join.coordinators", &is_node_address, "HOST:PORT")),
-                "one address is enough to join, and the others are fallbacks; ignored by coordinators"),
+                "the addresses of the coordinators that a worker joins; one address is enough, and the "
+                "others are fallbacks; ignored by coordinators"),
     with_effect(
         duration<AT(join_timeout)>("join.timeout", 0s, 24h),
         "the worker exits with status 3 if no coordinator responds within this time; 0 means no limit"),
 
-    with_effect(
-        duration<AT(gossip.interval)>("gossip.interval", 5s, 300s),
-        "time between full state exchanges; a shorter time heals partitions sooner but causes more traffic"),
+    with_effect(duration<AT(gossip.interval)>("gossip.interval", 5s, 300s),
+                "time between exchanges of the full cluster state with another node; a shorter time heals "
+                "partitions sooner but causes more traffic"),
     with_effect(duration<AT(gossip.failure_timeout)>("gossip.failure_timeout", 32s, 600s),
                 "time until all nodes consider a silent node dead; a shorter time causes false alarms on "
                 "busy machines"),
-    with_effect(
-        duration<AT(gossip.probe_interval)>("gossip.probe_interval", 100ms, 25s),
-        "a shorter interval detects failures sooner but sends more packets; must be the same on all nodes"),
+    with_effect(duration<AT(gossip.probe_interval)>("gossip.probe_interval", 100ms, 25s),
+                "time between the probes that check whether another node is alive; a shorter interval "
+                "detects failures sooner but sends more packets; must be the same on all nodes"),
     with_effect(duration<AT(gossip.probe_timeout)>("gossip.probe_timeout", 20ms, 20s),
-                "must be longer than the slowest round trip and shorter than gossip.probe_interval"),
+                "how long a node waits for another node to answer a probe; must be longer than the slowest "
+                "round trip and shorter than gossip.probe_interval"),
     with_effect(duration<AT(gossip.spread_interval)>("gossip.spread_interval", 20ms, 2s),
-                "a shorter interval spreads changes faster but sends more packets"),
+                "time between the gossip messages that pass changes to other nodes; a shorter interval "
+                "spreads changes faster but sends more packets"),
     with_effect(integer<AT(gossip.spread_nodes)>("gossip.spread_nodes", 1, 16),
                 "how many nodes receive a change at a time; a higher number spreads changes faster but sends "
                 "more packets"),
     with_effect(duration<AT(gossip.reap_after)>("gossip.reap_after", 1min, 30 * 24h),
-                "how long a dead node stays listed and is retried"),
+                "how long a dead node stays listed and other nodes keep trying to reach it"),
 
-    with_legacy_env(
-        "SERVICES_DIR",
-        with_effect(text<AT(services_dir)>("services.dir", &is_named_path, "a path"),
-                    "must be owned by the node's user or root, and must not be writable by others")),
-    with_effect(boolean<AT(watch)>("services.watch"), "if false, changes are detected only by the next scan"),
-    with_effect(
-        duration<AT(scan_interval)>("services.scan_interval", 1s, 1h),
-        "scans detect changes that services.watch missed; a shorter interval reads the folder more often"),
+    with_legacy_env("SERVICES_DIR",
+                    with_effect(text<AT(services_dir)>("services.dir", &is_named_path, "a path"),
+                                "the folder from which services are loaded; must be owned by the node's user "
+                                "or root, and must not be writable by others")),
+    with_effect(boolean<AT(watch)>("services.watch"),
+                "watch the services folder for changes; if false, changes are detected only by the next "
+                "periodic scan (services.scan_interval)"),
+    with_effect(duration<AT(scan_interval)>("services.scan_interval", 1s, 1h),
+                "time between scans of the services folder, which detect changes that services.watch missed; "
+                "a shorter interval reads the folder more often"),
     with_effect(text<AT(compiler)>("services.compiler", &is_named_path, "a program"),
-                "must be compatible with the node's own compiler, or services fail to load"),
+                "the compiler for C++ services; must be compatible with the compiler that built p2p_admin, "
+                "or services fail to load"),
     with_effect(
         duration<AT(compile_timeout)>("services.compile_timeout", 1s, 1h),
         "time limit for compiling a service; a compiler that hangs delays other services for this long"),
@@ -190,12 +196,14 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                 "how many services are compiled at once; 0 means as many as idle cores and memory allow"),
 
     with_effect(secret_file(),
-                "signs tokens (HS256); at least 32 bytes; anyone who knows it can create admin tokens",
+                "file with the secret that signs access tokens (HS256), at least 32 bytes long; anyone who "
+                "knows the secret can create admin tokens",
                 "none; Ed25519 keys from the state directory are used"),
     with_effect(duration<AT(token_ttl)>("auth.token_ttl", 1s, 24h),
                 "lifetime of access tokens; a stolen token can be used for this long"),
-    with_effect(boolean<AT(local_trust)>("auth.local_trust"),
-                "if false, clients on this machine also need a secret"),
+    with_effect(
+        boolean<AT(local_trust)>("auth.local_trust"),
+        "if false, even clients on the node's own machine need an existing token to get an access token"),
 
     reloadable(with_effect(text<AT(tls_cert)>("tls.cert", &is_optional_path, "a path"),
                            "PEM file with a certificate that browsers trust, followed by its issuers; "
@@ -204,33 +212,38 @@ constexpr std::array keys = std::to_array<ConfigKey>({
     reloadable(with_effect(text<AT(tls_key)>("tls.key", &is_optional_path, "a path"),
                            "PEM file with the private key for tls.cert, without a password", "none")),
 
-    with_legacy_env("REDIS_URL",
-                    with_effect(redis_url(),
-                                "keeps cached results across restarts and shares them between nodes; calls "
-                                "do not wait if it is down; if empty, Redis is not used")),
+    with_legacy_env(
+        "REDIS_URL",
+        with_effect(redis_url(),
+                    "the Redis server that keeps cached results across restarts and shares them between "
+                    "nodes; calls do not wait if Redis is down; if empty, Redis is not used")),
     with_effect(text<AT(cache.redis_ca)>("cache.redis_ca", &is_optional_path, "a path"),
                 "PEM file with the CA certificates for a rediss:// server",
                 "the CA certificates that this machine trusts"),
     with_effect(duration<AT(cache.redis_timeout)>("cache.redis_timeout", 1ms, 10s),
-                "Redis is skipped if it is slower than this; when it hangs, the first calls are delayed by "
-                "this time, so keep it below their timeouts"),
+                "how long a call waits for Redis before it continues without it; when Redis hangs, the first "
+                "calls are delayed by this time, so keep it below the timeouts of your methods"),
     with_effect(size<AT(cache.memory.bytes)>("cache.memory", 0, 1024 * GiB),
                 "memory for cached results; 0 turns the cache off"),
     with_effect(size<AT(cache.memory.entry)>("cache.max_entry", KiB, 16 * MiB),
-                "larger results are not cached, because each would evict many small ones"),
+                "the size of the largest result that is cached; larger results are not cached, because each "
+                "would evict many small ones"),
 
-    reloadable(with_effect(size<AT(http.body)>("http.max_body", KiB, 16 * MiB),
-                           "limits the memory that one request can use")),
+    reloadable(
+        with_effect(size<AT(http.body)>("http.max_body", KiB, 16 * MiB),
+                    "maximum size of an HTTP request body; limits the memory that one request can use")),
     reloadable(with_effect(integer<AT(http.connections)>("http.max_connections", 1, 1'000'000),
-                           "each connection needs a file descriptor; further connections get status 503")),
+                           "maximum number of open HTTP connections, each of which needs a file descriptor; "
+                           "further connections get status 503")),
     reloadable(with_effect(integer<AT(http.connections_per_ip)>("http.per_ip", 1, 1'000'000),
-                           "connections per client address; no limit for loopback")),
+                           "maximum number of connections per client address; no limit for loopback")),
     reloadable(with_effect(integer<AT(rate_per_user)>("http.rate_per_user", 0, 1'000'000),
-                           "requests per second for each user on other machines, with bursts of twice as "
-                           "many; further requests get status 429; 0 means no limit")),
+                           "maximum number of requests per second for each user on other machines, with "
+                           "bursts of twice as many; further requests get status 429; 0 means no limit")),
     reloadable(
         with_effect(duration<AT(http.header_timeout)>("http.header_timeout", 1s, 10min),
-                    "a longer timeout helps clients on slow networks, but also deliberately slow attackers")),
+                    "time limit for a client to send the headers of a request; a longer limit helps clients "
+                    "on slow networks, but also lets attackers hold connections open for longer")),
     reloadable(with_effect(duration<AT(http.idle_timeout)>("http.idle_timeout", 1s, 1h),
                            "how long an idle connection stays open and uses a file descriptor")),
 
@@ -242,7 +255,7 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                 "the built-in files"),
 
     reloadable(with_effect(duration<AT(call_timeout)>("call.timeout", 1ms, 10min),
-                           "for methods without a timeout of their own")),
+                           "time limit for calls of methods that do not declare a timeout of their own")),
     reloadable(with_effect(integer<AT(max_in_flight)>("call.max_in_flight", 1, 1'000'000),
                            "maximum number of concurrent calls on this node; further calls get status 503")),
     reloadable(with_effect(
@@ -254,40 +267,49 @@ constexpr std::array keys = std::to_array<ConfigKey>({
 
     reloadable(
         with_effect(word<AT(log_level), &level_of, &level_name>("log.level", "trace|debug|info|warn|error"),
-                    "debug writes a line for each call")),
+                    "the lowest level that is logged; the level debug adds a line for each call")),
     with_effect(word<AT(log_format), &format_of, &format_name>("log.format", "text|json"),
-                "json writes one object per line"),
+                "the format of the log; json writes one JSON object per line"),
     reloadable(with_effect(text<AT(log_file)>("log.file", &is_optional_path, "a path"),
-                           "reopened on SIGHUP, for logrotate; if the disk is full, lines are lost",
+                           "the file that the log is written to; it is reopened on SIGHUP, for logrotate; if "
+                           "the disk is full, lines are lost",
                            "stderr")),
     with_effect(integer<AT(log_ring)>("log.ring", 0, 1'000'000),
-                "how many lines GET /logs can show; each uses about 200 bytes"),
+                "how many recent log lines are kept in memory for GET /logs; each uses about 200 bytes"),
 
     with_effect(boolean<AT(metrics)>("metrics.enabled"), "if false, GET /metrics returns 404"),
 
     reloadable(with_effect(duration<AT(system.sample_interval)>("system.sample_interval", 250ms, 60s),
-                           "a shorter interval gives more detail but uses more CPU time")),
-    reloadable(with_effect(boolean<AT(system.execute)>("system.execute"),
-                           "if false, the methods execute_command and execute_simple_test are removed")),
-    reloadable(with_effect(duration<AT(system.execute_timeout_max)>("system.execute_timeout_max", 1s, 590s),
-                           "maximum timeout of a command; 8 commands can run at once")),
+                           "time between measurements of the machine's metrics; a shorter interval gives "
+                           "more detail but uses more CPU time")),
+    reloadable(with_effect(
+        boolean<AT(system.execute)>("system.execute"),
+        "if false, the methods system.execute_command and system.execute_simple_test are removed")),
+    reloadable(with_effect(
+        duration<AT(system.execute_timeout_max)>("system.execute_timeout_max", 1s, 590s),
+        "the longest timeout that a caller may request for a shell command; 8 commands can run at once")),
     reloadable(with_effect(size<AT(system.output_max)>("system.output_max", KiB, 16 * MiB),
-                           "memory per output stream of a command; further output is counted and dropped")),
+                           "how much of a shell command's stdout, and of its stderr, is kept in memory; "
+                           "further output is counted and dropped")),
     reloadable(with_effect(
         list<AT(system.services_allow)>("system.services_allow", &is_unit_glob, "unit names or globs"),
-        "units that service_action may start and stop; if empty, it can only report their status")),
+        "the systemd units that `p2p_admin unit` and the method system.service_action may start and stop; if "
+        "empty, they can only report the status of units")),
     reloadable(with_effect(
         word<AT(system.processes_kill), &kill_of, &kill_name>("system.processes_kill", "own|any|none"),
-        "which processes terminate_process may terminate")),
+        "which processes the method system.terminate_process may terminate (own: only those of the node's "
+        "user)")),
 
     with_effect(text<AT(audit_file)>("audit.file", &is_optional_path, "a path"),
-                "each call of an admin method waits until its record has been written to this file",
+                "the audit log; each call of a method that requires the admin role waits until its record "
+                "has been written to this file",
                 "audit.jsonl in the node's folder of the state directory"),
-    reloadable(with_effect(or_zero(duration<AT(audit_max_age)>("audit.max_age", 24h, 3660 * 24h)),
-                           "files whose newest record is older than this are deleted; 0 keeps all files")),
+    reloadable(
+        with_effect(or_zero(duration<AT(audit_max_age)>("audit.max_age", 24h, 3660 * 24h)),
+                    "audit log files whose newest record is older than this are deleted; 0 keeps all files")),
     reloadable(
         with_effect(or_zero(size<AT(audit_max_size)>("audit.max_size", 512 * KiB, 1024 * GiB)),
-                    "when the log exceeds this size, its oldest files are deleted; 0 keeps all files")),
+                    "when the audit log exceeds this size, its oldest files are deleted; 0 keeps all files")),
 });
 
 #undef AT

@@ -96,10 +96,10 @@ Result<void> check_tags(const std::map<std::string, std::string>& tags) {
   std::string_view name;
   for (const auto& [key, value] : tags) {
     if (!is_word(key))
-      return refuse("must have keys of 1 to 64 letters, digits, '.', '_', '-', unlike '" + key.substr(0, 64) +
-                    "'");
+      return refuse("must have keys of 1 to 64 letters, digits, '.', '_', '-', but has the key '" +
+                    key.substr(0, 64) + "'");
     if (!is_printable(value))
-      return refuse("must have values without control characters, unlike that of '" + key + "'");
+      return refuse("must have values without control characters, but has one in the value of '" + key + "'");
     // Earlier releases accepted `proto_level`; the node warns that it is not announced.
     if (is_reserved_tag(key) && key != "proto_level")
       return refuse("must not have '" + key + "', which is reserved for the node");

@@ -7,7 +7,7 @@ namespace {
 
 std::string place_of_mistake(const Error& error) {
   const Value& all = error.detail()["errors"];
-  if (all.size() == 0 || !all[0]["pointer"].is_string()) return "see the log";
+  if (all.size() == 0 || !all[0]["pointer"].is_string()) return "see the node's log";
   return all[0]["pointer"].as_string() +
          (all.size() == 1 ? "" : " and " + std::to_string(all.size() - 1) + " more");
 }
