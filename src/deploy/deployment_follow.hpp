@@ -12,7 +12,7 @@
 
 namespace p2p {
 
-inline constexpr StreamKind deployment_streams{32, "too many deployments are being followed"};
+inline constexpr StreamKind deployment_streams{32, "too many clients are watching deployments on this node"};
 
 /// `exchange` has begun its response; the stream ends it.
 void follow_deployment(Deployments& deployments, ApiContext& api, HttpExchange& exchange, std::string service,

@@ -88,13 +88,15 @@ Result<void> check_canary(const Deployment& current, const Chosen& chosen) {
   if (current.rollout.status == RolloutStatus::failed && !current.rollout.is_canary)
     return fail(
         Error(Errc::conflict, "canary: the last rollout of " + current.service + " stopped halfway")
-            .with("hint", "deploy it without --canary, or: p2p_admin deploy rollback " + current.service));
+            .with("hint",
+                  "deploy the service without --canary, or undo that rollout: p2p_admin deploy rollback " +
+                      current.service));
   const auto older = ids_of(chosen, [](const FleetNode& node) { return protocol_level_of(node.row) < 2; });
   if (older.empty()) return {};
   return fail(Error(Errc::conflict,
                     fmt::format("canary: p2p_admin on {} is too old for canaries; nothing was changed",
                                 fmt::join(older, ", ")))
-                  .with("hint", "upgrade it there, or select other nodes"));
+                  .with("hint", "upgrade p2p_admin on those nodes, or select other nodes"));
 }
 
 /// The canaries that run now: a rollout that stopped has not brought its own to all of its nodes.
@@ -192,11 +194,11 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
     } else if (key == "select" || key == "batch" || key == "max_failures") {
       options.set(key, std::move(value));
     } else {
-      return fail(
-          Errc::invalid_params,
-          key.substr(0, 64) +
-              ": expected service and package as strings, select, batch, max_failures, healthy_for_ms up to "
-              "3600000, and rollback, replace, canary and dry_run as true or false");
+      return fail(Errc::invalid_params,
+                  key.substr(0, 64) +
+                      ": unknown field or invalid value; the fields are service and package (strings), "
+                      "select, batch, max_failures, healthy_for_ms (up to 3600000), and rollback, replace, "
+                      "canary and dry_run (true or false)");
     }
   }
   if (!is_service_name(request.service) || request.service == "system")
@@ -225,7 +227,8 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
   if (current != nullptr && current->is_rolling())
     return fail(Error(Errc::conflict, fmt::format("a rollout of {} is in progress, started by {}",
                                                   request.service, current->by))
-                    .with("hint", fmt::format("p2p_admin deploy watch {0}, or: deploy rollback {0}",
+                    .with("hint", fmt::format("follow it with p2p_admin deploy watch {0}, or undo it with "
+                                              "p2p_admin deploy rollback {0}",
                                               request.service)));
   if (auto checked = check_by_hand(request, *chosen); !checked) return fail(checked.error());
   Deployment next{.service = request.service, .package = request.package, .replace = request.replace};

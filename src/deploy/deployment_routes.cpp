@@ -112,7 +112,8 @@ void add_deployment_routes(NodeContext& node, Deployments& deployments) {
        .policy = policies::deploy,
        .doc = {.id = "deployService", .tag = "Administration",
                .summary = "Deploy a service to many nodes in batches",
-               .description = "Upload the package first. Nodes that are off or join later also receive it.",
+               .description = "Upload the service's package (a tar archive of its folder) first. "
+                              "Nodes that are off or join later also receive the service.",
                .body = "DeploymentRequest",
                .example = R"({"service": "web_check",
                  "package": "7f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c0",
@@ -128,9 +129,10 @@ void add_deployment_routes(NodeContext& node, Deployments& deployments) {
       {.verb = "POST", .pattern = "/deployments/{service}/rollback", .handler = bound(&roll_back_deployment, deployments),
        .policy = policies::deploy,
        .doc = {.id = "rollBackDeployment", .tag = "Administration",
-               .summary = "Roll back an unfinished rollout, canaries, or the last deployment and selection",
-               .description = "With the body `{\"dry_run\": true}` it responds with the plan and changes "
-                              "nothing.",
+               .summary = "Roll back a service's unfinished rollout, its canary deployments, "
+                          "or its last deployment and node selection",
+               .description = "With the body `{\"dry_run\": true}` the response shows what would be "
+                              "rolled back, and nothing is changed.",
                .parameters = {{"service", "deployed_service"}}, .response = "Deployment",
                .errors = {Errc::not_found, Errc::conflict, Errc::audit_unavailable}}},
       {.verb = "DELETE", .pattern = "/deployments/{service}", .handler = bound(&remove_deployment, deployments),

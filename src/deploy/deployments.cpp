@@ -74,7 +74,8 @@ void Deployments::cluster_changed(const ClusterViewPtr& view) {
 bool Deployments::refresh_table() {
   const Result<bool> newer = store_.refresh();
   if (!newer && std::exchange(problem_, newer.error().message()) != newer.error().message())
-    node_.log.error("Deploy", "{}; nothing is deployed from it until it is fixed or removed", problem_);
+    node_.log.error("Deploy", "{}; no service is deployed from this file until it is fixed or removed",
+                    problem_);
   const bool is_signed_now =
       store_.lacks_signature() && save([](DeploymentTable&) { return Result<void>(); });
   if (!is_signed_now && !newer.value_or(false)) return false;
@@ -171,7 +172,7 @@ void Deployments::table_changed() {
 
 std::string Deployments::unstored_problem() const {
   const std::string& why = table_.unstored().why;
-  return why.empty() ? why : why + "; its deployed services are unchanged";
+  return why.empty() ? why : why + "; the services deployed on the node are unchanged";
 }
 
 void Deployments::report_one(const std::string& service, std::move_only_function<void(ServiceReport)> done) {

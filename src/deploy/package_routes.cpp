@@ -71,8 +71,8 @@ void add_package_routes(NodeContext& node, PackageAccess& packages) {
        .query = {"offset", "size"}, .max_bytes = max_piece,
        .doc = {.id = "putPackage", .tag = "Administration",
                .summary = "Upload a service's package, or a chunk of it",
-               .description = "An uncompressed tar archive of the service's folder. `received` in the "
-                              "response is the offset at which to resume.",
+               .description = "A package is an uncompressed tar archive of the service's folder. "
+                              "`received` in the response is the offset at which to resume.",
                .body = R"({"type": "string", "format": "binary", "maxLength": 4194304})",
                .body_media = "application/octet-stream", .response = "Package",
                .errors = {Errc::conflict, Errc::too_large, Errc::overloaded, Errc::unavailable,

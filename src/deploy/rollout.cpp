@@ -106,7 +106,8 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
     return end_node(node, Outcome::skipped, std::string(not_reachable));
   }
   if (progress.presence == Presence::unknown && age > longest_silence)
-    return end_node(node, Outcome::skipped, "not known to the cluster; it gets the version when it returns");
+    return end_node(node, Outcome::skipped,
+                    "the node is not known to the cluster; it gets the new version when it reconnects");
   if (!progress.has_report) {
     const auto last = reported_.find(node.id);
     if (progress.presence == Presence::alive &&
@@ -123,9 +124,9 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
       report.wanted == rollout.package && (report.attempt.empty() || report.attempt == deployment.at);
   if (!knows_it && !progress.problem.empty()) return end_node(node, Outcome::failed, progress.problem);
   if (!knows_it && age > longest_unaware)
-    return end_node(
-        node, Outcome::failed,
-        fmt::format("it has not accepted the deployment within {} s; see its log", longest_unaware.count()));
+    return end_node(node, Outcome::failed,
+                    fmt::format("the node has not accepted the deployment within {} s; see its log",
+                                longest_unaware.count()));
   if (knows_it && report.state == ServiceState::failed)
     return end_node(node, Outcome::failed,
                     report.error.empty() ? "the service is not running" : report.error);

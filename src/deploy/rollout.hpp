@@ -25,8 +25,8 @@ namespace p2p {
 
 /// Why a node is left out of a rollout.
 inline constexpr std::string_view
-    not_reachable = "not reachable; it gets the version when it returns",
-    older_program = "it runs an older p2p_admin that does not support deployments; upgrade it";
+    not_reachable = "not reachable; the node gets the new version when it reconnects",
+    older_program = "the node runs an older p2p_admin that does not support deployments; upgrade it";
 
 /// A node as the one that runs the rollout sees it.
 struct NodeProgress {

@@ -41,7 +41,7 @@ Value ServiceReport::to_value() const {
 Result<ServiceReport> ServiceReport::parse(const Value& value) {
   try {
     const auto state = std::ranges::find(state_names, std::string_view(value["state"].as_string()));
-    if (state == state_names.end()) return fail(Errc::invalid_params, "state: unknown");
+    if (state == state_names.end()) return fail(Errc::invalid_params, "state: not a known service state");
     return ServiceReport{
         .service = value["service"].as_string(),
         .package = package_in(value["package"]),

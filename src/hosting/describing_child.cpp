@@ -56,7 +56,8 @@ HostingResult<ChildResult> DescribingChild::run(ChildSpec spec) {
     end = std::move(result);
     loop_.stop();
   });
-  if (!child) return failed_step("load", "cannot start a process to load it: " + child.error().message());
+  if (!child)
+    return failed_step("load", "cannot start a process to load the service: " + child.error().message());
   loop_.run();
   if (!end) return failed_step("load", "interrupted");
   return *std::move(end);
@@ -68,16 +69,18 @@ HostingResult<Value> DescribingChild::parse_result(const ChildResult& end, const
                     last_lines = last_output(printed);
   if (end.timed_out)
     return failed_step(
-        "load", fmt::format("it took longer than {} s{}; wait in initialize(), not in the constructor{}",
-                            limit_.count() / 1000, when, last_lines));
+        "load",
+        fmt::format("the service took longer than {} s{}; wait in initialize(), not in the constructor{}",
+                    limit_.count() / 1000, when, last_lines));
   if (end.signal != 0)
     return failed_step(
-        "load", fmt::format("it crashed with signal {} (SIG{}){}; it would crash a node in the same way{}",
-                            end.signal, ::sigabbrev_np(end.signal), when, last_lines));
+        "load",
+        fmt::format("the service crashed with signal {} (SIG{}){}; it would crash a node in the same way{}",
+                    end.signal, ::sigabbrev_np(end.signal), when, last_lines));
   Result<Value> description = json::parse(output);
   if (end.exit_code != 0 || !description || !description->is_object())
-    return failed_step(
-        "load", fmt::format("it exited the process with status {}{}{}", end.exit_code, when, last_lines));
+    return failed_step("load", fmt::format("the service exited the process with status {}{}{}", end.exit_code,
+                                           when, last_lines));
   const Value* error = description->find("error");
   if (error == nullptr) return *std::move(description);
   FailureReason reason{"load", error->as_string(), {}, 0, 0, {}};

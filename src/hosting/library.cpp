@@ -63,7 +63,7 @@ class LibraryInstance final : public ServiceInstance {
     Recreated again{.left = library_.reopen(name_, std::exchange(abandoned_, {}))};
     entry_ = library_.loaded() ? library_.entry() : nullptr;
     if (entry_ == nullptr) {
-      again.problem = "its library cannot be loaded a second time";
+      again.problem = "the service's library cannot be loaded a second time";
     } else if (auto object = create_object(*entry_)) {
       object_ = *object;
     } else {
@@ -81,7 +81,8 @@ class LibraryInstance final : public ServiceInstance {
   void destroy_object() {
     if (object_ == nullptr || library_.has_detached_threads()) return;
     if (!destroy(*entry_, std::exchange(object_, nullptr)))
-      abandoned_ = "its destructor called std::terminate, for example because a std::thread was not joined";
+      abandoned_ =
+          "the service's destructor called std::terminate, for example because a std::thread was not joined";
   }
 
   SharedObject library_;
@@ -132,10 +133,10 @@ std::string entry_problem(const PluginEntry& entry) {
     return "built for SDK ABI " + std::to_string(entry.abi) + ", but this node has " +
            std::to_string(P2P_ABI) + "; rebuild it";
   if (entry.size != sizeof(PluginEntry))
-    return "its entry has " + std::to_string(entry.size) + " bytes, this node's has " +
-           std::to_string(sizeof(PluginEntry)) + "; rebuild it";
+    return "the library's plugin entry table has " + std::to_string(entry.size) +
+           " bytes, but this node expects " + std::to_string(sizeof(PluginEntry)) + "; rebuild it";
   if (entry.create == nullptr || entry.destroy == nullptr || entry.layout == nullptr)
-    return "its entry has no functions; rebuild it";
+    return "the library's plugin entry table has no functions; rebuild the service";
   if (entry.layout() != detail::layout_print<BaseService>())
     return "built with SDK headers that differ from this node's, although their ABI is also " +
            std::to_string(P2P_ABI) + "; rebuild it with those in sdk/include beside the program";

@@ -41,10 +41,11 @@ TEST(Library, a_library_with_another_abi_version_is_refused_with_both_numbers) {
   EXPECT_EQ(entry_problem(entry), "built for SDK ABI 3, but this node has 2; rebuild it");
   entry.abi = P2P_ABI;
   entry.size = 40;
-  EXPECT_EQ(entry_problem(entry), "its entry has 40 bytes, this node's has 56; rebuild it");
+  EXPECT_EQ(entry_problem(entry),
+            "the library's plugin entry table has 40 bytes, but this node expects 56; rebuild it");
   entry = entry_of<Counted>("x");
   entry.create = nullptr;
-  EXPECT_EQ(entry_problem(entry), "its entry has no functions; rebuild it");
+  EXPECT_EQ(entry_problem(entry), "the library's plugin entry table has no functions; rebuild the service");
 }
 
 struct Grown : BaseService {

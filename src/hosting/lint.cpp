@@ -91,14 +91,14 @@ class Linter {
     if (!kind) return add_error(kind.error());
     if (*kind == Kind::none) return report_no_program();
     if (!settings_.enabled)
-      return warn("enabled = false: a node does not load it; the remaining checks were skipped",
+      return warn("enabled = false: a node does not load this service; the remaining checks were skipped",
                   shown(settings_.file));
     const ExaminationResult found = prepare_program(*kind);
     if (found.has_failed()) return add_error(found.reason);
     if (found.environment && !found.environment->ready())
       return warn(
-          "its Python packages are not installed here: a node installs them when it loads the service, then "
-          "lint can use them; the remaining checks were skipped",
+          "the service's Python packages are not installed here; a node installs them when it loads the "
+          "service, and lint can use them after that; the remaining checks were skipped",
           shown(name_ + "/requirements.txt"));
     const HostingResult<Value> description = describe_service(found);
     description ? check_description(*description) : add_error(description.error());
@@ -202,7 +202,8 @@ class Linter {
                                       .search_path = request_.hosts.path(),
                                       .environments = request_.hosts.environments});
     if (done.outcome == ExaminationResult::Outcome::changed_meanwhile)
-      return refused({"folder", "its files are being written; run lint again afterwards", {}, 0, 0, {}});
+      return refused(
+          {"folder", "the service's files are being written; run lint again afterwards", {}, 0, 0, {}});
     return done.outcome == ExaminationResult::Outcome::compile ? build(done.build) : done;
   }
 

@@ -129,18 +129,18 @@ TEST_F(Lint, a_python_result_that_cannot_be_sent_gives_a_warning) {
 TEST_F(Lint, a_python_service_that_crashes_or_hangs_does_not_affect_lint) {
   put("crash/main.py", "import os\nprint('last words')\nos.abort()\n");
   const std::string crash = text_of("crash");
-  EXPECT_NE(crash.find("error: it crashed with signal 6 (SIGABRT)"), crash.npos) << crash;
+  EXPECT_NE(crash.find("error: the service crashed with signal 6 (SIGABRT)"), crash.npos) << crash;
   EXPECT_NE(crash.find("; it printed: last words\n"), crash.npos) << crash;
   put("hang/main.py", "import threading\nthreading.Event().wait()\n");
   const std::string hang = text(of("hang", std::chrono::seconds(1)));
-  EXPECT_NE(hang.find("error: it took longer than 1 s"), hang.npos) << hang;
+  EXPECT_NE(hang.find("error: the service took longer than 1 s"), hang.npos) << hang;
 }
 
 TEST_F(Lint, a_python_service_with_missing_packages_gets_a_warning) {
   put("prices/main.py", "import nowhere\n");
   put("prices/requirements.txt", "nowhere\n");
   EXPECT_TRUE(text_of("prices").starts_with(
-      "services/prices/requirements.txt: warning: its Python packages are not installed"));
+      "services/prices/requirements.txt: warning: the service's Python packages are not installed"));
 }
 
 TEST_F(Lint, a_service_with_a_command_is_started_until_it_says_hello) {
@@ -157,9 +157,10 @@ TEST_F(Lint, a_service_with_a_command_is_started_until_it_says_hello) {
 
 TEST_F(Lint, a_command_that_sends_no_hello_is_reported_with_its_output) {
   put("ends/service.toml", "command = [\"sh\", \"-c\", \"echo no disk; echo bye >&2; exit 3\"]\n");
-  EXPECT_EQ(
-      text_of("ends"),
-      "services/ends: error: it exited with status 3; it printed: no disk\nbye\nends: 1 error, 0 warnings\n");
+  EXPECT_EQ(text_of("ends"),
+            "services/ends: error: the service exited with status 3; it printed: no disk\n"
+            "bye\n"
+            "ends: 1 error, 0 warnings\n");
   put("silent/service.toml", "command = [\"sh\", \"-c\", \"tail -f /dev/null\"]\n");
   EXPECT_EQ(text(of("silent", std::chrono::seconds(1))),
             "services/silent: error: its process did not complete the handshake within 1 s\nsilent: 1 error, "
@@ -185,8 +186,8 @@ TEST_F(Lint, a_crashing_library_does_not_affect_lint) {
                                           "std::abort(); }\n"));
   const std::string output = text_of("prices");
   EXPECT_NE(
-      output.find("error: it crashed with signal 6 (SIGABRT) while it was loaded and its object created "
-                  "and destroyed; it would crash a node in the same way; it printed: last words\n"),
+      output.find("error: the service crashed with signal 6 (SIGABRT) while it was loaded and its object "
+                  "created and destroyed; it would crash a node in the same way; it printed: last words\n"),
       output.npos)
       << output;
 }
@@ -194,12 +195,13 @@ TEST_F(Lint, a_crashing_library_does_not_affect_lint) {
 TEST_F(Lint, a_hanging_constructor_times_out) {
   put("prices/main.cpp", "#include <unistd.h>\n" + service_with("  Run() { for (;;) pause(); }\n"));
   const std::string output = text(of("prices", std::chrono::seconds(3)));
-  EXPECT_NE(output.find("error: it took longer than 3 s"), output.npos) << output;
+  EXPECT_NE(output.find("error: the service took longer than 3 s"), output.npos) << output;
 }
 
 TEST_F(Lint, a_constructor_that_exits_or_throws_is_reported) {
   put("ends/main.cpp", "#include <cstdlib>\n" + service_with("  Run() { std::_Exit(0); }\n"));
-  EXPECT_NE(text_of("ends").find("error: it exited the process with status 0 while"), std::string::npos);
+  EXPECT_NE(text_of("ends").find("error: the service exited the process with status 0 while"),
+            std::string::npos);
   put("throws/main.cpp", service_with("  Run() { throw Error(Errc::unavailable, \"no disk\"); }\n"));
   EXPECT_EQ(text_of("throws"),
             "services/throws: error: the constructor threw: no disk\nthrows: 1 error, 0 warnings\n");

@@ -15,7 +15,8 @@ class DescriptionChecker {
   void service(const std::string& folder) {
     const std::string& name = description_["service"].as_string();
     if (name != folder)
-      add_finding("its name is " + name + ", its folder is " + folder + ": call it as " + name + "/...");
+      add_finding("the service is named " + name + ", but its folder is " + folder + ": call it as " + name +
+                  "/...");
     if (description_["description"].as_string().empty())
       add_finding("info.description is empty: lists of services show no description");
     if (const Value& warning = description_["warning"]; warning.is_string() && !warning.as_string().empty())
@@ -27,10 +28,10 @@ class DescriptionChecker {
       const std::string& word = entry.as_string();
       const std::string needed = word.substr(0, word.find('@'));
       if (needed == description_["service"].as_string())
-        add_finding("it depends on itself, so it would never start", Level::error);
+        add_finding("the service depends on itself, so it would never start", Level::error);
       else if (needed != "system" && word.find('@') == word.npos &&
                std::ranges::find(others, needed) == others.end())
-        add_finding("it depends on " + needed +
+        add_finding("the service depends on " + needed +
                     ", which is not in the same services folder: it will not start until that service runs");
     }
   }
@@ -45,12 +46,12 @@ class DescriptionChecker {
     }
     if (declared == 0)
       return add_finding(
-          "no method is declared: write SERVICE_METHOD(name, (parameters), ...) before each, in Python "
-          "@service_method(...)");
+          "no method is declared: write SERVICE_METHOD(name, (parameters), ...) before each method, or "
+          "@service_method(...) in Python");
     if (public_count == 0)
       add_finding(
-          "no method is public: only services on the same node can call them; add public = true to those "
-          "that others may call");
+          "no method is public: only services on the same node can call this service; add public = true to "
+          "the methods that others may call");
   }
 
   void rejected() {
@@ -75,7 +76,9 @@ class DescriptionChecker {
           Level::warning);
     if (method["cache_ttl_ms"].as_int() > 0 &&
         (method["role"].as_string() == "admin" || method["stream"].as_bool()))
-      add_method_finding(name, " has a cache_ttl, but results for admins and streams are never cached",
+      add_method_finding(name,
+                         " has a cache_ttl, but the results of streaming methods and of methods that require "
+                         "the admin role are never cached",
                          Level::warning);
     if (const std::string rule = method["failed_if"].get<std::string>(); !rule.empty())
       check_failed_if(name, rule.substr(rule.starts_with('!') ? 1 : 0), method);

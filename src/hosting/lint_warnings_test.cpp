@@ -47,8 +47,9 @@ TEST(LintWarnings, a_warning_about_a_method_has_the_position_of_its_declaration)
 }
 
 TEST(LintWarnings, a_service_without_public_methods_gets_a_warning) {
-  EXPECT_TRUE(lines(described(Value::array({method("get", false)})))
-                  .starts_with("warning: no method is public: only services on the same node can call them"));
+  EXPECT_TRUE(
+      lines(described(Value::array({method("get", false)})))
+          .starts_with("warning: no method is public: only services on the same node can call this service"));
   Value inherited = method("health_check", true);
   inherited.set("inherited", true);
   EXPECT_TRUE(lines(described(Value::array({inherited}))).starts_with("warning: no method is declared"));
@@ -86,16 +87,17 @@ TEST(LintWarnings, a_missing_dependency_is_a_warning_and_a_dependency_on_itself_
   Value description = described(Value::array({method("get", true)}));
   description.set("dependencies", Value::array({"system", "storage", "far@any", "stock"}));
   EXPECT_EQ(lines(description, {}, {"stock"}),
-            "warning: it depends on storage, which is not in the same services folder: it will not start "
-            "until that service runs\n");
+            "warning: the service depends on storage, which is not in the same services folder: it will not "
+            "start until that service runs\n");
   description.set("dependencies", Value::array({"prices"}));
-  EXPECT_EQ(lines(description), "error: it depends on itself, so it would never start\n");
+  EXPECT_EQ(lines(description), "error: the service depends on itself, so it would never start\n");
 }
 
 TEST(LintWarnings, a_service_name_that_differs_from_its_folder_gets_a_warning) {
   Value description = described(Value::array({method("get", true)}));
   description.set("service", "price");
-  EXPECT_EQ(lines(description), "warning: its name is price, its folder is prices: call it as price/...\n");
+  EXPECT_EQ(lines(description),
+            "warning: the service is named price, but its folder is prices: call it as price/...\n");
 }
 
 }  // namespace

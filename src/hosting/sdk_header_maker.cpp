@@ -72,7 +72,7 @@ void SdkHeaderMaker::compile(const std::string& key, const std::string& source, 
       Made made;
       if (error.empty()) made.header = keep_sdk_header(store, key, work);
       if (!made.header)
-        made.why = (error.empty() ? "its result is not complete" : error) + ", see " +
+        made.why = (error.empty() ? "the compiler's output file is incomplete" : error) + ", see " +
                    store.write_log(std::string(sdk_header_folder), key, read_text(work + "/output-0"));
       store.remove_work_folder(work);
       return made;

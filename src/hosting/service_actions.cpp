@@ -75,7 +75,8 @@ void ServiceActions::run_as(Role role, ServiceAction action, std::string_view se
   if (role == Role::admin || !ends_commands) return run(action, service, limit, std::move(done));
   // The action would wait, and then end an instance that the guard has not seen.
   if (!slot->is_idle() || pending_.contains(slot->folder))
-    return done(fail(Errc::conflict, "system is being started or changed; try again when it is running"));
+    return done(
+        fail(Errc::conflict, "the system service is being started or changed; try again when it is running"));
   if (auto closed = guard_.close(); !closed) return done(fail(std::move(closed.error())));
   run(action, service, limit, [this, done = std::move(done)](Result<Value> result) mutable {
     guard_.reopen();
@@ -101,10 +102,9 @@ Result<void> ServiceActions::begin(ServiceAction action, const ServiceSlot& slot
   switch (action) {
     case ServiceAction::disable:
       if (builtin)
-        return fail(
-            Errc::conflict,
-            "system is built in and other services need it, so it cannot be disabled; single methods can be "
-            "disabled in the node's configuration with `enabled = false`");
+        return fail(Errc::conflict,
+                    "the system service is built in and other services need it, so it cannot be disabled; "
+                    "single methods can be disabled in the node's configuration with `enabled = false`");
       return folder_.disable(folder);
     case ServiceAction::enable: return builtin ? Result<void>() : folder_.enable(folder);
     case ServiceAction::reload: return force_load(folder, service);

@@ -266,7 +266,7 @@ TEST_F(ServiceActionsTest, disabling_an_unknown_or_built_in_service_is_refused) 
   start_with("");
   EXPECT_EQ(run(ServiceAction::disable, "b"), "service_not_found: no service b");
   node.registry.disable("system", "stands for the built-in service");
-  EXPECT_TRUE(run(ServiceAction::disable, "system").starts_with("conflict: system is built in"));
+  EXPECT_TRUE(run(ServiceAction::disable, "system").starts_with("conflict: the system service is built in"));
 }
 
 TEST_F(ServiceActionsTest, a_second_action_on_the_same_service_is_refused) {

@@ -22,7 +22,8 @@ bool has(const std::vector<std::string>& files, std::string_view name) {
 std::string no_such_entry(const std::string& entry, const std::vector<std::string>& kinds) {
   const std::string close = nearest(entry, kinds);
   if (!close.empty()) return "entry: there is no " + entry + " to run; did you mean " + close + '?';
-  return "entry: there is no " + entry + " to run" + (kinds.empty() ? "" : ", but " + kinds.front());
+  return "entry: there is no " + entry + " to run" +
+         (kinds.empty() ? "" : "; the folder has " + kinds.front());
 }
 
 }  // namespace

@@ -42,7 +42,7 @@ TEST(ServiceSource, entry_selects_which_of_two_programs_runs) {
   EXPECT_EQ(detect_source("a", both, "mian.cpp").error().text(),
             "settings: a/service.toml: entry: there is no mian.cpp to run; did you mean main.cpp?");
   EXPECT_EQ(detect_source("a", both, "util.cpp").error().message,
-            "entry: there is no util.cpp to run, but main.cpp");
+            "entry: there is no util.cpp to run; the folder has main.cpp");
   EXPECT_EQ(detect_source("a", {"service.toml"}, "main.cpp").error().message,
             "entry: there is no main.cpp to run");
 }

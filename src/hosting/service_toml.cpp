@@ -183,7 +183,7 @@ std::vector<std::string> variables(TomlReader& reader, const Node& node, const s
       reader.add_error(node.value_position, path + ": \"" + name + "\" is not a valid variable name");
     else if (name == "JWT_SECRET_KEY" || name.starts_with("P2P_"))
       reader.add_error(node.value_position,
-                       path + ": " + name + " belongs to the node and cannot be passed to a service");
+                       path + ": " + name + " is reserved for the node and cannot be passed to a service");
   return list;
 }
 

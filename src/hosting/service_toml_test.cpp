@@ -169,7 +169,7 @@ limits = { memory_mib = 64, cpu_percent = 50, processes = 2, open_files = 32, in
   EXPECT_EQ(refused("limits = { memory_mb = 5 }"),
             "1:12: unknown key limits.memory_mb; did you mean limits.memory_mib?");
   EXPECT_EQ(refused("env = [\"JWT_SECRET_KEY\"]"),
-            "1:7: env: JWT_SECRET_KEY belongs to the node and cannot be passed to a service");
+            "1:7: env: JWT_SECRET_KEY is reserved for the node and cannot be passed to a service");
   EXPECT_EQ(refused("env = [\"A=1\"]"), "1:7: env: \"A=1\" is not a valid variable name");
 }
 

@@ -284,7 +284,8 @@ void ServicesFolder::log_scan(const ServicesListing& all) {
   if (all.unreadable.empty() && !all.exists && is_first_time("/missing"))
     log_.info("Hosting", "the services folder {} does not exist yet", settings_.services_dir);
   if (all.builtin_ignored && is_first_time("/system"))
-    log_.debug("Hosting", "system: built in, its folder is ignored");
+    log_.debug("Hosting",
+               "the folder named system is ignored, because that name belongs to the built-in service");
   if (all.too_many && is_first_time("/many"))
     log_.warn("Hosting",
               "{} has more than {} folders, and the rest are not loaded; move folders that are not services "

@@ -203,7 +203,8 @@ TEST(ServicesFolder, a_library_that_is_no_service_has_a_reason) {
     ASSERT_TRUE(node.until_status(name, "failed")) << name << node.log.text();
   EXPECT_EQ(node.reason_of("plain"), "load: no EXPORT_SERVICE; add EXPORT_SERVICE(YourClass) to the source");
   EXPECT_EQ(node.reason_of("newer"), "load: built for SDK ABI 3, but this node has 2; rebuild it");
-  EXPECT_EQ(node.reason_of("other"), "load: its entry has 8 bytes, this node's has 56; rebuild it");
+  EXPECT_EQ(node.reason_of("other"),
+            "load: the library's plugin entry table has 8 bytes, but this node expects 56; rebuild it");
   EXPECT_EQ(node.reason_of("undefined"), "load: undefined/undefined.so: undefined symbol: missing");
   EXPECT_TRUE(node.unloaded());
 }

@@ -285,7 +285,7 @@ TEST(ServicesFolder, folders_without_a_service_are_ignored) {
   node.start();
   ASSERT_TRUE(node.until([&] { return node.services->first_scan_done(); }));
   EXPECT_EQ(node.registry.describe().size(), 0u) << node.log.text();
-  EXPECT_TRUE(node.log.has("DEBUG | Hosting | system: built in")) << node.log.text();
+  EXPECT_TRUE(node.log.has("DEBUG | Hosting | the folder named system is ignored")) << node.log.text();
   EXPECT_TRUE(node.log.has("WARN | Hosting | Wrong Name: not a valid name for a service")) << node.log.text();
 }
 

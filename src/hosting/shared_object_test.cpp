@@ -156,7 +156,7 @@ TEST_F(CodeOfAnOldVersion, stays_with_a_thread_that_nobody_joins) {
   const auto before = thread_count();
   const std::string folder = node.call("mine", "begin");
   ASSERT_TRUE(reload(node, "mine"));
-  ASSERT_TRUE(node.until([&] { return node.log.has("its destructor called std::terminate"); }))
+  ASSERT_TRUE(node.until([&] { return node.log.has("the service's destructor called std::terminate"); }))
       << node.log.text();
   EXPECT_EQ(node.registry.leaked(), 1u);
   node.folder.write(folder.substr(node.folder.path("").size()) + "/end", "");
