@@ -31,7 +31,7 @@ Error connection_error(const std::string& address, const std::string& cause, con
   if (cause.starts_with("TLS: certificate rejected: certificate is not yet valid"))
     return error(Errc::node_unreachable,
                  ": its certificate is not valid yet, so this machine's clock is behind",
-                 clock_text(now) + "; correct it");
+                 clock_text(now) + "; correct the clock");
   if (cause.starts_with("TLS: certificate rejected: certificate has expired"))
     return error(Errc::node_unreachable, ": its certificate has expired, or this machine's clock is ahead",
                  clock_text(now) +

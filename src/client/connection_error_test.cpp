@@ -14,8 +14,8 @@ std::string text_of(const std::string& cause) {
 
 TEST(ConnectionError, says_that_a_clock_may_be_wrong) {
   EXPECT_EQ(text_of("TLS: certificate rejected: certificate is not yet valid"),
-            "web2:8001: its certificate is not valid yet, so this machine's clock is behind | "
-            "this machine's clock says 2026-11-22 05:53 UTC; correct it");
+            "web2:8001: its certificate is not valid yet, so this machine's clock is behind | this machine's "
+            "clock says 2026-11-22 05:53 UTC; correct the clock");
   EXPECT_TRUE(text_of("TLS: certificate rejected: certificate is not yet valid; its clock is 2 days ahead")
                   .starts_with("web2:8001: its certificate is not valid yet"));
   EXPECT_TRUE(text_of("TLS: certificate rejected: certificate has expired")

@@ -92,7 +92,8 @@ struct P2PClient::Impl final : HttpResponseListener {
       identity->uri = peer.uri;
       if (auto right = check ? check(peer) : Result<void>(); !right) return right;
       if (!identity->is_other()) return {};
-      return fail(Errc::unauthenticated, "another node has this address now, so it was sent no token");
+      return fail(Errc::unauthenticated,
+                  "a different node now responds at this address, so your access token was not sent to it");
     };
     return server;
   }

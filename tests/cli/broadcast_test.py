@@ -24,7 +24,7 @@ class Calls(Fleet):
         done = self.cli("call", "system.ping", "--role", "worker")
         self.assertEqual(done.code, 2, done)
         self.assertIn("error: 2 nodes match, but a call goes to one node\ncause: " + ", ".join(self.ids), done.err)
-        self.assertIn(", or accept any of them: --target worker\n", done.err)
+        self.assertIn(", or let the cluster choose one: --target worker\n", done.err)
 
     def test_explain_names_the_chosen_node_and_why_others_were_not(self):
         done = self.works("explain", "system.ping", "--target", "worker")

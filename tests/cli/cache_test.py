@@ -58,7 +58,7 @@ class Cache(CliCase):
             self.assertIn("counted", done.err)
         for words in (["--tag", "stok"], ["counted.runs"]):
             done = self.cli("cache", "invalidate", *words)
-            self.assertEqual((done.code, "has no matching results" in done.out), (8, True), done)
+            self.assertEqual((done.code, "has no matching cached results" in done.out), (8, True), done)
 
 
 if __name__ == "__main__":

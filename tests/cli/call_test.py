@@ -100,7 +100,7 @@ class Calling(CliCase):
         self.assertEqual(self.works("call", "echo.say", '{"text": "x", "count": 2}').json["count"], 2)
         self.assertEqual(self.works("call", "system.execute_command", "true", "timeout=10s").json["timeout_used"], 10)
         self.block(self.cli("call", "echo.say", "x", "timeout=10s"), 2, "the method has no parameter timeout",
-                   "for the option write --timeout 10s")
+                   "if you meant the option, write --timeout 10s")
         self.block(self.cli("call", "system", "ping"), 2, "'system' is not the name of a method", "write system.ping")
 
     def test_a_call_may_take_as_long_as_its_method(self):

@@ -169,7 +169,7 @@ class Lint(InFolders):
         self.folders.put("prices", "#include <p2p/service.hpp>\n" + crash + BROKEN.replace("nothing", "x").split("\n", 1)[1])
         code, out, _ = self.run_program("lint", "services/prices", env=COMPILER)
         self.assertEqual(code, 1)
-        self.assertRegex(out, r"services/prices: error: it crashed with signal \d+ \(SIG(ILL|TRAP)\)")
+        self.assertRegex(out, r"services/prices: error: the service crashed with signal \d+ \(SIG(ILL|TRAP)\)")
 
     def test_the_compiler_gets_no_secrets_and_no_files_remain(self):
         temporary = self.folders.path / "tmp"

@@ -132,7 +132,7 @@ Result<void> check_choice(std::string_view name, std::string_view choices, const
     listed += (listed.empty() ? "" : ", ") + known.back();
   }
   return fail(Errc::invalid_params, fmt::format("{}: '{}' is not one of {}", name, value, listed),
-              Value{{"hint", suggest(value, known, "use one of them")}});
+              Value{{"hint", suggest(value, known, "use one of the listed values")}});
 }
 
 /// `--node web-1,web-2`, as other tools have it. No id of a node has a comma. A list without names is kept as it is: it
@@ -195,7 +195,9 @@ Error CommandLineParser::unknown_option(const CommandApp& at, const std::string&
     hint = "p2p_admin broadcast calls a method on all nodes";
   } else if (takes_parameters && can_be_parameter) {
     const std::string parameter = "write " + word.substr(2) + (word.contains('=') ? "" : "=VALUE");
-    hint = close_words(name, known).empty() ? parameter : hint + "; a parameter of the method: " + parameter;
+    hint = close_words(name, known).empty()
+               ? parameter
+               : hint + "; to pass it as a parameter of the method, " + parameter;
   }
   return Error(Errc::invalid_params, "unknown option " + name, Value{{"hint", std::move(hint)}});
 }

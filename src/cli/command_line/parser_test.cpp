@@ -88,11 +88,10 @@ TEST(Parser, invalid_values_are_refused) {
   }
   EXPECT_EQ(refused({"coordinator", "--port"}), "--port needs a value | p2p_admin help coordinator");
   EXPECT_EQ(refused({"coordinator", "--log-format", "xml"}),
-            "--log-format: 'xml' is not one of text, json | use one of them");
-  EXPECT_EQ(
-      refused({"coordinator", "--log-level", "debg"}),
-      "--log-level: 'debg' is not one of trace, debug, info, warn, error | did you mean debug?   (use one of "
-      "them)");
+            "--log-format: 'xml' is not one of text, json | use one of the listed values");
+  EXPECT_EQ(refused({"coordinator", "--log-level", "debg"}),
+            "--log-level: 'debg' is not one of trace, debug, info, warn, error | did you mean debug?   (use "
+            "one of the listed values)");
 }
 
 TEST(Parser, an_unknown_command_is_refused_with_the_nearest_ones) {
@@ -170,8 +169,8 @@ TEST(Parser, parameters_of_a_method_are_never_read_as_options) {
             "unknown option --all-nodes | p2p_admin broadcast calls a method on all nodes");
   EXPECT_EQ(refused({"call", "system.ping", "--dry-run"}), "unknown option --dry-run | p2p_admin help call");
   EXPECT_EQ(refused({"call", "system.ping", "--nod=web"}),
-            "unknown option --nod | did you mean --node?   (p2p_admin help call); a parameter of the method: "
-            "write nod=web");
+            "unknown option --nod | did you mean --node?   (p2p_admin help call); to pass it as a parameter "
+            "of the method, write nod=web");
 }
 
 TEST(Parser, the_options_of_a_command_without_quotes_give_the_line_to_type) {
@@ -222,7 +221,7 @@ TEST(Parser, a_missing_argument_is_named_with_an_example) {
   EXPECT_EQ(refused({"service", "reload"}),
             "service reload: NAME is missing | p2p_admin service reload hello");
   EXPECT_EQ(refused({"completions", "tcsh"}),
-            "SHELL: 'tcsh' is not one of bash, zsh, fish | use one of them");
+            "SHELL: 'tcsh' is not one of bash, zsh, fish | use one of the listed values");
 }
 
 TEST(Parser, repeatable_options_collect_all_values_and_of_others_the_last_one_wins) {

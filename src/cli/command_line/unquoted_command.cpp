@@ -146,7 +146,9 @@ void find_options_in_command(const CommandWords& words, ParsedCommandLine& line)
                          quoted_line(corrected)}});
   else
     line.warning = "warning: " + ours + " was read as an option of run and is not passed to " + *first +
-                   "\nhint:  to pass it: " + quoted_line(corrected) + '\n';
+                   "\n"
+                   "hint:  to pass it to the command, run: " +
+                   quoted_line(corrected) + '\n';
 }
 
 std::string line_with_run(const CommandWords& words) {

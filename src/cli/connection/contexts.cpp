@@ -54,7 +54,8 @@ Result<SavedContext> read_context(const std::string& path, const TomlNode& table
   for (const TomlNode& member : table.members)
     if (auto read = read_member(path, member, context); !read) return fail(read.error());
   if (context.coord.empty())
-    return error_at(path, table.key_position, "context '" + table.key + "' has no coord");
+    return error_at(path, table.key_position,
+                    "context '" + table.key + "' has no coord key; add coord = \"HOST:PORT\"");
   return context;
 }
 

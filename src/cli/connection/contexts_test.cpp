@@ -81,7 +81,7 @@ TEST_F(ContextFile, a_syntax_error_is_reported_by_line_and_column) {
   put("[contexts.a]\ncoord = 5\n");
   EXPECT_EQ(refused(), path + ":2:9: coord: must be a string");
   put("[contexts.a]\ntoken = \"x\"\n");
-  EXPECT_EQ(refused(), path + ":1:11: context 'a' has no coord");
+  EXPECT_EQ(refused(), path + ":1:11: context 'a' has no coord key; add coord = \"HOST:PORT\"");
   put("[contexts.a]\ncoord = \"x\"\nprotected = 1\n");
   EXPECT_EQ(refused(), path + ":3:13: protected: must be true or false");
   put("colour = 1\n");

@@ -39,7 +39,10 @@ int report_change(CliContext& cli, const Value& response, const std::string& wha
   else
     cli.terminal.out(what + confirmation_text(response) + '\n');
   if (const Value& off = response["off_since_upgrade"]; off.is_array() && !is_machine_readable(cli.output))
-    cli.terminal.out("off since before the upgrade; updated when they reconnect: " + cell_text(off) + '\n');
+    cli.terminal.out(
+        "these nodes have been off since before the cluster was upgraded, and are updated when they "
+        "reconnect: " +
+        cell_text(off) + '\n');
   if (const Value& ended = response["ended_tokens"]; ended.is_array() && !is_machine_readable(cli.output))
     cli.terminal.out("unused join and claim tokens that were also revoked: " + cell_text(ended) + '\n');
   return response["unreachable"].size() == 0 ? 0 : exit_partial;

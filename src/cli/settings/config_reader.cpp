@@ -148,7 +148,7 @@ Result<Config> ConfigReader::finish() {
     all.push_back(Value{{"pointer", error.where}, {"detail", error.what}});
   if (omitted_errors_ > 0)
     all.push_back(Value{{"pointer", "and " + std::to_string(omitted_errors_) + " more"},
-                        {"detail", "correct these first"}});
+                        {"detail", "correct the errors above to see the rest"}});
   const bool flags_only =
       std::ranges::all_of(errors_, [](const ConfigError& error) { return error.where.starts_with("--"); });
   std::string what = errors_.front().where + ": " + errors_.front().what;

@@ -49,11 +49,11 @@ std::string_view odd_part(const ConfigKey& key, std::string_view text) {
   const auto quotes = std::ranges::count(text, '"');
   if (quotes % 2 != 0) return "an unmatched quote is part of the value; remove it";
   if (text.contains("“") || text.contains("”") || text.contains("„"))
-    return "typographic quotes are part of the value: write \" or none";
+    return "typographic quotes are part of the value: use plain quotes (\") or no quotes";
   if (quotes == 0 && (text.contains(" #") || text.contains("\t#")))
     return "the trailing comment is part of the value; move it to its own line";
   if (key.kind == ConfigKind::table && text.contains(';'))
-    return "';' is part of the value: separate members with commas";
+    return "';' is part of the value: separate the entries with commas";
   return {};
 }
 

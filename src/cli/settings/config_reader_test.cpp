@@ -111,7 +111,7 @@ TEST_F(ConfigReaderTest, at_most_twenty_errors_are_listed_and_the_rest_counted) 
   for (int i = 0; i < 50; ++i) text += "x" + std::to_string(i) + " = 1\n";
   const Lines lines = in_toml(text);
   ASSERT_EQ(lines.size(), 21U);
-  EXPECT_EQ(lines.back(), "and 30 more: correct these first");
+  EXPECT_EQ(lines.back(), "and 30 more: correct the errors above to see the rest");
 }
 
 TEST_F(ConfigReaderTest, a_named_file_must_be_there_and_the_systems_need_not) {
@@ -242,7 +242,7 @@ TEST_F(ConfigReaderTest, what_was_hardly_meant_as_part_of_a_variable_is_named) {
            1;
   };
   EXPECT_EQ(warnings.size(), 3U);
-  for (const char* odd : {"typographic quotes", "separate members with commas", "the trailing comment"})
+  for (const char* odd : {"typographic quotes", "separate the entries with commas", "the trailing comment"})
     EXPECT_TRUE(are_named(odd)) << odd;
   invalid.merge_environment(Environment().set("P2P_NODE_PORT", "8001 # ours"));
   EXPECT_EQ(mistakes(invalid.finish()),

@@ -159,7 +159,8 @@ Result<int> remove_context(const Invocation& args, CliContext& cli) {
   const std::string name = (*context)->name;
   if (const auto login = read_login(cli.environment.config_dir, name); login && *login)
     return fail(Errc::conflict,
-                fmt::format("{} is logged in with context '{}', and removing it would delete the key",
+                fmt::format("{} is logged in with context '{}', and removing the context would delete that "
+                            "user's private key",
                             (*login)->user, name),
                 Value{{"hint", "log out to remove both the context and the key: p2p_admin logout --context " +
                                    name}});
@@ -198,8 +199,10 @@ Result<int> validate_contexts(const Invocation& args, CliContext& cli) {
 }
 
 constexpr Option context_timeout{"--timeout", "DUR", "time limit for the check", "30s"};
-constexpr Argument context_argument{
-    .name = "NAME", .purpose = "the name of the context", .required = true, .value_kind = ValueKind::context};
+constexpr Argument context_argument{.name = "NAME",
+                                    .purpose = "the name of the context, as listed by `context ls`",
+                                    .required = true,
+                                    .value_kind = ValueKind::context};
 
 }  // namespace
 
@@ -217,30 +220,31 @@ Command context_command() {
                    .value_kind = ValueKind::file},
                   {.names = "--ca",
                    .value = "FILE",
-                   .purpose = "the CA certificate of a cluster in network mode",
+                   .purpose = "the cluster's CA certificate, needed if the cluster uses TLS (network mode)",
                    .value_kind = ValueKind::file},
-                  {.names = "--protected", .purpose = "ask for confirmation before every change"},
+                  {.names = "--protected",
+                   .purpose = "ask for confirmation before every change that is made through this context"},
                   context_timeout},
       .examples = {"p2p_admin context add prod --coord 10.0.0.5:8001 --token-stdin --protected < token"}};
   const Command ls{.name = "ls",
-                   .purpose = "list the saved contexts",
+                   .purpose = "list the contexts (cluster addresses and tokens saved under a name)",
                    .run = &list_contexts,
                    .option_sets = message_options | output_options,
                    .examples = {"p2p_admin context ls"}};
   const Command use{.name = "use",
-                    .purpose = "test a context and make it the default",
+                    .purpose = "test a saved cluster address and make it the default for later commands",
                     .run = &use_context,
                     .arguments = {context_argument},
                     .options = {context_timeout},
                     .examples = {"p2p_admin context use prod"}};
   const Command rm{.name = "rm",
-                   .purpose = "remove a saved context",
+                   .purpose = "remove a context (a saved cluster address and its token)",
                    .run = &remove_context,
                    .arguments = {context_argument},
                    .examples = {"p2p_admin context rm staging"}};
   const Command validate{
       .name = "validate",
-      .purpose = "make a test call to each context",
+      .purpose = "check that each saved cluster address responds to a test call",
       .run = &validate_contexts,
       .arguments = {{.name = "NAME", .purpose = "check only this context", .value_kind = ValueKind::context}},
       .options = {context_timeout},

@@ -33,15 +33,16 @@ Result<std::string> fetch_current_ca(const std::string& address, const std::stri
       client ? (*client)->send({.target = "/livez", .without_token = true}) : fail(client.error());
   if (!response) return fail(response.error());
   if (is_same_ca(stored, sent) && !is_outdated_ca(sent, clock.wall())) return sent;
-  return fail(Errc::unavailable,
-              address + " has no newer certificate; compare the clocks with: p2p_admin doctor");
+  return fail(
+      Errc::unavailable,
+      address + " has no newer CA certificate; compare the clocks of both machines with: p2p_admin doctor");
 }
 
 /// The coordinator signs the CA's certificate again when its dates are wrong, which outdates the copy of a login.
 std::string refreshed_ca(const NodeTarget& target, const std::string& stored, CliContext& cli) {
   const Result<std::string> current = fetch_current_ca(target.coord, stored, cli.clock);
   if (!current) {
-    cli.terminal.err("warning: this copy of the certificate is not valid now or expires soon: " +
+    cli.terminal.err("warning: this machine's copy of the CA certificate is not valid now or expires soon: " +
                      current.error().message() + '\n');
     return stored;
   }
@@ -82,7 +83,8 @@ Command keys_command() {
       .purpose = "replace a cluster key without interrupting calls",
       .run = &connected<rotate_key>,
       .arguments = {{.name = "KEY",
-                     .purpose = "jwt, which signs access tokens, or gossip, which encrypts gossip messages",
+                     .purpose = "the key to replace: jwt (signs access tokens) or gossip (encrypts the "
+                                "membership messages between nodes)",
                      .required = true,
                      .choices = "jwt|gossip"}},
       .option_sets = request_options | confirmation_options,
@@ -96,14 +98,15 @@ Command keys_command() {
 }
 
 Command ca_command() {
-  return {.name = "ca",
-          .purpose = "print the cluster's CA certificate, for curl and browsers",
-          .run = &show_ca,
-          .option_sets = message_options | connection_options,
-          .examples = {"p2p_admin ca > ca.pem", "p2p_admin ca --context prod"},
-          .description =
-              "Reads the certificate from your login or from the state directory on this machine. If that "
-              "copy is not valid now or expires within 30 days, the current one is fetched from the node."};
+  return {
+      .name = "ca",
+      .purpose = "print the cluster's CA certificate, for curl and browsers",
+      .run = &show_ca,
+      .option_sets = message_options | connection_options,
+      .examples = {"p2p_admin ca > ca.pem", "p2p_admin ca --context prod"},
+      .description =
+          "Reads the certificate from your login or from the state directory on this machine. If that copy "
+          "is not valid now or expires within 30 days, the current certificate is fetched from the node."};
 }
 
 }  // namespace p2p

@@ -110,8 +110,9 @@ Result<ClaimedAccess> read_access(const Value& response, const EnrolmentToken& t
                        string_or_empty(response["ca_certificate"])};
   const bool is_same_ca = public_key_hash(access.ca_certificate).value_or("") == token.ca_key_hash;
   if (is_same_ca && !access.login.user.empty() && !access.login.cluster_id.empty()) return access;
-  return fail(Errc::unavailable,
-              access.address + " sent an invalid response; the claim token may be used up");
+  return fail(Errc::unavailable, access.address +
+                                     " sent an invalid response; your single-use claim token may have been "
+                                     "consumed, so you may need a new one");
 }
 
 /// Makes a key and exchanges the token for access with it. The errors say what to do.
@@ -258,9 +259,11 @@ Error with_own_login(Error error, const ClientEnvironment& environment, const Co
   if (error.code() != Errc::unauthenticated || same == nullptr) return error;
   const auto login = read_login(environment.config_dir, same->name);
   if (!login || !*login) return error;
-  return std::move(
-      error.with("hint", fmt::format("you are logged in there as {}: p2p_admin whoami --context {}",
-                                     (*login)->user, same->name)));
+  return std::move(error.with(
+      "hint",
+      fmt::format(
+          "you are already logged in to that cluster as {}; check with: p2p_admin whoami --context {}",
+          (*login)->user, same->name)));
 }
 
 /// Runs `whoami` for an address or a context; empty: not given.
@@ -326,7 +329,9 @@ Result<int> log_in(const Invocation& args, CliContext& cli) {
   cli.terminal.note(fmt::format("logged in as {}, role {}; context '{}' is saved and used by default\n",
                                 access->login.user, access->role, name));
   if (!cli.environment.coord.empty())
-    cli.terminal.note("P2P_COORD is set and takes precedence over the context\n");
+    cli.terminal.note(
+        "the environment variable P2P_COORD is set, so commands use that address instead of the saved "
+        "context\n");
   return run_whoami(args, cli, {}, name);
 }
 
@@ -385,19 +390,21 @@ Command login_command() {
       .purpose = "log in to a cluster from this machine",
       .run = &log_in,
       .arguments = {{.name = "HOST:PORT", .purpose = "the address of the coordinator"}},
-      .options = {{"--claim", "TOKEN", "the claim token; --claim-file and env P2P_CLAIM are safer"},
+      .options = {{"--claim", "TOKEN",
+                   "the single-use login token from `user add`; visible in ps, so prefer --claim-file or env "
+                   "P2P_CLAIM"},
                   {.names = "--claim-file",
                    .value = "FILE",
-                   .purpose = "read the claim token from a file, or - for standard input",
+                   .purpose = "read the single-use login token from a file, or - for standard input",
                    .value_kind = ValueKind::file},
                   {"--name", "USER",
                    "your user name, if you are the cluster's first administrator (env USER)"},
                   {.names = "--context",
                    .value = "NAME",
-                   .purpose = "save the address under this context name",
+                   .purpose = "save the cluster's address under this name, for use with --context",
                    .default_value = "default",
                    .value_kind = ValueKind::context},
-                  {"--timeout", "DUR", "time limit", "30s"}},
+                  {"--timeout", "DUR", "time limit for the login", "30s"}},
       .option_sets = message_options | output_options,
       .examples = {"p2p_admin login 10.0.0.5:8001 --claim-file claim.txt --context prod", "p2p_admin login"},
       .description =
@@ -409,11 +416,11 @@ Command login_command() {
 
 Command logout_command() {
   return {.name = "logout",
-          .purpose = "delete your key and its context from this machine",
+          .purpose = "delete your login key and the saved cluster address from this machine",
           .run = &log_out,
           .options = {{.names = "--context",
                        .value = "NAME",
-                       .purpose = "log out of this context instead of the current one",
+                       .purpose = "log out of the cluster saved under this name instead of the default one",
                        .value_kind = ValueKind::context}},
           .examples = {"p2p_admin logout --context prod"}};
 }

@@ -59,7 +59,8 @@ Result<Value> revocation(const Invocation& args) {
 std::string doubt_about(const Invocation& args, const Value& revoked) {
   if (revoked["is_user"] == Value(false))
     return fmt::format(
-        "there is no user {}; check the name with 'p2p_admin user ls', unless it is the --subject of a token",
+        "there is no user {}; check the name with 'p2p_admin user ls', or ignore this warning if you meant a "
+        "name given to 'token issue --subject'",
         escape_control(args.text("user")));
   const std::string id = args.text("ID");
   if (args.has("user") || id == "-" || id.contains('.') || is_join_token_id(id)) return {};
@@ -74,8 +75,10 @@ Result<void> check_terms(P2PClient& client, const Value& request, const Value& i
   for (const char* option : {"ephemeral", "replace"}) {
     if (request[option] == issued[option]) continue;
     (void)client.remove("/admin/join-tokens/" + cell_text(issued["id"]));  // nobody has seen its secret
-    return fail(Errc::unavailable,
-                fmt::format("--{}: the coordinator does not support it; upgrade it first", option));
+    return fail(
+        Errc::unavailable,
+        fmt::format("--{}: the coordinator does not support this option; upgrade the coordinator first",
+                    option));
   }
   return {};
 }
@@ -252,24 +255,25 @@ Result<int> revoke_token(const Invocation& args, CliContext& cli) {
 }  // namespace
 
 Command token_command() {
-  const Command join{
-      .name = "join",
-      .purpose = "create a token that lets other machines join the cluster",
-      .run = &issue_join_token,
-      .options = {{"--uses", "N", "how many machines can join with the token", "1"},
-                  {"--ttl", "DUR", "how long the token is valid", "1h"},
-                  {.names = "--ephemeral",
-                   .purpose = "for autoscaled machines, which are removed from the inventory automatically"},
-                  {.names = "--replace",
-                   .value = "NODE",
-                   .purpose = "let the machine take over this node's name, and revoke the old certificate",
-                   .value_kind = ValueKind::node}},
-      .option_sets = request_options,
-      .examples = {"p2p_admin token join", "p2p_admin token join --uses 40 --ttl 24h",
-                   "p2p_admin token join --ephemeral --uses 500 --ttl 720h",
-                   "p2p_admin token join --replace web-1"}};
+  const Command join{.name = "join",
+                     .purpose = "create a token that lets other machines join the cluster",
+                     .run = &issue_join_token,
+                     .options = {{"--uses", "N", "how many machines can join with the token", "1"},
+                                 {"--ttl", "DUR", "how long the token is valid", "1h"},
+                                 {.names = "--ephemeral",
+                                  .purpose = "for autoscaled machines: those that join with this token are "
+                                             "removed from the inventory automatically after they go down"},
+                                 {.names = "--replace",
+                                  .value = "NODE",
+                                  .purpose = "let the joining machine take over the name of this existing "
+                                             "node, whose certificate is revoked",
+                                  .value_kind = ValueKind::node}},
+                     .option_sets = request_options,
+                     .examples = {"p2p_admin token join", "p2p_admin token join --uses 40 --ttl 24h",
+                                  "p2p_admin token join --ephemeral --uses 500 --ttl 720h",
+                                  "p2p_admin token join --replace web-1"}};
   const Command ls{.name = "ls",
-                   .purpose = "list the join tokens and claim tokens, without their secrets",
+                   .purpose = "list join tokens (for machines) and claim tokens (for users), without secrets",
                    .run = &connected<list_join_tokens>,
                    .option_sets = request_options,
                    .examples = {"p2p_admin token ls"}};
@@ -289,27 +293,31 @@ Command token_command() {
       .examples = {"p2p_admin token revoke 4e1d07c2a9b8", "p2p_admin token revoke - < token",
                    "p2p_admin token revoke --user eve"},
       .description =
-          "A user can still get new tokens until you remove the user with `user rm`.\n"
+          "Revoking a user's tokens does not lock the user out: the user can get new tokens until you remove "
+          "the user with `user rm`.\n"
           "Exits with status 7 if a node was unreachable; that node gets the change when it reconnects."};
   const Command issue{
       .name = "issue",
       .purpose = "create and print an access token",
       .run = &issue_token,
-      .options =
-          {{.names = "--role",
-            .value = "ROLE",
-            .purpose = "viewer, operator or admin; cannot be higher than your own role",
-            .default_value = "viewer",
-            .choices = "viewer|operator|admin"},
-           {"--ttl", "DUR", "how long the token is valid; limited by auth.token_ttl",
-            "24h; 1h in network mode"},
-           {"--subject", "NAME",
-            "the name recorded in the audit log; you can choose another name only on a node's own machine",
-            "your own"},
-           {.names = "--scope",
-            .value = "SCOPE",
-            .purpose = "restrict the token to a scope, such as 'rpc:system/*'; repeatable",
-            .repeatable = true}},
+      .options = {{.names = "--role",
+                   .value = "ROLE",
+                   .purpose =
+                       "the token's role: viewer, operator or admin; cannot be higher than your own role",
+                   .default_value = "viewer",
+                   .choices = "viewer|operator|admin"},
+                  {"--ttl", "DUR",
+                   "how long the token is valid; limited by the node's auth.token_ttl setting",
+                   "24h; 1h if the cluster uses TLS (network mode)"},
+                  {"--subject", "NAME",
+                   "the user name that the audit log records for this token; you can choose another name "
+                   "only when you run the command on the node's machine",
+                   "your user name"},
+                  {.names = "--scope",
+                   .value = "SCOPE",
+                   .purpose = "restrict what the token may be used for; 'rpc:system/*' allows calls to the "
+                              "system service; repeatable",
+                   .repeatable = true}},
       .option_sets = request_options,
       .examples = {"p2p_admin token issue --role viewer --ttl 30m",
                    "p2p_admin token issue --role viewer --ttl 1h --subject dashboard"}};

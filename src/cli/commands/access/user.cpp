@@ -95,17 +95,17 @@ Command user_command() {
                      .required = true}},
       .options = {{.names = "--role",
                    .value = "ROLE",
-                   .purpose = "viewer, operator or admin",
+                   .purpose = "the user's role: viewer, operator or admin",
                    .default_value = "viewer",
                    .choices = "viewer|operator|admin"},
                   {.names = "--api-key", .purpose = "print an API key, for a program that cannot log in"},
-                  {"--ttl", "DUR", "how long the claim token or API key is valid"}},
+                  {"--ttl", "DUR", "how long the printed login command or API key is valid"}},
       .option_sets = request_options,
       .examples = {"p2p_admin user add eve --role operator",
                    "p2p_admin user add ci --api-key --ttl 2160h > ci.key"},
       .description =
-          "Prints a login command that the person can use once. For an existing user, the command adds "
-          "another machine."};
+          "Prints a login command that the person can use once. If the user already exists, the printed "
+          "command lets them log in from one more machine."};
   const Command ls{.name = "ls",
                    .purpose = "list the users, and the ids of their API keys",
                    .run = &connected<list_users>,

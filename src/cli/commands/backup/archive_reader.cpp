@@ -60,7 +60,7 @@ class GzipInput {
     int code = Z_OK;
     ::gzerror(stream_.get(), &code);
     if (count < 0 || code != Z_OK)
-      problem_ = code == Z_BUF_ERROR    ? "it ends too early"
+      problem_ = code == Z_BUF_ERROR    ? "the file is truncated"
                  : code == Z_DATA_ERROR ? "its compressed data or checksum is wrong"
                                         : "it cannot be read";
     if (total_ > max_unpacked_bytes) problem_ = "it has more than " + size_text(max_unpacked_bytes);

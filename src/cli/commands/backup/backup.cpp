@@ -131,7 +131,8 @@ std::string steps_after_restore(const backup::Restored& restored, const std::fil
   if (restored.has_ca_key)
     text +=
         "      Do not start the old coordinator again. Check 'p2p_admin status' until the workers are back.\n"
-        "      At a new address, start each worker once with: p2p_admin worker --coord NEW:8001\n";
+        "      If the coordinator has a new address, start each worker once with: p2p_admin worker --coord "
+        "NEW:8001\n";
   return text;
 }
 
@@ -171,8 +172,9 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
       {"changed", warn_of_each(cli, written.changed_files,
                                "changed while it was copied; stop its service for an exact copy")}};
   if (!state->audit_file.empty() && !state->audit_file.starts_with(state->folder.native() + '/'))
-    cli.terminal.err("warning: " + state->audit_file +
-                     ": left out: audit.file is outside the state directory\n");
+    cli.terminal.err(
+        "warning: " + state->audit_file +
+        ": left out: audit.file is outside the state directory; back up the audit log separately\n");
   if (is_machine_readable(cli.output) && !is_piped) {
     print_document(cli.terminal, cli.output, document);
     return 0;

@@ -38,7 +38,7 @@ Result<std::string> state_prefix(const std::vector<Entry>& all) {
   for (const std::string& prefix : prefixes | std::views::take(max_candidates)) {
     if ((is_found && prefix.starts_with(found)) || ('/' + prefix).contains("/earlier/") || !has_key(prefix))
       continue;
-    if (is_found) return bad_entry(prefix, "is a second state directory; unpack the right one with tar");
+    if (is_found) return bad_entry(prefix, "is a second state directory; unpack the one you need with tar");
     found = prefix;
     is_found = true;
   }

@@ -188,12 +188,13 @@ Result<void> keep_access_tables(const fs::path& old, const StateDir& state, Rest
       ++next;
     const bool is_usable = AccessStore::verify(document.reveal(), ca->certificate).has_value();
     if (!is_usable || next > max_other_access_files) {
-      restored.warnings.push_back(
-          fmt::format("{} of the replaced state will not be merged, because {}; repeat any removals that "
-                      "were recorded only there",
-                      name,
-                      is_usable ? fmt::format("there are already {} such tables", max_other_access_files)
-                                : "it is not signed by this CA"));
+      restored.warnings.push_back(fmt::format(
+          "{} of the replaced state will not be merged, because {}; remove again any users, machines or "
+          "tokens whose removal was recorded only in that file",
+          name,
+          is_usable ? fmt::format("{} access files from earlier restores are already waiting to be merged",
+                                  max_other_access_files)
+                    : "it is not signed by the restored cluster's CA"));
     } else if (auto written = state.write(other_access_file(next), document.reveal()); !written) {
       return written;
     }

@@ -32,7 +32,8 @@ Result<Value> invalidation_body(const Invocation& args, P2PClient& client) {
     return body;
   }
   if (args.has("data"))
-    return fail(Errc::invalid_params, "-d: holds the parameters of a method; specify a METHOD");
+    return fail(Errc::invalid_params,
+                "-d gives the parameters of a method, so it requires a METHOD argument");
   if (args.has("all")) return Value{{"all", true}};
   if (tag.empty()) {
     if (const auto found = find_service(client, service); !found) return fail(found.error());
@@ -47,7 +48,7 @@ std::string methods_text(const Value& result) {
   for (const Value& method : result["methods"].as_array())
     names += (names.empty() ? "" : ", ") + cell_text(method);
   std::ranges::replace(names, '/', '.');
-  return names.empty() ? "has no matching results" : names;
+  return names.empty() ? "has no matching cached results" : names;
 }
 
 bool any_result_matched(const Value& response) {
@@ -72,11 +73,11 @@ Result<int> invalidate_cache(const Invocation& args, CliContext& cli, NodeSessio
 Command cache_command() {
   const Command invalidate{
       .name = "invalidate",
-      .purpose = "remove cached results on all nodes",
+      .purpose = "remove cached method results on all nodes",
       .run = &connected<invalidate_cache>,
       .arguments = {{.name = "METHOD",
-                     .purpose =
-                         "remove the results of this method; with parameters, only the result for those",
+                     .purpose = "remove the cached results of this method; if you add parameters, only the "
+                                "result cached for those parameters",
                      .value_kind = ValueKind::method},
                     {.name = "key=value",
                      .purpose = "a parameter of the method, written as for `call`",
@@ -85,18 +86,18 @@ Command cache_command() {
       .options = {data_option,
                   {.names = "--service",
                    .value = "NAME",
-                   .purpose = "remove the results of all methods of this service",
+                   .purpose = "remove the cached results of all methods of this service",
                    .value_kind = ValueKind::service},
-                  {"--tag", "TAG", "remove the results of all methods with this cache_tag"},
+                  {"--tag", "TAG", "remove the cached results of all methods that declare this cache tag"},
                   {.names = "--all", .purpose = "remove all cached results"}},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin cache invalidate prices.get item=tea",
                    "p2p_admin cache invalidate --tag stock"},
       .description =
-          "The next call runs the method again. Exits with status 7 if a node did not respond, and with "
-          "status 8 if nothing matched."};
+          "After a cached result is removed, the next call runs the method again. Exits with status 7 if a "
+          "node did not respond, and with status 8 if nothing matched."};
   return {.name = "cache",
-          .purpose = "manage cached results (invalidate)",
+          .purpose = "manage cached method results (invalidate)",
           .examples = {"p2p_admin cache invalidate --tag stock"},
           .subcommands = {invalidate}};
 }

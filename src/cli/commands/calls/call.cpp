@@ -262,9 +262,9 @@ Command call_command() {
                    "p2p_admin call deploy.run -d '{\"version\":\"1.2\"}'",
                    "p2p_admin call system.get_system_metrics | jq .cpu_percent"},
       .description =
-          "Prints the result to stdout as JSON, and the node, path and duration to stderr. Selectors must "
-          "match exactly one node. Without --timeout, the call can take as long as its method allows. Ctrl-C "
-          "also cancels the call on the node.",
+          "Prints the result to stdout as JSON, and the node, path and duration to stderr. If you select "
+          "nodes with --node, --tag or similar options, exactly one node must match. Without --timeout, the "
+          "call can take as long as its method allows. Ctrl-C also cancels the call on the node.",
       .any_node = true};
 }
 

@@ -37,9 +37,9 @@ Result<void> check_option_names(const Command& command, const std::vector<std::s
     if (!parts || schema["properties"].find(parts->name) != nullptr) continue;
     for (const Option* option : options_of(command))
       if (option->key() == parts->name && !option->is_flag())
-        return fail(
-            Errc::invalid_params, "the method has no parameter " + parts->name,
-            Value{{"hint", "for the option write --" + parts->name + ' ' + shell_quote(parts->text)}});
+        return fail(Errc::invalid_params, "the method has no parameter " + parts->name,
+                    Value{{"hint", "if you meant the option, write --" + parts->name + ' ' +
+                                       shell_quote(parts->text)}});
   }
   return {};
 }
@@ -99,7 +99,7 @@ Result<CallTarget> resolve_target(const Invocation& args, P2PClient& client) {
   }
   std::string listed, any;
   if (query.text() == "/cluster/nodes?role=" + args.text("role") + "&status=alive")
-    any = ", or accept any of them: --target " + args.text("role");
+    any = ", or let the cluster choose one: --target " + args.text("role");
   for (const Value& node : nodes.as_array())
     listed += (listed.empty() ? "" : ", ") + cell_text(node["node_id"]);
   return fail(

@@ -201,20 +201,22 @@ Result<int> serve_assistant(const Invocation& args, CliContext& cli) {
 }  // namespace
 
 Command mcp_command() {
-  return {.name = "mcp",
-          .purpose = "run an MCP server that lets an AI assistant call methods",
-          .run = &serve_assistant,
-          .options = {{.names = "--role",
-                       .value = "ROLE",
-                       .purpose = "viewer, operator or admin; cannot be higher than your own role",
-                       .default_value = "viewer",
-                       .choices = "viewer|operator|admin"}},
-          .option_sets = message_options | connection_options,
-          .examples = {"p2p_admin mcp --role operator"},
-          .description =
-              "Speaks the Model Context Protocol on stdin and stdout. Add this command to the assistant's "
-              "settings, and the assistant starts it. --timeout applies to each call; without it, a call can "
-              "take as long as its method allows."};
+  return {
+      .name = "mcp",
+      .purpose = "run an MCP server that lets an AI assistant call methods",
+      .run = &serve_assistant,
+      .options = {{.names = "--role",
+                   .value = "ROLE",
+                   .purpose =
+                       "the assistant's role: viewer, operator or admin; cannot be higher than your own role",
+                   .default_value = "viewer",
+                   .choices = "viewer|operator|admin"}},
+      .option_sets = message_options | connection_options,
+      .examples = {"p2p_admin mcp --role operator"},
+      .description =
+          "Speaks the Model Context Protocol on stdin and stdout. Add this command to your AI assistant's "
+          "MCP settings; the assistant then starts the server itself. --timeout applies to each call; "
+          "without it, a call can take as long as its method allows."};
 }
 
 }  // namespace p2p

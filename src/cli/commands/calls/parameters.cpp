@@ -55,7 +55,7 @@ std::string changed_number(std::string_view text) {
       const std::string_view number = text.substr(at, text.find_first_not_of(digits, at) - at);
       const Result<Value> read = json::parse(number);
       if (read && json::dump(*read) != number)
-        return fmt::format("{} would arrive as {}", number, json::dump(*read));
+        return fmt::format("{} would reach the method as {}", number, json::dump(*read));
       at += number.size() - 1;
     }
   }
@@ -132,10 +132,9 @@ Result<std::string> read_text_file(const std::string& path, const FileReader& re
 /// JSON is UTF-8. The file with this name in another encoding cannot be named in it.
 Error not_utf8(const std::string& name, const std::string& text) {
   const std::size_t at = valid_utf8_bytes(text);
-  return Error(Errc::invalid_params,
-               fmt::format("{}: byte {} is 0x{:02X}, which is not UTF-8, and would arrive as another "
-                           "character",
-                           name, at + 1, static_cast<unsigned char>(text[at])))
+  return Error(Errc::invalid_params, fmt::format("{}: byte {} is 0x{:02X}, which is not UTF-8, and would "
+                                                 "reach the method as another character",
+                                                 name, at + 1, static_cast<unsigned char>(text[at])))
       .with("hint", "set the terminal to UTF-8; if this is a file name in another encoding, rename the file");
 }
 

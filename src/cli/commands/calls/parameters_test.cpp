@@ -53,7 +53,7 @@ TEST(Parameters, without_a_type_a_value_arrives_as_it_was_typed) {
             R"({"any":"1.10","x":"77950e8","y":"007","z":" 5"})");
   EXPECT_EQ(read_words({"any=12345678901234567890"}), R"({"any":"12345678901234567890"})");
   EXPECT_EQ(read_words({"any={\"a\": [1, \"1.10\"]}"}), R"({"any":{"a":[1,"1.10"]}})");
-  EXPECT_EQ(read_words({"any=[1.10]"}), "any: 1.10 would arrive as 1.1");
+  EXPECT_EQ(read_words({"any=[1.10]"}), "any: 1.10 would reach the method as 1.1");
   EXPECT_EQ(read_words({"share=1.10"}), R"({"share":1.1})") << "the schema says that it is a number";
 }
 

@@ -223,17 +223,18 @@ Result<int> run_client(const Invocation& args, CliContext& cli) {
 }  // namespace
 
 Command client_command() {
-  return {.name = "client",
-          .purpose = "take a short tour of a node, then open an interactive prompt",
-          .run = &run_client,
-          .options = {{.names = "--no-tour", .purpose = "skip the tour and start the prompt"},
-                      {.names = "--no-console", .purpose = "exit after the tour"}},
-          .option_sets = message_options | connection_options,
-          .examples = {"p2p_admin client --coord 127.0.0.1:8001"},
-          .description =
-              "The tour makes a few calls and shows the command for each. An interactive prompt then accepts "
-              "p2p_admin commands, one per line. The prompt is skipped if there is no terminal.\n"
-              "Exits with status 1 if a step of the tour failed."};
+  return {
+      .name = "client",
+      .purpose = "make a few demonstration calls to a node, then open an interactive prompt",
+      .run = &run_client,
+      .options = {{.names = "--no-tour", .purpose = "skip the demonstration calls and start the prompt"},
+                  {.names = "--no-console", .purpose = "exit after the demonstration calls"}},
+      .option_sets = message_options | connection_options,
+      .examples = {"p2p_admin client --coord 127.0.0.1:8001"},
+      .description =
+          "First makes a few demonstration calls and shows the command for each. An interactive prompt then "
+          "accepts p2p_admin commands, one per line. The prompt is skipped if there is no terminal.\n"
+          "Exits with status 1 if a demonstration call failed."};
 }
 
 }  // namespace p2p

@@ -73,9 +73,9 @@ Result<Value> drain_and_wait(CliContext& cli, P2PClient& client, const std::stri
   while (row && calls_of(*row) > 0 && (*row)["state"] == Value("draining")) {
     if (!is_contacted_node)
       return fail(Errc::timeout, name + " accepts no new calls; " + calls_text(calls_of(*row)),
-                  Value{{"hint", "to wait for them, connect to that node: p2p_admin drain " + name +
-                                     " --wait --timeout 5m --coord " + cell_text((*row)["address"]) + ':' +
-                                     cell_text((*row)["port"])}});
+                  Value{{"hint", "to wait for the running calls, connect to that node: p2p_admin drain " +
+                                     name + " --wait --timeout 5m --coord " + cell_text((*row)["address"]) +
+                                     ':' + cell_text((*row)["port"])}});
     if (!client.wait(between_looks)) return fail(interrupted_error());
     row = client.get(node);
   }
@@ -144,15 +144,15 @@ Command resume_command() {
 }
 
 Command forget_command() {
-  return {
-      .name = "forget",
-      .purpose = "remove a machine that is off from the inventory",
-      .run = &forget_node,
-      .arguments = {acted_node},
-      .options = {{.names = "--remove",
-                   .purpose = "also revoke its certificate, so that it needs a new join token to return"}},
-      .option_sets = request_options | confirmation_options,
-      .examples = {"p2p_admin forget web-1", "p2p_admin forget web-1 --remove"}};
+  return {.name = "forget",
+          .purpose = "remove a machine that is down from the cluster's list of machines",
+          .run = &forget_node,
+          .arguments = {acted_node},
+          .options = {{.names = "--remove",
+                       .purpose = "also revoke the machine's certificate, so that it needs a new join token "
+                                  "to rejoin the cluster"}},
+          .option_sets = request_options | confirmation_options,
+          .examples = {"p2p_admin forget web-1", "p2p_admin forget web-1 --remove"}};
 }
 
 }  // namespace p2p

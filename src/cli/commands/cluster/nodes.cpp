@@ -140,7 +140,7 @@ Result<int> show_services(const Invocation& args, CliContext& cli) {
 }
 
 constexpr Option sort_option{"--sort", "COL",
-                             "sort by this member of the JSON output; use -COL for descending order"};
+                             "sort by this field of the JSON output; use -COL for descending order"};
 
 }  // namespace
 
@@ -164,7 +164,7 @@ Command services_command() {
           .purpose = "list services, or show the details of one",
           .run = &show_services,
           .arguments = {{.name = "NAME",
-                         .purpose = "show the details of this service, and why it failed",
+                         .purpose = "show the details of this service, including the reason if it has failed",
                          .value_kind = ValueKind::service}},
           .options = {sort_option},
           .option_sets = request_options | watch_options | selector_options,

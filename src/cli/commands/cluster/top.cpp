@@ -171,8 +171,8 @@ Command top_command() {
           .option_sets = request_options,
           .examples = {"p2p_admin top", "p2p_admin top -o json | jq .methods[0]"},
           .description =
-              "Shows the methods of the node that you are connected to. Press q or Ctrl-C to quit. If the "
-              "output is a pipe, the view is printed once."};
+              "The method statistics cover only the node that you are connected to. Press q or Ctrl-C to "
+              "quit. If the output is a pipe, the view is printed once."};
 }
 
 }  // namespace p2p

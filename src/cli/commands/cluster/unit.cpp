@@ -291,7 +291,7 @@ constexpr Option unit_dry_run{.names = "--dry-run",
 Command unit_command() {
   const Command status{
       .name = "status",
-      .purpose = "show whether a unit is running on each node",
+      .purpose = "show whether a systemd unit is running on each node",
       .run = &act_on_unit,
       .arguments = {acted_unit},
       .options = {unit_dry_run},
@@ -306,20 +306,20 @@ Command unit_command() {
         .run = &act_on_unit,
         .arguments = {acted_unit},
         .options = {{"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0", "64"},
-                    {"--batch-wait", "DUR", "wait this long between batches"},
+                    {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
                     {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed"},
                     unit_dry_run},
         .option_sets = fleet_change_options,
         .examples = {example},
         .description =
-            "Waits on each node until the unit reaches the requested state. If it does not, the reason and "
-            "the unit's last log lines are printed. A node allows only the units in its "
-            "system.services_allow setting. Without selectors, the command acts on all nodes.\n"
+            "Waits on each node until the unit reaches the requested state. If the unit does not reach it, "
+            "the reason and the unit's last log lines are printed. A node allows only the units in its "
+            "system.services_allow setting. Unless you select nodes, the command acts on all nodes.\n"
             "Exits with status 7 if the action failed on a node or a machine is off (--status alive skips "
-            "those), and with status 8 if no node matched."};
+            "machines that are off), and with status 8 if no node matched."};
   };
   const Command ls{.name = "ls",
-                   .purpose = "list the units of all nodes with their states",
+                   .purpose = "list the systemd units of all nodes with their states",
                    .run = &connected<list_units>,
                    .arguments = {{.name = "PATTERN",
                                   .purpose = "list only matching units, such as 'nginx*' or '*.timer'"}},
@@ -329,18 +329,18 @@ Command unit_command() {
       .name = "unit",
       .purpose = "manage systemd units on many nodes (status, restart, enable, ls and more)",
       .examples = {"p2p_admin unit status nginx", "p2p_admin unit restart nginx --node 'web-*' --batch 25%"},
-      .subcommands = {
-          status,
-          action("restart", "restart a unit", "p2p_admin unit restart nginx --node 'web-*' --batch 25%"),
-          action("start", "start a unit", "p2p_admin unit start nginx --node web-1"),
-          action("stop", "stop a unit", "p2p_admin unit stop nginx --node web-1"),
-          action("reload", "reload a unit's configuration without restarting it",
-                 "p2p_admin unit reload nginx --node 'web-[1-10]' --dry-run"),
-          action("enable", "start a unit at boot, without starting it now",
-                 "p2p_admin unit enable nginx --role worker"),
-          action("disable", "no longer start a unit at boot, without stopping it now",
-                 "p2p_admin unit disable backup.timer --node db-1"),
-          ls}};
+      .subcommands = {status,
+                      action("restart", "restart a systemd unit",
+                             "p2p_admin unit restart nginx --node 'web-*' --batch 25%"),
+                      action("start", "start a systemd unit", "p2p_admin unit start nginx --node web-1"),
+                      action("stop", "stop a systemd unit", "p2p_admin unit stop nginx --node web-1"),
+                      action("reload", "reload a systemd unit's configuration without restarting it",
+                             "p2p_admin unit reload nginx --node 'web-[1-10]' --dry-run"),
+                      action("enable", "make a systemd unit start at boot, without starting it now",
+                             "p2p_admin unit enable nginx --role worker"),
+                      action("disable", "keep a systemd unit from starting at boot, without stopping it now",
+                             "p2p_admin unit disable backup.timer --node db-1"),
+                      ls}};
 }
 
 }  // namespace p2p

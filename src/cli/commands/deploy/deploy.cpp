@@ -225,8 +225,8 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
   plan = estimate_plan(args, client, cell_text(body["service"]));
   if (plan || plan.error().code() != Errc::forbidden) return plan;
   cli.terminal.err(
-      "warning: this token cannot read the plan; the service will be removed from nodes that are not "
-      "selected\n");
+      "warning: your access token may not preview which nodes will change; the service will be removed from "
+      "nodes that are not selected\n");
   return Value{{"nodes", Value::array()}};
 }
 
@@ -368,7 +368,8 @@ Result<int> roll_back_deployment(const Invocation& args, CliContext& cli, NodeSe
   if (!plan && is_refused_as_unknown(client, plan.error())) {
     if (args.has("dry-run")) return fail(too_old_for("--dry-run"));
     cli.terminal.note(
-        "the coordinator runs an older p2p_admin, which restores the version but not the selection\n");
+        "the coordinator runs an older p2p_admin, which restores the previous version but not the previous "
+        "selection of nodes\n");
     plan = Value::object();
   }
   if (!plan) return fail(with_deployment_hint(client, service, plan.error()));
@@ -413,7 +414,8 @@ constexpr Argument deployed_service{
     .name = "NAME", .purpose = "the name of the service", .required = true, .value_kind = ValueKind::service};
 constexpr Option detach_option{.names = "--detach",
                                .purpose = "return immediately; follow the rollout later with `deploy watch`"};
-constexpr Option plan_only_option{.names = "--dry-run", .purpose = "print the plan and change nothing"};
+constexpr Option plan_only_option{.names = "--dry-run",
+                                  .purpose = "print which nodes would change, without changing anything"};
 
 }  // namespace
 
@@ -426,7 +428,7 @@ Command deploy_command() {
                    .any_node = true};
   const Command watch{
       .name = "watch",
-      .purpose = "follow a rollout until it ends",
+      .purpose = "show the progress of a deployment until it ends",
       .run = &connected<watch_deployment, false>,
       .arguments = {{.name = "NAME",
                      .purpose = "the name of the service; by default, the one that is being rolled out",
@@ -435,13 +437,17 @@ Command deploy_command() {
       .option_sets = request_options,
       .examples = {"p2p_admin deploy watch web_check"},
       .any_node = true};
-  const Command rollback{.name = "rollback",
-                         .purpose = "undo the canaries, or else the last deployment and node selection",
-                         .run = &connected<roll_back_deployment, false>,
-                         .arguments = {deployed_service},
-                         .options = {detach_option, plan_only_option, require_all_option},
-                         .option_sets = request_options | confirmation_options,
-                         .examples = {"p2p_admin deploy rollback web_check"}};
+  const Command rollback{
+      .name = "rollback",
+      .purpose = "undo the last deployment of a service",
+      .run = &connected<roll_back_deployment, false>,
+      .arguments = {deployed_service},
+      .options = {detach_option, plan_only_option, require_all_option},
+      .option_sets = request_options | confirmation_options,
+      .examples = {"p2p_admin deploy rollback web_check"},
+      .description =
+          "If the service was deployed to some nodes with --canary, only those canary deployments are "
+          "undone. Otherwise, the previous version and the previous selection of nodes are restored."};
   const Command rm{.name = "rm",
                    .purpose = "remove a deployed service from all nodes",
                    .run = &connected<remove_deployment, false>,
@@ -457,18 +463,20 @@ Command deploy_command() {
                      .purpose = "the service's folder, such as services/web_check",
                      .required = true,
                      .value_kind = ValueKind::folder}},
-      .options = {{.names = "--canary",
-                   .purpose = "update only the selected nodes and leave the others alone"},
-                  {"--batch", "N|N%", "update this many nodes in each step", "25%"},
-                  {"--max-failures", "N|N%", "stop and roll back when more than N nodes have failed", "0"},
-                  {"--healthy-for", "DUR",
-                   "how long the service must run on each node before the next step starts", "10s"},
-                  {.names = "--no-rollback", .purpose = "do not roll back if the rollout stops"},
-                  {.names = "--replace", .purpose = "overwrite a manually installed copy (keeps a backup)"},
-                  {.names = "--watch", .purpose = "follow the rollout until it ends (the default)"},
-                  detach_option,
-                  plan_only_option,
-                  require_all_option},
+      .options =
+          {{.names = "--canary", .purpose = "update only the selected nodes and leave the others alone"},
+           {"--batch", "N|N%", "update this many nodes in each step", "25%"},
+           {"--max-failures", "N|N%", "stop and roll back when more than N nodes have failed", "0"},
+           {"--healthy-for", "DUR", "how long the service must run on each node before the next step starts",
+            "10s"},
+           {.names = "--no-rollback",
+            .purpose = "if the rollout stops, leave the new version on the nodes that already have it"},
+           {.names = "--replace",
+            .purpose = "overwrite a manually installed copy of the service (keeps a backup)"},
+           {.names = "--watch", .purpose = "show the progress of the rollout until it ends (the default)"},
+           detach_option,
+           plan_only_option,
+           require_all_option},
       .option_sets = fleet_change_options,
       .examples = {"p2p_admin deploy services/web_check --role worker --batch 25%",
                    "p2p_admin deploy services/web_check --canary --node web-1", "p2p_admin deploy ls",
@@ -476,8 +484,8 @@ Command deploy_command() {
       .subcommands = {ls, watch, rollback, rm},
       .description =
           "Installs the service on the selected nodes in batches, and removes it from all other nodes unless "
-          "you pass --canary. Without selectors, it is installed on all nodes. Nodes that are off or join "
-          "later are updated when they connect. Ctrl-C leaves the rollout running.\n"
+          "you pass --canary. Unless you select nodes, the service is installed on all nodes. Nodes that are "
+          "off or join later are updated when they connect. Ctrl-C leaves the rollout running.\n"
           "Exits with status 7 if a node failed."};
 }
 

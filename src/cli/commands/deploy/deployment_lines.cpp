@@ -228,8 +228,9 @@ std::string pending_line(const Value& deployment) {
   const std::vector<std::string> losing = pending_removals(deployment);
   std::vector<std::string> following = pending_nodes(deployment);
   std::erase_if(following, [&](const std::string& name) { return std::ranges::count(losing, name) > 0; });
-  return line(following, "it catches up when it returns", "they catch up when they return") +
-         line(losing, "the service is removed when it returns", "the service is removed when they return");
+  return line(following, "it is updated when it reconnects", "they are updated when they reconnect") +
+         line(losing, "the service is removed when the node reconnects",
+              "the service is removed when the nodes reconnect");
 }
 
 std::vector<std::string> pending_removals(const Value& deployment) {

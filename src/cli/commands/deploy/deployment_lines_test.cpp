@@ -88,8 +88,8 @@ TEST(DeploymentLines, tell_why_a_node_was_left_out) {
   EXPECT_EQ(rollout_exit_code(last, true), 7);
   EXPECT_TRUE(text.ends_with(
       "web_check 7f3a91c runs on 0 nodes\n"
-      "pending: b (off; it catches up when it returns)\n"
-      "left out: a: it runs an older p2p_admin that does not support deployments; upgrade it\n"))
+      "pending: b (off; it is updated when it reconnects)\n"
+      "left out: a: the node runs an older p2p_admin that does not support deployments; upgrade it\n"))
       << text;
 }
 

@@ -40,7 +40,10 @@ class RolloutView {
                             read.error().code() == Errc::unavailable ||
                             (read.error().code() == Errc::not_found && !at_.empty());
       if (!may_pass || cli_.clock.now() - heard_at_ > longest_silence_of_node)
-        return read ? fail(Errc::timeout, "the node does not know this rollout") : fail(read.error());
+        return read ? fail(Errc::timeout,
+                           "the connected node has no record of this rollout; check its state with p2p_admin "
+                           "deploy ls")
+                    : fail(read.error());
       if (!client_.wait(before_next_try)) return leave();
     }
   }
@@ -84,7 +87,7 @@ class RolloutView {
         Error(Errc::unavailable, fmt::format("the rollout of {} is stuck at step {} of {}: {}", service_,
                                              cell_text(rollout["step"]), cell_text(rollout["steps"]),
                                              cell_text(rollout["stalled"])))
-            .with("hint", "p2p_admin deploy ls shows which nodes have it"));
+            .with("hint", "p2p_admin deploy ls shows which nodes have the new version"));
   }
 
   int finish(bool require_all, bool is_return) {

@@ -33,7 +33,7 @@ void check_program(const Config& config, DoctorReport& report) {
 void report_config_errors(const Error& error, DoctorReport& report) {
   constexpr std::string_view name = "configuration";
   const Value& hint = error.detail()["hint"];
-  const std::string repair = hint.is_string() ? hint.as_string() : "correct it";
+  const std::string repair = hint.is_string() ? hint.as_string() : "correct this error in the configuration";
   const Value& errors = error.detail()["errors"];
   if (!errors.is_array() || errors.size() == 0) return report.fail(name, error.message(), repair);
   for (const Value& mistake : errors.as_array())

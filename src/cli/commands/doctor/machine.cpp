@@ -43,7 +43,7 @@ fs::path nearest_existing(const std::string& path) {
 
 std::string hint_of(const Error& error) {
   const Value& hint = error.detail()["hint"];
-  return hint.is_string() ? hint.as_string() : "see the message";
+  return hint.is_string() ? hint.as_string() : "fix the cause that the message above names";
 }
 
 std::string free_space_text(std::uint64_t bytes) {
@@ -152,7 +152,7 @@ void check_services_dir(const std::string& path, DoctorReport& report, uid_t use
                            ", or choose another folder: --services-dir DIR or SERVICES_DIR");
   if (const auto way = check_path_permissions(path, user); !way)
     return report.fail(name, way.error().message,
-                       "fix this; no service is loaded from the folder until then");
+                       "fix these permissions; until then, no service is loaded from the folder");
   std::size_t services = 0, invalid = 0;
   for (const FolderListing& folder : all.folders) {
     if (!folder.has_program()) continue;
@@ -210,7 +210,7 @@ void report_open_files(std::uint64_t limit, DoctorReport& report) {
   const std::string text =
       limit == RLIM_INFINITY
           ? std::string("no limit")
-          : fmt::format("{} for a node started here: about {} connections", limit,
+          : fmt::format("the limit is {} for a node started here: about {} connections", limit,
                         std::min(limit / 10 * 9, limit - std::min<std::uint64_t>(limit, reserve)));
   const std::string repair =
       "run ulimit -n 16384 before starting the node, or set LimitNOFILE=16384 in the systemd unit";

@@ -86,8 +86,8 @@ TEST_F(DoctorTest, a_services_folder_that_others_may_write_fails) {
   ::chmod(path("services").c_str(), 0777);
   check_services_dir(path("services"), report);
   EXPECT_EQ(output(),
-            "FAIL services dir: /services is writable by group and others; run: chmod go-w /services -> "
-            "fix this; no service is loaded from the folder until then\n");
+            "FAIL services dir: /services is writable by group and others; run: chmod go-w /services -> fix "
+            "these permissions; until then, no service is loaded from the folder\n");
 }
 
 TEST_F(DoctorTest, untrusted_services_and_invalid_names_are_listed) {
@@ -139,9 +139,10 @@ TEST_F(DoctorTest, a_low_limit_of_open_files_is_reported) {
   report_open_files(65536, report);
   report_open_files(RLIM_INFINITY, report);
   EXPECT_TRUE(output().starts_with(
-      "FAIL open files: 100 for a node started here: about 68 connections -> run ulimit"));
-  EXPECT_NE(output().find("warn open files: 1024 for a node started here: about 918 connections"),
-            std::string::npos);
+      "FAIL open files: the limit is 100 for a node started here: about 68 connections -> run ulimit"));
+  EXPECT_NE(
+      output().find("warn open files: the limit is 1024 for a node started here: about 918 connections"),
+      std::string::npos);
   EXPECT_NE(output().find("ok open files: 65536"), std::string::npos);
   EXPECT_NE(output().find("ok open files: no limit\n"), std::string::npos);
 }

@@ -54,7 +54,8 @@ void report_node(const Value& row, const std::string& self, const Value& nodes, 
   if (status != "alive" && why.contains("refused")) {  // a firewall would drop the packets
     const std::string role = fact_of(nodes, id, "role");
     return report.warn(
-        name, text, fmt::format("start it again, on {}: p2p_admin {}", id, role.empty() ? "worker" : role));
+        name, text,
+        fmt::format("start the node again, on {}: p2p_admin {}", id, role.empty() ? "worker" : role));
   }
   if (status == "dead" && closed.tcp && closed.udp)
     return report.warn(name, text, "if it is running, " + open_port_on(id, address, closed));
@@ -101,7 +102,7 @@ void report_reachability(const Value& found, const Value& nodes, DoctorReport& r
       report_node(row, self, nodes, report);
     else if (row["certificate_refused"] == Value(true))
       report.fail(name, fmt::format("{} and {} cannot call each other: {}", self, id, error),
-                  "on both machines: timedatectl");
+                  "check the clock on both machines: timedatectl");
     else if (!error.empty())
       report.warn(name,
                   fmt::format("{} responds, but could not say whether it reaches {}: {}", id, self, error),
@@ -159,7 +160,7 @@ void report_certificates(const Value& found, WallTime now, DoctorReport& report)
     report.fail(
         name,
         fmt::format("the certificate of {} expired on {}; other nodes refuse its calls", self, day(*own)),
-        "check its clock; it renews its certificate as soon as it reaches a coordinator");
+        "check the node's clock; the node renews its certificate as soon as it reaches a coordinator");
   else if (now >= renewal_deadline(*own - certificate_lifetime, *own))
     report.warn(name,
                 fmt::format("the certificate of {} expires on {} and could not be renewed", self, day(*own)),
@@ -169,7 +170,8 @@ void report_certificates(const Value& found, WallTime now, DoctorReport& report)
         name, fmt::format("the cluster's CA certificate expires on {}", day(*ca)),
         "the coordinator renews it 30 days before it expires; then replace your copies: p2p_admin ca");
   if (const std::string problem = string_or_empty(ends["public_problem"]); !problem.empty())
-    report.fail(name, problem, "correct it; the node reads the files again within a minute");
+    report.fail(name, problem,
+                "correct the files named by tls.cert and tls.key; the node reads them again within a minute");
   else if (browsers && ends["public_ends_soon"] == Value(true))
     report.warn(name, fmt::format("the certificate for browsers expires on {}", day(*browsers)),
                 "renew the certificate in the tls.cert file");

@@ -70,7 +70,8 @@ TEST_F(DoctorTest, a_node_that_was_killed_is_started_again) {
   dead.set("tcp_error", "connection refused");
   const Value nodes{{"nodes", Value::array({Value{{"node_id", "web2"}, {"role", "coordinator"}}})}};
   report_reachability(found({dead}), nodes, report);
-  EXPECT_TRUE(output().ends_with("(connection refused) -> start it again, on web2: p2p_admin coordinator\n"))
+  EXPECT_TRUE(
+      output().ends_with("(connection refused) -> start the node again, on web2: p2p_admin coordinator\n"))
       << output();
 }
 
@@ -79,7 +80,8 @@ TEST_F(DoctorTest, nodes_that_refuse_each_others_certificates_fail) {
       {"node_id", "web2"}, {"tcp", true}, {"udp", true}, {"error", "why"}, {"certificate_refused", true}};
   report_reachability(found({refused}), {}, report);
   EXPECT_EQ(output(),
-            "FAIL network: web1 and web2 cannot call each other: why -> on both machines: timedatectl\n");
+            "FAIL network: web1 and web2 cannot call each other: why -> check the clock on both machines: "
+            "timedatectl\n");
 }
 
 TEST_F(DoctorTest, the_clock_that_differs_from_most_is_wrong) {
@@ -116,18 +118,18 @@ TEST_F(DoctorTest, certificates_are_reported_before_they_end) {
   judge("2026-11-29T00:00:00.000Z", "2027-01-01T00:00:00.000Z", true);
   judge("2026-11-21T00:00:00.000Z", "2036-12-20T00:00:00.000Z", false);
   report_certificates(found({}), now, report);  // local mode
-  EXPECT_EQ(output(),
-            "ok certificates: the certificate of web1 is valid until 2026-12-20, that of the CA until "
-            "2036-12-20, the browser "
-            "certificate until 2026-12-01\n"
-            "warn certificates: the certificate of web1 expires on 2026-11-29 and could not be renewed -> "
-            "start the coordinator; the reason is in p2p_admin logs --level warn\n"
-            "warn certificates: the cluster's CA certificate expires on 2027-01-01 -> the coordinator renews "
-            "it 30 days before it expires; then replace your copies: p2p_admin ca\n"
-            "warn certificates: the certificate for browsers expires on 2026-12-01 -> renew the certificate "
-            "in the tls.cert file\n"
-            "FAIL certificates: the certificate of web1 expired on 2026-11-21; other nodes refuse its calls "
-            "-> check its clock; it renews its certificate as soon as it reaches a coordinator\n");
+  EXPECT_EQ(
+      output(),
+      "ok certificates: the certificate of web1 is valid until 2026-12-20, that of the CA until 2036-12-20, "
+      "the browser certificate until 2026-12-01\n"
+      "warn certificates: the certificate of web1 expires on 2026-11-29 and could not be renewed -> start "
+      "the coordinator; the reason is in p2p_admin logs --level warn\n"
+      "warn certificates: the cluster's CA certificate expires on 2027-01-01 -> the coordinator renews it 30 "
+      "days before it expires; then replace your copies: p2p_admin ca\n"
+      "warn certificates: the certificate for browsers expires on 2026-12-01 -> renew the certificate in the "
+      "tls.cert file\n"
+      "FAIL certificates: the certificate of web1 expired on 2026-11-21; other nodes refuse its calls -> "
+      "check the node's clock; the node renews its certificate as soon as it reaches a coordinator\n");
 }
 
 }  // namespace

@@ -124,14 +124,15 @@ void report_services(const Value& services, DoctorReport& report) {
     }
     if (status != "failed" && status != "error" && update == nullptr) continue;
     ++problems;
-    report.warn(name,
-                service.first +
-                    (update == nullptr ? " is in the state " + status
-                                       : " runs its old version because the new one fails") +
-                    ": " + text_of_reason(reason),
-                names_transient_error(text_of_reason(reason))
-                    ? "fix this cause; the node then loads the service automatically"
-                    : "fix its files, which the node reloads immediately; p2p_admin lint lists all errors");
+    report.warn(
+        name,
+        service.first +
+            (update == nullptr ? " is in the state " + status
+                               : " runs its old version because the new one fails") +
+            ": " + text_of_reason(reason),
+        names_transient_error(text_of_reason(reason))
+            ? "fix this cause; the node then loads the service automatically"
+            : "fix the service's files, which the node reloads immediately; p2p_admin lint lists all errors");
   }
   const Value& of_folder = services["problems"];
   for (std::size_t i = 0; i < of_folder.size(); ++i) {  // of the folder as a whole

@@ -87,8 +87,9 @@ TEST_F(DoctorTest, a_service_that_does_not_match_its_folder_is_a_warning_with_th
                                {"d", Value{{"status", "starting"}, {"reason", nullptr}}}}}},
       report);
   const std::string text = output();
-  EXPECT_TRUE(text.starts_with(
-      "warn services: b is in the state failed: compile: b/main.cpp:3: expected ; -> fix its files"))
+  EXPECT_TRUE(
+      text.starts_with("warn services: b is in the state failed: compile: b/main.cpp:3: expected ; -> fix "
+                       "the service's files"))
       << text;
   EXPECT_NE(text.find("warn services: c runs its old version because the new one fails: folder: may be "
                       "written by others -> "),

@@ -12,7 +12,7 @@ constexpr Recipe recipes[] = {
   p2p_admin coordinator --verbose
   p2p_admin worker --coord 127.0.0.1:8001
   p2p_admin coordinator --port 0 --state-dir /tmp/try       use any free port and separate keys
-  p2p_admin client                                          take a tour, then open a prompt
+  p2p_admin client                                          run demo calls, then open a prompt
   p2p_admin test                                            test a temporary cluster
 )"},
     {"look", R"(Inspect the cluster
@@ -29,7 +29,7 @@ constexpr Recipe recipes[] = {
   p2p_admin run --group -- uname -r                         group nodes with identical output
   p2p_admin run --script patch.sh --batch 25%               stop at the first failure
   p2p_admin jobs attach k7m2xq                              reattach to a job
-  p2p_admin jobs retry k7m2xq                               run it again where it failed
+  p2p_admin jobs retry k7m2xq                               rerun a job on the nodes that failed
 )"},
     {"call", R"(Call a method
   p2p_admin call system.get_system_info
@@ -55,14 +55,14 @@ constexpr Recipe recipes[] = {
 )"},
     {"nodes", R"(Manage nodes
   p2p_admin events                                          follow changes of nodes and services
-  p2p_admin drain web-1 --wait                              let calls finish before you stop it
+  p2p_admin drain web-1 --wait                              let calls finish before a shutdown
   p2p_admin forget web-1                                    remove a dead node from the list
   p2p_admin unit restart nginx --node 'web-*' --batch 25%   stop at the first failure
   p2p_admin audit --since 2h --user alice                   show what a user did
 )"},
     {"services", R"(Manage services
   p2p_admin service reload hello                            reload the service's files
-  p2p_admin service disable hello                           stop it until it is enabled
+  p2p_admin service disable hello                           stop the service until it is enabled
   p2p_admin cache invalidate prices.get item=tea            make the next call run the method
   p2p_admin services -o name | xargs -n 1 p2p_admin services
 )"},
@@ -109,10 +109,9 @@ Command cheat_command() {
   return {.name = "cheat",
           .purpose = "show short examples by topic",
           .run = &show_cheat,
-          .arguments =
-              {{.name = "TOPIC",
-                .purpose =
-                    "start, look, run, call, broadcast, logs, nodes, services, contexts, access or scripts"}},
+          .arguments = {{.name = "TOPIC",
+                         .purpose = "the topic: start, look, run, call, broadcast, logs, nodes, services, "
+                                    "contexts, access or scripts"}},
           .examples = {"p2p_admin cheat run"}};
 }
 

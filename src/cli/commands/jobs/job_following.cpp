@@ -127,9 +127,10 @@ Result<Value> JobReader::follow(NodeSession& session) {
     if (!end_.is_null() || cli_.terminal.reader_has_gone()) return end_;
     if (client.cancelled()) return fail(interrupted_error());
     if (is_revoked_)
-      return fail(Errc::unauthenticated,
-                  "your token was revoked, which cancels the jobs that were started with it",
-                  Value{{"hint", "if you still have access: p2p_admin jobs attach " + id_}});
+      return fail(
+          Errc::unauthenticated, "your token was revoked, which cancels the jobs that were started with it",
+          Value{
+              {"hint", "if you still have access, see the job's result with: p2p_admin jobs attach " + id_}});
     if (keeper_error_) return fail(lost_error(id_, *keeper_error_));
     if (!read && fall_back_to_lines(read.error())) continue;
     if (!read && !may_pass(read.error())) return fail(read.error());

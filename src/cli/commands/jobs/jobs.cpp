@@ -287,8 +287,8 @@ Command jobs_command() {
                        .option_sets = request_options,
                        .examples = {"p2p_admin jobs attach k7m2xq"},
                        .description =
-                           "Returns when the job ends, with the same exit status as `run`. Ctrl-C detaches "
-                           "and leaves the job running."};
+                           "Returns when the job ends, with the same exit status as `run`. Ctrl-C stops "
+                           "printing the output and leaves the job running."};
   const Command cancel{.name = "cancel",
                        .purpose = "cancel a job on all nodes",
                        .run = &cancel_job,
@@ -304,7 +304,8 @@ Command jobs_command() {
       .run = &connected<retry_job, false>,
       .arguments = {known_job},
       .options = {{.names = "--unknown",
-                   .purpose = "also retry on nodes whose outcome is unknown; the command may then run twice"},
+                   .purpose = "also retry on nodes where it is unknown whether the command ran; the command "
+                              "may then run twice"},
                   plan_job_option,
                   group_option,
                   raw_option,

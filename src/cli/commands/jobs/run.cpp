@@ -66,8 +66,9 @@ std::string with_line_feeds(std::string text) {
 }
 
 Result<void> check_line_endings(const LineEndings& counts) {
-  const Value hint{
-      {"hint", "add --line-endings lf to convert them, or --line-endings keep to send the exact bytes"}};
+  const Value hint{{"hint",
+                    "add --line-endings lf to convert all line endings to LF, or --line-endings keep to send "
+                    "the exact bytes"}};
   if (counts.lf > 0 && counts.crlf > 0)
     return fail(Errc::invalid_params,
                 fmt::format("--script: it has mixed line endings, {} CRLF and {} LF, and the shell treats a "
@@ -166,7 +167,8 @@ Result<Value> post_job(P2PClient& client, const Value& body) {
   client.set_timeout(time_for_request);
   Result<Value> job = client.post("/jobs", body);
   if (const Value keeper = job ? Value() : job.error().detail()["keeper"]; keeper.is_string())
-    job.error().with("hint", "connect to it with" + coord_option_for(client, Value::array({keeper})));
+    job.error().with("hint", "connect to the node that stores the job with" +
+                                 coord_option_for(client, Value::array({keeper})));
   return job ? job : fail(with_start_hint(job.error(), body));
 }
 
@@ -198,8 +200,10 @@ bool report_left_out(CliContext& cli, P2PClient& client, const Value& job, const
   if (!job["protocol_level"].is_null() || !body["select"].is_null()) return false;
   const Result<Value> rows = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
   if (!rows) {
-    cli.terminal.err("warning: the job leaves out machines that are off, and they cannot be listed: " +
-                     escape_control(rows.error().message()) + '\n');
+    cli.terminal.err(
+        "warning: the job skips machines that are off, and the list of those machines could not be "
+        "fetched: " +
+        escape_control(rows.error().message()) + '\n');
     return true;
   }
   std::vector<std::string> off;
@@ -231,7 +235,7 @@ Result<Value> env_member(const std::vector<std::string>& names) {
     const std::string shown = escape_control(name.substr(0, name.find('=')));
     if (name.empty() || name.contains('='))
       return fail(Errc::invalid_params,
-                  "--env: expected only a name, because other users can read command lines",
+                  "--env: expected only a name, not NAME=VALUE, because other users can read command lines",
                   Value{{"hint", "export NAME=VALUE; p2p_admin run --env NAME -- COMMAND"}});
     if (name.find_first_of(", ") != name.npos)
       return fail(Errc::invalid_params, fmt::format("--env {}: expected one name", shown),
@@ -352,7 +356,7 @@ Command run_command() {
                      .takes_rest = true}},
       .options =
           {{"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0", "all"},
-           {"--batch-wait", "DUR", "wait this long between batches"},
+           {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
            {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed"},
            plan_job_option,
            {.names = "--exec",
@@ -363,8 +367,8 @@ Command run_command() {
            detach_job_option,
            {.names = "--script",
             .value = "FILE|-",
-            .purpose =
-                "run this local script with the interpreter in its #! line; COMMAND becomes its arguments",
+            .purpose = "run this local script with the interpreter in its #! line; the words of COMMAND "
+                       "become the script's arguments",
             .value_kind = ValueKind::file},
            {.names = "--line-endings",
             .value = "auto|lf|keep",
@@ -374,7 +378,7 @@ Command run_command() {
             .choices = "auto|lf|keep"},
            {.names = "--env",
             .value = "NAME",
-            .purpose = "pass this environment variable to the command; its value is not stored",
+            .purpose = "pass this environment variable to the command; its value is not stored with the job",
             .repeatable = true},
            {"--dir", "PATH", "the working directory on each node", "/"}},
       .option_sets = fleet_change_options,
@@ -387,8 +391,8 @@ Command run_command() {
                    "p2p_admin run --script patch.sh --timeout 2h -- --reboot"},
       .description =
           "Prints each line of output as it arrives, prefixed with the name of its node, and then lists the "
-          "nodes that did not succeed. Without selectors, the command runs on all machines; add --status "
-          "alive to skip those that are off.\n"
+          "nodes that did not succeed. Unless you select nodes, the command runs on all machines; add "
+          "--status alive to skip those that are off.\n"
           "The job continues if you lose this terminal; reattach from any node with `jobs attach`. Ctrl-C "
           "cancels the job.\n"
           "Exits with status 0 if the command succeeded on every selected machine and all output was "

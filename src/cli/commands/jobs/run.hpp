@@ -12,8 +12,9 @@
 namespace p2p {
 
 inline constexpr Option group_option{.names = "--group", .purpose = "group nodes that have identical output"};
-inline constexpr Option raw_option{.names = "--raw",
-                                   .purpose = "write the output of a single node byte for byte"};
+inline constexpr Option raw_option{
+    .names = "--raw",
+    .purpose = "write the command's output byte for byte, without a prefix; requires exactly one node"};
 inline constexpr Option detach_job_option{.names = "--detach",
                                           .purpose = "print the job id and return without waiting"};
 inline constexpr Option plan_job_option{.names = "--dry-run",

@@ -177,7 +177,7 @@ Result<int> config_path(const Invocation& args, CliContext& cli) {
 constexpr Option config_file{
     .names = "--config",
     .value = "FILE",
-    .purpose = "read settings that override /etc/p2p_admin/config.toml (env P2P_CONFIG)",
+    .purpose = "a configuration file whose settings override /etc/p2p_admin/config.toml (env P2P_CONFIG)",
     .value_kind = ValueKind::file};
 
 }  // namespace

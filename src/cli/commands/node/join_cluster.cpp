@@ -68,7 +68,7 @@ Result<JoinedCluster> read_cluster(const Value& response, const EnrolmentToken& 
   joined.ca_certificate = string_or_empty(response["ca_certificate"]);
   joined.access_table = Secret(string_or_empty(response["access_table"]));
   if (public_key_hash(joined.ca_certificate).value_or("") != token.ca_key_hash)
-    return invalid("its CA does not match the join token");
+    return invalid("its CA certificate is not the one that the join token names");
   const Result<AccessTable> access = AccessStore::verify(joined.access_table.reveal(), joined.ca_certificate);
   if (!access) return invalid(access.error().message());
   for (const std::string& key : access->gossip_keys) joined.gossip_keys.emplace_back(key);
@@ -121,7 +121,7 @@ bool is_temporary(const Error& error) {
 /// Tries all addresses of all coordinators until one responds.
 Result<JoinResponse> try_coordinators(const JoinOrder& order, const TlsClientPtr& tls,
                                       const std::string& request, const Clock& clock) {
-  Error last(Errc::invalid_params, "no coordinator is given: --coord HOST:PORT");
+  Error last(Errc::invalid_params, "no coordinator is given; add --coord HOST:PORT");
   for (const std::string& coordinator : order.coordinators) {
     const Result<HostPort> place = split_host_port(coordinator, default_port);
     if (!place) return fail(place.error());

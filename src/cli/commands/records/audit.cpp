@@ -141,10 +141,12 @@ std::string verdict_text(const Value& result) {
   if (result["unchecked"].is_string())
     notes += "; the end of the log is not confirmed: " + cell_text(result["unchecked"]);
   else if (!result["witnesses"].is_array())
-    notes += "; the end of the log is not confirmed: the node runs a release without witnesses";
+    notes +=
+        "; the end of the log is not confirmed: the node runs an older release that does not report its "
+        "latest record to other nodes";
   const bool is_complete = notes.empty();
   if (result["earlier_installation"] == Value(true))
-    notes += "; an earlier installation with this name had another log";
+    notes += "; an earlier installation with this node name had a different audit log";
   return fmt::format("{}, {}unchanged{}", quantity(result["records"].get<std::size_t>(), "record"),
                      is_complete ? "complete and " : "", notes);
 }
@@ -154,7 +156,7 @@ Result<int> verify_file(CliContext& cli, const std::string& file) {
   const Result<AuditVerdict> verdict = verify_audit_log(file);
   if (!verdict) return fail(verdict.error());
   Value result = verdict->document();
-  result.set("unchecked", "witnesses are not consulted when checking a file");
+  result.set("unchecked", "a file is checked without asking other nodes for the latest record");
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, result);
   else
@@ -241,32 +243,34 @@ Result<int> acknowledge_audit_gap(const Invocation& args, CliContext& cli) {
   }
   if (const Value& unchecked = (*done)["unchecked"]; unchecked.is_string())
     cli.terminal.err(fmt::format("the end of the log is not confirmed: {}\n", cell_text(unchecked)));
-  if (has_more) cli.terminal.err("the log has more faults; run the command again\n");
+  if (has_more)
+    cli.terminal.err("the audit log has more faults; run the command again to acknowledge them\n");
   return has_more ? exit_partial : 0;
 }
 
 }  // namespace
 
 Command audit_command() {
-  const Command verify{.name = "verify",
-                       .purpose = "check on each node that no record was changed or removed",
-                       .run = &verify_audit_logs,
-                       .arguments = {{.name = "FILE",
-                                      .purpose = "check this local audit.jsonl file instead of the nodes",
-                                      .value_kind = ValueKind::file}},
-                       .option_sets = request_options | selector_options,
-                       .examples = {"p2p_admin audit verify --node 'web-*'"},
-                       .description =
-                           "Each record contains the hash of the previous one, and other nodes remember the "
-                           "latest hash. Files that were removed by audit.max_age, audit.max_size or "
-                           "logrotate are listed, but do not count as faults.\n"
-                           "Exits with status 7 if a log fails the check."};
+  const Command verify{
+      .name = "verify",
+      .purpose = "check on each node that no record of the audit log was changed or removed",
+      .run = &verify_audit_logs,
+      .arguments = {{.name = "FILE",
+                     .purpose = "check this local audit.jsonl file instead of the nodes",
+                     .value_kind = ValueKind::file}},
+      .option_sets = request_options | selector_options,
+      .examples = {"p2p_admin audit verify --node 'web-*'"},
+      .description =
+          "Each audit record contains the hash of the previous record, and other nodes store the latest "
+          "hash, so changed or removed records can be detected. Files that were removed by audit.max_age, "
+          "audit.max_size or logrotate are listed, but do not count as faults.\n"
+          "Exits with status 7 if a log fails the check."};
   const Command acknowledge{
       .name = "acknowledge",
-      .purpose = "acknowledge the faults that `audit verify` found in a node's log",
+      .purpose = "accept the missing or changed records that `audit verify` reported",
       .run = &acknowledge_audit_gap,
       .arguments = {{.name = "NODE",
-                     .purpose = "the node whose audit log has the faults",
+                     .purpose = "the node whose audit log failed `audit verify`",
                      .required = true,
                      .value_kind = ValueKind::node}},
       .options = {{"--reason", "TEXT", "why records are missing or changed (required)"}},
@@ -287,7 +291,7 @@ Command audit_command() {
                        .value_kind = ValueKind::user},
                       {"--action", "GLOB",
                        "show only these actions, such as 'deploy*', token.issue or system.execute_command"},
-                      {"--tail", "N", "show the last N records", "50; with --since all"}},
+                      {"--tail", "N", "show the last N records", "50, or all with --since"}},
           .option_sets = request_options | selector_options,
           .examples = {"p2p_admin audit --since 2h --user alice",
                        "p2p_admin audit --action 'deploy*' --node web-1 -o json", "p2p_admin audit verify"},

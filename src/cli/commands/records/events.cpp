@@ -207,10 +207,11 @@ Command events_command() {
           .purpose = "follow cluster events, such as nodes joining and services failing",
           .run = &show_events,
           .options = {{.names = "-f,--follow",
-                       .purpose = "has no effect: events are always followed, until Ctrl-C"},
+                       .purpose = "has no effect, because the command always prints new events until Ctrl-C"},
                       {.names = "--topic",
                        .value = "TOPIC",
-                       .purpose = "nodes, services, samples, calls or logs; repeatable",
+                       .purpose = "the kind of events to show: nodes, services, samples (load metrics), "
+                                  "calls or logs; repeatable",
                        .default_value = "nodes,services",
                        .repeatable = true,
                        .list = true},

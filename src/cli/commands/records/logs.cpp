@@ -294,10 +294,11 @@ Result<int> follow_one(const Invocation& args, CliContext& cli, P2PClient& clien
   const Result<Array> nodes = select_nodes(args, client);
   if (!nodes) return fail(nodes.error());
   if (nodes->size() != 1)
-    return fail(Errc::invalid_params,
-                fmt::format("{} nodes match, and {} runs an older release that can follow only one",
-                            nodes->size(), client.address()),
-                Value{{"hint", "choose it with --node NAME"}});
+    return fail(
+        Errc::invalid_params,
+        fmt::format("{} nodes match, and {} runs an older release that can follow the log of only one node",
+                    nodes->size(), client.address()),
+        Value{{"hint", "choose one node with --node NAME"}});
   Result<std::vector<NodeTarget>> targets = log_targets(*nodes, args, cli);
   if (!targets) return fail(targets.error());
   const auto session = NodeSession::open_at(args, cli, std::move(targets->front()), false);
@@ -372,7 +373,7 @@ Command logs_command() {
                        .choices = "trace|debug|info|warn|error"},
                       {"--since", "DUR|TIME",
                        "show lines since this time: 5m, 1h30m, today or '2026-11-22 14:30'"},
-                      {"--tail", "N", "show the last N lines", "100; with -f 10"},
+                      {"--tail", "N", "show the last N lines", "100, or 10 with -f"},
                       {"--grep", "TEXT", "show only lines whose message contains this text"},
                       {.names = "--logger",
                        .value = "GLOB",

@@ -136,7 +136,7 @@ Result<void> batch(SelfTestCluster& cluster) {
 std::vector<SelfTestCheck> api_checks() {
   return {{"start", "every node reports that it is healthy", &health},
           {"start", "every node is ready", &readiness},
-          {"start", "every node knows all three and their methods", &nodes_joined},
+          {"start", "every node knows all three nodes and their methods", &nodes_joined},
           {"start", "one coordinator and two workers are counted", &roles_counted},
           {"api", "a call without a token is rejected", &no_token},
           {"api", "an invalid token is rejected", &bad_token},
@@ -144,7 +144,7 @@ std::vector<SelfTestCheck> api_checks() {
           {"api", "a viewer may not run commands", &viewer_restricted},
           {"api", "calling an unknown method is an error", &unknown_method},
           {"api", "cleanup() of a service cannot be called", &cleanup_not_callable},
-          {"api", "a wrong parameter is named in the error", &wrong_parameter},
+          {"api", "the error for an invalid parameter names it", &wrong_parameter},
           {"api", "a worker lists the services of all nodes", &services_listed},
           {"api", "a JSON-RPC batch has a response for each call", &batch}};
 }

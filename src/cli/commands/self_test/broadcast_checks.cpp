@@ -56,9 +56,9 @@ Result<void> streamed(SelfTestCluster& cluster) {
 
 std::vector<SelfTestCheck> broadcast_checks() {
   return {{"broadcast", "with include_self, all three nodes respond", &includes_self},
-          {"broadcast", "without selectors, the called node is left out", &excludes_self},
-          {"broadcast", "an unknown node gets a row too", &unknown_node_row},
-          {"broadcast", "rows arrive as the nodes respond", &streamed}};
+          {"broadcast", "by default, the node that broadcasts is left out", &excludes_self},
+          {"broadcast", "an unknown node is listed in the results too", &unknown_node_row},
+          {"broadcast", "results arrive as the nodes respond", &streamed}};
 }
 
 }  // namespace p2p

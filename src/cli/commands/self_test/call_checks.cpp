@@ -83,11 +83,11 @@ std::vector<SelfTestCheck> call_checks() {
   return {{"calls", "a local call runs on the called node", &local_call},
           {"calls", "a call to a node id runs there", &by_id},
           {"calls", "a call to the role worker runs on a worker", &by_role},
-          {"calls", "a call to a tag runs on the node with it", &by_tag},
+          {"calls", "a call to a tag runs on the node with that tag", &by_tag},
           {"calls", "a worker reaches the coordinator", &worker_to_coordinator},
           {"calls", "a worker reaches the other worker", &worker_to_worker},
           {"calls", "calling an unknown node is an error", &unknown_target},
-          {"calls", "explain names the node and why not the others", &explained},
+          {"calls", "explain says why it chose or rejected each node", &explained},
           {"calls", "a command runs on another node", &command},
           {"calls", "a deadline ends a call on another node", &deadline},
           {"calls", "an error keeps its message across nodes", &error_message_kept}};

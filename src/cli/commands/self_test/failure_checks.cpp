@@ -147,12 +147,12 @@ Result<void> others_exit(SelfTestCluster& cluster) {
 }  // namespace
 
 std::vector<SelfTestCheck> failure_checks() {
-  return {{"failure", "a hanging node has the outcome timeout", &hangs},
-          {"failure", "it is called again when it resumes", &resumes_after_hang},
+  return {{"failure", "a call to a hanging node is reported as timeout", &hangs},
+          {"failure", "a node that stops hanging is called again", &resumes_after_hang},
           {"failure", "a drained node is not called", &drained},
           {"failure", "a resumed node is called again", &resumed},
           {"failure", "a call ends as unreachable when its node dies", &killed},
-          {"failure", "a killed node has the outcome dead", &killed_node_reported},
+          {"failure", "a killed node is reported as dead", &killed_node_reported},
           {"failure", "a restarted node keeps its id", &restarted_node},
           {"end", "a node that is stopped exits with 0", &leaves},
           {"end", "the other nodes exit with 0 too", &others_exit}};

@@ -65,9 +65,9 @@ Command service_command() {
       .purpose = "manage loaded services (reload, restart, enable, disable)",
       .examples = {"p2p_admin service reload hello"},
       .subcommands = {
-          action("reload", "reload a service's files without downtime, even if it has failed",
+          action("reload", "reload a running or failed service from its files, without downtime",
                  "p2p_admin service reload hello"),
-          action("restart", "restart the same version of a service, even if it has failed",
+          action("restart", "restart a running or failed service without changing its version",
                  "p2p_admin service restart hello"),
           action("enable", "start a service that was disabled", "p2p_admin service enable hello"),
           action("disable", "stop a service until it is enabled again", "p2p_admin service disable hello")}};
