@@ -12,14 +12,15 @@ constexpr std::array table{
     ErrorEntry{Errc::parse_error, "parse_error", "Parse error", -32700, 400, 2, false,
                "The body is not JSON, or it exceeds a limit on depth, size or number range.",
                "Correct the JSON at the line and column that the message names."},
-    ErrorEntry{
-        Errc::invalid_request, "invalid_request", "Invalid request", -32600, 400, 2, false,
-        "The request is valid JSON, but a member is missing, misspelt or of the wrong type; or its HTTP "
-        "framing is ambiguous.",
-        "Correct the member that the message names; it suggests the most similar known name."},
+    ErrorEntry{Errc::invalid_request, "invalid_request", "Invalid request", -32600, 400, 2, false,
+               "The request is valid JSON, but a field is missing, misspelt or of the wrong type; or its "
+               "HTTP framing is ambiguous.",
+               "Correct the field that the error message names; for a misspelt field, the message suggests "
+               "the most similar name."},
     ErrorEntry{Errc::method_not_found, "method_not_found", "Method not found", -32601, 404, 5, false,
                "The service has no method of this name that may be called from outside.",
-               "GET /methods lists what can be called; a method needs `public = true` to be in it."},
+               "GET /methods lists what can be called; a method is listed only if it is declared with "
+               "`public = true`."},
     ErrorEntry{Errc::service_not_found, "service_not_found", "Service not found", -32601, 404, 5, false,
                "No available node runs a service of this name.",
                "GET /local/services lists the services, and shows why a service in the services folder "
@@ -31,11 +32,10 @@ constexpr std::array table{
     ErrorEntry{Errc::internal, "internal", "Internal error", -32603, 500, 1, false,
                "The node itself failed. This is a bug in the node, not in the request or the service.",
                "Search the node's log for the trace id of this response and report both."},
-    ErrorEntry{
-        Errc::method_failed, "method_failed", "Method failed", -32000, 500, 1, false,
-        "The method ran and returned an error.",
-        "Read the message, then the lines with this trace id from Service.<name> in the log of the node that "
-        "ran it."},
+    ErrorEntry{Errc::method_failed, "method_failed", "Method failed", -32000, 500, 1, false,
+               "The method ran and returned an error.",
+               "Read the error message. For details, search the log of the node that ran the method for the "
+               "trace id; the service logs as Service.<name>."},
     ErrorEntry{
         Errc::unauthenticated, "unauthenticated", "Not authenticated", -32001, 401, 4, false,
         "There is no token, or it is expired, revoked, forged or from another cluster; WWW-Authenticate says "
@@ -47,50 +47,51 @@ constexpr std::array table{
                "Use a token with the role that the message names; an administrator can issue one."},
     ErrorEntry{Errc::node_not_found, "node_not_found", "Node not found", -32003, 404, 5, false,
                "The cluster has no node with this id.",
-               "GET /cluster/nodes lists the nodes; one that was removed has to join again."},
+               "GET /cluster/nodes lists the nodes; a node that was removed has to join again."},
     ErrorEntry{
         Errc::node_unreachable, "node_unreachable", "Node unreachable", -32004, 502, 3, true,
         "The node is known but could not be reached, or the connection broke during the call. `sent` says "
         "whether the method may have run.",
-        "Check its process, its port and the network between the nodes."},
+        "Check that the node is running, that its port is open, and that the network between the nodes "
+        "works."},
     ErrorEntry{Errc::timeout, "timeout", "Timeout", -32005, 504, 6, false,
-               "The deadline passed before the method returned. It may still have had its effect.",
-               "Repeat it only if the method is idempotent. If it is merely slow, give the call a longer "
-               "timeout; if "
-               "it hangs, look at the service in /local/services."},
+               "The deadline passed before the method returned. The method may still have taken effect.",
+               "Repeat the call only if the method is idempotent. If the method is merely slow, give the "
+               "call a longer timeout; if it hangs, look at the service in /local/services."},
     ErrorEntry{Errc::overloaded, "overloaded", "Overloaded", -32006, 503, 3, true,
                "The node or the method has reached a limit on calls, connections or memory.",
                "Retry after the time in Retry-After; retry a write only if `sent` is false, because "
-               "otherwise it may have run. If it persists, look at p2p_rpc_inflight and "
+               "otherwise it may have run. If the error persists, look at p2p_rpc_inflight and "
                "p2p_http_rejected_total in /metrics, and spread the load."},
     ErrorEntry{Errc::draining, "draining", "Draining", -32007, 503, 3, true,
                "The node is shutting down or was drained. It finishes running calls but accepts no new ones.",
-               "Send the request to another node. To end a drain by an operator, use "
-               "POST /admin/nodes/{id}/resume."},
+               "Send the request to another node. If an operator drained the node, undo that with POST "
+               "/admin/nodes/{id}/resume."},
     ErrorEntry{Errc::conflict, "conflict", "Conflict", -32008, 409, 1, false,
-               "The request conflicts with the current state, or another one with the same idempotency key "
-               "is running.",
+               "The request conflicts with the current state, or another request with the same idempotency "
+               "key is running.",
                "Read the current state, and repeat the request if it still applies."},
     ErrorEntry{Errc::too_large, "too_large", "Too large", -32009, 413, 2, false,
                "The request body or the method's result exceeds its size limit.",
                "Send or request less at a time; a method may declare a higher limit for its body."},
     ErrorEntry{
         Errc::cancelled, "cancelled", "Cancelled", -32010, 499, 1, false,
-        "The caller disconnected or cancelled before the method returned. It may still have had its effect.",
-        "If that was not intended, look for a proxy or a client with a shorter timeout."},
+        "The caller disconnected or cancelled before the method returned. The method may still have taken "
+        "effect.",
+        "If the call was not cancelled on purpose, look for a proxy or a client with a shorter timeout."},
     ErrorEntry{Errc::rate_limited, "rate_limited", "Rate limited", -32012, 429, 3, true,
                "This user or this address sends more requests than allowed.",
                "Wait for the time in Retry-After and send fewer at a time."},
-    ErrorEntry{
-        Errc::unavailable, "unavailable", "Service unavailable", -32011, 503, 3, true,
-        "The service cannot run methods now: it failed to load, crashed during this call, is restarting, or "
-        "waits for a service it depends on; or this node does not know yet what the others offer.",
-        "GET /local/services shows its state and the last error, with the file of the build log if it did "
-        "not compile. Retry a write only if `sent` is false."},
+    ErrorEntry{Errc::unavailable, "unavailable", "Service unavailable", -32011, 503, 3, true,
+               "The service cannot run methods now: it failed to load, crashed during this call, is "
+               "restarting, or waits for a service it depends on; or this node does not know yet which "
+               "services the other nodes offer.",
+               "GET /local/services shows the service's state and last error, and the path of its build log "
+               "if it did not compile. Retry a write only if `sent` is false."},
     ErrorEntry{
         Errc::audit_unavailable, "audit_unavailable", "Audit log unavailable", -32013, 503, 3, false,
-        "The call must be recorded in the audit log, which cannot be written. It was not run, unless sent is "
-        "true.",
+        "The call must be recorded in the audit log, which cannot be written. The call was not run, unless "
+        "`sent` is true in the response.",
         "Free disk space for the state directory or make it writable again; calls that are not audited "
         "still work."},
     ErrorEntry{Errc::not_found, "not_found", "Not found", 0, 404, 5, false,

@@ -26,7 +26,7 @@ Value trouble_list(const CacheStats& cache) {
 
 void add_cache_metrics(MetricsText& text, const CacheStats& cache) {
   const auto looked = [&](const char* level, const char* result, std::uint64_t count) {
-    text.counter("p2p_cache_requests_total", "Lookups of cached results, by level",
+    text.counter("p2p_cache_requests_total", "Lookups of cached results, by cache level (memory or Redis)",
                  static_cast<double>(count), {{"level", level}, {"result", result}});
   };
   looked("memory", "hit", cache.hits);

@@ -45,8 +45,9 @@ void add_calls(MetricsText& text, const CallStatsTable& calls, const char* path)
 }
 
 void add_running(MetricsText& text, const CallStatsTable& calls) {
-  text.gauge("p2p_rpc_inflight", "Running calls", static_cast<double>(calls.running()));
-  const char* help = "Calls whose method was still running when the caller got its response";
+  text.gauge("p2p_rpc_inflight", "Method calls that are running on this node",
+             static_cast<double>(calls.running()));
+  const char* help = "Calls that were cancelled or timed out while their method was still running";
   text.counter("p2p_rpc_cancelled_total", help, static_cast<double>(calls.abandoned_by_caller()),
                {{"reason", "client"}});
   text.counter("p2p_rpc_cancelled_total", help, static_cast<double>(calls.abandoned_by_deadline()),
@@ -54,8 +55,8 @@ void add_running(MetricsText& text, const CallStatsTable& calls) {
 }
 
 void add_http(MetricsText& text, const HttpCounters& http) {
-  text.gauge("p2p_http_connections", "Open connections", static_cast<double>(http.connections));
-  text.counter("p2p_http_accepted_total", "Accepted connections", static_cast<double>(http.accepted));
+  text.gauge("p2p_http_connections", "Open HTTP connections", static_cast<double>(http.connections));
+  text.counter("p2p_http_accepted_total", "Accepted HTTP connections", static_cast<double>(http.accepted));
   text.counter("p2p_http_bytes_total", "Bytes of HTTP traffic", static_cast<double>(http.bytes_in),
                {{"direction", "in"}});
   text.counter("p2p_http_bytes_total", "Bytes of HTTP traffic", static_cast<double>(http.bytes_out),
@@ -76,9 +77,10 @@ void add_http(MetricsText& text, const HttpCounters& http) {
 void add_memory(MetricsText& text, const MemoryBudget& budget) {
   text.gauge("p2p_waiting_bytes", "Bytes of large or unread requests and results that wait in memory",
              static_cast<double>(budget.waiting()));
-  text.gauge("p2p_waiting_limit_bytes",
-             "Limit above which large messages are refused; a quarter of the free memory",
-             static_cast<double>(budget.limit()));
+  text.gauge(
+      "p2p_waiting_limit_bytes",
+      "Value of p2p_waiting_bytes above which large messages are refused; a quarter of the free memory",
+      static_cast<double>(budget.limit()));
   text.counter("p2p_memory_refusals_total", "Messages and calls for which there was not enough memory",
                static_cast<double>(budget.refused()));
 }
@@ -126,9 +128,11 @@ void add_missing_nodes(MetricsText& text, const ClusterView& view, const Clock& 
              static_cast<double>(std::ranges::count_if(view.members(), &ClusterMember::is_missing)));
   for (const ClusterMember& member : view.members())
     if (member.is_missing())
-      text.gauge("p2p_node_last_seen_timestamp_seconds", "When a missing machine was last seen",
-                 std::round(seconds(clock.wall().time_since_epoch() - (clock.now() - member.last_seen))),
-                 {{"node_id", member.id}});
+      text.gauge(
+          "p2p_node_last_seen_timestamp_seconds",
+          "Time when a machine that is dead or has left was last seen, in seconds since the Unix epoch",
+          std::round(seconds(clock.wall().time_since_epoch() - (clock.now() - member.last_seen))),
+          {{"node_id", member.id}});
 }
 
 void add_gossip(MetricsText& text, const GossipCounters& counters) {
@@ -144,10 +148,12 @@ void add_gossip(MetricsText& text, const GossipCounters& counters) {
     text.counter(name, help, number_of(in), {{"direction", "in"}});
     text.counter(name, help, number_of(out), {{"direction", "out"}});
   };
-  both("p2p_gossip_packets_total", "Gossip datagrams", counters.packets_in, counters.packets_out);
+  both("p2p_gossip_packets_total", "UDP datagrams of the gossip (cluster membership) protocol",
+       counters.packets_in, counters.packets_out);
   both("p2p_gossip_bytes_total", "Bytes of gossip datagrams, without headers", counters.bytes_in,
        counters.bytes_out);
-  both("p2p_gossip_streams_total", "Gossip streams", counters.streams_in, counters.streams_out);
+  both("p2p_gossip_streams_total", "TCP connections of the gossip (cluster membership) protocol",
+       counters.streams_in, counters.streams_out);
   const auto rejected = [&](const char* reason, const Tally& count) {
     text.counter("p2p_gossip_rejected_total", "Gossip datagrams, streams and members that were rejected",
                  number_of(count), {{"reason", reason}});
@@ -157,7 +163,8 @@ void add_gossip(MetricsText& text, const GossipCounters& counters) {
   rejected("malformed", counters.malformed);
   rejected("full", counters.rejected_streams);
   rejected("address", counters.rejected_addresses);
-  text.counter("p2p_node_suspicions_total", "Times that a member was suspected, as far as this node knows",
+  text.counter("p2p_node_suspicions_total",
+               "Times that a node was suspected of having failed, as seen by this node",
                number_of(counters.suspicions));
   text.histogram("p2p_gossip_rtt_seconds", "Round-trip times of gossip probes", counters.round_trips.all());
 }
@@ -177,14 +184,14 @@ void add_counters(MetricsText& text, const NodeCounters& counters) {
   text.histogram("p2p_loop_stall_seconds", "Event loop iterations that blocked for too long",
                  counters.stalls());
   for (const auto& [key, count] : counters.reloads())
-    text.counter("p2p_service_reloads_total", "New versions of services, loaded or failed",
+    text.counter("p2p_service_reloads_total", "Attempts to load a new version of a service, by outcome",
                  static_cast<double>(count), {{"service", key.first}, {"outcome", key.second}});
 }
 
 void add_http_limits(MetricsText& text, const HttpCounters& http,
                      const std::vector<const P2PServiceLayer*>& layers, const Log& log) {
   const auto hits = [&](const char* limit, std::uint64_t count) {
-    text.counter("p2p_limit_hits_total", "Times that a limit was reached", static_cast<double>(count),
+    text.counter("p2p_limit_hits_total", "Number of times a limit was reached", static_cast<double>(count),
                  {{"limit", limit}});
   };
   hits("connections", http.rejected_full);
@@ -204,7 +211,7 @@ void add_http_limits(MetricsText& text, const HttpCounters& http,
   hits("result", limits.result);
   hits("idempotency_keys", limits.idempotency_keys);
   hits("rate_per_user", limits.rate_per_user);
-  text.counter("p2p_log_dropped_total", "Lines that could not be written to stderr or the file",
+  text.counter("p2p_log_dropped_total", "Log lines that could not be written to stderr or the log file",
                static_cast<double>(log.dropped()));
   if (layers.empty()) return;
   const Broadcasts& broadcasts = layers.front()->broadcasts();
@@ -250,7 +257,8 @@ std::string NodeState::metrics(MetricsFormat format) const {
       text.counter("p2p_service_restarts_total",
                    "Restarts of services, by an operator or after a failed start",
                    static_cast<double>(slot->restarts), {{"service", name}});
-  text.gauge("p2p_services_leaked_generations", "Libraries that could not be unloaded",
+  text.gauge("p2p_services_leaked_generations",
+             "Old versions of services whose shared library could not be unloaded",
              static_cast<double>(parts_.services.leaked()));
   HttpCounters http;
   std::vector<const P2PServiceLayer*> layers;
@@ -258,7 +266,7 @@ std::string NodeState::metrics(MetricsFormat format) const {
     http += loop.server->counters();
     layers.push_back(loop.layer);
   }
-  text.gauge("p2p_loops", "Event loops", static_cast<double>(loops_.size()));
+  text.gauge("p2p_loops", "Number of event loops that the node runs", static_cast<double>(loops_.size()));
   text.gauge("p2p_loop_silence_seconds",
              "Time since the last iteration of the event loop that has been blocked longest",
              seconds(longest_stall()));

@@ -89,13 +89,13 @@ void MetricsText::process_metrics() {
   counter("process_cpu_seconds_total", "User and system CPU time", (number(14) + number(15)) / ticks);
   gauge("process_start_time_seconds", "Start time of the process, in seconds since the Unix epoch",
         boot + number(22) / ticks);
-  gauge("process_virtual_memory_bytes", "Virtual memory", number(23));
+  gauge("process_virtual_memory_bytes", "Virtual memory size, in bytes", number(23));
   gauge("process_virtual_memory_max_bytes", "Limit of virtual memory, -1 when there is none",
         as.rlim_cur == RLIM_INFINITY ? -1.0 : static_cast<double>(as.rlim_cur));
-  gauge("process_resident_memory_bytes", "Resident memory",
+  gauge("process_resident_memory_bytes", "Resident memory size, in bytes",
         number(24) * static_cast<double>(sysconf(_SC_PAGESIZE)));
-  gauge("process_open_fds", "Open descriptors", static_cast<double>(open));
-  gauge("process_max_fds", "Limit of open descriptors", static_cast<double>(limit.rlim_cur));
+  gauge("process_open_fds", "Open file descriptors", static_cast<double>(open));
+  gauge("process_max_fds", "Maximum number of open file descriptors", static_cast<double>(limit.rlim_cur));
 }
 
 std::string MetricsText::text() const {

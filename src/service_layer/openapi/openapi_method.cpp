@@ -64,7 +64,7 @@ std::string details(const Value& method) {
   if (const std::int64_t kept = method["cache_ttl_ms"].as_int(); kept > 0)
     text += ", results are cached for " + duration_text(kept);
   if (const Value& rule = method["failed_if"]; rule.is_string())
-    text += ", its result means failure if " + failure_text(rule.as_string());
+    text += ", its result counts as a failure if " + failure_text(rule.as_string());
   text += ".\n\nRuns on " + nodes_text(method["nodes"]) + '.';
   if (method["variants"].get<std::int64_t>() > 1)
     text += " Nodes have different versions of this method; this is the most common one.";

@@ -80,7 +80,7 @@ std::vector<Route> openapi_routes() {
   return {
       {.verb = "GET", .pattern = "/openapi.json", .handler = &openapi, .policy = policies::read_cluster,
        .query = {"service"},
-       .doc = {.id = "getOpenApi", .tag = "Services", .summary = "This description",
+       .doc = {.id = "getOpenApi", .tag = "Services", .summary = "Get this OpenAPI document",
                .parameters = {{"service", "described_service"}},
                .response = R"({"type": "object", "description": "An OpenAPI 3.1 document"})",
                .errors = {Errc::service_not_found}}},
