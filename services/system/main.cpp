@@ -188,8 +188,8 @@ std::int64_t Run::sample_age_ms() const { return (steady_ns() - sampler_.newest(
 bool Run::is_sampler_late(std::int64_t age_ms) {
   const SampleAge::Status status = sample_age_.update(age_ms, sampler_.interval_ms());
   if (status == SampleAge::Status::newly_late)
-    logger.warning("the last sample is {} ms old instead of {} ms: system metrics are not updated", age_ms,
-                   sampler_.interval_ms());
+    logger.warning("system metrics are not updated: the last sample is {} ms old, but one is due every {} ms",
+                   age_ms, sampler_.interval_ms());
   return status != SampleAge::Status::fresh;
 }
 

@@ -114,7 +114,7 @@ class Run : public p2p::BaseService {
   SERVICE_METHOD(read_command, (job, after = 0, max_bytes = 65536, attach = false),
                  description =
                      "Returns the output of a job's command on this node from byte offset `after`, and its "
-                     "result. Waits up to 5 s for either",
+                     "result. Waits up to 5 s for new output or the result",
                  public = true, role = "admin", idempotent = true, timeout = 60, broadcastable = false);
   Task<Value> read_command(std::string job, std::int64_t after, std::int64_t max_bytes, bool attach);
 

@@ -40,7 +40,8 @@ void set_node_records(BaseService& system, NodeRecords& records) {
 }
 
 NodeRecords& Run::records() const {
-  if (records_ == nullptr) throw Error(Errc::unavailable, "this node does not store records");
+  if (records_ == nullptr)
+    throw Error(Errc::unavailable, "this node does not store records (logs, audit log and call history)");
   return *records_;
 }
 

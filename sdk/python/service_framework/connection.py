@@ -179,7 +179,7 @@ class Connection(asyncio.BufferedProtocol):
             return begin + HEAD + 1  # beyond the buffered bytes: the length is incomplete
         size = int.from_bytes(self._buffer[begin : begin + HEAD], "big")
         if size > LIMIT:
-            raise ValueError(f"a frame of {size:,} bytes")
+            raise ValueError(f"the node sent a frame of {size:,} bytes; the limit is {LIMIT:,}")
         return begin + HEAD + size
 
     def _keep(self, begin: int, size: int) -> None:

@@ -65,7 +65,7 @@ class Node:
 
     def _send_request(self, method: str, params: Params) -> tuple[int, asyncio.Future[Any]]:
         if asyncio.get_running_loop() is not self._loop:  # asyncio.run() in a thread: it would never be woken
-            raise RuntimeError("a thread cannot call other services: do it in an async method")
+            raise RuntimeError("a thread cannot call other services: make the call from an async method")
         id = next(self._ids)
         self.connection.send(_encode({"jsonrpc": "2.0", "id": id, "method": method, "params": params}))
         response = self._responses[id] = asyncio.get_running_loop().create_future()

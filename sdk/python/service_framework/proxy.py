@@ -96,7 +96,7 @@ class MethodCaller(ServiceMethodProxy):
     def __call__(self, /, *unnamed: Never, **arguments: Any) -> OutgoingCall:
         if unnamed:
             method = self._names[-1]
-            raise TypeError(f"{'.'.join(self._names)}: arguments need their names, such as {method}(name=value)")
+            raise TypeError(f"{'.'.join(self._names)}: pass arguments by name, such as {method}(name=value)")
         params = self._params(to_send(arguments))
         if "options" in params:
             return OutgoingCall(self._node, params, _ask_all(self._node, params))

@@ -43,7 +43,7 @@ def load(folder: str) -> type[BaseService]:
     if run is None:
         raise BadDeclaration(f"main.py has no class Run{did_you_mean('Run', vars(main))}", main.__file__)
     if not (isinstance(run, type) and issubclass(run, BaseService)):
-        raise BadDeclaration("Run must be a class Run(BaseService)", main.__file__)
+        raise BadDeclaration("Run in main.py must be a subclass of BaseService: class Run(BaseService)", main.__file__)
     run.SERVICE_NAME = run.SERVICE_NAME or os.path.basename(folder)
     if _is_legacy(run):
         set_legacy()
@@ -59,7 +59,7 @@ def _is_legacy(run: type[BaseService]) -> bool:
 def _open(run: type[BaseService]) -> None:
     names = ", ".join(layers.open_methods(run))
     if names:
-        text = "operators can call methods without public=, since this service imports only `layers`: %s"
+        text = "this service imports only the legacy module `layers`, so operators can call methods that lack public=: %s"
         logging.getLogger(f"Service.{run.SERVICE_NAME}").warning(text, names)
 
 

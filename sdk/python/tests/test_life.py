@@ -76,7 +76,7 @@ class Start(unittest.TestCase):
             ),
             ("\nimport sys\nsys.exit('no disk')\n", "SystemExit: no disk", 3),
             ("class Rum: pass\n", "main.py has no class Run; did you mean Rum?", 1),
-            ("class Run: pass\n", "Run must be a class Run(BaseService)", 1),
+            ("class Run: pass\n", "Run in main.py must be a subclass of BaseService: class Run(BaseService)", 1),
         ):
             with self.subTest(message):
                 failed = self.fails_to_start(source)

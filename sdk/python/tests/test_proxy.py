@@ -111,7 +111,7 @@ class Proxy(HostCase):
         error = self.refused(Errc.method_failed, "run", how="unnamed")
         self.assertEqual(
             error.message,
-            "TypeError: system.worker.get_info: arguments need their names, such as get_info(name=value)",
+            "TypeError: system.worker.get_info: pass arguments by name, such as get_info(name=value)",
         )
 
     def test_a_broadcast_returns_a_result_for_each_node(self):
