@@ -94,7 +94,8 @@ void AccessFeature::forget_machine(std::string id, std::move_only_function<void(
   if (machine != nullptr && !machine->is_dropped() && (member == nullptr || !member->is_living())) {
     if (!enrolment_) return done(fail(node_.leadership.not_leader()));
     if (auto dropped = inventory_->drop(id, Machine::State::forgotten); !dropped)
-      return done(fail(dropped.error().code(), dropped.error().message() + "; " + id + " was not forgotten"));
+      return done(fail(dropped.error().code(),
+                       dropped.error().message() + "; " + id + " was not removed from the inventory"));
   }
   if (member == nullptr) return done({});
   node_.peers.forget(std::move(id), std::move(done));
@@ -131,7 +132,8 @@ Value AccessFeature::certificates() const {
 void AccessFeature::add_metrics(MetricsText& text) const {
   if (!tls_) return;
   const auto add = [&text](const char* which, WallTime valid_until) {
-    text.gauge("p2p_certificate_expiry_timestamp_seconds", "When a certificate of this node expires",
+    text.gauge("p2p_certificate_expiry_timestamp_seconds",
+               "Expiry time of each certificate of this node, in seconds since the Unix epoch",
                seconds(valid_until.time_since_epoch()), {{"certificate", which}});
   };
   add("cluster", tls_->certificate().valid_until);

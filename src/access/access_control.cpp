@@ -26,9 +26,11 @@ std::unexpected<Error> refuse(std::string reason, std::string_view hint) {
 
 /// For a grant that did not outlast its own confirmation, in which a restored coordinator may learn of removals.
 std::unexpected<Error> removed_meanwhile(const std::string& user) {
-  return fail(Errc::conflict,
-              "the user " + user + " was removed in the meantime, or before the coordinator was restored",
-              Value{{"hint", "p2p_admin status shows what a restore changed; add the user again if needed"}});
+  return fail(
+      Errc::conflict,
+      "the user " + user +
+          " was removed, either while this request ran or before the coordinator was restored from a backup",
+      Value{{"hint", "p2p_admin status shows what a restore changed; add the user again if needed"}});
 }
 
 Value api_key_row(const ApiKey& key) {
@@ -266,7 +268,7 @@ void AccessControl::add_credential(const std::string& name, Role role, const Val
                                    Done done) {
   if (parts_.table.snapshot()->find_user(name) == nullptr) return done(removed_meanwhile(name));
   if (by.credential && parts_.table.snapshot()->is_revoked(*by.credential))
-    return done(fail(Errc::forbidden, "your own token was revoked in the meantime"));
+    return done(fail(Errc::forbidden, "your own token was revoked while this request ran"));
   const Value& ttl = request["ttl_seconds"];
   const auto lifetime = ttl.is_null() ? default_claim_ttl : std::chrono::seconds(ttl.as_int());
   Value result{{"name", name}, {"role", role_name(role)}};

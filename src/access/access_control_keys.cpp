@@ -55,7 +55,7 @@ struct AccessControl::GossipKeyChange {
           if (!confirmations && step > 0)
             confirmations = fail(partly_done(
                 confirmations.error(),
-                "the change has begun, but the old gossip key is still accepted; repeat the command"));
+                "the key rotation has begun, but the old gossip key is still accepted; repeat the command"));
           if (!confirmations) return end(owner, state, std::move(confirmations));
           next(owner, state, step + 1, *std::move(confirmations));
         });
@@ -170,7 +170,8 @@ void AccessControl::rotate_token_key(Done done) {
       [key = ring->public_key(), now = parts_.clock.wall()](AccessTable& table) -> Result<void> {
         if (table.token_keys.size() >= KeyRing::max_public_keys / 2)
           return fail(Errc::conflict,
-                      "the key was rotated too often today; the earlier keys are still in use");
+                      "the key was rotated too often today; the earlier keys are still in use, so try again "
+                      "later");
         make_signing_key(table, key, now);
         return {};
       },

@@ -213,7 +213,8 @@ void AccessFeature::find_addresses(AccessSync::Found found) {
         return resolve_coordinators(names, v6, *problem);
       },
       [this, problem, found = std::move(found)](const std::vector<Endpoint>& endpoints) mutable {
-        if (!problem->empty()) node_.log.debug("Access", "coordinator: {}", *problem);
+        if (!problem->empty())
+          node_.log.debug("Access", "cannot resolve the address of a coordinator: {}", *problem);
         std::vector<ServerAddress> addresses;
         addresses.reserve(endpoints.size());
         for (const Endpoint& endpoint : endpoints)

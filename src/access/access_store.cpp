@@ -37,9 +37,10 @@ Result<std::unique_ptr<AccessStore>> AccessStore::open(const StateDir& state, st
     const Result<void> loaded = store->load(other_access_file(number));
     if (loaded) store->other_files_ = number;
     if (!loaded && loaded.error().code() != Errc::not_found)
-      return fail(Errc::unavailable,
-                  (state.path() / other_access_file(number)).native() + ": " + loaded.error().message() +
-                      "; if you delete it, removals that only this node knows of are lost");
+      return fail(Errc::unavailable, (state.path() / other_access_file(number)).native() + ": " +
+                                         loaded.error().message() +
+                                         "; if you delete it, revocations of users, tokens and nodes that "
+                                         "only this node knows of are lost");
   }
   store->publish();
   if (store->other_files_ > 0) store->save();  // one of them may have replaced access.json

@@ -47,7 +47,9 @@ AccessSync::AccessSync(Peers& peers, const Leadership& leadership, Log& log, Acc
   table_.on_change([this](bool is_foreign) {
     if (is_foreign) merge();
     if (std::exchange(save_error_, store_.save_error()).empty() && !save_error_.empty())
-      log_.error("Access", "the access table is enforced, but could not be saved: {}", save_error_);
+      log_.error("Access",
+                 "the access table (users and revocations) is in effect, but could not be saved to disk: {}",
+                 save_error_);
     hooks_.apply(is_foreign);
   });
 }
@@ -82,13 +84,16 @@ std::vector<std::string> AccessSync::problems() const {
         "with theirs; if it was restored from a backup, access that was revoked after the backup is accepted "
         "until another machine returns");
   if (store_.has_diverged())
-    all.push_back("the access tables have diverged, and removals from all of them are enforced; " +
-                  (merge_error_.empty() ? "a coordinator of this release merges them"
-                                        : "they could not be merged: " + merge_error_));
+    all.push_back(
+        "the access tables have diverged between nodes, so access that any of them revokes is refused; " +
+        (merge_error_.empty() ? "the coordinator will merge them if it runs this release of p2p_admin"
+                              : "they could not be merged: " + merge_error_));
   if (has_recent_merge()) all.push_back(merge_report(merge_notes_));
   if (!store_.save_error().empty())
-    all.push_back("the access table is enforced from memory, and a restart would lose its last changes: " +
-                  std::string(store_.save_error()));
+    all.push_back(
+        "the access table (users and revocations) is enforced from memory only, so a restart would lose its "
+        "last changes: " +
+        std::string(store_.save_error()));
   return all;
 }
 
@@ -163,7 +168,7 @@ void AccessSync::ask_coordinators(std::vector<ServerAddress> coordinators) {
           log_.error("Access",
                      "this node was removed from the cluster; to rejoin, it needs a new join token: worker "
                      "--join-token");
-        log_.debug("Access", "coordinator: {}",
+        log_.debug("Access", "cannot fetch the access table from the coordinator: {}",
                    response ? "HTTP status " + std::to_string(response->status) : response.error().message());
         ask_coordinators(std::move(others));
       });

@@ -28,7 +28,9 @@ bool report_missing_hosts(const HostClaim& claim, const CertificateInfo& certifi
     }
     for (const Value& row : refused.as_array())
       if (row["host"] == Value(host) && row["reason"].is_string())
-        log.warn("Main", "certificate: the coordinator refused {}, so browsers and curl cannot use it: {}",
+        log.warn("Main",
+                 "certificate: the coordinator refused to include {}, so browsers and curl cannot reach this "
+                 "node by that name: {}",
                  host, row["reason"].as_string().substr(0, max_logged_refusal));
   }
   return refused.is_array() && refused.size() > 0;

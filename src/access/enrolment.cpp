@@ -247,7 +247,7 @@ Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const E
         Value{{"hint", "add --node-id " + terms.replaces + "; the join token is still valid"}});
   if (parts_.is_member(node_id))
     return fail(
-        Errc::conflict, "a running node has the id " + node_id,
+        Errc::conflict, "a running node already has the id " + node_id,
         Value{{"hint", terms.replaces.empty() ? "choose another with --node-id; the join token is still valid"
                                               : "stop it, or wait until 'p2p_admin nodes' shows it as dead; "
                                                 "the join token is still valid"}});

@@ -273,7 +273,8 @@ void InventorySync::request_when_due() {
                            synced_instance_ = instance;
                            return;
                          }
-                         parts_.log.debug("Inventory", "not received: {}", taken.error().message());
+                         parts_.log.debug("Inventory", "the coordinator's inventory was not received: {}",
+                                          taken.error().message());
                          if (returned > 0)
                            synced_instance_.clear();  // the next full copy shows again what is lost
                          poll_at_ = {};

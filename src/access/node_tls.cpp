@@ -138,9 +138,9 @@ ServerAddress NodeTls::address_of(const Endpoint& endpoint, const std::string& n
                        (node_id.empty() || identity->node_id == node_id) &&
                        (role.empty() || identity->role == role);
     if (is_it) return {};
-    return fail(Errc::unauthenticated, "another server is at the address of " +
-                                           (node_id.empty() ? role : node_id) + ": " +
-                                           (peer.uri.empty() ? "it has no name" : peer.uri));
+    return fail(Errc::unauthenticated,
+                "another server is at the address of " + (node_id.empty() ? role : node_id) + ": " +
+                    (peer.uri.empty() ? "its certificate does not name a node" : peer.uri));
   };
   return address;
 }
@@ -148,7 +148,7 @@ ServerAddress NodeTls::address_of(const Endpoint& endpoint, const std::string& n
 Result<CertificateIdentity> NodeTls::identify(const TlsPeer& peer) const {
   if (peer.uri.empty())
     return fail(Errc::unauthenticated, "a certificate from this cluster is required",
-                Value{{"hint", "this path is only for nodes"}});
+                Value{{"hint", "this URL path is only for requests from other nodes"}});
   Result<CertificateIdentity> identity = CertificateIdentity::parse(peer.uri);
   if (identity && identity->cluster_id != self_.cluster_id)
     return fail(Errc::unauthenticated, "the certificate belongs to another cluster");

@@ -25,7 +25,9 @@ Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, bool accepts_retur
                 Value{{"hint", "compare the clocks of the nodes: p2p_admin doctor"}});
   if (peer.is_expired && !accepts_returning)
     return fail(Errc::unauthenticated, "the certificate of " + identity->node_id + " has expired",
-                Value{{"hint", "it is renewed as soon as the node reaches a coordinator; check its clock"}});
+                Value{{"hint",
+                       "the certificate is renewed as soon as that node reaches a coordinator; check that "
+                       "node's clock"}});
   auto caller = std::make_shared<Caller>();
   caller->subject = identity->node_id;
   caller->role = Role::node;
@@ -44,7 +46,8 @@ Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, bool accepts_retur
 
 Result<void> PeerIdentity::check_member(const Caller& peer) const {
   if (peer.subject == node_.facts.node_id)
-    return fail(Errc::forbidden, "the token was signed by this node itself");
+    return fail(Errc::forbidden,
+                "the token was signed by this node itself, but this request must come from another node");
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* member = view->find(peer.subject);
   if (member == nullptr || member->status == MemberStatus::dead || member->status == MemberStatus::left)

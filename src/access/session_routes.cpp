@@ -108,7 +108,7 @@ std::vector<Route> session_routes(AccessControl* access) {
       {.verb = "POST", .pattern = "/auth/session", .handler = bound(&log_in, access),
        .policy = {.access = Access::credential, .min_role = Role::none},
        .doc = {.id = "login", .tag = "Access", .summary = "Log in from a browser",
-               .description = "Exchanges a token, or local access as the node's own user, for a session cookie. Requests that change something then also need the header `X-P2P-CSRF: 1`.",
+               .description = "Exchanges a token, or local access as the Unix user that runs the node, for a session cookie. Requests that change something then also need the header `X-P2P-CSRF: 1`.",
                .body = "SessionRequest", .example = R"({})", .response = "Session",
                .errors = {Errc::unauthenticated, Errc::forbidden, Errc::invalid_params, Errc::rate_limited,
                           Errc::audit_unavailable}}},

@@ -45,7 +45,7 @@ std::vector<Route> token_routes(AccessControl* access) {
       {.verb = "POST", .pattern = "/auth/token", .handler = bound(&token, access),
        .policy = policies::credential,
        .doc = {.id = "createToken", .tag = "Access", .summary = "Get a token",
-               .description = "The node's own user needs no secret on the node's machine. Anyone else sends an API key or a token as `Authorization: Bearer`.",
+               .description = "On the node's machine, the Unix user that runs the node needs no credentials. Anyone else sends an API key or a token as `Authorization: Bearer`.",
                .body = "TokenRequest", .example = R"({"node_id": "my-dashboard", "role": "viewer"})",
                .response = "Token",
                .errors = {Errc::unauthenticated, Errc::forbidden, Errc::invalid_params, Errc::rate_limited,

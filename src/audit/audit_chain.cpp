@@ -160,7 +160,7 @@ class ChainCheck {
     add_fault({.file = {},
                .reason = "records are missing: " + head.witness + " remembers record " +
                          std::to_string(head.link.seq) + ", but " + found +
-                         "; it was emptied, truncated, replaced or restored from a backup",
+                         "; the log was emptied, truncated, replaced or restored from a backup",
                .id = id});
   }
 

@@ -261,13 +261,14 @@ bool AuditLog::remove_file(const AuditRemoval& old) {
   std::error_code error;
   std::filesystem::remove(old.file, error);
   if (error) {
-    log_.error(logger, "{}: cannot be removed: {}; until it can, the log exceeds its limits",
+    log_.error(logger,
+               "{}: cannot be removed: {}; the audit log exceeds its limits until this file is removed",
                old.file.native(), error.message());
     return false;
   }
   if (!is_recorded && !record_removal(old)) unrecorded_removal_ = old;
-  log_.info(logger, "removed {}, up to record {}, by {}", old.file.filename().native(), old.last.seq,
-            old.limit);
+  log_.info(logger, "removed {}, up to record {}, because of the limit {}", old.file.filename().native(),
+            old.last.seq, old.limit);
   return true;
 }
 

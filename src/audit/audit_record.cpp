@@ -146,11 +146,12 @@ Result<AuditSeal> read_audit_line(std::string_view line) {
     return invalid_line("the record was changed");
 
   std::string_view before = text.substr(text.size() - prev_size);
-  if (!skip_prefix(before, prev_key)) return invalid_line("the record has no prev");
+  if (!skip_prefix(before, prev_key))
+    return invalid_line("the record has no prev field (the hash of the previous record)");
   seal.prev = before.substr(0, hash_length);
-  if (!skip_prefix(text, seq_key)) return invalid_line("the record has no seq");
+  if (!skip_prefix(text, seq_key)) return invalid_line("the record has no seq field (its sequence number)");
   const auto [stop, error] = std::from_chars(text.data(), text.data() + text.size(), seal.link.seq);
-  if (error != std::errc()) return invalid_line("the record has no seq");
+  if (error != std::errc()) return invalid_line("the record has no seq field (its sequence number)");
   text.remove_prefix(static_cast<std::size_t>(stop - text.data()));
   if (skip_prefix(text, ts_key)) seal.date = date_in(text);
   return seal;

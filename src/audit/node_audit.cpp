@@ -247,8 +247,8 @@ void NodeAudit::read(const AuditQuery& query, std::move_only_function<void(Resul
   });
   if (accepted) return;
   executor_->post([callback] {
-    (*callback)(
-        fail(Errc::overloaded, "too many files are being read; try again later", Value{{"retry_after", 1}}));
+    (*callback)(fail(Errc::overloaded, "the node is busy reading other files; try again later",
+                     Value{{"retry_after", 1}}));
   });
 }
 

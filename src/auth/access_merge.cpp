@@ -117,7 +117,9 @@ void add_keys(MergedTable& merged, User& user, const User& same) {
   if (user.keys.size() <= AccessTable::max_keys && user.api_keys.size() <= AccessTable::max_keys) return;
   user.keys.resize(std::min(user.keys.size(), AccessTable::max_keys));
   user.api_keys.resize(std::min(user.api_keys.size(), AccessTable::max_keys));
-  merged.notes.push_back(fmt::format("{} keeps only {} keys of each kind", user.name, AccessTable::max_keys));
+  merged.notes.push_back(
+      fmt::format("the user {} had too many keys and keeps only {} login keys and as many API keys",
+                  user.name, AccessTable::max_keys));
 }
 
 void add_users(MergedTable& merged, const std::vector<User>& others, WallTime now) {

@@ -88,8 +88,8 @@ std::size_t count_unrepeated(std::string_view text) {
 std::unexpected<Error> weak(std::string reason) {
   return fail(Errc::invalid_params,
               "the secret " + reason +
-                  "; create one: export JWT_SECRET_KEY=\"$(openssl rand -base64 32)\", or unset it and keys "
-                  "are generated",
+                  "; create one: export JWT_SECRET_KEY=\"$(openssl rand -base64 32)\", or unset "
+                  "JWT_SECRET_KEY so that the node generates its own keys",
               {{"hint", "export JWT_SECRET_KEY=\"$(openssl rand -base64 32)\""}});
 }
 

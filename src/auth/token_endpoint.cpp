@@ -79,7 +79,9 @@ void read_role(const Value& value, TokenRequest& request, ValidationErrors& prob
 void read_scopes(const Value& value, TokenRequest& request, ValidationErrors& problems) {
   if (value.is_null()) return;
   if (!value.is_array() || value.size() == 0 || value.size() > scopes_limit) {
-    return problems.add("scopes", "must be a list of 1 to 64 scopes (omit it for the whole role)", value);
+    return problems.add("scopes",
+                        "must be a list of 1 to 64 scopes (omit it to allow everything that the role allows)",
+                        value);
   }
   for (const Value& item : value.as_array()) {
     if (!item.is_string() || !is_scope(item.as_string())) {
@@ -138,9 +140,9 @@ Result<TokenGrant> narrow_grant(TokenGrant grant, const TokenRequest& request, c
   }
   const auto remaining = std::chrono::floor<std::chrono::seconds>(caller.expires - now);
   if (request.lifetime && *request.lifetime > remaining)
-    return fail(Errc::forbidden, "the new token would outlive the one that requests it",
+    return fail(Errc::forbidden, "the new token would outlive the token that authorizes this request",
                 Value{{"hint", "request at most " + std::to_string(remaining.count()) +
-                                   " s, or no lifetime for the longest possible"}});
+                                   " s, or omit ttl_seconds to get the longest possible lifetime"}});
   grant.lifetime = std::min(grant.lifetime, remaining);
   if (grant.lifetime.count() < 1)
     return fail(Errc::unauthenticated, "the token of this request is about to expire; use a new one");

@@ -192,7 +192,7 @@ TEST(TokenEndpoint, a_derived_token_does_not_outlive_the_original) {
   EXPECT_EQ(with_token(short_lived, {{"node_id", "alice"}, {"ttl_seconds", 100}})->lifetime,
             std::chrono::seconds(100));
   EXPECT_EQ(problem(with_token(short_lived, {{"node_id", "alice"}, {"ttl_seconds", 101}})),
-            "forbidden: the new token would outlive the one that requests it");
+            "forbidden: the new token would outlive the token that authorizes this request");
   EXPECT_FALSE(with_token(holder(Role::viewer, {}, std::chrono::seconds(-10)), {{"node_id", "alice"}}));
 }
 

@@ -61,7 +61,7 @@ Error out_of_memory() {
 }
 
 Error result_without_memory(const Error& why) {
-  return Error(why.code(), "the method has run, but its result cannot be passed on: " + why.message(),
+  return Error(why.code(), "the method has run, but its result cannot be delivered: " + why.message(),
                why.detail())
       .with("sent", true);
 }

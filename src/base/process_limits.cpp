@@ -39,7 +39,7 @@ std::uint64_t read_limit(const Limited& limited, const ReadProcessLimit& read) {
 
 /// "ulimit -n is 64; raise it, or LimitNOFILE= in the systemd unit"
 std::string remedy(const Limited& limited, std::uint64_t value) {
-  return fmt::format("ulimit {} is {}; raise it, or {}= in the systemd unit", limited.flag,
+  return fmt::format("ulimit {} is {}; raise it, or raise {}= in the systemd unit", limited.flag,
                      value / limited.unit, limited.systemd);
 }
 

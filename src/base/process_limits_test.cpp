@@ -31,15 +31,15 @@ TEST(ProcessLimits, a_low_limit_is_named_with_its_value_and_how_to_raise_it) {
 
 TEST(ProcessLimits, an_error_names_the_limit_behind_it) {
   EXPECT_EQ(system_error_text(EMFILE, with({{RLIMIT_NOFILE, 64}})),
-            "Too many open files (ulimit -n is 64; raise it, or LimitNOFILE= in the systemd unit)");
+            "Too many open files (ulimit -n is 64; raise it, or raise LimitNOFILE= in the systemd unit)");
   EXPECT_EQ(system_error_text(EMFILE, with({})), "Too many open files");
   EXPECT_EQ(system_error_text(ENOENT, with({{RLIMIT_NOFILE, 64}})), "No such file or directory");
   EXPECT_EQ(exception_text("no such service", with({{RLIMIT_DATA, 1024}})), "no such service");
   EXPECT_EQ(exception_text("std::bad_alloc", with({})), "not enough memory or threads: std::bad_alloc");
-  EXPECT_EQ(
-      exception_text("Resource temporarily unavailable", with({{RLIMIT_DATA, 20'000 * 1024}})),
-      "not enough memory or threads: Resource temporarily unavailable (ulimit -d is 20000; raise it, or "
-      "LimitDATA= in the systemd unit)");
+  EXPECT_EQ(exception_text("Resource temporarily unavailable", with({{RLIMIT_DATA, 20'000 * 1024}})),
+            "not enough memory or threads: Resource temporarily unavailable (ulimit -d is 20000; raise it, "
+            "or raise "
+            "LimitDATA= in the systemd unit)");
 }
 
 }  // namespace

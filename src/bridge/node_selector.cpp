@@ -146,8 +146,8 @@ Result<void> check_ranges(const std::vector<std::string>& nodes, const std::vect
       return fail(Errc::invalid_request, "node: '" + term.substr(0, 64) + "': " + members.error().message());
     names += members->size();
     if (names > NodeSelector::max_terms)
-      return fail(Errc::invalid_request,
-                  "node: the ranges have more than " + std::to_string(NodeSelector::max_terms) + " names");
+      return fail(Errc::invalid_request, "node: the ranges expand to more than " +
+                                             std::to_string(NodeSelector::max_terms) + " names");
   }
   // All tags must match, so a range cannot be written as several of them. One of single digits is a glob too.
   constexpr std::size_t most_values = 100;

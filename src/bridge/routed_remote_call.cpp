@@ -124,7 +124,8 @@ Error RoutedRemoteCall::error_of_this_node(Error elsewhere) {
   const MethodPath& path = request_.call.path;
   RPCMethods& rpc = router_.parts_.rpc;
   if (rpc.find_public(path) != nullptr)
-    return {Errc::unavailable, path_ + " has only just started", Value{{"retry_after", 1}, {"sent", false}}};
+    return {Errc::unavailable, path_ + " has only just started; try again",
+            Value{{"retry_after", 1}, {"sent", false}}};
   Error here = rpc.check(path, Value::object()).error();
   const bool only_others_have_the_service = router_.correct_missing_name(here, path).code() != here.code();
   return only_others_have_the_service ? std::move(elsewhere) : std::move(here);

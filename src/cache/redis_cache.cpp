@@ -188,7 +188,7 @@ void RedisCache::reject(std::string_view key) {
   if (!std::exchange(logged_rejected_, true))
     log_.warn(
         "Cache",
-        "{}: {} was not sealed with the keys of this cluster and is ignored. This is normal after a key "
+        "{}: {} was not written with the keys of this cluster and is ignored. This is normal after a key "
         "rotation; otherwise give each cluster its own database. Further occurrences are only counted",
         servers_.first().address().text(), key);
 }

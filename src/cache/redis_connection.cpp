@@ -113,7 +113,7 @@ void RedisConnection::connect() {
   };
   if (!loop_.run_blocking(resolve))
     loop_.post([this, current] {
-      if (current()) disconnect("too many names are being resolved");
+      if (current()) disconnect("too many DNS lookups are already running");
     });
 }
 
@@ -380,8 +380,8 @@ void RedisConnection::log_failure(const RedisTrouble& failure) {
               address_.text(), failure.what);
   else
     log_.info("Cache",
-              "{} is not reachable, results are cached in memory only: {}; to use no Redis, set REDIS_URL "
-              "to an empty value",
+              "{} is not reachable, results are cached in memory only: {}; to run without Redis, set "
+              "REDIS_URL to an empty value",
               address_.text(), failure.what);
 }
 

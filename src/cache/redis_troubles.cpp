@@ -28,14 +28,16 @@ constexpr Remedy remedies[] = {
     {"READONLY",
      "this server is a replica: put the address of the master into REDIS_URL, or a name that always resolves "
      "to the master"},
-    {"LOADING", "it is used as soon as it has loaded its data"},
+    {"LOADING", "the node uses Redis again as soon as Redis has loaded its data"},
     {"MASTERDOWN", "this server is a replica without a master: put the address of the master into REDIS_URL"},
     {"NOREPLICAS", "start the replicas of Redis, or lower its min-replicas-to-write"},
     {"CLUSTERDOWN", "repair the Redis Cluster: redis-cli --cluster check HOST:PORT"},
     {"MOVED",
      "the Redis Cluster names a server without a usable address: set its cluster-announce-ip or "
      "cluster-announce-hostname"},
-    {"TRYAGAIN", "the Redis Cluster is moving these keys to another server; it is used again afterwards"},
+    {"TRYAGAIN",
+     "the Redis Cluster is moving these keys to another server; the node uses Redis again when the move has "
+     "finished"},
     {"DENIED", "set a password on the server and in REDIS_URL, or set its protected-mode to no"},
     {"ERR max number of clients", "raise maxclients of Redis"},
     {"ERR DB index", "name a database in REDIS_URL that the server has"},
@@ -52,8 +54,8 @@ std::string_view effect_of(RedisUse use) noexcept {
     case RedisUse::connect: return "it cannot be used";
     case RedisUse::read: return "results cannot be read";
     case RedisUse::write: return "results cannot be stored";
-    case RedisUse::publish: return "invalidations cannot be sent to unreachable nodes";
-    case RedisUse::subscribe: return "invalidations from unreachable nodes cannot be received";
+    case RedisUse::publish: return "cache invalidations cannot be sent to unreachable nodes";
+    case RedisUse::subscribe: return "cache invalidations from unreachable nodes cannot be received";
   }
   return "";
 }

@@ -13,7 +13,8 @@ TEST(RedisTroubles, an_error_has_a_kind_and_says_what_to_do) {
       explain_redis_error("no reads", "LOADING Redis is loading the dataset in memory.\r\n");
   EXPECT_EQ(loading.error, "LOADING");
   EXPECT_EQ(loading.text(),
-            "no reads: LOADING Redis is loading the dataset in memory; it is used as soon as it has loaded "
+            "no reads: LOADING Redis is loading the dataset in memory; the node uses Redis again as soon as "
+            "Redis has loaded "
             "its data");
   EXPECT_TRUE(explain_redis_error("", "ERR unknown command 'MGET', with args beginning with: 'a'")
                   .remedy.contains("Sentinel"));

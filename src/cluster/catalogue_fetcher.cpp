@@ -32,10 +32,12 @@ void CatalogueFetcher::on_fetched(const CatalogueTracker::FetchRequest& request,
   // A failed fetch is repeated. An invalid document points to a faulty or hostile node, so it is a warning.
   if (!result && text)
     log_.warn("Cluster",
-              "catalogue of {} rejected: {}; until it is fixed, no calls are routed to its methods",
+              "the list of methods from {} was rejected: {}; until this is fixed, no calls are routed to "
+              "that node's methods",
               request.node, result.error().message());
   else if (!result)
-    log_.debug("Cluster", "catalogue of {}: fetching failed: {}", request.node, result.error().message());
+    log_.debug("Cluster", "cannot fetch the list of methods from {}: {}", request.node,
+               result.error().message());
   fetch_due();
 }
 

@@ -112,7 +112,8 @@ void GossipProbe::on_frame(gossip::StreamId id, std::string frame) {
   const auto message = plain ? gossip::decode_stream(*plain) : fail(plain.error());
   const auto* ack = message ? std::get_if<gossip::Ack>(&*message) : nullptr;
   member->tcp_ok = ack != nullptr && ack->seq == id;
-  if (!member->tcp_ok) member->tcp_error = "unexpected response: not a member with this key";
+  if (!member->tcp_ok)
+    member->tcp_error = "unexpected response: the other side is not a cluster member with this gossip key";
   end_when_done();
 }
 

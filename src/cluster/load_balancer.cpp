@@ -241,7 +241,7 @@ Error LoadBalancer::all_paused_error(const Target& target, std::string_view path
   const auto wait =
       std::chrono::ceil<std::chrono::seconds>(std::max(next - now, std::chrono::nanoseconds(1)));
   return {is_reachable ? Errc::unavailable : Errc::node_unreachable,
-          nodes + (is_reachable ? " responds in time: its last calls have failed" : " can be reached now"),
+          nodes + (is_reachable ? " responds in time: recent calls have failed" : " can be reached now"),
           Value{{"retry_after", wait.count()}, {"sent", false}, {"reason", "breaker"}}};
 }
 

@@ -17,7 +17,8 @@ void PageFetches::fetch(std::string_view service, std::string_view path, Done do
   if (waiting_.size() >= max_files) return refuse();
   PeerMessage request{.node = node_with_page(service), .path = target};
   if (request.node.empty())
-    return done(fail(Errc::not_found, "no service " + std::string(service.substr(0, 64)) + " has a page"));
+    return done(
+        fail(Errc::not_found, "no service " + std::string(service.substr(0, 64)) + " has a web page"));
   waiting_[target].push_back(std::move(done));
   ++waiting_count_;
   peers_.request_text(page_route, std::move(request),

@@ -51,7 +51,8 @@ void read_page(ServicePages& pages, std::string_view service, std::string_view p
     return run_on_pool(node.loop, pages.alive, std::move(read), std::move(or_later));
   }
   if (!only_here) return pages.fetches.fetch(service, path, std::move(or_later));
-  or_later(fail(Errc::not_found, "the service " + std::string(service.substr(0, 64)) + " has no page here"));
+  or_later(fail(Errc::not_found,
+                "the service " + std::string(service.substr(0, 64)) + " has no web page on this node"));
 }
 
 void service_page(ServicePages& pages, ApiContext& api, const Request& request, HttpExchange& exchange) {

@@ -115,7 +115,7 @@ void take_target(Options& options) {
 const std::array option_keys = std::to_array<Key<Options>>({
     {"method",
      [](Options& to, auto key, Value& value) -> Result<void> {
-       if (!value.is_string()) return invalid_value(key, "a text");
+       if (!value.is_string()) return invalid_value(key, "a string");
        to.method = value.as_string();
        return {};
      }},

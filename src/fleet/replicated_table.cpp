@@ -227,7 +227,7 @@ void Replication::notify(const std::shared_ptr<Notice>& notice, const std::strin
                  done = std::move(done)](const Result<std::string>& document) mutable {
       if (document && store_.includes(*document, notice->document.reveal())) return done(save_error);
       notice->has_learnt = notice->has_learnt || (document && own_version() != before);
-      done(fail(Errc::conflict, "it has a different table"));
+      done(fail(Errc::conflict, "that node's copy differs from this node's"));
     });
   };
   peers_.request(spec_.notice_route(), {.node = node, .body = notice->version, .timeout = confirm_timeout},

@@ -39,7 +39,7 @@ class ServiceRegistry {
   ServiceRegistry& operator=(const ServiceRegistry&) = delete;
   ~ServiceRegistry();
 
-  static constexpr const char* manual_start_step = "wait for its host, which is started by hand";
+  static constexpr const char* manual_start_step = "wait for its process to be started by hand";
   /// The folder is being processed: `step` is "compile", "load", ... or `manual_start_step`, which does not
   /// delay the node's readiness.
   void report_step(const std::string& folder, const std::string& step);

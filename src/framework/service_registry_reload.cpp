@@ -379,7 +379,12 @@ void ServiceRegistry::restart_halted(Slot& at, Activity how) {
   at.activity = Activity::idle;
   if (at.halted == nullptr) {
     schedule_restart(
-        at, {"initialize", "the previous version did not stop; loading the one in the folder", {}, 0, 0, {}});
+        at, {"initialize",
+             "the previous version did not stop; loading the version that is now in the service's folder",
+             {},
+             0,
+             0,
+             {}});
     return start_queued_change(at);
   }
   ServiceOffer offer{at.halted->release(), at.halted->settings()};

@@ -226,8 +226,9 @@ void ServiceHost::on_request(std::int64_t id, std::string_view method, Value par
     return channel_->send_response(
         id, fail(Errc::overloaded, "the service does not read its responses fast enough"));
   if (!hello_response_sent_)
-    return channel_->send_response(
-        id, fail(Errc::unavailable, "calls are not possible yet: call other services in initialize()"));
+    return channel_->send_response(id, fail(Errc::unavailable,
+                                            "the service cannot make calls before it has started; call other "
+                                            "services in initialize() or later"));
   start_nested_call(id, is_broadcast, std::move(params));
 }
 
@@ -294,7 +295,7 @@ void ServiceHost::on_notification(std::string_view method, Value params, std::si
     for (Member& member : params.make_object())
       if (member.first == "items") items = std::move(member.second);
     if (!call->second->on_items(std::move(items), size))
-      channel_->close("it has sent more stream items than were granted");
+      channel_->close("it has sent more stream items than the node had requested");
   } else if (method == "$/progress" && call != calls_.end()) {
     const Value &value = params["value"], &text = params["text"];
     const bool is_number = value.kind() == Value::Kind::real || value.kind() == Value::Kind::integer;

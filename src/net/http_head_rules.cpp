@@ -107,7 +107,7 @@ std::optional<HttpRefusal> check_length_headers(HttpRequestHead& head, const Fra
   if (framing.codings > 1) return unusable_head("Transfer-Encoding is given twice");
   if (head.http_1_0) return unusable_head("Transfer-Encoding in an HTTP/1.0 request");
   if (!same_ignoring_case(framing.coding, "chunked"))
-    return unusable_head("Transfer-Encoding other than chunked");
+    return unusable_head("the Transfer-Encoding header supports only chunked");
   head.chunked = true;
   return std::nullopt;
 }
@@ -142,7 +142,7 @@ std::optional<HttpRefusal> check_host(const HttpRequestHead& head, const Framing
 std::optional<HttpRefusal> check_expectation(HttpRequestHead& head, const Framing& framing) {
   if (framing.expect.empty() || head.http_1_0) return std::nullopt;
   if (!same_ignoring_case(framing.expect, "100-continue"))
-    return unusable_head("Expect other than 100-continue");
+    return unusable_head("the Expect header supports only 100-continue");
   head.expects_continue = true;
   return std::nullopt;
 }

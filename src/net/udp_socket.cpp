@@ -17,7 +17,8 @@ constexpr int kernel_buffer =
 
 Result<std::unique_ptr<UdpSocket>> UdpSocket::bind(const Endpoint& at) {
   UniqueFd socket(::socket(at.v6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  if (!socket) return fail(Errc::unavailable, std::string("no UDP socket: ") + std::strerror(errno));
+  if (!socket)
+    return fail(Errc::unavailable, std::string("cannot create a UDP socket: ") + std::strerror(errno));
   const int on = 1;
   if (at.v6) ::setsockopt(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
   // The kernel may grant less.

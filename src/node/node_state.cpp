@@ -56,7 +56,7 @@ void add_degraded_checks(std::vector<ReadyCheck>& checks, DegradedReasons reason
   if (reasons.has(DegradedReason::fd))
     checks.push_back({"descriptors", false, "almost all file descriptors are in use"});
   if (reasons.has(DegradedReason::sampler))
-    checks.push_back({"figures", true, "CPU and memory usage are out of date"});
+    checks.push_back({"figures", true, "the measurements of CPU and memory usage are out of date"});
 }
 
 }  // namespace

@@ -22,9 +22,9 @@ Value OwnProblems::document() const {
   Value problems = Value::array(), programs = Value::object();
   if (!audit.empty()) problems.push_back(Value{{"kind", "audit"}, {"reason", audit}});
   if (!config.empty())
-    problems.push_back(Value{
-        {"kind", "config"},
-        {"reason", "the configuration was refused (" + config + "), so the node would not start again"}});
+    problems.push_back(Value{{"kind", "config"},
+                             {"reason", "the configuration was refused (" + config +
+                                            "), so the node would fail to start if it were restarted"}});
   for (const FeatureProblem& problem : of_features)
     problems.push_back(Value{{"kind", problem.kind}, {"reason", problem.reason}});
   for (const std::string& problem : of_folder)

@@ -36,10 +36,10 @@ Result<void> check_state_dir(const Config& config) {
   std::error_code ignored;
   const std::string folder = std::string(no_home) + '/';
   if (!config.state_dir.starts_with(folder) || std::filesystem::exists(no_home, ignored)) return {};
-  return fail(Errc::invalid_params,
-              "node.state_dir: " + config.state_dir + ": this user has no home folder (HOME is " +
-                  std::string(no_home) +
-                  "); choose a folder with --state-dir, P2P_NODE_STATE_DIR or in a file");
+  return fail(Errc::invalid_params, "node.state_dir: " + config.state_dir +
+                                        ": this user has no home folder (HOME is " + std::string(no_home) +
+                                        "); choose a folder with --state-dir, P2P_NODE_STATE_DIR or "
+                                        "node.state_dir in a configuration file");
 }
 
 }  // namespace

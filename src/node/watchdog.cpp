@@ -78,8 +78,8 @@ void Watchdog::on_signal(int number) {
 void Watchdog::end_at_once() {
   for (const Watched& loop : loops_)
     if (!main_loop_ended_ && loop.pulse.time_since_beat() > LoopStall::degraded_after)
-      log_.warn("Watchdog", "second signal while {} is blocked ({}): exiting immediately", loop.name,
-                describe_work(loop.work));
+      log_.warn("Watchdog", "received a second stop signal while {} is blocked ({}): exiting immediately",
+                loop.name, describe_work(loop.work));
   _exit(interrupted_exit);
 }
 

@@ -245,7 +245,8 @@ void PeerLinks::add_incoming(const std::string& node, PeerConnection connection)
   PeerState& peer = peer_entry(node).second;
   if (peer.incoming != nullptr)
     close_link(node, peer.incoming,
-               unreachable_error(node, "connection_lost", true, "it has opened a new link"));
+               unreachable_error(node, "connection_lost", true,
+                                 "it has opened a new connection, which replaces this one"));
   peer.is_draining = false;
   peer.incoming = std::make_unique<PeerLink>(loop_, local_node_, node, std::move(connection), rpc_,
                                              static_cast<PeerLinkListener&>(*this));

@@ -77,7 +77,7 @@ void add_audit_check_routes(NodeContext& node, AuditChecks& checks) {
        .handler = bound(&acknowledge_audit, checks), .policy = policies::manage_nodes,
        .accepts_idempotency_key = true,
        .doc = {.id = "acknowledgeAuditGap", .tag = "Administration",
-               .summary = "Acknowledge the faults in a node's audit log",
+               .summary = "Acknowledge missing or changed records in a node's audit log",
                .description = "Records the reason and the faults in that log, so that system.verify_audit "
                               "passes again.",
                .body = R"({"type": "object", "required": ["reason"],

@@ -10,16 +10,19 @@ namespace p2p {
 namespace {
 
 Error audit_pool_is_busy() {
-  return {Errc::overloaded, "too many files are being read; try again later", Value{{"retry_after", 1}}};
+  return {Errc::overloaded, "the node is busy reading other files; try again later",
+          Value{{"retry_after", 1}}};
 }
 
 /// Why records may be missing at the end of the log without being noticed; empty: the witnesses rule that out.
 std::string unchecked_text(const AuditTestimony& testimony) {
   if (!testimony.unreachable.empty())
-    return fmt::format("no response from witness {}", fmt::join(testimony.unreachable, ", "));
+    return fmt::format("no response from witness {} (a node that keeps the hash of this log's latest record)",
+                       fmt::join(testimony.unreachable, ", "));
   if (!testimony.witnesses.empty()) return {};
-  return testimony.has_other_nodes ? "no live node of this release remembers its log"
-                                   : "there is no other node to remember it";
+  return testimony.has_other_nodes
+             ? "no live node with this release keeps the hash of this log's latest record"
+             : "there is no other node to keep the hash of this log's latest record";
 }
 
 Value with_testimony(Value result, const AuditTestimony& testimony) {
@@ -40,7 +43,8 @@ Result<Value> AuditChecks::verify() {
   });
   if (response.wait_for(2 * AuditWitnesses::timeout) != std::future_status::ready)
     return fail(Errc::unavailable,
-                "the witnesses could not be asked: the node is blocked or stopping; try again");
+                "the audit log could not be compared with the hashes that other nodes keep: this node is "
+                "blocked or stopping; try again");
   const AuditTestimony testimony = response.get();
   Result<AuditVerdict> verdict = parts_.audit.verify(testimony.heads);
   if (!verdict) return fail(std::move(verdict.error()));

@@ -161,8 +161,10 @@ void AuditWitnesses::take_response(const std::string& id, const AuditLink& told,
     witness.is_of_older_release = heads.error().code() == Errc::not_found;
     witness.not_before = now + retry_pause;
     if (heads.error().code() == Errc::unavailable)  // it responds, but cannot store the head
-      return parts_.log.warn("Audit", "witness {}: {}", id, heads.error().message());
-    return parts_.log.debug("Audit", "witness {}: {}", id, heads.error().message());
+      return parts_.log.warn("Audit", "cannot store the hash of the latest audit record on {}: {}", id,
+                             heads.error().message());
+    return parts_.log.debug("Audit", "cannot store the hash of the latest audit record on {}: {}", id,
+                            heads.error().message());
   }
   witness.heads = *std::move(heads);
   const auto is_gone = [&](const AuditHead& head) {

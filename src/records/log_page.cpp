@@ -51,7 +51,7 @@ LogRing::Line lost_lines_notice(const LogRing& ring, WallTime since) {
               .level = LogLevel::warn,
               .trace = {},
               .logger = "Log",
-              .message = "older lines of this node are no longer kept; raise log.ring to keep more",
+              .message = "older log lines of this node are no longer kept; raise log.ring to keep more",
               .fields = {}});
 }
 

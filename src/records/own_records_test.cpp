@@ -84,7 +84,7 @@ TEST(OwnRecords, a_reader_is_told_when_lines_since_its_time_are_no_longer_kept) 
   for (int i = 0; i < 10; ++i) node.log("kept");
   EXPECT_EQ(messages(node.read({.since = "1h"})).front(), "kept");
   node.log("one too many");
-  EXPECT_TRUE(messages(node.read({.since = "1h"})).front().starts_with("older lines"));
+  EXPECT_TRUE(messages(node.read({.since = "1h"})).front().starts_with("older log lines"));
 }
 
 TEST(OwnRecords, a_position_of_an_earlier_start_is_not_one_of_this) {

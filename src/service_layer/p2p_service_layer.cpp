@@ -208,9 +208,10 @@ Result<CallerPtr> P2PServiceLayer::authenticate(const Request& request) {
   const Result<std::string_view> token = bearer_token(request.headers.authorization);
   if (!token) return with_token(token.error());
   if (ApiKeyText::is_one(*token))
-    return with_token(Error(
-        Errc::unauthenticated, "an API key is not an access token",
-        Value{{"hint", "exchange it for one at the coordinator: POST /auth/token with the same header"}}));
+    return with_token(Error(Errc::unauthenticated, "an API key is not an access token",
+                            Value{{"hint",
+                                   "exchange the key for an access token at the coordinator: POST "
+                                   "/auth/token with the same header"}}));
   Result<CallerPtr> caller = by_peer
                                  ? api_.settings.authenticate_peer(
                                        {request.http.method, request.http.target, request.http.body}, *token)

@@ -89,7 +89,7 @@ Result<void> adopt_cluster(const StateDir& state, const JoinedCluster& joined, R
                 state.path().native() +
                     ": belongs to the coordinator of this cluster, so its nodes need no join token; if the "
                     "coordinator has moved to another machine, move " +
-                    std::string(ca_key_file) + " away first");
+                    std::string(ca_key_file) + " out of this directory first");
   if (again) {
     std::erase_if(*files, [&](const FileChange& file) {
       return file.name == "jwt/ed25519.seed" || is_stored(*own, file);

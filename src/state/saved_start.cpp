@@ -15,9 +15,10 @@ constexpr std::size_t max_coordinators = 64;
 constexpr json::Limits small_file{.depth = 4, .values = 1000, .string = max_text_bytes, .number = 32};
 
 std::unexpected<Error> unusable_starts(const StateDir& state, const std::string& reason) {
-  return fail(Errc::unavailable,
-              (state.path() / starts_file).native() + ": " + reason +
-                  "; delete it and pass the flags again at the next start (the file only remembers them)");
+  return fail(
+      Errc::unavailable,
+      (state.path() / starts_file).native() + ": " + reason +
+          "; delete it and pass the flags again at the next start (the file holds nothing but those flags)");
 }
 
 Result<Value> parse_starts(const StateDir& state, std::string_view text) {
@@ -77,7 +78,8 @@ Result<void> write_saved_start(const StateDir& state, std::string_view role, con
   const auto fits = [](const std::string& text) { return text.size() <= max_text_bytes; };
   if (!fits(start.address) || !fits(start.node_id) || !fits(start.advertise) ||
       !std::ranges::all_of(start.coordinators, fits) || start.coordinators.size() > max_coordinators)
-    return fail(Errc::invalid_params, "an address or name of this start is too long to be saved");
+    return fail(Errc::invalid_params,
+                "an address or node name in the start options is too long to be saved for the next start");
   return state.update(starts_file, [&](std::string_view text) -> Result<Secret> {
     Result<Value> document = Value{{"format", starts_format}};
     if (!text.empty()) document = parse_starts(state, text);

@@ -40,7 +40,7 @@ class Cluster(ClusterCase):
         worker = self.worker(first)
         self.wait_all_see([first, worker])
         lines = [line.split("| Main | ", 1)[1] for line in first.log().splitlines() if "| Main | next: " in line]
-        self.assertEqual(lines, [f"next: p2p_admin worker --coord {LOOP}:{first.port}"])
+        self.assertEqual(lines, [f"next: to add a worker, run p2p_admin worker --coord {LOOP}:{first.port}"])
         self.assertNotIn("| next: ", worker.log())
 
     def test_a_stopped_node_has_left_and_a_killed_one_is_dead(self):

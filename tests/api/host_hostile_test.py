@@ -194,7 +194,7 @@ serve(do)
 BREAK = {
     "garbage": ("node.sendall(frame(b'{')); time.sleep(600)", "it has sent an invalid message"),
     "giant-answer": ("node.sendall(b'\\x01' * 4 + b'x' * 10**6); time.sleep(600)", "a frame of 16843009 bytes"),
-    "spring": ("send(method='$/item', params={'id': message['id'], 'items': [7] * 65})", "more stream items than were granted"),
+    "spring": ("send(method='$/item', params={'id': message['id'], 'items': [7] * 65})", "more stream items than"),
     "hang-up": ("node.close(); time.sleep(600)", "closed"),
     "ask-twice": (
         "[send(id=9, method='call', params={'service': 'beside', 'method': 'nap'}) for _ in range(2)]",

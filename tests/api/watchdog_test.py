@@ -138,7 +138,7 @@ class Watchdog(unittest.TestCase):
         node.wait_log("SIGTERM: stopping")
         node.signal(signal.SIGINT)
         self.assertEqual(node.wait(10), 130)
-        self.assertIn("second signal while the main loop is blocked (it is running spin/until_there", node.log())
+        self.assertIn("received a second stop signal while the main loop is blocked (it is running spin/until_there", node.log())
 
     def test_a_node_that_recovers_in_time_stops_normally(self):
         first, kept = self.pair(P2P_NODE_DRAIN_TIMEOUT="10m")

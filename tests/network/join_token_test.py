@@ -79,7 +79,8 @@ class JoinTokens(NetworkCase):
 
     def test_the_id_of_a_running_node(self):
         taken = self.first.nodes()[0]
-        self.refused(self.token(), f"a running node has the id {taken}", "still valid", code=CONFLICT, args=("--node-id", taken))
+        message = f"a running node already has the id {taken}"
+        self.refused(self.token(), message, "still valid", code=CONFLICT, args=("--node-id", taken))
 
 
 if __name__ == "__main__":

@@ -115,7 +115,7 @@ void GossipLoop::act(const gossip::JoinResult& result) {
   }
   if (phase_ == Phase::joining && joiner_.joined()) {
     phase_ = Phase::joined;
-    dependencies_.log.info("Gossip", "joined through {}: {} members", result.seed.text(),
+    dependencies_.log.info("Gossip", "joined through {}: the cluster has {} members", result.seed.text(),
                            core_.swim().members().size());
   }
   publish_soon();

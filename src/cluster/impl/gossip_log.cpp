@@ -65,7 +65,8 @@ void GossipLog::write(const gossip::MemberEvent& event) const {
     case Kind::left:
       if (event.node->name == self_) return log_.info("Gossip", "this node has left the cluster");
       return log_.info("Gossip", "{} has left", node);
-    case Kind::forgotten: return log_.info("Gossip", "{} is forgotten", node);
+    case Kind::forgotten:
+      return log_.info("Gossip", "{} is forgotten: it was removed from the list of members", node);
     case Kind::user_event: return log_.debug("Gossip", "event {}", event.name);
     case Kind::conflict:
       return log_.warn("Gossip", "two nodes are named {}: {} and {}", event.node->name,

@@ -287,7 +287,7 @@ void GossipLoop::forget(const std::string& node, std::move_only_function<void(Re
 
 void GossipLoop::user_event(std::string name, std::string payload) {
   if (auto result = core_.user_event(now(), std::move(name), std::move(payload), false); !result)
-    dependencies_.log.warn("Gossip", "event not sent: {}", result.error().message());
+    dependencies_.log.warn("Gossip", "a gossip event was not sent: {}", result.error().message());
   act();
 }
 
@@ -295,7 +295,7 @@ void GossipLoop::user_event(std::string name, std::string payload) {
 void GossipLoop::set_keys(const std::vector<Secret>& keys) {
   for (const Secret& key : keys)
     if (auto added = keys_.add(key.clone()); !added)
-      dependencies_.log.error("Gossip", "keys: a new key cannot be used: {}", added.error().message());
+      dependencies_.log.error("Gossip", "keys: a new gossip key cannot be used: {}", added.error().message());
   if (keys.empty() || !keys_.use(keys.front().reveal())) return;
   std::vector<Secret> old;
   for (const std::string_view known : keys_.keys())
@@ -346,10 +346,11 @@ void GossipLoop::update_detached() {
 void GossipLoop::warn_of_forged_incarnations() {
   const gossip::Membership::ForgedIncarnations& forged = core_.swim().forged_incarnations();
   if (const std::uint64_t more = forged_incarnations_warning_.take(forged.count, now()); more != 0)
-    dependencies_.log.warn("Gossip",
-                           "messages with an impossibly high incarnation: {}, most recently about {}; a node "
-                           "with the cluster's key is faulty or hostile",
-                           more, forged.last);
+    dependencies_.log.warn(
+        "Gossip",
+        "gossip messages with an impossibly high incarnation (the version number of a member's state): {}, "
+        "most recently about {}; a node with the cluster's key is faulty or hostile",
+        more, forged.last);
 }
 
 void GossipLoop::record_round_trip() {

@@ -272,7 +272,7 @@ std::optional<HttpRefusal> HttpConnection::timeout_refusal(Instant now) const {
     if (age >= limits.header_timeout) return HttpRefusal{Errc::request_timeout, "the headers took too long"};
   } else if (phase_ == HttpRequestReader::Phase::body) {
     if (now - last_read_ >= limits.body_timeout)
-      return HttpRefusal{Errc::request_timeout, "the body did not continue in time"};
+      return HttpRefusal{Errc::request_timeout, "the rest of the body did not arrive in time"};
     const auto least = static_cast<double>(limits.body_rate) * seconds(age);
     if (age >= std::chrono::seconds(5) && static_cast<double>(reader_.body_received()) < least) {
       return HttpRefusal{Errc::request_timeout, "the body arrived too slowly"};

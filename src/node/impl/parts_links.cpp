@@ -43,7 +43,7 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, const Clu
     Value list = Value::array();
     for (const std::string& address : addresses) list.push_back(address);
     if (auto saved = state->write(peers_file, json::dump(Value{{"peers", std::move(list)}}) + '\n'); !saved)
-      log.warn("Cluster", "peers.json: the members could not be saved for the next start: {}",
+      log.warn("Cluster", "peers.json: the list of cluster members could not be saved for the next start: {}",
                saved.error().message());
   };
   if (!is_networked)  // else the access table has them

@@ -85,16 +85,17 @@ void P2PAdminSystem::Parts::log_startup(const Config& config) {
   if (!sides.empty())
     log.info("Main", "{} event loops: threadsafe methods run on the loop where the call arrives",
              calls.loops());
-  log.info("Gossip", "{} on {}, encrypted, probe {}, full exchange {}, failure {}", facts.node_id,
-           listen.text(), duration_text(config.gossip.probe_interval), duration_text(config.gossip.interval),
-           duration_text(config.gossip.failure_timeout));
+  log.info("Gossip",
+           "{} on {}, encrypted, probe interval {}, full state exchange every {}, failure timeout {}",
+           facts.node_id, listen.text(), duration_text(config.gossip.probe_interval),
+           duration_text(config.gossip.interval), duration_text(config.gossip.failure_timeout));
   log.info("Http", "{}://{}   metrics /metrics   services {}", is_networked ? "https" : "http", listen.text(),
            config.services_dir);
   if (is_networked)
     log.info("Main", "other machines connect to {}; certificate valid until {}", cluster->advertised().text(),
              access->certificates()["cluster"].as_string());
   else if (facts.role == "coordinator")
-    log.info("Main", "next: p2p_admin worker --coord {}", listen.text());
+    log.info("Main", "next: to add a worker, run p2p_admin worker --coord {}", listen.text());
   audit->record_own("node.start", facts.role + ' ' + listen.text() + ' ' +
                                       std::string(authenticator->keys().signing().alg()) + "; " +
                                       config_origin_text(config));
@@ -110,12 +111,14 @@ void P2PAdminSystem::Parts::report_data_at_other_port() {
   const std::string choice =
       is_running
           ? fmt::format("another node '{}' is running there; start this one with a different --node-id", id)
-          : fmt::format("to use it, start the node with --port {}, or stop it and move the files",
-                        other->port);
-  log.warn(
-      "Main",
-      "data_dir: node '{}' has service data in {}, from port {}; on port {} it uses {}, which is empty; {}",
-      id, other->expected, other->port, listen.port, other->used, choice);
+          : fmt::format(
+                "to use the existing data, start the node with --port {}, or stop the node and move the "
+                "files",
+                other->port);
+  log.warn("Main",
+           "data_dir: node '{}' has service data in {}, written when it ran on port {}; on port {} it uses "
+           "{}, which is empty; {}",
+           id, other->expected, other->port, listen.port, other->used, choice);
 }
 
 /// The port is enough to work, so a failure is only logged.
@@ -182,7 +185,8 @@ void P2PAdminSystem::Parts::look_for_proxy() {
       [this](const std::optional<PortHolder>& proxy) {
         const std::string warning = proxy ? proxy_warning(*proxy) : std::string();
         if (std::exchange(known_proxy, warning) != warning && proxy)
-          log.warn("Auth", "{}; configure it to send X-Forwarded-For, or set auth.local_trust = false",
+          log.warn("Auth",
+                   "{}; configure that program to send X-Forwarded-For, or set auth.local_trust = false",
                    warning);
         loop.post_at(clock.now() + std::chrono::minutes(1), [this] { look_for_proxy(); });
       });

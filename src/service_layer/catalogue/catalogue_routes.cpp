@@ -295,7 +295,7 @@ std::vector<Route> catalogue_routes() {
        .policy = policies::read_cluster, .query = {"target"},
        .doc = {.id = "explainCall", .tag = "Services",
                .summary = "Explain which node would run a call, and why the others would not",
-               .description = "Calls nothing.", .response = "Explanation",
+               .description = "The method is not called.", .response = "Explanation",
                .errors = {Errc::method_not_found, Errc::service_not_found}}},
   };
   // clang-format on

@@ -33,10 +33,11 @@ Value describe_broadcast() {
        "Runs another tool on many nodes at once (all by default) and returns one result per node"},
       {"inputSchema",
        Value{{"type", "object"},
-             {"properties", Value{{"tool", text_schema("name of the tool to run, such as system-ping")},
-                                  {"arguments", Value{{"type", "object"}, {"description", "its arguments"}}},
-                                  {"nodes", texts_schema("ids or patterns: [\"web-*\", \"!web-3\"]")},
-                                  {"tags", texts_schema("only nodes with all these tags: [\"zone=a\"]")}}},
+             {"properties",
+              Value{{"tool", text_schema("name of the tool to run, such as system-ping")},
+                    {"arguments", Value{{"type", "object"}, {"description", "arguments for that tool"}}},
+                    {"nodes", texts_schema("node ids or patterns: [\"web-*\", \"!web-3\"]")},
+                    {"tags", texts_schema("only nodes with all these tags: [\"zone=a\"]")}}},
              {"required", Value::array({"tool"})},
              {"additionalProperties", false}}},
       {"outputSchema", Value{{"type", "object"}}}};
@@ -49,7 +50,7 @@ Value input_schema(const OfferedMethod& method) {
   schema.set("type", "object");
   if (has_node_parameter(method)) return schema;
   Value properties = schema["properties"].is_object() ? schema["properties"] : Value::object();
-  properties.set(std::string(node_argument), text_schema("id of the node to run it on; default: any"));
+  properties.set(std::string(node_argument), text_schema("id of the node that runs the tool; default: any"));
   schema.set("properties", std::move(properties));
   return schema;
 }

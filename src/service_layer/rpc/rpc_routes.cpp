@@ -118,7 +118,7 @@ std::vector<Route> rpc_routes() {
                .is_call = true}},
       {.verb = "POST", .pattern = "/rpc/{service.method}", .handler = &rpc_dotted, .policy = policies::call,
        .query = {"meta"}, .accepts_idempotency_key = true,
-       .doc = {.id = "callDottedMethod", .tag = "Calls", .summary = "Call a method, named with a dot",
+       .doc = {.id = "callDottedMethod", .tag = "Calls", .summary = "Call a method, written as service.method",
                .body = "Call", .example = R"({"params": {}})", .response = "CallResult", .streams = true,
                .is_call = true}},
       {.verb = "POST", .pattern = "/local/call/{service}/{method}", .handler = &local_call,

@@ -149,7 +149,7 @@ std::vector<Route> status_routes() {
       {.verb = "GET", .pattern = "/cluster/nodes", .handler = &cluster_nodes,
        .policy = policies::read_cluster,
        .query = {"limit", "cursor", "sort", "fields", "q", "node", "role", "tag", "service", "status"},
-       .doc = {.id = "listNodes", .tag = "Cluster", .summary = "All nodes", .response = "NodeList"}},
+       .doc = {.id = "listNodes", .tag = "Cluster", .summary = "List the nodes of the cluster", .response = "NodeList"}},
       {.verb = "GET", .pattern = "/cluster/nodes/{id}", .handler = &cluster_node,
        .policy = policies::read_cluster,
        .doc = {.id = "getNode", .tag = "Cluster", .summary = "Get a node with its services and checks",
