@@ -24,7 +24,7 @@ class AdminWork {
     if (role != p2p::Role::admin) return nullptr;
     if (is_closed_)
       throw p2p::Error(p2p::Errc::unavailable,
-                       "system is being restarted, so the command was not run; try again",
+                       "the service `system` is being restarted, so the command was not run; try again",
                        p2p::Value{{"retry_after", 1}});
     return entries_;
   }

@@ -169,7 +169,8 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
     job.by.credential = {job.by.subject, job.by.jti, WallTime(std::chrono::seconds(job.started_seconds))};
   if (const Value& scopes = caller["scopes"]; scopes.is_array())
     for (const Value& scope : scopes.as_array()) job.by.scopes.push_back({text_in(scope)});
-  if (job.id.empty() || !saved["nodes"].is_array()) return fail(Errc::parse_error, "not a saved job");
+  if (job.id.empty() || !saved["nodes"].is_array())
+    return fail(Errc::parse_error, "the file does not contain a saved job");
   for (const Value& row : saved["nodes"].as_array()) {
     JobNode& node = job.nodes.emplace_back();
     node.id = text_in(row["node_id"]);

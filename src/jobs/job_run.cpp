@@ -91,7 +91,7 @@ void JobRun::fail_nodes_without_env() {
     if (job_.nodes[i].status != JobNodeStatus::waiting) continue;
     job_.nodes[i].leave_out(
         JobNodeStatus::failed,
-        "not run: the job's node was restarted, and the values of --env are never stored; "
+        "not run: the node that stores the job was restarted, and the values of --env are never stored; "
         "set the variables and use jobs retry");
     changed(i);
   }
