@@ -1,2 +1,2 @@
 p2p_folder(channel)
-target_link_libraries(p2p_channel PRIVATE fmt::fmt)
+target_link_libraries(p2p_channel PRIVATE fmt::fmt OpenSSL::Crypto Threads::Threads)

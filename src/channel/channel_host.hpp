@@ -7,10 +7,11 @@
 // The feature `gateway` does the rest for every kind: it checks the caller, writes the audit records, reaches the node,
 // relays the bytes, and closes the channel when the caller's access is revoked.
 //
-// Threads:  the main loop. Bytes are relayed on a thread of its own, so that bulk data does not delay calls.
-// Lifetime: destroying it closes all channels without a callback. Tasks continue.
+// Threads:  the main loop. Each channel is relayed on a thread of its own, so that bulk data does not delay calls.
+// Lifetime: a Relay must not outlive the loop. Tasks continue when the node stops.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -57,14 +58,14 @@ class ChannelHost {
   ChannelHost(Executor& loop, std::string program);
   ChannelHost(const ChannelHost&) = delete;
   ChannelHost& operator=(const ChannelHost&) = delete;
-  ~ChannelHost();
+  ~ChannelHost() = default;
 
   void add(ChannelKind kind) { kinds_.push_back(std::move(kind)); }
   /// Null when it is unknown.
   [[nodiscard]] const ChannelKind* find(std::string_view kind) const;
 
   /// Starts a task (task.hpp). `done` gets the other end of its channel once it runs as the user. After an error its
-  /// function has not run. forbidden, with the detail `reason: "root_is_off"`, says how to enable the root socket.
+  /// function has not run. forbidden says how to enable the root socket.
   void start_task(TaskRequest request, SocketDone done);
 
   /// Closes both sockets when it is destroyed; `on_end` then does not run.
@@ -74,11 +75,15 @@ class ChannelHost {
                             std::function<void(const SpliceTotals&)> on_end);
 
  private:
+  /// Each occupies a thread of the node's pool, which has five.
+  static constexpr int max_launching = 2;
+  void launch_next();
+
   Executor& loop_;
   const std::string program_;
   std::vector<ChannelKind> kinds_;
-  struct Relays;
-  std::shared_ptr<Relays> relays_;  // created for the first channel
+  std::deque<std::pair<TaskRequest, SocketDone>> waiting_;
+  int launching_ = 0;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

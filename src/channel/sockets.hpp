@@ -1,6 +1,7 @@
 // System calls for the sockets of channels. Threads: any.
 #pragma once
 
+#include <cstdint>
 #include <utility>
 #include <vector>
 
@@ -12,6 +13,13 @@ namespace p2p {
 
 /// Two connected Unix sockets, which are closed on exec.
 [[nodiscard]] Result<std::pair<UniqueFd, UniqueFd>> socket_pair();
+
+struct LoopbackListener {
+  UniqueFd socket;  ///< not blocking
+  std::uint16_t port = 0;
+};
+/// Listens on 127.0.0.1; port 0 chooses a free one.
+[[nodiscard]] Result<LoopbackListener> listen_on_loopback(std::uint16_t port);
 
 /// The next connection of a non-blocking listening socket; none when no client is waiting.
 [[nodiscard]] UniqueFd accept_connection(int listener);

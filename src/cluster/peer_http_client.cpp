@@ -84,9 +84,12 @@ void PeerHttpClient::send(PeerHttpRequest request, Done done) {
 }
 
 void PeerHttpClient::connect(PeerHttpRequest request, ConnectCallback done) {
-  ResponseCallback callback = [this, node = request.node, done = std::move(done)](
-                                  Result<HttpFetchResponse> response,
-                                  const SignedRequest& signed_request) mutable {
+  ResponseCallback callback = [this, node = request.node, is_for_user = !request.json.empty(),
+                               done = std::move(done)](Result<HttpFetchResponse> response,
+                                                       const SignedRequest& signed_request) mutable {
+    // A user's channel is refused for reasons that the user must see.
+    if (is_for_user && response && (response->status == 403 || response->status == 404))
+      return done(fail(response_error(node, *response)));
     if (!response || response->status != 101) {
       const bool not_upgraded =
           response && response->status == 200;  // the request was not understood as an upgrade

@@ -61,10 +61,11 @@ struct Config {
   std::chrono::milliseconds scan_interval{60'000};  ///< finds changes that inotify has missed
   bool watch = true;
   std::chrono::milliseconds compile_timeout{120'000};
-  int compile_jobs = 0;                  ///< 0: as many as there are idle cores
-  std::string sdk_include, sdk_library;  ///< location of the SDK, next to the program
-  std::string sdk_python, host_program;  ///< likewise
-  std::string program;                   ///< the path of p2p_admin itself
+  int compile_jobs = 0;                    ///< 0: as many as there are idle cores
+  std::string sdk_include, sdk_library;    ///< location of the SDK, next to the program
+  std::string sdk_python, host_program;    ///< likewise
+  std::vector<std::string> forward_allow;  ///< what `forward` may reach besides loopback
+  std::string program;                     ///< the path of p2p_admin itself
   /// Environment variables for services that request them.
   std::map<std::string, std::string, std::less<>> variables{};
 

@@ -300,6 +300,10 @@ constexpr std::array keys = std::to_array<ConfigKey>({
         "which processes the method system.terminate_process may terminate (own: only those of the node's "
         "user)")),
 
+    reloadable(with_effect(
+        list<AT(forward_allow)>("forward.allow", &is_host_port_glob, "HOST:PORT, where * matches any text"),
+        "the addresses that `forward` may reach through this node, besides the node's loopback addresses")),
+
     with_effect(text<AT(audit_file)>("audit.file", &is_optional_path, "a path"),
                 "the audit log; each call of a method that requires the admin role waits until its record "
                 "has been written to this file",

@@ -69,6 +69,12 @@ bool is_unit_glob(std::string_view text) {
          std::ranges::none_of(text, [](char c) { return c == ' ' || is_control(c); });
 }
 
+bool is_host_port_glob(std::string_view text) {
+  const std::size_t colon = text.rfind(':');
+  return is_unit_glob(text) && colon != text.npos && colon > 0 && colon + 1 < text.size() &&
+         text.find_first_not_of("0123456789*", colon + 1) == text.npos;
+}
+
 bool is_redis_url(std::string_view url) { return redis_url_mistake(url).empty(); }
 
 std::string redis_url_mistake(std::string_view url) {

@@ -17,6 +17,7 @@ namespace p2p {
 [[nodiscard]] bool is_named_path(std::string_view text);     ///< not empty, no control character
 [[nodiscard]] bool is_optional_path(std::string_view text);  ///< or empty
 [[nodiscard]] bool is_unit_glob(std::string_view text);      ///< "nginx*.service"
+[[nodiscard]] bool is_host_port_glob(std::string_view text);
 
 /// redis://[user:password@]host[:port][/db], rediss://..., unix://[user:password@]/path, or empty.
 [[nodiscard]] bool is_redis_url(std::string_view text);

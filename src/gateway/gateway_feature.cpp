@@ -1,7 +1,46 @@
 #include "gateway/gateway_feature.hpp"
 
-namespace p2p {
+#include "gateway/channel_routes.hpp"
 
-Installed install_gateway(NodeContext& /*node*/) { return std::make_unique<Feature>(); }
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_host_name = 253;
+
+void open_forward(NodeContext& node, const ChannelRequest& request, SocketDone done) {
+  const Value &host = request.params["host"], &port = request.params["port"];
+  if (port.kind() != Value::Kind::integer || port.as_int() < 1 || port.as_int() > 65535)
+    return done(fail(Errc::invalid_params, "port: expected a number from 1 to 65535"));
+  if (!host.is_null() &&
+      (!host.is_string() || host.as_string().size() > max_host_name || host.as_string().contains('\0')))
+    return done(fail(Errc::invalid_params, "host: expected a host name or an IP address"));
+  const std::vector<std::string>& allowed = node.config.forward_allow;
+  node.channels.start_task(
+      {.kind = "forward",
+       .user = request.user,
+       .params =
+           Value{{"host", host}, {"port", port}, {"allow", Value(Array(allowed.begin(), allowed.end()))}}},
+      std::move(done));
+}
+
+class GatewayFeature final : public Feature {
+ public:
+  explicit GatewayFeature(NodeContext& node) : channels_(node) {
+    add_channel_routes(node, channels_);
+    node.channels.add({.name = "forward", .open = std::bind_front(&open_forward, std::ref(node))});
+  }
+
+  void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view> /*events*/) override {
+    channels_.close_to_lost_nodes(*view);
+  }
+  void begin_stop() override { channels_.close_all(); }
+
+ private:
+  OpenChannels channels_;
+};
+
+}  // namespace
+
+Installed install_gateway(NodeContext& node) { return std::make_unique<GatewayFeature>(node); }
 
 }  // namespace p2p

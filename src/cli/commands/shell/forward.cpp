@@ -1,7 +1,211 @@
-#include "cli/command_line/command.hpp"
+// forward: makes a TCP port of a node available on this machine, or connects standard input and output to it.
+#include <atomic>
+#include <charconv>
+#include <list>
+#include <mutex>
+#include <thread>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "base/file_io.hpp"
+#include "base/log_line.hpp"
+#include "channel/sockets.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/connection/one_node.hpp"
+#include "cli/output/errors.hpp"
+#include "gateway/forwarded_bytes.hpp"
+#include "net/fd_watch.hpp"
+#include "net/host_port.hpp"
 
 namespace p2p {
+namespace {
 
-Command forward_command() { return {.name = "forward", .purpose = "forward"}; }
+Result<std::uint16_t> read_port(std::string_view name, const std::string& text, unsigned lowest) {
+  std::uint16_t port = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
+  if (error == std::errc() && end == text.data() + text.size() && port >= lowest) return port;
+  return fail(Errc::invalid_params, fmt::format("{}: expected a port from {} to 65535", name, lowest));
+}
+
+/// The `params` of the channel, from PORT or HOST:PORT.
+Result<Value> forward_params(const std::string& text) {
+  if (!text.contains(':'))
+    return read_port("PORT", text, 1).transform([](std::uint16_t port) { return Value{{"port", port}}; });
+  return split_host_port(text, 0).transform(
+      [](const HostPort& place) { return Value{{"host", place.host}, {"port", place.port}}; });
+}
+
+/// Returns once the node has connected to the port.
+Result<Channel> open_forward(const ChannelAccess& access, const ChannelAddress& to, int interrupt) {
+  Result<Channel> channel = open_channel(access, to);
+  if (!channel) return channel;
+  channel->set_interrupt(interrupt);
+  const Result<Value> connected = channel->receive_message();
+  if (connected) return channel;
+  const Error& error = connected.error();
+  return fail(error.code(), to.node + ": " + error.message(), error.detail());
+}
+
+/// Other processes may share the stream, so its mode is restored.
+class NonBlockingStream {
+ public:
+  explicit NonBlockingStream(int fd) : fd_(fd), flags_(::fcntl(fd, F_GETFL)) {
+    (void)::fcntl(fd, F_SETFL, flags_ | O_NONBLOCK);
+  }
+  NonBlockingStream(const NonBlockingStream&) = delete;
+  NonBlockingStream& operator=(const NonBlockingStream&) = delete;
+  ~NonBlockingStream() { (void)::fcntl(fd_, F_SETFL, flags_); }
+
+ private:
+  const int fd_, flags_;
+};
+
+void close_standard_output() {
+  const UniqueFd nothing(::open("/dev/null", O_WRONLY | O_CLOEXEC));
+  (void)::dup2(nothing.get(), STDOUT_FILENO);
+}
+
+/// The bytes are copied on a thread, because the client's loop must run to notice Ctrl-C.
+Result<int> forward_standard_streams(CliContext& cli, P2PClient& client, const ChannelAddress& to,
+                                     int interrupt) {
+  const Result<ChannelAccess> access = client.channel_access(to.node);
+  if (!access) return fail(access.error());
+  Result<void> done;
+  std::jthread copying([&] {
+    Result<Channel> channel = open_forward(*access, to, interrupt);
+    const NonBlockingStream in(STDIN_FILENO);
+    std::optional<NonBlockingStream> out(std::in_place, STDOUT_FILENO);
+    const auto end_output = [&out] {
+      out.reset();
+      close_standard_output();
+    };
+    done = channel ? forward_bytes(*channel, {STDIN_FILENO, STDOUT_FILENO, end_output,
+                                              !cli.terminal.info().in_is_terminal, interrupt})
+                   : fail(channel.error());
+    client.loop().post([&client] { client.loop().stop(); });
+  });
+  client.run_loop([interrupt] { (void)::eventfd_write(interrupt, 1); });
+  copying.join();
+  return done.transform([] { return 0; });
+}
+
+/// The connections of a local port, each with a thread. Destroying it breaks them.
+class ForwardedConnections {
+ public:
+  ForwardedConnections(Terminal& terminal, ChannelAddress to, int interrupt)
+      : terminal_(terminal), to_(std::move(to)), interrupt_(interrupt) {}
+  ForwardedConnections(const ForwardedConnections&) = delete;
+  ForwardedConnections& operator=(const ForwardedConnections&) = delete;
+  ~ForwardedConnections() { (void)::eventfd_write(interrupt_, 1); }
+
+  void add(StreamSocket socket, Result<ChannelAccess> access) {
+    running_.remove_if([](const Running& each) { return each.is_done.load(); });
+    Running& added = running_.emplace_back();
+    added.thread =
+        std::jthread([this, &added, socket = std::move(socket), access = std::move(access)]() mutable {
+          Result<Channel> channel = access ? open_forward(*access, to_, interrupt_) : fail(access.error());
+          if (!channel) socket.break_at_close();
+          const Result<void> done =
+              channel ? forward_socket(*channel, std::move(socket), interrupt_) : fail(channel.error());
+          if (!done && done.error().code() != Errc::cancelled) warn(done.error());
+          added.is_done = true;
+        });
+  }
+
+ private:
+  struct Running {
+    std::atomic<bool> is_done = false;
+    std::jthread thread;
+  };
+  void warn(const Error& error) {
+    const std::scoped_lock lock(terminal_mutex_);
+    terminal_.err("warning: a forwarded connection failed: " + escape_control(error.message()) + '\n');
+  }
+
+  Terminal& terminal_;
+  std::mutex terminal_mutex_;
+  const ChannelAddress to_;
+  const int interrupt_;
+  std::list<Running> running_;
+};
+
+/// Runs until Ctrl-C, or until the user may no longer open channels.
+Result<int> forward_local_port(const Invocation& args, CliContext& cli, NodeSession& session,
+                               const ChannelAddress& to, int interrupt) {
+  P2PClient& client = session.client();
+  const Result<std::uint16_t> wanted = args.has("local") ? read_port("--local", args.text("local"), 0)
+                                                         : to.params["port"].get<std::uint16_t>();
+  if (!wanted) return fail(wanted.error());
+  if (const Result<ChannelAccess> access = client.channel_access(to.node); !access)
+    return fail(access.error());
+  Result<LoopbackListener> listener = listen_on_loopback(*wanted);
+  if (!listener)
+    return fail(
+        listener.error().with("hint", "choose another port with --local PORT, or a free one with --local 0"));
+  cli.terminal.out(fmt::format("127.0.0.1:{}\n", listener->port));
+  cli.terminal.note(fmt::format("forwarding to {} on {}; press Ctrl-C to stop\n",
+                                escape_control(args.text("PORT")), to.node));
+  ForwardedConnections connections(cli.terminal, to, interrupt);
+  while (true) {
+    {
+      const FdWatch watch(client.loop(), listener->socket.get(), [&client] { client.loop().stop(); });
+      client.run_loop([&client] { client.loop().stop(); });
+    }
+    if (client.cancelled()) return 0;
+    UniqueFd accepted = accept_connection(listener->socket.get());
+    if (!accepted || ::fcntl(accepted.get(), F_SETFL, O_NONBLOCK) != 0) continue;
+    client.set_timeout(session.timeout());
+    Result<ChannelAccess> access = client.channel_access(to.node);
+    if (!access &&
+        (access.error().code() == Errc::unauthenticated || access.error().code() == Errc::forbidden))
+      return fail(access.error());
+    connections.add(std::move(accepted), std::move(access));
+  }
+}
+
+Result<int> run_forward(const Invocation& args, CliContext& cli, NodeSession& session) {
+  if (args.has("stdio") && args.has("local"))
+    return fail(Errc::invalid_params, "--stdio and --local cannot be combined: use one of them");
+  Result<Value> params = forward_params(args.text("PORT"));
+  if (!params) return fail(params.error());
+  Result<std::string> node = one_live_node(session.client(), args.text("NODE"));
+  if (!node) return fail(node.error());
+  const UniqueFd interrupt(::eventfd(0, EFD_CLOEXEC));
+  if (!interrupt) return system_failure("forward", "eventfd");
+  const ChannelAddress to{.node = *std::move(node), .kind = "forward", .params = *std::move(params)};
+  return args.has("stdio") ? forward_standard_streams(cli, session.client(), to, interrupt.get())
+                           : forward_local_port(args, cli, session, to, interrupt.get());
+}
+
+}  // namespace
+
+Command forward_command() {
+  return {.name = "forward",
+          .purpose = "make a TCP port of a node available on this machine",
+          .run = &connected<run_forward, false>,
+          .arguments = {{.name = "NODE",
+                         .purpose = "the id or host name of the node",
+                         .required = true,
+                         .value_kind = ValueKind::node},
+                        {.name = "PORT",
+                         .purpose = "a port on the node's loopback address, or HOST:PORT as the node sees it",
+                         .required = true}},
+          .options = {{"--local", "PORT", "listen on this port of 127.0.0.1; 0 chooses a free one",
+                       "the same port"},
+                      {.names = "--stdio",
+                       .purpose = "forward standard input and output instead, as a ProxyCommand for ssh"}},
+          .option_sets = message_options | connection_options,
+          .examples = {"p2p_admin forward db-1 5432 --local 15432",
+                       "ssh -o ProxyCommand='p2p_admin forward %h 22 --stdio' db-1"},
+          .description =
+              "Prints the local address, and forwards each connection to it until you press Ctrl-C. Every "
+              "user of "
+              "this machine can connect to that address.\n"
+              "A node connects only to its own loopback addresses, unless its setting forward.allow lists "
+              "others. Requires the admin role."};
+}
 
 }  // namespace p2p

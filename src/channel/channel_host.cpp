@@ -1,0 +1,89 @@
+#include "channel/channel_host.hpp"
+
+#include <algorithm>
+#include <thread>
+
+#include <pthread.h>
+#include <sys/eventfd.h>
+
+#include "base/pool_job.hpp"
+#include "channel/sockets.hpp"
+#include "channel/task_launch.hpp"
+
+namespace p2p {
+namespace {
+
+struct RelayThread {
+  RelayThread() = default;
+  RelayThread(const RelayThread&) = delete;
+  RelayThread& operator=(const RelayThread&) = delete;
+  /// Does not block for long, because the thread waits only in poll.
+  ~RelayThread() {
+    (void)::eventfd_write(stop.get(), 1);
+    if (thread.joinable()) thread.join();
+  }
+
+  const UniqueFd stop{::eventfd(0, EFD_CLOEXEC)};
+  std::function<void(const SpliceTotals&)> on_end;
+  std::thread thread;
+};
+
+}  // namespace
+
+ChannelHost::ChannelHost(Executor& loop, std::string program) : loop_(loop), program_(std::move(program)) {}
+
+const ChannelKind* ChannelHost::find(std::string_view kind) const {
+  const auto found = std::ranges::find(kinds_, kind, &ChannelKind::name);
+  return found == kinds_.end() ? nullptr : &*found;
+}
+
+void ChannelHost::start_task(TaskRequest request, SocketDone done) {
+  waiting_.emplace_back(std::move(request), std::move(done));
+  launch_next();
+}
+
+void ChannelHost::launch_next() {
+  if (launching_ == max_launching || waiting_.empty()) return;
+  ++launching_;
+  auto [request, done] = std::move(waiting_.front());
+  waiting_.pop_front();
+  run_on_pool(
+      loop_, alive_,
+      [program = program_, request = std::move(request)] { return launch_task(program, request); },
+      [this, done = std::move(done)](Result<UniqueFd> socket) mutable {
+        --launching_;
+        launch_next();
+        done(std::move(socket));
+      });
+}
+
+ChannelHost::Relay ChannelHost::relay(SpliceEnd first, SpliceEnd second,
+                                      std::function<void(const SpliceTotals&)> on_end) {
+  detect_dead_peer(first.socket);
+  detect_dead_peer(second.socket);
+  auto relay = std::make_shared<RelayThread>();
+  relay->on_end = std::move(on_end);
+  const auto report = [&loop = loop_, weak = std::weak_ptr(relay)](SpliceTotals totals) {
+    loop.post([weak, totals] {
+      if (const auto kept = weak.lock()) kept->on_end(totals);
+    });
+  };
+  auto work = [report, stop = relay->stop.get(), first = std::move(first),
+               second = std::move(second)]() mutable {
+    (void)::pthread_setname_np(::pthread_self(), "channel");
+    try {
+      report(splice_sockets(std::move(first), std::move(second), stop));
+    } catch (const std::bad_alloc&) {
+      report({});
+    }
+  };
+  // Without a descriptor or a thread, both sockets are closed, which their peers report as a lost connection.
+  try {
+    if (relay->stop) relay->thread = std::thread(std::move(work));
+  } catch (const std::system_error&) {  // NOLINT(bugprone-empty-catch): reported below
+  }
+  if (!relay->thread.joinable()) report({});
+  return relay;
+}
+
+}  // namespace p2p

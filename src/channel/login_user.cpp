@@ -1,0 +1,91 @@
+#include "channel/login_user.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <ranges>
+
+#include <grp.h>
+#include <pwd.h>
+#include <unistd.h>
+
+#include "base/file_io.hpp"
+#include "base/read_text.hpp"
+#include "base/text_encoding.hpp"
+#include "base/trimmed.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_account_name = 256, max_assignments_size = std::size_t{64} << 10;
+
+bool is_variable_name(std::string_view name) {
+  const auto is_allowed = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; };
+  return !name.empty() && std::ranges::all_of(name, is_allowed);
+}
+
+std::string_view without_quotes(std::string_view value) {
+  const bool is_quoted =
+      value.size() >= 2 && value.front() == value.back() && (value[0] == '"' || value[0] == '\'');
+  return is_quoted ? value.substr(1, value.size() - 2) : value;
+}
+
+LoginUser login_user_of(const passwd& entry) {
+  LoginUser user{entry.pw_name, entry.pw_dir, *entry.pw_shell == '\0' ? "/bin/sh" : entry.pw_shell,
+                 entry.pw_uid,  entry.pw_gid, {}};
+  user.environment = {"HOME=" + user.home,
+                      "USER=" + user.name,
+                      "LOGNAME=" + user.name,
+                      "SHELL=" + user.shell,
+                      "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+                      "LANG=C.UTF-8"};
+  for (const char* file : {"/etc/environment", "/etc/locale.conf", "/etc/default/locale"})
+    apply_assignments(read_text(file, max_assignments_size), user.environment);
+  return user;
+}
+
+/// A container may run the node under a number that has no account.
+LoginUser current_user() {
+  if (const passwd* entry = ::getpwuid(::geteuid()))
+    return login_user_of(*entry);  // NOLINT(concurrency-mt-unsafe)
+  std::string name = std::to_string(::geteuid()), home = "/", none;
+  return login_user_of(
+      {name.data(), none.data(), ::geteuid(), ::getegid(), none.data(), home.data(), none.data()});
+}
+
+}  // namespace
+
+bool is_account_name(std::string_view name) {
+  const auto is_allowed = [](char c) {
+    return static_cast<unsigned char>(c) > ' ' && c != ':' && c != '/' && c != 0x7F;
+  };
+  return !name.empty() && name.size() <= max_account_name && name.front() != '-' &&
+         std::ranges::all_of(name, is_allowed);
+}
+
+void apply_assignments(std::string_view text, std::vector<std::string>& environment) {
+  for (const auto part : without_byte_order_mark(text) | std::views::split('\n')) {
+    std::string_view line(part);
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    line = trimmed(line);
+    if (line.starts_with("export ")) line = trimmed(line.substr(line.find(' ')));
+    const std::size_t sign = line.find('=');
+    if (sign == line.npos || !is_variable_name(line.substr(0, sign))) continue;
+    const std::string prefix(line.substr(0, sign + 1));
+    std::erase_if(environment, [&](const std::string& each) { return each.starts_with(prefix); });
+    environment.push_back(prefix + std::string(without_quotes(line.substr(sign + 1))));
+  }
+}
+
+Result<LoginUser> become_user(const std::string& name) {
+  if (name.empty()) return current_user();
+  const passwd* const entry = ::getpwnam(name.c_str());  // NOLINT(concurrency-mt-unsafe): there is one thread
+  if (entry == nullptr)
+    return fail(Errc::invalid_params, "--as " + name + ": the machine has no such account");
+  LoginUser user = login_user_of(*entry);
+  if (::initgroups(name.c_str(), user.gid) != 0 || ::setresgid(user.gid, user.gid, user.gid) != 0 ||
+      ::setresuid(user.uid, user.uid, user.uid) != 0)
+    return system_failure("--as " + name, "switching to the account");
+  return user;
+}
+
+}  // namespace p2p

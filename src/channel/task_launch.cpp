@@ -1,0 +1,121 @@
+#include "channel/task_launch.hpp"
+
+#include <filesystem>
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/file_io.hpp"
+#include "channel/sockets.hpp"
+#include "channel/task.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr const char* root_socket = "/run/p2p-admin-root.sock";
+constexpr int helper_is_off = 125;  // an exit status of p2p_as_root
+constexpr std::chrono::milliseconds launch_step_time{10'000};
+
+Error root_is_off(const std::string& user) {
+  return {Errc::forbidden, "--as " + user +
+                               ": the root socket is off on this machine; enable it there with `systemctl "
+                               "enable --now p2p-admin-root.socket`"};
+}
+
+/// ChildProcess cannot serve here: it kills what its child leaves behind, and gives it no input.
+Result<pid_t> spawn_with_input(std::vector<std::string> words, int input) {
+  std::vector<char*> arguments;
+  arguments.reserve(words.size() + 1);
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
+  posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
+  posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO);
+  posix_spawn_file_actions_addchdir_np(&actions, "/");
+  posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+  posix_spawnattr_t attributes;
+  posix_spawnattr_init(&attributes);
+  sigset_t none, all;
+  sigemptyset(&none);
+  sigfillset(&all);
+  posix_spawnattr_setsigmask(&attributes, &none);
+  posix_spawnattr_setsigdefault(&attributes, &all);
+  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+  pid_t pid = 0;
+  errno = ::posix_spawn(&pid, arguments[0], &actions, &attributes, arguments.data(), &arguments.back());
+  Result<pid_t> spawned = errno == 0 ? Result<pid_t>(pid) : system_failure(words[0], "starting");
+  posix_spawn_file_actions_destroy(&actions);
+  posix_spawnattr_destroy(&attributes);
+  return spawned;
+}
+
+/// Runs the first process of a task, which forks and ends. Returns its exit status.
+Result<int> run_first_process(std::vector<std::string> words, int input) {
+  const Result<pid_t> pid = spawn_with_input(std::move(words), input);
+  if (!pid) return fail(pid.error());
+  const UniqueFd process(static_cast<int>(::syscall(SYS_pidfd_open, *pid, 0)));
+  pollfd ended{process.get(), POLLIN, 0};
+  const bool is_late = process && ::poll(&ended, 1, static_cast<int>(launch_step_time.count())) == 0;
+  if (is_late) ::kill(*pid, SIGKILL);
+  int status = 0;
+  if (::waitpid(*pid, &status, 0) < 0) return system_failure("task", "waiting for its start");
+  if (is_late) return fail(Errc::unavailable, "the process for this request did not start within 10 s");
+  return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+/// A node that runs as root still prefers the helper, whose unit is not stopped together with the node's.
+Result<int> run_as_user(const std::string& program, const TaskRequest& request, int input) {
+  std::vector<std::string> words{program, std::string(task_verb), request.kind};
+  if (request.user.empty()) return run_first_process(std::move(words), input);
+  words.push_back(request.user);
+  if (::access(root_socket, F_OK) == 0) {
+    std::vector<std::string> through_helper = words;
+    through_helper.insert(through_helper.begin(),
+                          std::filesystem::path(program).replace_filename("p2p_as_root"));
+    if (Result<int> status = run_first_process(std::move(through_helper), input); status != helper_is_off)
+      return status;
+  }
+  if (::geteuid() != 0) return fail(root_is_off(request.user));
+  return run_first_process(std::move(words), input);
+}
+
+/// The task sends nothing more until the last message, so no byte is left in the channel's buffer.
+Result<void> hand_over(int socket, const TaskRequest& request) {
+  if (auto sent = send_descriptors(socket, request.descriptors); !sent) return sent;
+  Channel channel(UniqueFd(::fcntl(socket, F_DUPFD_CLOEXEC, 0)));
+  channel.set_timeout(launch_step_time);
+  if (auto sent = channel.send(request.params); !sent) return sent;
+  if (const Result<Value> ready = channel.receive_message(); !ready) return fail(ready.error());
+  return channel.send(Value::object());
+}
+
+}  // namespace
+
+Result<UniqueFd> launch_task(const std::string& program, const TaskRequest& request) {
+  if (!request.user.empty() && !is_account_name(request.user))
+    return fail(Errc::invalid_params, "--as: expected the name of an account");
+  auto ends = socket_pair();
+  if (!ends) return fail(ends.error());
+  const Result<int> status = run_as_user(program, request, ends->second.get());
+  ends->second.reset();
+  if (!status) return fail(status.error());
+  if (*status != 0)
+    return fail(Errc::unavailable, "the process for this request exited with status " +
+                                       std::to_string(*status) +
+                                       " at its start; see `journalctl -u 'p2p-admin*'` on the machine");
+  const Result<void> ready = hand_over(ends->first.get(), request);
+  if (ready) return std::move(ends->first);
+  // These two codes would say that the request may have had its effect.
+  if (ready.error().code() != Errc::node_unreachable && ready.error().code() != Errc::timeout)
+    return fail(ready.error());
+  return fail(Errc::unavailable, "the process for this request did not start: " + ready.error().message());
+}
+
+}  // namespace p2p

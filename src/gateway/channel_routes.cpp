@@ -1,0 +1,129 @@
+#include "gateway/channel_routes.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "channel/websocket.hpp"
+#include "net/http_head.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_channel_id = 64;
+
+/// In network mode, other nodes accept channels only from the coordinator.
+Result<void> check_may_open(const ApiContext& api, std::string_view node) {
+  return node == api.settings.self.node_id ? Result<void>() : api.node.leadership().check_may_write();
+}
+
+void list_channels(const OpenChannels& channels, ApiContext& api, const Request& request,
+                   HttpExchange& exchange) {
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  const std::string_view node = query->get("node");
+  if (auto allowed = check_may_open(api, node); !allowed)
+    return respond_error(api, request, exchange, allowed.error());
+  Value rows = channels.list();
+  if (!node.empty())
+    std::erase_if(rows.make_array(), [&](const Value& row) { return row["node_id"] != Value(node); });
+  respond_json(api, request, exchange, Value{{"channels", std::move(rows)}});
+}
+
+bool wants_websocket(const HttpRequest& http) {
+  return same_ignoring_case(http.header("upgrade"), "websocket");
+}
+
+/// The header lines of the response 101; none when the client has not asked for a protocol of channels.
+std::optional<std::string> upgrade_headers(const HttpRequest& http) {
+  if (http.method != "GET") return std::nullopt;
+  if (same_ignoring_case(http.header("upgrade"), Peers::channel_protocol))
+    return fmt::format("Upgrade: {}\r\nConnection: Upgrade\r\n", Peers::channel_protocol);
+  const std::string_view key = http.header("sec-websocket-key");
+  if (!wants_websocket(http) || key.empty() || http.header("sec-websocket-version") != "13")
+    return std::nullopt;
+  return fmt::format("Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: {}\r\n",
+                     websocket_accept(key));
+}
+
+void open_for_client(OpenChannels& channels, Random& random, ApiContext& api, const Request& request,
+                     HttpExchange& exchange) {
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  std::optional<std::string> headers = upgrade_headers(request.http);
+  if (!headers) {
+    exchange.set_extra_headers("Upgrade: p2p-channel/1, websocket\r\nConnection: Upgrade\r\n");
+    return respond_error(api, request, exchange,
+                         Error(Errc::upgrade_required,
+                               "this path opens a channel: send Upgrade: p2p-channel/1, or use a WebSocket"));
+  }
+  const std::string node(request.path_params[0]);
+  if (auto allowed = check_may_open(api, node); !allowed)
+    return respond_error(api, request, exchange, allowed.error());
+  Result<Value> params = query->has("params") ? json::parse(query->get("params")) : Value::object();
+  if (!params)
+    return respond_error(api, request, exchange,
+                         Error(Errc::invalid_params, "params: " + params.error().message()));
+  channels.open({.kind = std::string(request.path_params[1]),
+                 .request = {fmt::format("{:016x}", random.next()), node, std::string(query->get("as")),
+                             *std::move(params), request.caller},
+                 .event = make_audit_event(request, {}, {}),
+                 .from_node = {},
+                 .is_websocket = wants_websocket(request.http)},
+                [&api, &exchange, headers = *std::move(headers),
+                 copy = copy_request(request)](Result<RawConnectionHandler> take) {
+                  const Request& opened = **copy;
+                  if (!take) return respond_error(api, opened, exchange, take.error());
+                  record_response(api, opened.route, 101, opened.trace, opened.route->pattern,
+                                  opened.started);
+                  exchange.upgrade(headers, *std::move(take));
+                });
+}
+
+Result<OpenChannels::Opening> read_opening(const PeerCall& call, const std::string& self) {
+  Result<AuditEvent> event = forwarded_event(call, {}, {});
+  if (!event) return fail(event.error());
+  if (event->caller->role != Role::admin)
+    return fail(Errc::forbidden, "this requires the admin role", Value{{"reason", "role"}});
+  const Value &kind = call.body["kind"], &id = call.body["id"], &user = call.body["as"],
+              &credential = call.body["credential"];
+  auto caller = std::make_shared<Caller>(*event->caller);
+  if (!credential.is_null()) caller->credential = TokenOrigin::read(credential);
+  const auto is_id_character = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; };
+  if (!kind.is_string() || !user.is_string() || !id.is_string() || id.as_string().empty() ||
+      id.as_string().size() > max_channel_id || !std::ranges::all_of(id.as_string(), is_id_character) ||
+      credential.is_null() == caller->credential.has_value())
+    return fail(Errc::invalid_request, "expected the members kind, id and as, and a valid credential");
+  return OpenChannels::Opening{
+      .kind = kind.as_string(),
+      .request = {id.as_string(), self, user.as_string(), call.body["params"], std::move(caller)},
+      .event = *std::move(event),
+      .from_node = call.from.subject};
+}
+
+}  // namespace
+
+void add_channel_routes(NodeContext& node, OpenChannels& channels) {
+  node.peers.accept(
+      channel_route, [&channels, self = node.peers.self()](const PeerCall& call, OpenChannels::Reply reply) {
+        Result<OpenChannels::Opening> opening = read_opening(call, self);
+        opening ? channels.open(*std::move(opening), std::move(reply)) : reply(fail(opening.error()));
+      });
+  // clang-format off
+  node.add_routes({
+      {.verb = "GET", .pattern = "/channels", .handler = bound(&list_channels, channels), .policy = policies::run_jobs,
+       .query = {"node"},
+       .doc = {.id = "listChannels", .tag = "Administration",
+               .summary = "List the open shells, file transfers and forwarded connections that pass through this node",
+               .parameters = {{"node", "channel_node"}},
+               .response = R"({"type": "object", "required": ["channels"], "properties": {
+                 "channels": {"type": "array", "items": {"type": "object"}}}})",
+               .errors = {Errc::unavailable}}},
+      // OpenAPI cannot describe what follows an upgrade; docs/protocol/channels.md does.
+      {.verb = "GET", .pattern = "/channels/{node}/{kind}",
+       .handler = std::bind_front(&open_for_client, std::ref(channels), std::ref(node.random)),
+       .policy = policies::run_jobs, .query = {"as", "params"}}});
+  // clang-format on
+}
+
+}  // namespace p2p
