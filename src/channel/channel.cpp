@@ -90,7 +90,10 @@ Result<ChannelFrame> Channel::receive() {
   }
 }
 
-Result<Value> Channel::receive_message() { return receive().and_then(&ChannelFrame::message); }
+Result<Value> Channel::receive_message() {
+  const Result<ChannelFrame> frame = receive();
+  return frame ? frame->message() : fail(frame.error());
+}
 
 Result<void> Channel::wait_for(short events) const {
   std::array<pollfd, 2> watched{{{socket_.fd(), events, 0}, {interrupt_, POLLIN, 0}}};

@@ -71,7 +71,7 @@ void OpenChannels::reach(Number number) {
   if (opening.request.node != node_.peers.self()) return pass_on(number, opening);
   kind.open(opening.request, [this, number, alive = std::weak_ptr(alive_)](Result<UniqueFd> socket) {
     if (alive.expired()) return;
-    on_reached(number, std::move(socket).transform([](UniqueFd fd) { return SpliceEnd{std::move(fd)}; }));
+    socket ? on_reached(number, SpliceEnd{*std::move(socket)}) : close(number, socket.error());
   });
 }
 
@@ -92,10 +92,9 @@ void OpenChannels::pass_on(Number number, const Opening& opening) {
                       });
 }
 
-void OpenChannels::on_reached(Number number, Result<SpliceEnd> far_end) {
+void OpenChannels::on_reached(Number number, SpliceEnd far_end) {
   const auto found = entries_.find(number);
   if (found == entries_.end()) return;
-  if (!far_end) return close(number, far_end.error());
   // If the client has gone, the function below is destroyed without a call, on any loop.
   const std::shared_ptr<const void> unless_taken(
       nullptr, [this, number, &loop = node_.loop, alive = std::weak_ptr(alive_)](const void*) {
@@ -106,7 +105,7 @@ void OpenChannels::on_reached(Number number, Result<SpliceEnd> far_end) {
             end(number, "cancelled");
         });
       });
-  auto take = [this, number, unless_taken, far = *std::move(far_end)](RawConnection near) mutable {
+  auto take = [this, number, unless_taken, far = std::move(far_end)](RawConnection near) mutable {
     const auto entry = entries_.find(number);
     if (entry == entries_.end()) return;
     entry->second.relay = node_.channels.relay(

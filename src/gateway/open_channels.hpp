@@ -56,7 +56,7 @@ class OpenChannels {
   [[nodiscard]] Result<void> check(const Opening& opening) const;
   void reach(Number number);
   void pass_on(Number number, const Opening& opening);
-  void on_reached(Number number, Result<SpliceEnd> far_end);
+  void on_reached(Number number, SpliceEnd far_end);
   void close(Number number, const Error& why);
   void end(Number number, std::string outcome, const SpliceTotals* totals = nullptr);
 

@@ -5,7 +5,9 @@ set(seconds 300)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   set(seconds 900)
 endif()
-foreach(name look call logs errors terminal context completion develop doctor events broadcast cache client trial trace unit audit run run_output problems selection backup)
+file(GLOB tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py)
+list(TRANSFORM tests REPLACE "_test[.]py$" "")
+foreach(name ${tests})
   add_test(NAME cli.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(cli.${name} PROPERTIES LABELS cli COST 0 TIMEOUT ${seconds}   # COST: see cmake/Checks.cmake
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"

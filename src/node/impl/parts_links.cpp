@@ -159,9 +159,8 @@ Result<std::string> P2PAdminSystem::Parts::prove_identity(const Request& request
   if (request.http.tls != nullptr) return std::string();  // the certificate is the proof
   const Result<std::string_view> token = bearer_token(request.headers.authorization);
   if (!token) return fail(token.error());
-  return access->identity()
-      .make_proof(request.caller->subject, *token)
-      .transform([](const std::string& proof) { return "X-P2P-Proof: " + proof + "\r\n"; });
+  const Result<std::string> proof = access->identity().make_proof(request.caller->subject, *token);
+  return proof ? "X-P2P-Proof: " + *proof + "\r\n" : proof;
 }
 
 /// GET /peer opens the connection on which two nodes call each other (docs/protocol/peer-rpc.md). The response proves this

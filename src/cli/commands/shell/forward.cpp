@@ -32,10 +32,14 @@ Result<std::uint16_t> read_port(std::string_view name, const std::string& text, 
 
 /// The `params` of the channel, from PORT or HOST:PORT.
 Result<Value> forward_params(const std::string& text) {
-  if (!text.contains(':'))
-    return read_port("PORT", text, 1).transform([](std::uint16_t port) { return Value{{"port", port}}; });
-  return split_host_port(text, 0).transform(
-      [](const HostPort& place) { return Value{{"host", place.host}, {"port", place.port}}; });
+  if (!text.contains(':')) {
+    const Result<std::uint16_t> port = read_port("PORT", text, 1);
+    if (!port) return fail(port.error());
+    return Value{{"port", *port}};
+  }
+  const Result<HostPort> place = split_host_port(text, 0);
+  if (!place) return fail(place.error());
+  return Value{{"host", place->host}, {"port", place->port}};
 }
 
 /// Returns once the node has connected to the port.
@@ -89,7 +93,7 @@ Result<int> forward_standard_streams(CliContext& cli, P2PClient& client, const C
   });
   client.run_loop([interrupt] { (void)::eventfd_write(interrupt, 1); });
   copying.join();
-  return done.transform([] { return 0; });
+  return done ? Result<int>(0) : fail(done.error());
 }
 
 /// The connections of a local port, each with a thread. Destroying it breaks them.

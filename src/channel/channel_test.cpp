@@ -1,0 +1,129 @@
+#include "channel/channel.hpp"
+
+#include <future>
+#include <random>
+
+#include <gtest/gtest.h>
+#include <sys/eventfd.h>
+
+#include "channel/login_user.hpp"
+#include "channel/sockets.hpp"
+#include "channel/splice.hpp"
+#include "channel/websocket.hpp"
+
+namespace p2p {
+namespace {
+
+using namespace std::chrono_literals;
+using Type = ChannelFrame::Type;
+
+/// Two channels with a splice between them.
+struct Spliced {
+  Spliced() : Spliced(socket_pair().value(), socket_pair().value()) {}
+  Spliced(std::pair<UniqueFd, UniqueFd> near, std::pair<UniqueFd, UniqueFd> far)
+      : client(std::in_place, std::move(near.first)),
+        task(std::in_place, std::move(far.first)),
+        totals(std::async(std::launch::async, &splice_sockets, SpliceEnd{std::move(near.second)},
+                          SpliceEnd{std::move(far.second)}, stop.get())) {
+    client->set_timeout(30s);
+    task->set_timeout(30s);
+  }
+  ~Spliced() { (void)::eventfd_write(stop.get(), 1); }
+
+  UniqueFd stop{::eventfd(0, EFD_CLOEXEC)};
+  std::optional<Channel> client, task;
+  std::future<SpliceTotals> totals;
+};
+
+std::string random_bytes(std::mt19937& random, std::size_t size) {
+  std::string bytes(size, '\0');
+  for (char& byte : bytes) byte = static_cast<char>(random());
+  return bytes;
+}
+
+TEST(Channel, data_of_any_size_arrives_whole_although_its_sender_closes_at_once) {
+  std::mt19937 random(33);
+  const std::string sent = random_bytes(random, (3 * ChannelFrame::max_body) + 17);
+  Spliced ends;
+  auto sending = std::async(std::launch::async, [&] {
+    EXPECT_TRUE(ends.client->send(Type::data, sent));
+    EXPECT_TRUE(ends.client->send(Type::end));
+    ends.client.reset();
+  });
+  std::string received;
+  for (ChannelFrame frame; (frame = ends.task->receive().value()).type == Type::data;) received += frame.body;
+  EXPECT_TRUE(received == sent);
+  EXPECT_EQ(ends.task->receive().error().code(), Errc::node_unreachable);
+  ends.task.reset();
+  EXPECT_EQ(ends.totals.get().from_first, sent.size() + (5 * ChannelFrame::head_size));
+}
+
+TEST(Channel, a_reader_that_does_not_read_stops_the_writer) {
+  Spliced ends;
+  ends.client->set_timeout(200ms);
+  const std::string piece(std::size_t{64} << 10, 'x');
+  int accepted = 0;
+  while (accepted < 1000 && ends.client->send(Type::data, piece)) ++accepted;
+  EXPECT_LT(accepted, 64);
+}
+
+TEST(Channel, an_error_reaches_a_peer_that_is_still_sending) {
+  Spliced ends;
+  ASSERT_TRUE(ends.task->send_error(Error(Errc::forbidden, "no").with("hint", "ask")));
+  ends.task.reset();
+  (void)ends.client->send(Type::data, std::string(ChannelFrame::max_body, 'x'));
+  const Error error = ends.client->receive_message().error();
+  EXPECT_EQ(error.code(), Errc::forbidden);
+  EXPECT_EQ(error.message(), "no");
+  EXPECT_EQ(error.detail()["hint"], Value("ask"));
+}
+
+TEST(ChannelFrame, an_unknown_type_and_an_excessive_length_are_refused_from_the_head_alone) {
+  EXPECT_FALSE(parse_channel_frame(std::string_view("Z\0\0\0\0", 5)));
+  EXPECT_FALSE(parse_channel_frame(std::string_view("D\0\x10\0\1", 5)));
+  EXPECT_EQ(parse_channel_frame(std::string_view("D\0\x10\0\0", 5)).value().has_value(), false);
+}
+
+std::string as_client_sends(WebSocketOpcode opcode, std::string payload) {
+  const std::string mask = "\x11\x22\x33\x44";
+  for (std::size_t i = 0; i < payload.size(); ++i) payload[i] = static_cast<char>(payload[i] ^ mask[i % 4]);
+  std::string frame = websocket_frame(opcode, payload);
+  frame[1] = static_cast<char>(frame[1] | 0x80);
+  return frame.insert(frame.size() - payload.size(), mask);
+}
+
+TEST(WebSocket, the_accept_value_is_that_of_the_example_in_the_standard) {
+  EXPECT_EQ(websocket_accept("dGhlIHNhbXBsZSBub25jZQ=="), "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
+}
+
+TEST(WebSocket, the_payload_is_the_same_however_the_frames_are_cut) {
+  std::mt19937 random(6455);
+  std::string wire, payload, decoded;
+  for (const std::size_t size : {0UZ, 1UZ, 125UZ, 126UZ, 65535UZ, 65536UZ}) {
+    const std::string part = random_bytes(random, size);
+    payload += part;
+    wire += as_client_sends(WebSocketOpcode::binary, part) + as_client_sends(WebSocketOpcode::ping, "hi");
+  }
+  WebSocketDecoder decoder;
+  for (std::size_t at = 0, size = 0; at < wire.size(); at += size)
+    ASSERT_TRUE(decoder.feed(std::string_view(wire).substr(at, size = 1 + (random() % 9)), decoded));
+  EXPECT_TRUE(decoded == payload);
+  EXPECT_EQ(decoder.pong(), websocket_frame(WebSocketOpcode::pong, "hi"));
+  EXPECT_FALSE(decoder.feed(as_client_sends(WebSocketOpcode::close, {}), decoded));
+}
+
+TEST(WebSocket, a_frame_without_a_mask_ends_the_stream) {
+  std::string decoded;
+  EXPECT_FALSE(WebSocketDecoder().feed(websocket_frame(WebSocketOpcode::binary, "unmasked"), decoded));
+  EXPECT_EQ(decoded, "");
+}
+
+TEST(LoginUser, assignments_are_read_as_people_save_them) {
+  std::vector<std::string> environment{"PATH=/bin", "LANG=C"};
+  apply_assignments("\xEF\xBB\xBFLANG=\"de_DE.UTF-8\"\r\n# A=1\r\n  export B='x y'\r\nnot one\r\nC=a=b",
+                    environment);
+  EXPECT_EQ(environment, (std::vector<std::string>{"PATH=/bin", "LANG=de_DE.UTF-8", "B=x y", "C=a=b"}));
+}
+
+}  // namespace
+}  // namespace p2p

@@ -1,0 +1,44 @@
+"""Channels between machines: over TLS, only through the coordinator, and only while their user has access."""
+
+import concurrent.futures
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+from machines import NetworkCase, cluster
+from wire import until
+
+
+class Channels(NetworkCase):
+    @classmethod
+    def setUpClass(cls):
+        net = cls.enterClassContext(cluster("web1", "web2", spare=("laptop",)))
+        cls.first, cls.second, cls.laptop = (net[name] for name in ("web1", "web2", "laptop"))
+
+    def test_forward_reaches_no_other_address_than_loopback(self):
+        done = self.first.ran("forward", "web2", self.first.at, "--stdio")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("forward.allow does not list it", done.stderr)
+
+    def test_a_worker_opens_no_channel_to_another_node(self):
+        done = self.second.ran("forward", "web1", "22", "--stdio")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("only the coordinator can do this", done.stderr)
+
+    def test_the_channel_of_a_removed_user_is_closed(self):
+        self.laptop.run(*self.first.run("user", "add", "ann", "--role", "admin").split()[1:])
+        server = "import socket; s = socket.create_server(('127.0.0.1', 7000)); s.settimeout(50); c = s.accept()[0]; " \
+                 "c.sendall(b'hello'); c.recv(1); c.recv(1); import time; time.sleep(20)"
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            pool.submit(self.second.tool, "python3", "-c", server)
+            until(lambda: ":7000" in self.second.tool("ss", "-ltn")[1], "the server listens")
+            forwarding = pool.submit(self.laptop.ran, "forward", "web2", "7000", "--stdio")
+            until(lambda: ":7000" in self.second.tool("ss", "-tn")[1], "the node has connected")
+            self.first.run("user", "rm", "ann", "--yes")
+            done = forwarding.result(15)
+        self.assertEqual((done.returncode, done.stdout), (3, "hello"), done.stderr)
+        self.assertIn("channel.forward", self.second.run("audit", "--node", "web2"))
+
+
+if __name__ == "__main__":
+    unittest.main()
