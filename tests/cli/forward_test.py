@@ -67,7 +67,8 @@ class Forwarding(Fleet):
         self.assertEqual((done.out, done.err), (hashlib.sha256(b"hello").hexdigest(), ""))
         for node in self.coordinator, worker:
             def records(node=node):
-                return [row for row in node.audit(starts=True) if row["action"] == "channel.forward" and str(port) in str(row)]
+                return [row for row in node.audit(starts=True)
+                        if row.get("starts", row["action"]) == "channel.forward" and row["params"]["params"]["port"] == port]
 
             until(lambda: len(records()) == 2, "the start and the end are recorded")
             self.assertEqual([(row["object"], row["outcome"]) for row in records()], [(worker.id, "started"), (worker.id, "closed")])
