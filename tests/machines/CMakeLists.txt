@@ -1,0 +1,19 @@
+# The package on machines with a real systemd (machines.py): part `machines` of ./run test. Needs root, else skipped.
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize" OR NOT BUILD_TESTING)
+  return()
+endif()
+find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
+set(common LABELS machines COST 0 ENVIRONMENT "P2P_TREE=${PROJECT_BINARY_DIR}")   # COST: see cmake/Checks.cmake
+
+# A test of its own, so that the first download does not count towards the time limit of another.
+add_test(NAME machines.images COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/images.py)
+set_tests_properties(machines.images PROPERTIES ${common} TIMEOUT 1800 SKIP_RETURN_CODE 77 FIXTURES_SETUP machine_images)
+
+file(GLOB tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.py)
+foreach(test ${tests})
+  cmake_path(GET test STEM name)
+  string(REGEX REPLACE "_test$" "" name ${name})
+  add_test(NAME machines.${name} COMMAND ${Python3_EXECUTABLE} -B ${test})
+  set_tests_properties(machines.${name} PROPERTIES ${common} TIMEOUT 600 FIXTURES_REQUIRED machine_images
+    SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
+endforeach()

@@ -1,0 +1,57 @@
+"""The machines themselves behave as other tests assume."""
+
+import os
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+from machines import BOOT_ID, HERE, MachinesTest, wait_for
+
+KILLED = """
+import sys, machines
+site = machines.Machines()
+site.add("left", install=False)
+print(site.folder, site.cgroup, flush=True)
+sys.stdin.read()
+"""
+
+
+class Harness(MachinesTest):
+    def test_a_machine_keeps_its_disk_and_gets_a_new_boot_id_at_every_boot(self):
+        machine, = self.machines().add("one", install=False)
+        machine.run("cat > /root/kept", stdin="text")
+        ids = {Path(BOOT_ID).read_text().strip(), machine.boot_id()}
+        machine.reboot()
+        ids.add(machine.boot_id())
+
+        machine.returns = False
+        machine.run("systemctl reboot", code=None)
+        wait_for("the machine to stay off", lambda: not machine.is_on())
+        machine.boot()
+        ids.add(machine.boot_id())
+
+        machine.power_off()
+        self.assertFalse(machine.succeeds("true"))
+        machine.boot()
+        self.assertEqual(len(ids | {machine.boot_id()}), 5)
+        self.assertEqual(machine.read("/root/kept"), "text")
+
+        machine.small_disk("/mnt/small", mib=1)
+        self.assertIn("No space left", machine.run("head -c 2M /dev/zero > /mnt/small/file", code=1).err)
+
+    def test_a_node_in_its_sandbox_sees_the_boot_id_of_its_machine(self):
+        ctl, web = self.cluster(workers=1)
+        self.assertIn(web.boot_id(), ctl.run(f"p2p_admin run --node web-1 -- cat {BOOT_ID}").out)
+
+    def test_nothing_is_left_of_the_machines_of_a_test_that_is_killed(self):
+        with subprocess.Popen([sys.executable, "-B", "-c", KILLED], env={**os.environ, "PYTHONPATH": HERE}, text=True,
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as test:
+            paths = [Path(word) for word in test.stdout.readline().split()]
+            self.assertEqual([path.exists() for path in paths], [True, True])
+            test.kill()
+        wait_for("the folder and the cgroup to be removed", lambda: not any(path.exists() for path in paths))
+
+
+if __name__ == "__main__":
+    unittest.main()
