@@ -20,9 +20,9 @@ set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME p2p-admin)
 set(texts ${PROJECT_BINARY_DIR}/packaging)
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 add_custom_command(OUTPUT ${texts}/made
-  COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/tools/package_texts.py $<TARGET_FILE:p2p_admin> ${packaging}/p2p_as_root ${texts}
+  COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/tools/package_texts.py $<TARGET_FILE:p2p_admin> $<TARGET_FILE:p2p_as_root> ${texts}
   COMMAND ${CMAKE_COMMAND} -E touch ${texts}/made
-  DEPENDS p2p_admin ${packaging}/p2p_as_root ${PROJECT_SOURCE_DIR}/tools/package_texts.py
+  DEPENDS p2p_admin p2p_as_root ${PROJECT_SOURCE_DIR}/tools/package_texts.py
   COMMENT "Writing man pages and completions" VERBATIM)
 add_custom_target(p2p_package ALL DEPENDS ${texts}/made)   # all that is installed
 add_dependencies(p2p_package p2p_admin p2p_service_host p2psdk)
@@ -30,9 +30,8 @@ add_dependencies(p2p_package p2p_admin p2p_service_host p2psdk)
 # Debug information is most of the size, and names the files of the build.
 install(CODE "set(CMAKE_INSTALL_DO_STRIP ON)")
 install(CODE "set(CMAKE_INSTALL_DO_STRIP ON)" COMPONENT p2p-admin-dev)
-install(TARGETS p2p_admin DESTINATION bin)
+install(TARGETS p2p_admin p2p_as_root DESTINATION bin)
 install(TARGETS p2p_service_host p2psdk DESTINATION ${private})
-install(PROGRAMS ${packaging}/p2p_as_root DESTINATION bin)
 install(DIRECTORY ${sdk}/python/service_framework DESTINATION ${private}/python PATTERN __pycache__ EXCLUDE)
 install(DIRECTORY ${texts}/share DESTINATION .)
 install(DIRECTORY ${packaging}/monitoring DESTINATION share/p2p_admin)

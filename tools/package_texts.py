@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writes what a package has beside the program, from the program's own texts: man pages and completions.
 
-    tools/package_texts.py build/release/p2p_admin packaging/p2p_as_root FOLDER
+    tools/package_texts.py build/release/p2p_admin build/release/p2p_as_root FOLDER
 
 FOLDER gets share/man, share/bash-completion, share/zsh and share/fish. Nothing in it depends on the day.
 """
@@ -40,7 +40,7 @@ def page_of_program(program: str) -> str:
 
 
 def page_of_helper(helper: str, version: str) -> str:
-    title, text = output_of(sys.executable, "-I", helper, "--help").split("\n", 1)
+    title, text = output_of(helper, "--help").split("\n", 1)
     name, purpose = title.split(" - ")
     return man_page(name, purpose, version, {"DESCRIPTION": text.strip("\n")})
 

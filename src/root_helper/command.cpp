@@ -1,0 +1,136 @@
+#include "root_helper/command.hpp"
+
+#include <cerrno>
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
+#include "root_helper/variables.hpp"
+
+namespace p2p::root_helper {
+namespace {
+
+constexpr int grace_ms = 2000;
+
+/// The caller's descriptor belongs to the mounts of its sandbox, where /home is empty and most folders are read-only.
+/// So the folder is opened by its path, and the descriptor only proves that it is the same one.
+Outcome<UniqueFd> open_real_folder(const std::string& path, int callers) {
+  UniqueFd folder(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (!folder && errno != ENOENT) return errno_failure("working directory " + in_quotes(path));
+  struct stat real{}, seen{};
+  if (folder && ::fstat(folder.get(), &real) == 0 && ::fstat(callers, &seen) == 0 &&
+      real.st_dev == seen.st_dev && real.st_ino == seen.st_ino)
+    return folder;
+  return std::unexpected("working directory " + in_quotes(path) +
+                         ": it is private to the caller's sandbox, so the command was not run; change to "
+                         "another folder first, for example with `cd /`");
+}
+
+/// Makes this process the parent of orphaned descendants too.
+UniqueFd watch_children() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGCHLD);
+  if (::prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 || ::pthread_sigmask(SIG_BLOCK, &signals, nullptr) != 0)
+    return {};
+  return UniqueFd(::signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK));
+}
+
+std::vector<char*> pointers_to(std::vector<std::string>& texts) {
+  std::vector<char*> pointers;
+  pointers.reserve(texts.size() + 1);
+  for (std::string& text : texts) pointers.push_back(text.data());
+  pointers.push_back(nullptr);
+  return pointers;
+}
+
+void use_new_session_and_default_signals(posix_spawnattr_t& attributes) {
+  sigset_t none, all;
+  sigemptyset(&none);
+  sigfillset(&all);
+  posix_spawnattr_setsigmask(&attributes, &none);
+  posix_spawnattr_setsigdefault(&attributes, &all);
+  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+}
+
+/// Returns an error number, or 0.
+int use_streams_and_folder(posix_spawn_file_actions_t& actions, const Descriptors& descriptors, int folder) {
+  for (std::size_t stream = 0; stream < folder_descriptor; ++stream)
+    if (const int error =
+            posix_spawn_file_actions_adddup2(&actions, descriptors[stream].get(), static_cast<int>(stream)))
+      return error;
+  return posix_spawn_file_actions_addfchdir_np(&actions, folder);
+}
+
+Outcome<pid_t> spawn(const Request& request, const Descriptors& descriptors, int folder) {
+  std::vector<std::string> words = request.command;
+  std::vector<std::string> variables = command_variables(own_variables(), request.variables);
+  posix_spawnattr_t attributes;
+  posix_spawnattr_init(&attributes);
+  use_new_session_and_default_signals(attributes);
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  pid_t pid = 0;
+  int error = use_streams_and_folder(actions, descriptors, folder);
+  if (error == 0)
+    error = ::posix_spawnp(&pid, words.front().c_str(), &actions, &attributes, pointers_to(words).data(),
+                           pointers_to(variables).data());
+  posix_spawn_file_actions_destroy(&actions);
+  posix_spawnattr_destroy(&attributes);
+  if (error == 0) return pid;
+  errno = error;
+  return errno_failure(in_quotes(words.front()));
+}
+
+/// Reaps the children that have ended. Returns the command's status if it is among them.
+std::optional<int> reap(const RunningCommand& command) {
+  signalfd_siginfo taken{};
+  while (::read(command.child_ended.get(), &taken, sizeof taken) > 0) continue;
+  int status = 0;
+  for (pid_t pid = 0; (pid = ::waitpid(-1, &status, WNOHANG)) > 0;)
+    if (pid == command.pid) return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  return std::nullopt;
+}
+
+}  // namespace
+
+Outcome<RunningCommand> start_command(const Request& request, const Descriptors& descriptors) {
+  const Outcome<UniqueFd> folder = open_real_folder(request.folder, descriptors[folder_descriptor].get());
+  if (!folder) return std::unexpected(folder.error());
+  UniqueFd child_ended = watch_children();
+  if (!child_ended) return errno_failure("watching child processes");
+  const Outcome<pid_t> pid = spawn(request, descriptors, folder->get());
+  if (!pid) return std::unexpected(pid.error());
+  return RunningCommand{*pid, std::move(child_ended)};
+}
+
+std::optional<int> wait_for_command(const RunningCommand& command, int connection) {
+  std::array<pollfd, 2> events{{{connection, 0, 0}, {command.child_ended.get(), POLLIN, 0}}};
+  while (events[0].revents == 0) {
+    (void)::poll(events.data(), events.size(), -1);
+    if (const std::optional<int> status = reap(command)) return status;
+  }
+  return std::nullopt;
+}
+
+/// The command is not reaped, so its pid cannot name another process group in the meantime.
+void stop_command(const RunningCommand& command) {
+  const UniqueFd process(static_cast<int>(::syscall(SYS_pidfd_open, command.pid, 0)));
+  pollfd ended{process.get(), POLLIN, 0};
+  (void)::killpg(command.pid, SIGTERM);
+  (void)::poll(&ended, 1, grace_ms);
+  (void)::killpg(command.pid, SIGKILL);
+}
+
+void wait_for_descendants() {
+  while (::wait(nullptr) > 0 || errno == EINTR) continue;
+}
+
+}  // namespace p2p::root_helper
