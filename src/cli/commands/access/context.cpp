@@ -21,6 +21,7 @@ constexpr Column context_columns[] = {
     {.title = "COORD", .member = "coord", .min_width = 20},
     {.title = "TOKEN", .member = "token", .min_width = 20},
     {.title = "PROTECTED", .member = "protected", .drop_order = 1},
+    {.title = "AS", .member = "as", .drop_order = 2},
     {.title = "STATE", .member = "state", .cell = Cell::state},
 };
 
@@ -44,6 +45,7 @@ Value row_of(const Contexts& contexts, const SavedContext& context, const Client
             {"coord", context.coord},
             {"token", token_words(context, user)},
             {"protected", context.is_protected ? "yes" : "no"}};
+  if (!context.account.empty()) row.set("as", context.account);
   if (!user.empty()) {
     row.set("user", user);
     row.set("cluster", (*login)->cluster_id);
@@ -82,6 +84,7 @@ Result<SavedContext> context_from_arguments(const Invocation& args, const std::s
                 Value{{"hint", fmt::format("p2p_admin context add {} --coord HOST:PORT", context.name)}});
   context.ca = absolute(args.text("ca"), home);
   context.is_protected = args.has("protected");
+  context.account = args.text("as");
   context.token_file = absolute(args.text("token-file"), home);
   if (args.has("token-stdin") && args.has("token-file"))
     return fail(Errc::invalid_params, "--token-stdin and --token-file cannot be combined: use one of them");
@@ -146,6 +149,8 @@ Result<int> use_context(const Invocation& args, CliContext& cli) {
   if (!node) return fail(node.error());
   cli.terminal.note(fmt::format("{} on {} responds\n", *node, (*context)->coord));
   contexts->current = (*context)->name;
+  if (args.has("as"))
+    std::ranges::find(contexts->all, contexts->current, &SavedContext::name)->account = args.text("as");
   if (auto written = write_contexts(cli.environment.config_dir, *contexts); !written)
     return fail(written.error());
   return 0;
@@ -159,7 +164,8 @@ Result<int> remove_context(const Invocation& args, CliContext& cli) {
   const std::string name = (*context)->name;
   if (const auto login = read_login(cli.environment.config_dir, name); login && *login)
     return fail(Errc::conflict,
-                fmt::format("{} is logged in with context '{}', and removing it would delete the key",
+                fmt::format("{} is logged in with context '{}', and removing the context would delete that "
+                            "user's private key",
                             (*login)->user, name),
                 Value{{"hint", "log out to remove both the context and the key: p2p_admin logout --context " +
                                    name}});
@@ -198,8 +204,12 @@ Result<int> validate_contexts(const Invocation& args, CliContext& cli) {
 }
 
 constexpr Option context_timeout{"--timeout", "DUR", "time limit for the check", "30s"};
-constexpr Argument context_argument{
-    .name = "NAME", .purpose = "the name of the context", .required = true, .value_kind = ValueKind::context};
+constexpr Option account_option{"--as", "USER",
+                                "save the account that run, cp and shell use when they are given no --as"};
+constexpr Argument context_argument{.name = "NAME",
+                                    .purpose = "the name of the context, as listed by `context ls`",
+                                    .required = true,
+                                    .value_kind = ValueKind::context};
 
 }  // namespace
 
@@ -217,30 +227,32 @@ Command context_command() {
                    .value_kind = ValueKind::file},
                   {.names = "--ca",
                    .value = "FILE",
-                   .purpose = "the CA certificate of a cluster in network mode",
+                   .purpose = "the cluster's CA certificate, needed if the cluster uses TLS (network mode)",
                    .value_kind = ValueKind::file},
-                  {.names = "--protected", .purpose = "ask for confirmation before every change"},
+                  account_option,
+                  {.names = "--protected",
+                   .purpose = "ask for confirmation before every change that is made through this context"},
                   context_timeout},
       .examples = {"p2p_admin context add prod --coord 10.0.0.5:8001 --token-stdin --protected < token"}};
   const Command ls{.name = "ls",
-                   .purpose = "list the saved contexts",
+                   .purpose = "list the contexts (cluster addresses and tokens saved under a name)",
                    .run = &list_contexts,
                    .option_sets = message_options | output_options,
                    .examples = {"p2p_admin context ls"}};
   const Command use{.name = "use",
-                    .purpose = "test a context and make it the default",
+                    .purpose = "test a saved cluster address and make it the default for later commands",
                     .run = &use_context,
                     .arguments = {context_argument},
-                    .options = {context_timeout},
-                    .examples = {"p2p_admin context use prod"}};
+                    .options = {account_option, context_timeout},
+                    .examples = {"p2p_admin context use prod", "p2p_admin context use prod --as root"}};
   const Command rm{.name = "rm",
-                   .purpose = "remove a saved context",
+                   .purpose = "remove a context (a saved cluster address and its token)",
                    .run = &remove_context,
                    .arguments = {context_argument},
                    .examples = {"p2p_admin context rm staging"}};
   const Command validate{
       .name = "validate",
-      .purpose = "make a test call to each context",
+      .purpose = "check that each saved cluster address responds to a test call",
       .run = &validate_contexts,
       .arguments = {{.name = "NAME", .purpose = "check only this context", .value_kind = ValueKind::context}},
       .options = {context_timeout},

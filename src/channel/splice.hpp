@@ -1,0 +1,29 @@
+// splice_sockets: copies bytes between two sockets in both directions, without looking at them. It reads from one only
+// while the other takes what it has, so a slow reader slows the writer down. When one closes, the other gets what was
+// read from it, and is closed too.
+//
+// Threads: any; it blocks.
+// Limits:  one buffer of 128 KiB for each direction.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "net/stream_socket.hpp"
+
+namespace p2p {
+
+struct SpliceEnd {
+  StreamSocket socket;
+  std::string read{};         ///< bytes already read from it
+  bool is_websocket = false;  ///< the bytes travel in WebSocket messages, and this is the server's side
+};
+
+struct SpliceTotals {
+  std::uint64_t from_first = 0, from_second = 0;  ///< bytes
+};
+
+/// Returns when both sockets are done, or at once when the descriptor `stop` is readable.
+[[nodiscard]] SpliceTotals splice_sockets(SpliceEnd first, SpliceEnd second, int stop);
+
+}  // namespace p2p
