@@ -57,7 +57,8 @@ void note_unused_options(const Invocation& args, CliContext& cli) {
     if (!args.values_of(key).empty() &&
         std::ranges::none_of(options_of(*args.command),
                              [&](const Option* option) { return option->key() == key; }))
-      cli.terminal.note(fmt::format("--{} has no effect with {}\n", key, full_name(*args.command)));
+      cli.terminal.note(
+          fmt::format("--{} has no effect with the command {}\n", key, full_name(*args.command)));
 }
 
 Result<int> dispatch(const Invocation& args, CliContext& cli) {

@@ -51,7 +51,8 @@ class LoadConnection final : public HttpResponseListener {
     if (status_ != 200) body_ += piece.substr(0, max_error_bytes - std::min(body_.size(), max_error_bytes));
     if (size_ <= max_response_bytes) return;
     session_.close();
-    finish_call(fail(Errc::too_large, "a response is over 64 MiB"));
+    finish_call(fail(Errc::too_large,
+                     "a response is over the limit of 64 MiB; measure a method with a smaller result"));
   }
   void on_response_end(Result<void> end) override {
     if (end && status_ != 200) {

@@ -32,7 +32,9 @@ Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& 
   const Result<Value> refusal = parse_response(
       {response->status, std::move(response->fields), std::move(response->body), access.clock->wall()},
       access.address);
-  return refusal ? fail(Errc::unavailable, access.address + " did not open the channel")
+  return refusal ? fail(Errc::unavailable, access.address +
+                                               " answered without opening the requested data stream; check "
+                                               "that it is a p2p_admin node of the same version")
                  : fail(refusal.error());
 }
 

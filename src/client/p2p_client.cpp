@@ -94,7 +94,8 @@ struct P2PClient::Impl final : HttpResponseListener {
       if (auto right = check ? check(peer) : Result<void>(); !right) return right;
       if (!identity->is_other()) return {};
       return fail(Errc::unauthenticated,
-                  "a different node now responds at this address, so your access token was not sent to it");
+                  "a different node now responds at this address, so your access token was not sent to it; "
+                  "check the address");
     };
     return server;
   }
@@ -135,7 +136,8 @@ struct P2PClient::Impl final : HttpResponseListener {
       silence_timer = 0;
       if (loop.clock().now() < heard_at + longest) return watch_silence(longest);
       end(fail(Errc::node_unreachable,
-               fmt::format("{} has sent nothing for {}", settings.address, timeout_text(longest))));
+               fmt::format("{} has sent nothing for {}, so the connection is considered lost",
+                           settings.address, timeout_text(longest))));
     });
   }
 
@@ -203,8 +205,11 @@ struct P2PClient::Impl final : HttpResponseListener {
         .with("hint", "allow more time: --timeout 2m");
   }
   Error too_large_error() const {
-    return Error(Errc::too_large, fmt::format("the response of {} is over {} MiB", settings.address,
-                                              settings.response_limit / (1024 * 1024)));
+    return Error(
+        Errc::too_large,
+        fmt::format(
+            "the response of {} is over {} MiB, which is the limit of the command line; request less data",
+            settings.address, settings.response_limit / (1024 * 1024)));
   }
   Error unreachable_error(const Error& why) const {
     const Value& reason = why.detail()["reason"];
@@ -332,7 +337,9 @@ struct P2PClient::Impl final : HttpResponseListener {
   Result<Value> read_token(const ClientResponse& from) const {
     Result<Value> document = parse_response(from, settings.address);
     if (document && !(*document)["access_token"].is_string())
-      return fail(Errc::node_unreachable, settings.address + " returned no token");
+      return fail(Errc::node_unreachable,
+                  settings.address +
+                      " was asked for an access token but returned none; check that it is a p2p_admin node");
     return document;
   }
 

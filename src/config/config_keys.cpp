@@ -138,8 +138,8 @@ constexpr std::array keys = std::to_array<ConfigKey>({
     reloadable(with_effect(
         tags(), "labels by which commands can select this node with --tag; they are sent to every node")),
     with_effect(integer<AT(threads)>("node.threads", 1, 64),
-                "the number of threads that handle calls; more threads increase the throughput of threadsafe "
-                "methods; other calls may take 30 to 75 us longer"),
+                "the number of threads that handle calls; more threads increase the throughput of methods "
+                "that are declared threadsafe, but can slow other calls by 30 to 75 microseconds"),
     reloadable(with_effect(duration<AT(drain_timeout)>("node.drain_timeout", 0s, 10min),
                            "how long a stopping node waits for running calls before it cancels them")),
     with_legacy_env("P2P_STATE_DIR",
@@ -156,11 +156,11 @@ constexpr std::array keys = std::to_array<ConfigKey>({
         "the worker exits with status 3 if no coordinator responds within this time; 0 means no limit"),
 
     with_effect(duration<AT(gossip.interval)>("gossip.interval", 5s, 300s),
-                "time between exchanges of the full cluster state with another node; a shorter time heals "
-                "partitions sooner but causes more traffic"),
+                "time between exchanges of the full cluster state with another node; a shorter time recovers "
+                "sooner from a network partition but causes more traffic"),
     with_effect(duration<AT(gossip.failure_timeout)>("gossip.failure_timeout", 32s, 600s),
-                "time until all nodes consider a silent node dead; a shorter time causes false alarms on "
-                "busy machines"),
+                "time until a node that has stopped responding is considered dead by all nodes; a shorter "
+                "time causes false alarms on busy machines"),
     with_effect(duration<AT(gossip.probe_interval)>("gossip.probe_interval", 100ms, 25s),
                 "time between the probes that check whether another node is alive; a shorter interval "
                 "detects failures sooner but sends more packets; must be the same on all nodes"),
@@ -171,8 +171,8 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                 "time between the gossip messages that pass changes to other nodes; a shorter interval "
                 "spreads changes faster but sends more packets"),
     with_effect(integer<AT(gossip.spread_nodes)>("gossip.spread_nodes", 1, 16),
-                "how many nodes receive a change at a time; a higher number spreads changes faster but sends "
-                "more packets"),
+                "how many other nodes each round of gossip messages is sent to; a higher number spreads "
+                "changes faster but sends more packets"),
     with_effect(duration<AT(gossip.reap_after)>("gossip.reap_after", 1min, 30 * 24h),
                 "how long a dead node stays listed and other nodes keep trying to reach it"),
 
@@ -224,7 +224,7 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                 "how long a call waits for Redis before it continues without it; when Redis hangs, the first "
                 "calls are delayed by this time, so keep it below the timeouts of your methods"),
     with_effect(size<AT(cache.memory.bytes)>("cache.memory", 0, 1024 * GiB),
-                "memory for cached results; 0 turns the cache off"),
+                "maximum memory for cached method results; 0 turns the cache off"),
     with_effect(size<AT(cache.memory.entry)>("cache.max_entry", KiB, 16 * MiB),
                 "the size of the largest result that is cached; larger results are not cached, because each "
                 "would evict many small ones"),
@@ -235,8 +235,9 @@ constexpr std::array keys = std::to_array<ConfigKey>({
     reloadable(with_effect(integer<AT(http.connections)>("http.max_connections", 1, 1'000'000),
                            "maximum number of open HTTP connections, each of which needs a file descriptor; "
                            "further connections get status 503")),
-    reloadable(with_effect(integer<AT(http.connections_per_ip)>("http.per_ip", 1, 1'000'000),
-                           "maximum number of connections per client address; no limit for loopback")),
+    reloadable(with_effect(
+        integer<AT(http.connections_per_ip)>("http.per_ip", 1, 1'000'000),
+        "maximum number of open HTTP connections per client address; loopback clients have no limit")),
     reloadable(with_effect(integer<AT(rate_per_user)>("http.rate_per_user", 0, 1'000'000),
                            "maximum number of requests per second for each user on other machines, with "
                            "bursts of twice as many; further requests get status 429; 0 means no limit")),
@@ -249,7 +250,7 @@ constexpr std::array keys = std::to_array<ConfigKey>({
 
     with_effect(list<AT(allowed_origins)>("http.allowed_origins", &is_origin,
                                           "origins such as https://admin.example"),
-                "web pages from these origins may use the API with a token"),
+                "the origins whose web pages may call the HTTP API with an access token (CORS)"),
     with_effect(text<AT(ui_dir)>("ui.dir", &is_optional_path, "a path"),
                 "serves the dashboard at /ui/ from this folder, for dashboard development",
                 "the built-in files"),
@@ -262,8 +263,8 @@ constexpr std::array keys = std::to_array<ConfigKey>({
         integer<AT(json.depth)>("call.json_depth", 8, 1'000),
         "maximum nesting depth of JSON documents; a higher limit lets malicious documents use more stack")),
     reloadable(with_effect(integer<AT(json.values)>("call.json_members", 100, 100'000'000),
-                           "maximum number of values in a JSON document (at least 16 bytes each); a higher "
-                           "limit lets malicious documents use more memory")),
+                           "maximum number of values in a JSON document; each takes at least 16 bytes of "
+                           "memory, so a higher limit lets malicious documents use more")),
 
     reloadable(
         with_effect(word<AT(log_level), &level_of, &level_name>("log.level", "trace|debug|info|warn|error"),

@@ -185,7 +185,7 @@ class Deploy(ClusterCase):
         note = "greeter on w1: files differ from the deployed version: main.py"
         until(lambda: note in self.program("deploy", "ls"), lambda: self.program("deploy", "ls"), 60)
         self.assertIn("files differ", self.program("status"))
-        self.assertIn("replace edited files (a copy is kept) on 1 node: w1", self.deploy("one"))
+        self.assertIn("replace files that were edited by hand (a copy is kept) on 1 node: w1", self.deploy("one"))
         self.wait_version(self.nodes[1], "one")
         self.assertEqual((self.installed("w1") / "orders.db").read_text(), "orders")
         self.assertNotIn("differ", self.program("deploy", "ls"))
@@ -217,7 +217,7 @@ class Deploy(ClusterCase):
         # A version that does not start stops at the first node, which returns to the one before.
         out = self.program("deploy", self.folder(BROKEN), "--batch", 1, "--healthy-for", "1s", at=self.nodes[1], code=7)
         self.assertIn("nothing_of_this_name", out)
-        self.assertIn("stopped: 1 of 3 failed", out)
+        self.assertIn("rollout stopped: 1 of 3 nodes failed", out)
         self.assertIn("rolled back on 1 node", out)
         self.assertEqual(self.deployment()["package"], first)
         for node in self.nodes:

@@ -12,7 +12,7 @@ class Tours(Fleet):
         done = run(self.folders, "client", "--coord", f"{LOOP}:{self.coordinator.port}")
         self.assertEqual(done.code, 0, done)
         self.assertRegex(done.lines[-1], r"^12 steps: 12 ok, 0 failed, 0 skipped$")
-        self.assertRegex(done.out, r"cache +ok +\S+ ms  first \S+ ms, second \S+ ms from the cache: \S+x\n")
+        self.assertRegex(done.out, r"cache +ok +\S+ ms  first call \S+ ms, second call \S+ ms from the cache: \S+x as fast\n")
         for line in done.lines:  # each step can be typed
             if line.startswith("      $ p2p_admin ") and "sytem" not in line and "execute" not in line:
                 self.works(*line.split()[2:])

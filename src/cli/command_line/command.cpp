@@ -38,7 +38,7 @@ constexpr SharedOption shared[] = {
       .choices = output_format_names}},
     {watch_options,
      {.names = "-w,--watch",
-      .purpose = "keep the output up to date (commands status, nodes and services only)"}},
+      .purpose = "keep the output up to date (only for `status`, `nodes` and `services`)"}},
     {message_options,
      {.names = "-q,--quiet", .purpose = "print only errors on stderr"},
      SharedOption::HelpStyle::brief},

@@ -234,7 +234,7 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open_any(const Invocation& arg
     Result<std::unique_ptr<NodeSession>> session = open_other(address);
     const Result<void> reached = session ? (*session)->check_connection() : fail(session.error());
     if (reached && first)
-      cli.terminal.note(fmt::format("{} does not respond; connected to {}\n", target.coord, address));
+      cli.terminal.note(fmt::format("{} does not respond; connected to {} instead\n", target.coord, address));
     if (reached) return session;
     const Errc code = reached.error().code();
     if (code == Errc::cancelled) return fail(reached.error());

@@ -22,7 +22,8 @@ Result<std::string> one_live_node(P2PClient& client, const std::string& name) {
   if (ids.size() > 1)
     return fail(Errc::invalid_params, name + " matches several nodes; name one of them: " + names_text(ids));
   if (is_off(rows.front()))
-    return fail(Errc::node_unreachable, ids.front() + ": the machine is off or unreachable");
+    return fail(Errc::node_unreachable,
+                ids.front() + ": the machine is off or unreachable; check its status with: p2p_admin nodes");
   return ids.front();
 }
 

@@ -42,7 +42,9 @@ Result<std::string> read_all(int fd, const std::string& path, std::size_t limit)
     if (count == 0) return text;
     text.append(bytes, static_cast<std::size_t>(count));
     if (text.size() > limit)
-      return fail(Errc::invalid_params, fmt::format("{}: larger than {} KiB", path, limit / 1024));
+      return fail(Errc::invalid_params,
+                  fmt::format("{}: larger than {} KiB, which is the limit; check that it is the right file",
+                              path, limit / 1024));
   }
 }
 

@@ -36,7 +36,7 @@ Result<void> use_tls(P2PClient::Settings& settings, std::string ca, std::string 
   settings.tls = *std::move(tls);
   settings.check_server = [](const TlsPeer& peer) -> Result<void> {
     if (CertificateIdentity::parse(peer.uri)) return {};
-    return fail(Errc::node_unreachable, "the server is not a node of this cluster");
+    return fail(Errc::node_unreachable, "the server is not a node of this cluster; check the address");
   };
   return {};
 }

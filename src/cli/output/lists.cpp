@@ -189,8 +189,10 @@ Result<Value> fetch_list(P2PClient& client, const QueryBuilder& target, const Li
     Result<Value> document = client.get(query.text());
     if (!document) return document;
     if (!(*document)[layout.member].is_array())
-      return fail(Errc::node_unreachable,
-                  fmt::format("{}: the response contains no list of {}", client.address(), layout.member));
+      return fail(
+          Errc::node_unreachable,
+          fmt::format("{}: the response contains no list of {}; check that this address is a p2p_admin node",
+                      client.address(), layout.member));
     const Value next = (*document)["next_cursor"];
     const std::size_t before = combined[layout.member].size();
     if (combined.is_null()) {

@@ -79,8 +79,10 @@ void ConfigReader::merge_file(const std::string& text, bool required) {
     add_warning(path, *file);
     merge_toml(file->text, path, file->is_world_readable && !file->is_mounted);
     if (file->is_world_readable && file->is_mounted && has_password(config_))
-      config_.warnings.push_back(path +
-                                 ": cache.redis_url contains a password and every user can read the file");
+      config_.warnings.push_back(
+          path +
+          ": cache.redis_url contains a password and every user can read the file; restrict the file's mode, "
+          "or put the URL into a private file and set REDIS_URL_FILE");
     return;
   }
   if (required || file.error().code() != Errc::not_found) add_error(path, file.error().message());

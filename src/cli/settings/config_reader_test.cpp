@@ -145,7 +145,8 @@ TEST_F(ConfigReaderTest, a_password_in_a_world_readable_file_is_an_error) {
   ConfigReader mounted({});
   mounted.merge_file(path, true);
   EXPECT_EQ(mounted.finish()->warnings,
-            (Lines{path + ": cache.redis_url contains a password and every user can read the file"}));
+            (Lines{path + ": cache.redis_url contains a password and every user can read the file; restrict "
+                          "the file's mode, or put the URL into a private file and set REDIS_URL_FILE"}));
 }
 
 TEST_F(ConfigReaderTest, an_invalid_variable_or_flag_is_quoted) {

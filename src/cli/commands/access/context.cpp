@@ -205,7 +205,7 @@ Result<int> validate_contexts(const Invocation& args, CliContext& cli) {
 
 constexpr Option context_timeout{"--timeout", "DUR", "time limit for the check", "30s"};
 constexpr Option account_option{"--as", "USER",
-                                "save the account that run, cp and shell use when they are given no --as"};
+                                "save the Unix account that run, cp and shell use by default"};
 constexpr Argument context_argument{.name = "NAME",
                                     .purpose = "the name of the context, as listed by `context ls`",
                                     .required = true,

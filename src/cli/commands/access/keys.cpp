@@ -42,8 +42,10 @@ Result<std::string> fetch_current_ca(const std::string& address, const std::stri
 std::string refreshed_ca(const NodeTarget& target, const std::string& stored, CliContext& cli) {
   const Result<std::string> current = fetch_current_ca(target.coord, stored, cli.clock);
   if (!current) {
-    cli.terminal.err("warning: this machine's copy of the CA certificate is not valid now or expires soon: " +
-                     current.error().message() + '\n');
+    cli.terminal.err(
+        "warning: this machine's copy of the CA certificate is not valid now or expires soon, and could not "
+        "be updated: " +
+        current.error().message() + '\n');
     return stored;
   }
   if (target.login == nullptr || target.context.empty()) return *current;

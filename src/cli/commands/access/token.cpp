@@ -101,7 +101,8 @@ Result<Value> read_part(std::string_view encoded, const char* which) {
   const auto text = from_base64url(encoded);
   Result<Value> part = text ? json::parse(*text) : fail(Errc::invalid_params, "");
   if (part && part->is_object()) return part;
-  return fail(Errc::invalid_params, fmt::format("not a valid token: its {} cannot be read", which));
+  return fail(Errc::invalid_params,
+              fmt::format("not a valid token: its {} cannot be read; copy the whole token again", which));
 }
 
 std::string expiry(const Value& claims, WallTime now) {
@@ -135,7 +136,7 @@ Result<Secret> selected_token(const Invocation& args, const ClientEnvironment& e
   Result<NodeTarget> target = resolve_node(args, environment);
   if (!target) return fail(target.error());
   if (!target->token.empty()) return std::move(target->token);
-  return fail(Errc::invalid_params, "no token is configured",
+  return fail(Errc::invalid_params, "no token is configured, so there is none to show",
               Value{{"hint", "specify a file: p2p_admin token show FILE, or - for standard input"}});
 }
 
@@ -315,8 +316,8 @@ Command token_command() {
                    "your user name"},
                   {.names = "--scope",
                    .value = "SCOPE",
-                   .purpose = "restrict what the token may be used for; 'rpc:system/*' allows calls to the "
-                              "system service; repeatable",
+                   .purpose = "limit what the token can do; for example, 'rpc:system/*' allows only calls to "
+                              "the system service; repeatable",
                    .repeatable = true}},
       .option_sets = request_options,
       .examples = {"p2p_admin token issue --role viewer --ttl 30m",

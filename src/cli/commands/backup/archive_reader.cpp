@@ -27,8 +27,11 @@ std::unexpected<Error> damaged_archive(std::string_view why) {
 }
 
 std::unexpected<Error> archive_too_large() {
-  return fail(Errc::invalid_params, fmt::format("the archive has more than {} entries or {}", max_entries,
-                                                size_text(max_unpacked_bytes)));
+  return fail(
+      Errc::invalid_params,
+      fmt::format(
+          "the archive has more than {} entries or {} of unpacked data, which exceeds the limit for a backup",
+          max_entries, size_text(max_unpacked_bytes)));
 }
 
 /// The uncompressed bytes. libarchive has a gzip filter, but that ignores the checksum.

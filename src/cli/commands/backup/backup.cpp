@@ -52,7 +52,7 @@ Value warn_of_each(CliContext& cli, const Names& names, std::string_view what) {
 }
 
 constexpr std::string_view skipped_file_text =
-    "left out: it is a special file, or a link that points outside its folder";
+    "left out of the backup: it is a special file, or a link that points outside its folder";
 
 struct BackupResult {
   backup::Written written;

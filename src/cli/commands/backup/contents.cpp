@@ -27,7 +27,8 @@ Result<std::string> state_prefix(const std::vector<Entry>& all) {
       prefixes.insert(entry.name.substr(0, entry.name.size() - sign.size()));
   if (prefixes.empty())
     return fail(Errc::invalid_params,
-                "the archive contains no p2p_admin state directory: it has no cluster.json");
+                "the archive contains no p2p_admin state directory: it has no cluster.json; use an archive "
+                "made by 'p2p_admin backup'");
   // Services and their settings may have a file of that name too, and `earlier` has the keys of other clusters.
   const auto has_key = [&all](const std::string& prefix) {
     return std::ranges::find(all, prefix + "cluster.key", &Entry::name) != all.end();
@@ -42,7 +43,8 @@ Result<std::string> state_prefix(const std::vector<Entry>& all) {
     found = prefix;
     is_found = true;
   }
-  if (!is_found) return fail(Errc::invalid_params, "the archive is incomplete: it has no cluster.key");
+  if (!is_found)
+    return fail(Errc::invalid_params, "the archive is incomplete: it has no cluster.key; use another backup");
   return found;
 }
 
@@ -151,7 +153,9 @@ Result<void> unpack_contents(int archive, const Contents& contents, const std::f
         return unpack_file(entry, folder / known->first, copy, part_of(known->first) == Part::service_data);
       });
   if (!read) return read;
-  if (missing != 0) return fail(Errc::invalid_params, "the archive has changed while it was read");
+  if (missing != 0)
+    return fail(Errc::invalid_params,
+                "the archive has changed while it was read; try again when nothing is writing to it");
   return unpack_links(contents, folder);
 }
 

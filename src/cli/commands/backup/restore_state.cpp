@@ -135,10 +135,11 @@ Result<Contents> unpack_archive(int archive, const fs::path& incoming) {
   if (!contents) return contents;
   std::error_code error;
   if (const std::uintmax_t room = fs::space(incoming, error).available; !error && contents->bytes > room)
-    return fail(Errc::unavailable,
-                fmt::format("{}: the archive needs {}, but only {} are free", incoming.parent_path().native(),
-                            text_of_bytes(static_cast<double>(contents->bytes)),
-                            text_of_bytes(static_cast<double>(room))));
+    return fail(
+        Errc::unavailable,
+        fmt::format("{}: the archive needs {}, but only {} are free; free some disk space and try again",
+                    incoming.parent_path().native(), text_of_bytes(static_cast<double>(contents->bytes)),
+                    text_of_bytes(static_cast<double>(room))));
   ::lseek(archive, 0, SEEK_SET);
   if (auto unpacked = unpack_contents(archive, *contents, incoming); !unpacked)
     return fail(std::move(unpacked.error()));
@@ -189,8 +190,9 @@ Result<void> keep_access_tables(const fs::path& old, const StateDir& state, Rest
     const bool is_usable = AccessStore::verify(document.reveal(), ca->certificate).has_value();
     if (!is_usable || next > max_other_access_files) {
       restored.warnings.push_back(fmt::format(
-          "{} of the replaced state will not be merged, because {}; remove again any users, machines or "
-          "tokens whose removal was recorded only in that file",
+          "the access file {} (users, machines and tokens) of the replaced state will not be merged into the "
+          "restored state, because {}; remove again any users, machines or tokens whose removal was recorded "
+          "only in that file",
           name,
           is_usable ? fmt::format("{} access files from earlier restores are already waiting to be merged",
                                   max_other_access_files)
@@ -228,7 +230,7 @@ Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, 
       json::parse(read_text(folder / "cluster.json", max_pem_bytes)).value_or(Value())["cluster_id"];
   if (!old_id.is_string() || old_id == Value(restored.cluster_id))
     return keep_access_tables(folder, *state, restored);
-  restored.warnings.push_back("the replaced state belongs to another cluster, " +
+  restored.warnings.push_back("the replaced state belongs to another cluster, with the id " +
                               shown_name(old_id.as_string()));
   return {};
 }

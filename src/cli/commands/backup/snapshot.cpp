@@ -62,8 +62,9 @@ Result<void> add_name(Snapshot& snapshot, const std::string& name, Part part) {
   if (::lstat(path.c_str(), &facts) != 0)
     return errno == ENOENT ? Result<void>() : system_failure(path.native(), "stat");
   if (snapshot.files.size() + 1 >= max_entries || archive_folder.size() + name.size() + 2 > max_name_bytes)
-    return fail(Errc::too_large,
-                path.native() + ": cannot be backed up: there are too many files, or a name is too long");
+    return fail(Errc::too_large, path.native() +
+                                     ": cannot be backed up: there are too many files, or a name is too "
+                                     "long; remove files or shorten the name");
   SnapshotFile added{{.name = name, .mode = facts.st_mode & 0700U, .modified = facts.st_mtim.tv_sec}};
   std::error_code ignored;
   if (S_ISLNK(facts.st_mode)) added.entry.target = fs::read_symlink(path, ignored);

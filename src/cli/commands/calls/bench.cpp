@@ -69,11 +69,11 @@ Result<LoadPlan> load_plan(const Invocation& args, P2PClient& client, const Valu
 
 /// The text of the confirmation before a method that is not idempotent is called many times.
 std::string risk_text(const std::string& method, const Value& known, const BenchOptions& options) {
-  return fmt::format("bench calls {} {}, and {}", method,
+  return fmt::format("bench will call {} {}, which may have side effects: {}", method,
                      options.calls > 0 ? quantity(options.calls, "time") : std::string("many times"),
                      known.is_null()
                          ? "your access token is not allowed to check whether the method is idempotent"
-                         : "it is not idempotent");
+                         : "the method is not declared idempotent");
 }
 
 /// CPU seconds that the node has used so far; none when its metrics cannot be read.

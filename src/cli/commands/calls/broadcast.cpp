@@ -284,13 +284,13 @@ Command broadcast_command() {
                    "stop calling further nodes when more than N have failed; 0 stops at the first failure"},
                   {"--first", "N", "stop after N nodes have succeeded, and exit with status 0"},
                   {"--quorum", "N|N%|majority",
-                   "stop when N nodes have succeeded, or when that is no longer possible"},
+                   "stop as soon as N nodes have succeeded, or too many have failed to reach N"},
                   {"--min-ok", "N", "exit with status 0 if at least N nodes succeeded"},
                   {"--node-timeout", "DUR", "time limit for the call on each node", "the method's timeout"},
                   {.names = "--include-self", .purpose = "also call the node that you are connected to"},
                   {"--idempotency-key", "KEY",
-                   "if a broadcast with this key was made in the last 10 minutes, return its response "
-                   "instead of calling the nodes again"},
+                   "make retries safe: repeating a broadcast with the same KEY within 10 minutes returns the "
+                   "first response and calls no node"},
                   no_cache_option,
                   {.names = "--dry-run", .purpose = "list the selected nodes without calling them"}},
       .option_sets = fleet_change_options,

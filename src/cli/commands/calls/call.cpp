@@ -246,26 +246,27 @@ void ResultPrinter::end_items(bool is_whole) {
 }
 
 Command call_command() {
-  return {
-      .name = "call",
-      .purpose = "call a method on one node",
-      .run = &call,
-      .arguments = {method_argument, parameter_argument},
-      .options = {data_option,
-                  target_option,
-                  no_cache_option,
-                  {.names = "--trace", .purpose = "print the trace id, which you can search for in the logs"},
-                  {"--repeat", "N", "call the method N times, one after another", "1"}},
-      .option_sets = fleet_change_options,
-      .examples = {"p2p_admin call system.get_system_info",
-                   "p2p_admin call system.execute_command command='uname -a'",
-                   "p2p_admin call deploy.run -d '{\"version\":\"1.2\"}'",
-                   "p2p_admin call system.get_system_metrics | jq .cpu_percent"},
-      .description =
-          "Prints the result to stdout as JSON, and the node, path and duration to stderr. If you select "
-          "nodes with --node, --tag or similar options, exactly one node must match. Without --timeout, the "
-          "call can take as long as its method allows. Ctrl-C also cancels the call on the node.",
-      .any_node = true};
+  return {.name = "call",
+          .purpose = "call a method on one node",
+          .run = &call,
+          .arguments = {method_argument, parameter_argument},
+          .options = {data_option,
+                      target_option,
+                      no_cache_option,
+                      {.names = "--trace",
+                       .purpose = "print the call's trace id, which you can search for in the logs"},
+                      {"--repeat", "N", "call the method N times, one after another", "1"}},
+          .option_sets = fleet_change_options,
+          .examples = {"p2p_admin call system.get_system_info",
+                       "p2p_admin call system.execute_command command='uname -a'",
+                       "p2p_admin call deploy.run -d '{\"version\":\"1.2\"}'",
+                       "p2p_admin call system.get_system_metrics | jq .cpu_percent"},
+          .description =
+              "Prints the result to stdout as JSON. Prints to stderr which node answered, how the call was "
+              "routed and how long it took. If you select nodes with --node, --tag or similar options, "
+              "exactly one node must match. Without --timeout, the call can take as long as its method "
+              "allows. Ctrl-C also cancels the call on the node.",
+          .any_node = true};
 }
 
 }  // namespace p2p

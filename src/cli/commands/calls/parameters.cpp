@@ -55,7 +55,8 @@ std::string changed_number(std::string_view text) {
       const std::string_view number = text.substr(at, text.find_first_not_of(digits, at) - at);
       const Result<Value> read = json::parse(number);
       if (read && json::dump(*read) != number)
-        return fmt::format("{} would reach the method as {}", number, json::dump(*read));
+        return fmt::format("the number {} would be changed to {} when it is read as JSON", number,
+                           json::dump(*read));
       at += number.size() - 1;
     }
   }
@@ -93,7 +94,7 @@ Result<Value> number_of_span(const std::string& name, const std::string& text, c
   return fail(Errc::invalid_params, fmt::format("{}: '{}' is not a number", name, text),
               Value{{"hint", unit.empty()
                                  ? "write a number without a unit; the parameter's description gives the unit"
-                                 : fmt::format("the parameter takes whole {}", unit)}});
+                                 : fmt::format("write a whole number of {}", unit)}});
 }
 
 /// True, yes and on, as other languages and tools write them.
@@ -173,7 +174,7 @@ Result<Value> read_parameters(const std::vector<std::string>& words, const Value
     Result<ParameterWord> parts = split_parameter(word);
     if (!parts) return fail(parts.error());
     if (parameters.find(parts->name) != nullptr)
-      return fail(Errc::invalid_params, "parameter " + parts->name + " is given twice");
+      return fail(Errc::invalid_params, "parameter " + parts->name + " is given twice; give it only once");
     std::string text = parts->text;
     if (text.starts_with('@')) {
       Result<std::string> content = read_text_file(text.substr(1), read_file);

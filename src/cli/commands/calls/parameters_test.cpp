@@ -53,7 +53,8 @@ TEST(Parameters, without_a_type_a_value_arrives_as_it_was_typed) {
             R"({"any":"1.10","x":"77950e8","y":"007","z":" 5"})");
   EXPECT_EQ(read_words({"any=12345678901234567890"}), R"({"any":"12345678901234567890"})");
   EXPECT_EQ(read_words({"any={\"a\": [1, \"1.10\"]}"}), R"({"any":{"a":[1,"1.10"]}})");
-  EXPECT_EQ(read_words({"any=[1.10]"}), "any: 1.10 would reach the method as 1.1");
+  EXPECT_EQ(read_words({"any=[1.10]"}),
+            "any: the number 1.10 would be changed to 1.1 when it is read as JSON");
   EXPECT_EQ(read_words({"share=1.10"}), R"({"share":1.1})") << "the schema says that it is a number";
 }
 
@@ -85,7 +86,7 @@ TEST(Parameters, are_refused_without_a_name_or_when_they_stand_twice) {
   EXPECT_EQ(read_words({"text"}), "'text' is not a parameter");
   EXPECT_EQ(read_words({"=x"}), "'=x' is not a parameter");
   EXPECT_EQ(read_words({":=1"}), "':=1' is not a parameter");
-  EXPECT_EQ(read_words({"count=1", "count=2"}), "parameter count is given twice");
+  EXPECT_EQ(read_words({"count=1", "count=2"}), "parameter count is given twice; give it only once");
 }
 
 TEST(Parameters, the_schema_is_fetched_only_if_a_value_needs_it) {

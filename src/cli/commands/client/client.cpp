@@ -126,7 +126,8 @@ class Tour {
     command_ = "call system.execute_command command='uname -sr'";
     const Result<CallOutcome> outcome =
         call_method(client_, {.method = "system.execute_command", .params = Value{{"command", "uname -sr"}}});
-    if (!outcome && outcome.error().code() == Errc::forbidden) return skip("this token may not run commands");
+    if (!outcome && outcome.error().code() == Errc::forbidden)
+      return skip("your access token is not allowed to run commands");
     if (!outcome) return fail(outcome.error());
     const Value& output = outcome->result["stdout"];
     const std::string text = output.is_string() ? output.as_string() : "";
@@ -158,7 +159,9 @@ class Tour {
   Result<std::string> see_an_error() {
     command_ = "call system.get_sytem_info";
     const Result<CallOutcome> outcome = call_method(client_, {.method = "system.get_sytem_info"});
-    if (outcome) return fail(Errc::internal, "calling an unknown method did not fail");
+    if (outcome)
+      return fail(Errc::internal,
+                  "a demonstration call to an unknown method should have failed, but succeeded");
     if (outcome.error().code() != Errc::method_not_found) return fail(outcome.error());
     const Error error = with_method_hint(client_, "system.get_sytem_info", outcome.error());
     return error.message() + "; " + cell_text(error.detail()["hint"]);
@@ -173,8 +176,10 @@ class Tour {
     if (!first) return fail(first.error());
     const Result<CallOutcome> second = call_method(client_, call);
     if (!second) return fail(second.error());
-    if (second->path != "cache") return fail(Errc::internal, "the second call did not come from the cache");
-    return fmt::format("first {}, second {} from the cache: {:.1f}x",
+    if (second->path != "cache")
+      return fail(Errc::internal,
+                  "a repeated demonstration call should have been answered from the cache, but was not");
+    return fmt::format("first call {}, second call {} from the cache: {:.1f}x as fast",
                        text_of_milliseconds(milliseconds(first->took)),
                        text_of_milliseconds(milliseconds(second->took)),
                        milliseconds(first->took) / milliseconds(second->took));

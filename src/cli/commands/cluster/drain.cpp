@@ -80,7 +80,9 @@ Result<Value> drain_and_wait(CliContext& cli, P2PClient& client, const std::stri
     row = client.get(node);
   }
   if (row && (*row)["state"] != Value("draining"))
-    return fail(Errc::conflict, name + " accepts calls again: it was resumed or restarted in the meantime");
+    return fail(Errc::conflict, name +
+                                    " accepts calls again: it was resumed or restarted in the meantime; run "
+                                    "drain again if it should stay drained");
   return row;
 }
 

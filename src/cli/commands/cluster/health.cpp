@@ -39,7 +39,9 @@ Result<Health> healthy(NodeSession& session, bool with_details) {
       with_details ? session.client().health() : session.client().get("/health", true);
   if (!document) return fail(document.error());
   if ((*document)["status"] != Value("healthy"))
-    return fail(Errc::unavailable, session.client().address() + " does not report that it is healthy");
+    return fail(Errc::unavailable,
+                session.client().address() +
+                    " does not report that it is healthy; find the cause with: p2p_admin doctor");
   if (document->find("node_id") == nullptr)  // it tells strangers no more
     return Health{session.client().address() + " is healthy\n", *document};
   const auto word = [&](const char* key) { return cell_text((*document)[key]); };

@@ -56,7 +56,8 @@ std::string cache_text(const Value& figures) {
   const double memory = number(figures["hits"]), shared = number(figures["redis"]["hits"]);
   const double total = memory + number(figures["misses"]);
   if (total == 0) return "not used yet";
-  std::string text = fmt::format("{:.0f}% of {:.0f} lookups from memory", 100 * memory / total, total);
+  std::string text =
+      fmt::format("{:.0f}% of {:.0f} lookups answered from memory", 100 * memory / total, total);
   if (shared > 0) text += fmt::format(", {:.0f}% from Redis", 100 * shared / total);
   if (number(figures["evicted"]) > 0) text += fmt::format(", {:.0f} evicted", number(figures["evicted"]));
   const Value& redis = figures["redis"];

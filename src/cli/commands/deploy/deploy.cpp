@@ -56,7 +56,8 @@ Result<void> upload_package(CliContext& cli, P2PClient& client, const Package& p
     progress = response ? parse_response(*response, client.address()) : fail(response.error());
     if (!progress) break;
     if ((*progress)["complete"] != Value(true) && received_of(*progress) <= offset)
-      return fail(Errc::unavailable, client.address() + " did not store the package; check its log");
+      return fail(Errc::unavailable,
+                  client.address() + " did not store the uploaded service; check that node's log");
   }
   if (is_shown) cli.terminal.note("\r\x1b[K");
   return progress ? Result<void>() : fail(progress.error());
@@ -158,10 +159,10 @@ Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const
   if (older.empty()) return std::string();
   for (const std::string& path : package.private_paths) paths.push_back(cell_text(Value(path)));
   // An older coordinator does not pass on the protocol levels, so all of its nodes look old.
-  cli.terminal.err(
-      fmt::format("warning: an older p2p_admin makes these private files readable by every user: {}\n"
-                  "that release may be running on {}\n",
-                  fmt::join(paths, ", "), counted_nodes(older)));
+  cli.terminal.err(fmt::format(
+      "warning: an older p2p_admin makes these private files readable by every user: {}\n"
+      "that release may be running on {}; upgrade p2p_admin there first to keep the files private\n",
+      fmt::join(paths, ", "), counted_nodes(older)));
   return ", making private files readable on " + quantity(older.size(), "node");
 }
 
@@ -225,8 +226,8 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
   plan = estimate_plan(args, client, cell_text(body["service"]));
   if (plan || plan.error().code() != Errc::forbidden) return plan;
   cli.terminal.err(
-      "warning: your access token may not preview which nodes will change; the service will be removed from "
-      "nodes that are not selected\n");
+      "warning: your access token is not allowed to preview which nodes will change; the service will be "
+      "removed from nodes that are not selected\n");
   return Value{{"nodes", Value::array()}};
 }
 
@@ -368,8 +369,8 @@ Result<int> roll_back_deployment(const Invocation& args, CliContext& cli, NodeSe
   if (!plan && is_refused_as_unknown(client, plan.error())) {
     if (args.has("dry-run")) return fail(too_old_for("--dry-run"));
     cli.terminal.note(
-        "the coordinator runs an older p2p_admin, which restores the previous version but not the previous "
-        "selection of nodes\n");
+        "the coordinator runs an older p2p_admin, whose rollback restores the previous version but not the "
+        "previous selection of nodes\n");
     plan = Value::object();
   }
   if (!plan) return fail(with_deployment_hint(client, service, plan.error()));
@@ -465,10 +466,10 @@ Command deploy_command() {
                      .value_kind = ValueKind::folder}},
       .options =
           {{.names = "--canary", .purpose = "update only the selected nodes and leave the others alone"},
-           {"--batch", "N|N%", "update this many nodes in each step", "25%"},
+           {"--batch", "N|N%", "update this many nodes at a time", "25%"},
            {"--max-failures", "N|N%", "stop and roll back when more than N nodes have failed", "0"},
-           {"--healthy-for", "DUR", "how long the service must run on each node before the next step starts",
-            "10s"},
+           {"--healthy-for", "DUR",
+            "how long the service must run on each node before the next batch of nodes is updated", "10s"},
            {.names = "--no-rollback",
             .purpose = "if the rollout stops, leave the new version on the nodes that already have it"},
            {.names = "--replace",

@@ -99,7 +99,8 @@ std::string plan_text(const Value& deployment) {
   const auto edited = nodes_where(
       deployment, [](const Value& node) { return number_at(node, "step") > 0 && node["edits"].is_string(); });
   if (!edited.empty())
-    text += fmt::format("replace edited files (a copy is kept) on {}\n", counted_nodes(edited));
+    text +=
+        fmt::format("replace files that were edited by hand (a copy is kept) on {}\n", counted_nodes(edited));
   return text + removal_line(deployment) + pending_line(deployment);
 }
 
@@ -276,7 +277,7 @@ std::string DeploymentLines::update(const Value& deployment) {
     const std::int64_t failed = number_at(rollout, "failed_count");
     if (failed > 0) text += step_text(deployment, step, true);
     if (failed > number_at(rollout, "max_failures"))
-      text += fmt::format("stopped: {} of {} failed (--max-failures {})\n", failed,
+      text += fmt::format("rollout stopped: {} of {} nodes failed (--max-failures {})\n", failed,
                           number_at(rollout, "total_count"), number_at(rollout, "max_failures"));
     else
       text += fmt::format("{} {}\n", rollout["status"] == Value("failed") ? "stopped:" : "rolling back,",

@@ -68,7 +68,7 @@ TEST(DeploymentLines, tell_why_it_stopped_and_what_runs_then) {
   EXPECT_EQ(lines.update(stopped),
             "step 1  1 of 1 running, healthy for 10s\n"
             "step 2  b failed: main.py:12: SyntaxError: invalid syntax\n"
-            "stopped: 1 of 2 failed (--max-failures 0)\n");
+            "rollout stopped: 1 of 2 nodes failed (--max-failures 0)\n");
   rollout.set("status", "rolled_back").set("rolling_back", false);
   stopped.set("rollout", rollout)
       .set("nodes", Value::array({deployed_node("a", 1, "rolled_back", old_package),

@@ -68,7 +68,9 @@ Result<JoinedCluster> read_cluster(const Value& response, const EnrolmentToken& 
   joined.ca_certificate = string_or_empty(response["ca_certificate"]);
   joined.access_table = Secret(string_or_empty(response["access_table"]));
   if (public_key_hash(joined.ca_certificate).value_or("") != token.ca_key_hash)
-    return invalid("its CA certificate is not the one that the join token names");
+    return invalid(
+        "its CA certificate does not match the join token; check that --coord and the token belong to the "
+        "same cluster");
   const Result<AccessTable> access = AccessStore::verify(joined.access_table.reveal(), joined.ca_certificate);
   if (!access) return invalid(access.error().message());
   for (const std::string& key : access->gossip_keys) joined.gossip_keys.emplace_back(key);

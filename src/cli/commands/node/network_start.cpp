@@ -107,8 +107,8 @@ Result<std::string> copy_notice(const StateDir& state, const Config& config) {
   const std::string difference = *last ? (*last)->difference(own_traits(state, config)) : "";
   if (difference.empty()) return std::string();
   return fmt::format(
-      "the name {} belongs to another machine ({} at {}): this machine has a copy of its state directory, "
-      "with {}",
+      "the name {} belongs to another machine ({} at {}): this machine has a copy of its state directory "
+      "(detected by: {})",
       config.node_id, (*last)->hostname, (*last)->address, difference);
 }
 
@@ -118,7 +118,8 @@ void remember_machine(const StateDir& state, Config& config) {
   const MachineTraits now = own_traits(state, config);
   if (const auto last = read_machine_traits(state, config.node_id); last && *last == now) return;
   if (auto written = write_machine_traits(state, config.node_id, now); !written)
-    config.warnings.push_back(written.error().message() + "; a clone of this machine may not be recognised");
+    config.warnings.push_back(written.error().message() +
+                              "; the node starts anyway, but may not notice if this machine is cloned");
 }
 
 /// For a copy whose join token was refused. A restart does not help, and would try the same token and name again.

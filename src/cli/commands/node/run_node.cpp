@@ -126,7 +126,7 @@ std::vector<Option> node_options() {
        .value = "KEY=VALUE",
        .purpose = "label this node, so that commands can select it with --tag; repeatable",
        .repeatable = true},
-      {"--threads", "N", "number of threads that handle calls; with 1, the code of services needs no locks",
+      {"--threads", "N", "number of threads that handle calls; with 1, services need no locks in their code",
        "1"},
       {.names = "--services-dir",
        .value = "DIR",
@@ -159,7 +159,8 @@ std::vector<Option> node_options() {
        .value = "FILE",
        .purpose = "write the log to this file instead of stderr",
        .value_kind = ValueKind::file},
-      {"--ready-fd", "N", "write a line of JSON to this file descriptor when the node is ready"},
+      {"--ready-fd", "N",
+       "for start scripts: write a line of JSON to this file descriptor when the node is ready"},
       {.names = "-v,--verbose", .purpose = "same as --log-level debug"}};
 }
 

@@ -125,7 +125,9 @@ Result<int> follow_audit(const Invocation& args, CliContext& cli, P2PClient& cli
     const Result<Value> document = fetch_audit(client, query, max_records);
     if (!document) return fail(document.error());
     if ((*document)["truncated"] == Value(true))
-      cli.terminal.err("--- records arrived faster than they were read: some may be missing ---\n");
+      cli.terminal.err(
+          "--- records arrived faster than they were read: some may be missing here; list them with audit "
+          "--since ---\n");
     printer.print_new((*document)["audit"]);
   }
   return client.cancelled() ? exit_interrupted : 0;
@@ -156,7 +158,9 @@ Result<int> verify_file(CliContext& cli, const std::string& file) {
   const Result<AuditVerdict> verdict = verify_audit_log(file);
   if (!verdict) return fail(verdict.error());
   Value result = verdict->document();
-  result.set("unchecked", "a file is checked without asking other nodes for the latest record");
+  result.set("unchecked",
+             "a file is checked without asking other nodes for the latest record, so records removed from "
+             "its end would go unnoticed");
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, result);
   else
@@ -184,8 +188,9 @@ Result<int> show_audit(const Invocation& args, CliContext& cli) {
   else
     printer.print((*document)["audit"]);
   if ((*document)["truncated"] == Value(true) && !args.has("tail"))
-    cli.terminal.err(fmt::format("older records are not shown, only the last {}; {}\n", *tail,
-                                 *tail < max_records ? "use --tail N or --since" : "narrow the filters"));
+    cli.terminal.err(
+        fmt::format("older records are not shown, only the last {}; {}\n", *tail,
+                    *tail < max_records ? "use --tail N or --since to see more" : "narrow the filters"));
   const bool complete = note_missing(cli, (*document)["nodes"]);
   if ((*document)["audit"].size() == 0 && *tail > 0 && (*document)["nodes"].size() > 0)
     cli.terminal.note("no record matches\n");
@@ -242,7 +247,9 @@ Result<int> acknowledge_audit_gap(const Invocation& args, CliContext& cli) {
     if ((*done)["acknowledged"].size() == 0) cli.terminal.out(node + ": there is nothing to acknowledge\n");
   }
   if (const Value& unchecked = (*done)["unchecked"]; unchecked.is_string())
-    cli.terminal.err(fmt::format("the end of the log is not confirmed: {}\n", cell_text(unchecked)));
+    cli.terminal.err(fmt::format(
+        "the end of the log is not confirmed: {}; records removed from its end would go unnoticed\n",
+        cell_text(unchecked)));
   if (has_more)
     cli.terminal.err("the audit log has more faults; run the command again to acknowledge them\n");
   return has_more ? exit_partial : 0;

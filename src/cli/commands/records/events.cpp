@@ -203,24 +203,25 @@ Value event_document(const ServerSentEvent& event) {
 }
 
 Command events_command() {
-  return {.name = "events",
-          .purpose = "follow cluster events, such as nodes joining and services failing",
-          .run = &show_events,
-          .options = {{.names = "-f,--follow",
-                       .purpose = "has no effect, because the command always prints new events until Ctrl-C"},
-                      {.names = "--topic",
-                       .value = "TOPIC",
-                       .purpose = "the kind of events to show: nodes, services, samples (load metrics), "
-                                  "calls or logs; repeatable",
-                       .default_value = "nodes,services",
-                       .repeatable = true,
-                       .list = true},
-                      {"--since", "DUR|TIME",
-                       "also show past events since this time: 5m, today or '2026-11-22 14:30'"}},
-          .option_sets = request_options | selector_options,
-          .examples = {"p2p_admin events --since 10m", "p2p_admin events --topic services --node web-1",
-                       "p2p_admin events --topic nodes -o ndjson | jq -r .change"},
-          .any_node = true};
+  return {
+      .name = "events",
+      .purpose = "follow cluster events, such as nodes joining and services failing",
+      .run = &show_events,
+      .options = {{.names = "-f,--follow",
+                   .purpose = "accepted, but has no effect: `events` always prints new events until Ctrl-C"},
+                  {.names = "--topic",
+                   .value = "TOPIC",
+                   .purpose = "the kind of events to show: nodes, services, samples (load metrics), "
+                              "calls or logs; repeatable",
+                   .default_value = "nodes,services",
+                   .repeatable = true,
+                   .list = true},
+                  {"--since", "DUR|TIME",
+                   "also show past events since this time: 5m, today or '2026-11-22 14:30'"}},
+      .option_sets = request_options | selector_options,
+      .examples = {"p2p_admin events --since 10m", "p2p_admin events --topic services --node web-1",
+                   "p2p_admin events --topic nodes -o ndjson | jq -r .change"},
+      .any_node = true};
 }
 
 }  // namespace p2p

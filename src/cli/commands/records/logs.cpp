@@ -285,8 +285,10 @@ Result<int> follow_logs(const Invocation& args, CliContext& cli, NodeSession& se
   if (response->status >= 400) return fail(parse_response(*response, session.client().address()).error());
   if (broken) return fail(*broken);
   if (is_revoked) return fail(Errc::unauthenticated, "the token was revoked");
-  return fail(Errc::node_unreachable,
-              session.client().address() + " ended the stream: it was stopped, or the token has expired");
+  return fail(
+      Errc::node_unreachable,
+      session.client().address() +
+          " ended the stream: the node was stopped, or your access token has expired; run the command again");
 }
 
 /// For a connected node that cannot follow others.
@@ -344,8 +346,9 @@ Result<int> show_logs(const Invocation& given, CliContext& cli) {
   const bool truncated = std::cmp_greater(logs->lines.size(), *tail);
   if (truncated) logs->lines.erase(logs->lines.begin(), logs->lines.end() - *tail);
   if (truncated && !args.has("tail"))
-    cli.terminal.err(fmt::format("older lines are not shown, only the last {}; {}\n", *tail,
-                                 *tail < max_lines ? "use --tail N or --since" : "narrow the filters"));
+    cli.terminal.err(
+        fmt::format("older lines are not shown, only the last {}; {}\n", *tail,
+                    *tail < max_lines ? "use --tail N or --since to see more" : "narrow the filters"));
   if (is_name && logs->lines.empty())  // the log may have lines of a removed service
     if (auto found = find_service(client, service); !found) return fail(found.error());
   const int code = logs->is_complete ? 0 : exit_partial;
@@ -363,29 +366,31 @@ Result<int> show_logs(const Invocation& given, CliContext& cli) {
 }  // namespace
 
 Command logs_command() {
-  return {.name = "logs",
-          .purpose = "show or follow the logs of all nodes",
-          .run = &show_logs,
-          .options = {{.names = "-f,--follow", .purpose = "keep printing new lines until Ctrl-C"},
-                      {.names = "--level",
-                       .value = "LEVEL",
-                       .purpose = "show only lines of this level or higher",
-                       .choices = "trace|debug|info|warn|error"},
-                      {"--since", "DUR|TIME",
-                       "show lines since this time: 5m, 1h30m, today or '2026-11-22 14:30'"},
-                      {"--tail", "N", "show the last N lines", "100, or 10 with -f"},
-                      {"--grep", "TEXT", "show only lines whose message contains this text"},
-                      {.names = "--logger",
-                       .value = "GLOB",
-                       .purpose = "show only these loggers, such as Http or 'Service.*'; repeatable",
-                       .repeatable = true}},
-          .option_sets = request_options | selector_options,
-          .examples = {"p2p_admin logs --since 5m --level warn",
-                       "p2p_admin logs -f --node 'web-*' --grep timeout",
-                       "p2p_admin logs -f --service hello -o ndjson"},
-          .description =
-              "Merges the lines of all nodes by time. With --follow, nodes that join later are included.",
-          .any_node = true};
+  return {
+      .name = "logs",
+      .purpose = "show or follow the logs of all nodes",
+      .run = &show_logs,
+      .options =
+          {{.names = "-f,--follow", .purpose = "keep printing new lines until Ctrl-C"},
+           {.names = "--level",
+            .value = "LEVEL",
+            .purpose = "show only lines of this level or higher",
+            .choices = "trace|debug|info|warn|error"},
+           {"--since", "DUR|TIME", "show lines since this time: 5m, 1h30m, today or '2026-11-22 14:30'"},
+           {"--tail", "N", "show the last N lines", "100, or 10 with -f"},
+           {"--grep", "TEXT", "show only lines whose message contains this text"},
+           {.names = "--logger",
+            .value = "GLOB",
+            .purpose =
+                "show only lines from these components (loggers), such as Http or 'Service.*'; repeatable",
+            .repeatable = true}},
+      .option_sets = request_options | selector_options,
+      .examples = {"p2p_admin logs --since 5m --level warn",
+                   "p2p_admin logs -f --node 'web-*' --grep timeout",
+                   "p2p_admin logs -f --service hello -o ndjson"},
+      .description =
+          "Merges the lines of all nodes by time. With --follow, nodes that join later are included.",
+      .any_node = true};
 }
 
 }  // namespace p2p

@@ -187,29 +187,31 @@ Result<int> run_forward(const Invocation& args, CliContext& cli, NodeSession& se
 }  // namespace
 
 Command forward_command() {
-  return {.name = "forward",
-          .purpose = "make a TCP port of a node available on this machine",
-          .run = &connected<run_forward, false>,
-          .arguments = {{.name = "NODE",
-                         .purpose = "the id or host name of the node",
-                         .required = true,
-                         .value_kind = ValueKind::node},
-                        {.name = "PORT",
-                         .purpose = "a port on the node's loopback address, or HOST:PORT as the node sees it",
-                         .required = true}},
-          .options = {{"--local", "PORT", "listen on this port of 127.0.0.1; 0 chooses a free one",
-                       "the same port"},
-                      {.names = "--stdio",
-                       .purpose = "forward standard input and output instead, as a ProxyCommand for ssh"}},
-          .option_sets = message_options | connection_options,
-          .examples = {"p2p_admin forward db-1 5432 --local 15432",
-                       "ssh -o ProxyCommand='p2p_admin forward %h 22 --stdio' db-1"},
-          .description =
-              "Prints the local address, and forwards each connection to it until you press Ctrl-C. Every "
-              "user of "
-              "this machine can connect to that address.\n"
-              "A node connects only to its own loopback addresses, unless its setting forward.allow lists "
-              "others. Requires the admin role."};
+  return {
+      .name = "forward",
+      .purpose = "make a TCP port of a node available on this machine",
+      .run = &connected<run_forward, false>,
+      .arguments = {{.name = "NODE",
+                     .purpose = "the id or host name of the node",
+                     .required = true,
+                     .value_kind = ValueKind::node},
+                    {.name = "PORT",
+                     .purpose = "a port on the node's loopback address, or HOST:PORT as the node sees it",
+                     .required = true}},
+      .options = {{"--local", "PORT", "listen on this port of 127.0.0.1; 0 chooses a free one",
+                   "the same as the node's port"},
+                  {.names = "--stdio",
+                   .purpose =
+                       "forward standard input and output instead of a local port, for ssh's ProxyCommand"}},
+      .option_sets = message_options | connection_options,
+      .examples = {"p2p_admin forward db-1 5432 --local 15432",
+                   "ssh -o ProxyCommand='p2p_admin forward %h 22 --stdio' db-1"},
+      .description =
+          "Prints the local address, and forwards each connection to it until you press Ctrl-C. Every "
+          "user of "
+          "this machine can connect to that address.\n"
+          "A node connects only to its own loopback addresses, unless its setting forward.allow lists "
+          "others. Requires the admin role."};
 }
 
 }  // namespace p2p
