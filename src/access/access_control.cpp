@@ -103,7 +103,7 @@ Result<CallerPtr> AccessControl::authenticate_assertion(std::string_view asserti
   const User* const user = table->find_user(claims->sub);
   constexpr std::string_view login = "log in again: p2p_admin login HOST:PORT --claim TOKEN";
   if (user == nullptr || user->keys.empty())
-    return refuse("this key does not belong to any user of the cluster", login);
+    return refuse("this login key does not belong to any user of the cluster", login);
   const Result<KeyRing> keys = KeyRing::from_public_keys(user->keys);
   if (!keys) return fail(keys.error());
   const TokenRules rules{.issuer = "p2p://" + parts_.self.cluster_id,
@@ -116,7 +116,7 @@ Result<CallerPtr> AccessControl::authenticate_assertion(std::string_view asserti
           fmt::format("the clock of your machine is {} that of {}", difference, parts_.self.node_id),
           "correct the clock that is wrong: timedatectl set-ntp true");
     if (verified.error().message() == "unknown key")
-      return refuse("this key does not belong to any user of the cluster", login);
+      return refuse("this login key does not belong to any user of the cluster", login);
     return fail(verified.error());
   }
   if (auto first = used_assertions_.use(verified->jti, parts_.clock.now()); !first)

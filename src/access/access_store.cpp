@@ -134,10 +134,10 @@ Result<bool> AccessStore::accept(std::string_view document) {
            p2p::includes(*table, known.table);
   };
   if (copies_.size() > max_other_access_files && std::ranges::none_of(copies_, is_related))
-    return fail(
-        Errc::conflict,
-        fmt::format("{} conflicting access tables are already waiting for the coordinator to merge them",
-                    max_other_access_files));
+    return fail(Errc::conflict,
+                fmt::format("this copy of the users and revocations was refused: {} conflicting access "
+                            "tables are already waiting for the coordinator to merge them",
+                            max_other_access_files));
   if (!add({Secret(std::string(document)), *std::move(table)})) return false;
   publish();
   save();

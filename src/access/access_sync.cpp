@@ -48,7 +48,8 @@ AccessSync::AccessSync(Peers& peers, const Leadership& leadership, Log& log, Acc
     if (is_foreign) merge();
     if (std::exchange(save_error_, store_.save_error()).empty() && !save_error_.empty())
       log_.error("Access",
-                 "the access table (users and revocations) is in effect, but could not be saved to disk: {}",
+                 "the access table (users and revocations) is in effect, but could not be saved to disk: {}; "
+                 "the node keeps retrying",
                  save_error_);
     hooks_.apply(is_foreign);
   });
@@ -61,7 +62,10 @@ void AccessSync::merge() {
     const Result<std::vector<std::string>> notes = store_.merge();
     if (!notes) {
       merge_error_ = notes.error().message();
-      return log_.error("Access", "diverged access tables could not be merged: {}", merge_error_);
+      return log_.error("Access",
+                        "the nodes have different users and revocations (diverged access tables), which "
+                        "could not be merged: {}",
+                        merge_error_);
     }
     if (!has_recent_merge()) merge_notes_.clear();
     merged_at_ = peers_.loop().clock().now();
@@ -80,9 +84,9 @@ std::vector<std::string> AccessSync::problems() const {
   std::vector<std::string> all;
   if (is_alone())
     all.emplace_back(
-        "no other machine has responded since the coordinator started, so its access table is not merged "
-        "with theirs; if it was restored from a backup, access that was revoked after the backup is accepted "
-        "until another machine returns");
+        "no other machine has responded since the coordinator started, so it has not compared its users and "
+        "revocations with theirs; if it was restored from a backup, access that was revoked after the backup "
+        "is accepted until another machine returns");
   if (store_.has_diverged())
     all.push_back(
         "the access tables have diverged between nodes, so access that any of them revokes is refused; " +
@@ -105,7 +109,8 @@ void AccessSync::tick() {
   if (!store_.save_error().empty()) {
     store_.save();
     save_error_ = store_.save_error();
-    if (save_error_.empty()) log_.info("Access", "the access table has now been saved");
+    if (save_error_.empty())
+      log_.info("Access", "the access table (users and revocations) has now been saved");
   }
   const bool is_coordinator = leadership_.is_leader();
   const bool is_cut_off =
@@ -125,18 +130,24 @@ bool AccessSync::survey_before_start() {
   const auto take = [&](std::string_view document) {
     const Result<bool> accepted = store_.accept(document);
     if (!accepted)
-      return log_.warn("Access", "another machine's access table could not be applied: {}",
-                       accepted.error().message());
+      return log_.warn(
+          "Access",
+          "another machine's access table (users and revocations) could not be applied and is ignored: {}",
+          accepted.error().message());
     has_answer = true;
     if (*accepted)
-      log_.warn("Access", "recovered changes to the access table that this coordinator had lost");
+      log_.warn("Access",
+                "recovered changes to the access table that this coordinator had lost (users and "
+                "revocations, from another machine); no action is needed");
   };
   if (!machines.empty())
     run_before_start(peers_.loop().clock(),
                      [&](Peers& peers, Job done) { survey(peers, machines, take, std::move(done)); });
   had_no_answer_ = !has_answer && !machines.empty();
   if (had_no_answer_)
-    log_.warn("Access", "no other machine has responded; the access table will be merged when one does");
+    log_.warn("Access",
+              "no other machine has responded; the access table (users and revocations) will be merged when "
+              "one does");
   merge();
   return has_answer;
 }
@@ -145,8 +156,10 @@ void AccessSync::ask_machines(std::vector<ServerAddress> machines) {
   if (machines.empty()) had_no_answer_ = false;  // they were forgotten meanwhile
   const auto take = [this](std::string_view document) {
     if (const Result<bool> accepted = table_.accept(document); !accepted)
-      log_.warn("Access", "another machine's access table could not be applied: {}",
-                accepted.error().message());
+      log_.warn(
+          "Access",
+          "another machine's access table (users and revocations) could not be applied and is ignored: {}",
+          accepted.error().message());
   };
   survey(peers_, std::move(machines), take, [this] { is_polling_ = false; });
 }
@@ -165,10 +178,11 @@ void AccessSync::ask_coordinators(std::vector<ServerAddress> coordinators) {
           return take_coordinators_table(first, response->body);
         }
         if (response && response->status == 403 && !std::exchange(is_removal_logged_, true))
-          log_.error("Access",
-                     "this node was removed from the cluster; to rejoin, it needs a new join token: worker "
-                     "--join-token");
-        log_.debug("Access", "cannot fetch the access table from the coordinator: {}",
+          log_.error(
+              "Access",
+              "this node was removed from the cluster; to rejoin, it needs a new join token: run 'p2p_admin "
+              "token join' on the coordinator, then start this worker with --join-token TOKEN");
+        log_.debug("Access", "cannot fetch the access table (users and revocations) from the coordinator: {}",
                    response ? "HTTP status " + std::to_string(response->status) : response.error().message());
         ask_coordinators(std::move(others));
       });
@@ -177,16 +191,20 @@ void AccessSync::ask_coordinators(std::vector<ServerAddress> coordinators) {
 /// A coordinator that was restored from a backup may have older gossip keys, and then hears of nobody.
 void AccessSync::take_coordinators_table(const ServerAddress& coordinator, std::string_view its_document) {
   if (const Result<bool> accepted = table_.accept(its_document); !accepted)
-    log_.warn("Access", "the coordinator's access table could not be applied: {}",
+    log_.warn("Access",
+              "the coordinator's access table (users and revocations) could not be applied, so this node "
+              "keeps its own: {}",
               accepted.error().message());
   else if (*accepted)
-    log_.info("Access", "applied the coordinator's access table, which has new keys");
+    log_.info("Access",
+              "applied the coordinator's access table (users, revocations and keys), which has new keys");
   for (const std::string_view document : store_.missing_in(its_document))
     peers_.request_at(
         coordinator, access_spec.notice_route(), {.body = {{"document", document}}},
         [this](const Result<HttpFetchResponse>& response) {
           if (response && response->status == 200)
-            log_.info("Access", "sent the coordinator the changes to the access table that it was missing");
+            log_.info("Access",
+                      "sent the coordinator the changes to users and revocations that it was missing");
         });
 }
 

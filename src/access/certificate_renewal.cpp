@@ -12,7 +12,8 @@ constexpr std::size_t max_logged_refusal = 300;  // bytes
 
 Result<void> store_renewal(NodeTls& tls, const StateDir& state, const Value& response) {
   const Value &certificate = response["certificate"], &ca = response["ca_certificate"];
-  if (!certificate.is_string()) return fail(Errc::unavailable, "the coordinator sent an invalid response");
+  if (!certificate.is_string())
+    return fail(Errc::unavailable, "the coordinator sent an invalid response, without a certificate");
   return tls.renewed(state, certificate.as_string(), ca.is_string() ? ca.as_string() : std::string());
 }
 
@@ -22,7 +23,9 @@ bool report_missing_hosts(const HostClaim& claim, const CertificateInfo& certifi
   for (const std::string& host : claim.hosts()) {
     if (std::ranges::binary_search(certificate.hosts, host)) continue;
     if (!refused.is_array()) {
-      log.info("Main", "certificate: does not include {}, because the coordinator runs an earlier release",
+      log.info("Main",
+               "certificate: does not include {}, because the coordinator runs an earlier release; upgrade "
+               "the coordinator",
                host);
       continue;
     }
@@ -112,7 +115,7 @@ void CertificateRenewal::on_renewed() {
 
 void CertificateRenewal::on_failure(const Error& error) {
   if (tls_.schedule().failed(node_.clock.now()))
-    node_.log.warn("Main", "certificate: renewal failed, and it expires at {}: {}",
+    node_.log.warn("Main", "certificate: renewal failed, and it expires at {}: {}; the node keeps retrying",
                    rfc3339(tls_.certificate().valid_until), error.message());
 }
 

@@ -315,8 +315,9 @@ Result<Value> Enrolment::admit(Admission admission, const Value& request, const 
   if (auto saved = save(std::move(admission.tokens)); !saved)
     return fail(partly_done(saved.error(), "this machine has not joined; the join token is still valid"));
   if (auto spent = parts_.spend(std::move(use)); !spent)
-    return fail(
-        partly_done(spent.error(), "this machine has not joined, and one use of the join token is lost"));
+    return fail(partly_done(spent.error(),
+                            "this machine has not joined, and one use of the join token is lost; try again, "
+                            "with a new token if this one is used up"));
   return Value{{"cluster_id", parts_.cluster_id},
                {"certificate", *certificate},
                {"ca_certificate", ca_.certificate()},

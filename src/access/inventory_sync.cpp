@@ -103,7 +103,8 @@ void InventorySync::seed(const std::filesystem::path& audit_file) {
                              }};
   const Result<AuditPage> page = read_audit_page(audit_file, query, max_seed_bytes);
   if (!page || page->next != 0)
-    parts_.log.warn("Inventory", "{}; machines that are off may not be listed until they return",
+    parts_.log.warn("Inventory",
+                    "{}; machines that are off may not be listed in the inventory until they return",
                     page ? "only the newest part of the audit log was searched for machines that have joined"
                          : page.error().message());
   if (!page) return;
@@ -231,7 +232,8 @@ Result<Value> InventorySync::exchange(const std::string& worker, const Value& re
   const Value &since = request["since"], &hostname = request["hostname"], &lost = request["lost"];
   if (since.kind() != Value::Kind::integer || since.as_int() < 0 || !hostname.is_string() ||
       !lost.is_array() || lost.size() > max_returned)
-    return fail(Errc::invalid_request, "body: expected the members since, hostname and lost");
+    return fail(Errc::invalid_request,
+                "malformed inventory request from a worker: expected the fields since, hostname and lost");
   std::vector<Machine> returned;
   for (const Value& row : lost.as_array()) {
     Result<Machine> machine = Machine::read(row);

@@ -12,7 +12,8 @@ PeerRequest proof_request(std::string_view token) { return {"101", "/peer", toke
 }  // namespace
 
 Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, bool accepts_returning) const {
-  if (tls_ == nullptr) return fail(Errc::unauthenticated, "this node does not use certificates");
+  if (tls_ == nullptr)
+    return fail(Errc::unauthenticated, "this node does not use certificates, because it is in local mode");
   const Result<CertificateIdentity> identity = tls_->identify(peer);
   if (!identity) return fail(identity.error());
   if (is_removed(identity->node_id, peer))
@@ -51,7 +52,8 @@ Result<void> PeerIdentity::check_member(const Caller& peer) const {
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* member = view->find(peer.subject);
   if (member == nullptr || member->status == MemberStatus::dead || member->status == MemberStatus::left)
-    return fail(Errc::forbidden, "the token's node is not a live member of the cluster");
+    return fail(Errc::forbidden,
+                "the node that signed this request's token is not a live member of the cluster");
   return {};
 }
 
@@ -100,7 +102,8 @@ Result<CallerPtr> PeerIdentity::authenticate(const PeerRequest& request, std::st
 Result<std::string> PeerIdentity::make_proof(std::string_view peer, std::string_view token) const {
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* member = view->find(peer);
-  if (member == nullptr) return fail(Errc::forbidden, "the node is not a member of the cluster");
+  if (member == nullptr)
+    return fail(Errc::forbidden, "the calling node is not a member of the cluster as far as this node knows");
   return sign(proof_request(token), peer, member->tag("inst"));
 }
 

@@ -51,7 +51,8 @@ bool wants_other_token(const Value& body) {
 
 void log_in(AccessControl* access, ApiContext& api, const Request& request, HttpExchange& exchange) {
   Result<Value> body = read_login(api, request);
-  if (body && !body->is_object()) body = fail(Errc::invalid_request, "the body must be an object");
+  if (body && !body->is_object())
+    body = fail(Errc::invalid_request, "the request body must be a JSON object");
   if (body && !(*body)["token"].is_null() && !(*body)["token"].is_string())
     body = fail(Errc::invalid_request, "token: must be a string");
   if (!body) return respond_error(api, request, exchange, body.error());

@@ -31,7 +31,10 @@ class UsedTokens {
     const std::scoped_lock lock(mutex_);
     for (; !order_.empty() && order_.front().first <= now; order_.pop_front())
       used_.erase(order_.front().second);
-    if (used_.contains(jti)) return fail(Errc::unauthenticated, "the token has already been used");
+    if (used_.contains(jti))
+      return fail(Errc::unauthenticated,
+                  "the token has already been used; a token that a node or a login key signs is valid for "
+                  "one request");
     if (used_.size() >= max_tokens)
       return fail(Errc::overloaded, "too many requests from other nodes; try again later");
     used_.insert(jti);

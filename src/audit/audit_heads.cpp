@@ -20,7 +20,8 @@ Result<AuditHead> read_head(const Value& head) {
   if (!installation.is_string() || installation.as_string().size() > max_installation ||
       seq.kind() != Value::Kind::integer || seq.as_int() < 0 || !hash.is_string() ||
       !is_audit_hash(hash.as_string()))
-    return fail(Errc::invalid_request, "head: expected the members installation, seq and hash");
+    return fail(Errc::invalid_request,
+                "malformed audit hash from another node: expected the fields installation, seq and hash");
   return AuditHead{.installation = installation.as_string(),
                    .link = {.seq = static_cast<std::uint64_t>(seq.as_int()), .hash = hash.as_string()}};
 }
@@ -54,7 +55,8 @@ Value audit_heads_document(const AuditHeads& heads) {
 Result<AuditHeads> read_audit_heads(const Value& list) {
   if (!list.is_array() || list.size() > max_audit_heads)
     return fail(Errc::invalid_request,
-                "heads: expected a list of at most " + std::to_string(max_audit_heads));
+                "malformed list of audit hashes from another node: its length must be at most " +
+                    std::to_string(max_audit_heads));
   AuditHeads heads;
   for (const Value& item : list.as_array()) {
     Result<AuditHead> head = read_head(item);
@@ -101,7 +103,10 @@ AuditHeads with_report(AuditHeads remembered, const AuditReport& report) {
 Result<AuditHeads> remember_audit_head(const StateDir& state, const std::string& folder,
                                        const std::string& node, const AuditReport& report,
                                        const std::function<bool(std::string_view)>& is_member) {
-  if (!is_node_id(node)) return fail(Errc::invalid_request, "the caller is not a node");
+  if (!is_node_id(node))
+    return fail(
+        Errc::invalid_request,
+        "only a node can store the hash of its latest audit record here, and the caller is not a node");
   const std::string file = folder + '/' + node + ".json";
   if (report.head.link.seq == 0) {
     const Result<Secret> text = state.read(file);

@@ -190,7 +190,7 @@ Result<void> AccessTable::add_key(std::string_view user, std::string public_key)
   if (public_key.size() != 32)
     return fail(Errc::invalid_params, "public_key: expected an Ed25519 key, base64url of 32 bytes");
   if (find_user_of_key(public_key) != nullptr)
-    return fail(Errc::conflict, "public_key: already belongs to a user");
+    return fail(Errc::conflict, "public_key: already belongs to a user; use another key");
   if (found->keys.size() >= max_keys)
     return fail(
         Errc::conflict,
@@ -204,7 +204,8 @@ Result<void> AccessTable::add_api_key(std::string_view user, ApiKey key) {
   User* const found = find(users, user);
   if (found == nullptr) return no_user(user);
   if (found->api_keys.size() >= max_keys)
-    return fail(Errc::conflict, fmt::format("{} has reached the limit of {} API keys", user, max_keys));
+    return fail(Errc::conflict,
+                fmt::format("{} has reached the limit of {} API keys; revoke one first", user, max_keys));
   key.added = version;
   found->api_keys.push_back(std::move(key));
   return {};
@@ -250,7 +251,9 @@ Result<void> AccessTable::revoke_token(std::string id, WallTime until) {
 }
 
 Result<void> AccessTable::revoke_subject(const std::string& subject, WallTime now) {
-  if (!is_subject(subject)) return fail(Errc::invalid_params, "subject: expected the name in the tokens");
+  if (!is_subject(subject))
+    return fail(Errc::invalid_params,
+                "subject: expected the name of the user whose tokens are to be revoked");
   if (find_revoked_subject(subject) == nullptr && revoked_subjects.size() >= max_revoked)
     return full("revoked users", max_revoked);
   end_tokens_of(subject, now);

@@ -255,7 +255,9 @@ Result<AccessTable> AccessTable::parse(std::string_view json) {
   table.gossip_keys = reader.list<std::string>(*document, "gossip_keys", 3,
                                                [&](const Value& key) { return reader.key(key); });
   reader.expect(!table.gossip_keys.empty() && !table.token_keys.empty());
-  if (!reader.ok()) return fail(Errc::invalid_params, "access table: a member is missing or invalid");
+  if (!reader.ok())
+    return fail(Errc::invalid_params,
+                "access table (users and revocations): a JSON field is missing or invalid");
   return table;
 }
 

@@ -80,7 +80,8 @@ Result<void> Authenticator::replace_keys(KeyRing keys) {
 Result<IssuedToken> Authenticator::issue(const TokenGrant& grant, WallTime now) {
   if (grant.subject.empty() || grant.role == Role::none || grant.lifetime.count() < 1 ||
       grant.lifetime > rules_.max_lifetime) {
-    return fail(Errc::internal, "a token needs a subject, a role and a lifetime of 1 s to 24 h");
+    return fail(Errc::internal,
+                "cannot issue the token: it needs a subject, a role and a lifetime of 1 s to 24 h");
   }
   TokenClaims claims;
   claims.subject = grant.subject;
@@ -105,8 +106,10 @@ Result<CallerPtr> Authenticator::authenticate_peer(std::string_view token, const
                                                    std::string_view audience, WallTime now) const {
   auto claims = verify_token(token, keys_, peer_rules(audience), now);
   if (!claims) return fail(std::move(claims.error()));
-  if (claims->role != Role::node) return fail(Errc::unauthenticated, "not a node's token");
-  if (claims->request != request.hash()) return fail(Errc::unauthenticated, "signed for another request");
+  if (claims->role != Role::node)
+    return fail(Errc::unauthenticated, "not a node's token: this request must come from a node");
+  if (claims->request != request.hash())
+    return fail(Errc::unauthenticated, "the node's token was signed for another request");
   return std::make_shared<const Caller>(caller_of(std::move(*claims)));
 }
 

@@ -124,9 +124,10 @@ Result<std::string> sign_token(const TokenClaims& claims, const KeyRing& keys, c
   std::string token(keys.signing().header());
   token.append(".").append(base64url(json::dump(body)));
   const std::string signature = keys.signing().sign(token);
-  if (signature.empty()) return fail(Errc::internal, "signing with the key failed");
+  if (signature.empty()) return fail(Errc::internal, "cannot issue the token: signing with the key failed");
   token.append(".").append(base64url(signature));
-  if (token.size() > max_token_bytes) return fail(Errc::too_large, "the token would exceed 8192 bytes");
+  if (token.size() > max_token_bytes)
+    return fail(Errc::too_large, "the token would exceed 8192 bytes; request fewer scopes");
   return token;
 }
 

@@ -35,7 +35,7 @@ Result<std::string> public_part(const Pkey& pair) {
   std::size_t size = bytes.size();
   if (EVP_PKEY_get_raw_public_key(pair.get(), reinterpret_cast<unsigned char*>(bytes.data()), &size) != 1 ||
       size != key_bytes) {
-    return fail(Errc::internal, "OpenSSL did not return a public key");
+    return fail(Errc::internal, "cannot load the token signing key: OpenSSL did not return a public key");
   }
   return bytes;
 }
@@ -115,10 +115,11 @@ void TokenKey::set_id(std::string kid, std::string_view typ) {
 Result<KeyRing> KeyRing::from_seed(const Secret& seed) {
   if (seed.size() != key_bytes) {
     return fail(Errc::invalid_params,
-                "an Ed25519 seed has 32 bytes, this one has " + std::to_string(seed.size()));
+                "invalid token signing key: an Ed25519 seed has 32 bytes, this one has " +
+                    std::to_string(seed.size()));
   }
   Pkey pair(EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr, bytes_of(seed.reveal()), seed.size()));
-  if (!pair) return fail(Errc::internal, "OpenSSL rejected the Ed25519 seed");
+  if (!pair) return fail(Errc::internal, "invalid token signing key: OpenSSL rejected the Ed25519 seed");
   auto public_key = public_part(pair);
   if (!public_key) return fail(std::move(public_key.error()));
   KeyRing ring;
@@ -150,7 +151,9 @@ Result<void> KeyRing::set_public_keys(const std::vector<std::string>& keys) {
   std::vector<std::unique_ptr<TokenKey>> added;
   for (const std::string& bytes : keys) {
     Pkey key(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, bytes_of(bytes), bytes.size()));
-    if (!key) return fail(Errc::internal, "OpenSSL rejected the Ed25519 public key");
+    if (!key)
+      return fail(Errc::internal,
+                  "a public key for tokens is invalid: OpenSSL rejected the Ed25519 public key");
     added.push_back(std::make_unique<Ed25519PublicKey>(std::move(key), bytes));
   }
   keys_.resize(keys_.size() - public_keys_);
@@ -162,7 +165,7 @@ Result<void> KeyRing::set_public_keys(const std::vector<std::string>& keys) {
 Result<KeyRing> KeyRing::from_public_keys(const std::vector<std::string>& keys) {
   KeyRing ring;
   if (auto set = ring.set_public_keys(keys); !set) return fail(std::move(set.error()));
-  if (ring.keys_.empty()) return fail(Errc::invalid_params, "no public key");
+  if (ring.keys_.empty()) return fail(Errc::invalid_params, "no public key to verify tokens with");
   return ring;
 }
 

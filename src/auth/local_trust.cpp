@@ -32,7 +32,7 @@ std::string sender_problem(const LocalTrustFacts& facts) {
     if (!facts.client_loopback || !facts.server_loopback)
       return "request does not come over a loopback address";
   }
-  if (!facts.socket_owner) return "the owner of the client's socket is not known";
+  if (!facts.socket_owner) return "the node cannot tell which Unix user sent the request";
   if (*facts.socket_owner != facts.own_uid && *facts.socket_owner != 0) {
     return "request comes from another user (uid " + std::to_string(*facts.socket_owner) +
            ", the node runs as " + std::to_string(facts.own_uid) + ")";

@@ -57,7 +57,7 @@ TEST(LocalTrust, each_missing_condition_is_named) {
       {[](auto& f) { f.client_loopback = false; }, "request does not come over a loopback address"},
       {[](auto& f) { f.server_loopback = false; }, "request does not come over a loopback address"},
       {[](auto& f) { f.socket_owner = fail(Errc::not_found, "x"); },
-       "the owner of the client's socket is not known"},
+       "the node cannot tell which Unix user sent the request"},
       {[](auto& f) { f.socket_owner = uid_t{1001}; },
        "request comes from another user (uid 1001, the node runs as 1000)"},
       {[](auto& f) { f.host = {}; }, "Host is not this node's address and port"},

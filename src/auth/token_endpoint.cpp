@@ -101,7 +101,9 @@ void read_lifetime(const Value& value, TokenRequest& request, ValidationErrors& 
 
 /// `subject`: of who logs in; the body need not repeat it.
 Result<TokenRequest> read_body(const Value& body, std::string_view subject) {
-  if (!body.is_object()) return fail(Errc::invalid_request, "the body must be an object with node_id");
+  if (!body.is_object())
+    return fail(Errc::invalid_request,
+                "the request body must be a JSON object with node_id, the name to issue the token for");
   const Value& name = body["node_id"];
   const bool is_missing = name.is_null() || (name.is_string() && name.as_string().empty());
   if (is_missing && subject.empty()) return fail(Errc::invalid_request, "node_id required");

@@ -66,7 +66,9 @@ TEST(TokenEndpoint, node_id_is_needed) {
   EXPECT_EQ(problem(local(Value::object())), "invalid_request: node_id required");
   EXPECT_EQ(problem(local({{"node_id", ""}})), "invalid_request: node_id required");
   EXPECT_EQ(problem(local({{"node_id", Value()}})), "invalid_request: node_id required");
-  EXPECT_EQ(problem(local(Value::array())), "invalid_request: the body must be an object with node_id");
+  EXPECT_EQ(problem(local(Value::array())),
+            "invalid_request: the request body must be a JSON object with node_id, the name to issue the "
+            "token for");
 }
 
 TEST(TokenEndpoint, all_invalid_members_are_reported_together) {

@@ -182,7 +182,7 @@ Result<MethodPolicy> read_policy(const Value& value) {
 Result<std::vector<std::string>> read_parameters(const Value& method) {
   std::vector<std::string> sorted = member_names(method["params"]["properties"]);
   if (sorted.size() > max_parameters || !std::ranges::all_of(sorted, is_parameter_name))
-    return invalid_catalogue("a parameter has an invalid name, or there are too many");
+    return invalid_catalogue("a method has a parameter with an invalid name, or too many parameters");
   std::ranges::sort(sorted);
   const Value& parameters = method["parameters"];
   if (parameters.is_null()) return sorted;
@@ -192,7 +192,8 @@ Result<std::vector<std::string>> read_parameters(const Value& method) {
       if (name.is_string()) ordered.push_back(name.as_string());
   std::vector<std::string> sorted_order = ordered;
   std::ranges::sort(sorted_order);
-  if (sorted_order != sorted) return invalid_catalogue("parameters and the schema have different names");
+  if (sorted_order != sorted)
+    return invalid_catalogue("a method's parameter names differ from those in its schema");
   return ordered;
 }
 
@@ -305,10 +306,12 @@ std::string write_catalogue(const std::vector<OfferedService>& services, const V
 }
 
 Result<CatalogueDocumentPtr> read_catalogue(std::string_view text) {
-  if (text.size() > max_catalogue_size) return fail(Errc::too_large, "the document is over 1 MiB");
+  if (text.size() > max_catalogue_size)
+    return fail(Errc::too_large, "the description of a service is over 1 MiB");
   const Result<Value> root = json::parse(text, limits);
   if (!root) return fail(root.error());
-  if ((*root)["v"] != Value(1)) return invalid_catalogue("the document has an unknown version");
+  if ((*root)["v"] != Value(1))
+    return invalid_catalogue("the description of a service has an unknown format version");
   const Value& services = (*root)["services"];
   if (!services.is_array() || services.size() > max_services)
     return invalid_catalogue("invalid list of services");
@@ -364,18 +367,18 @@ std::string write_catalogue_index(const std::vector<CatalogueDocumentPtr>& parts
 bool is_catalogue_index(std::string_view text) noexcept { return text.starts_with(R"({"documents":)"); }
 
 Result<CatalogueIndex> read_catalogue_index(std::string_view text) {
-  if (text.size() > max_catalogue_size) return fail(Errc::too_large, "the index is over 1 MiB");
+  if (text.size() > max_catalogue_size) return fail(Errc::too_large, "the list of services is over 1 MiB");
   const Result<Value> root = json::parse(text, limits);
   if (!root) return fail(root.error());
   const Value& documents = (*root)["documents"];
   if ((*root)["v"] != Value(2) || !documents.is_object())
-    return invalid_catalogue("the index has an unknown version");
+    return invalid_catalogue("the list of services has an unknown format version");
   if (documents.size() > CatalogueIndex::max_services)
-    return invalid_catalogue("the index has more than 10,000 services");
+    return invalid_catalogue("the list has more than 10,000 services");
   CatalogueIndex index;
   for (const auto& [name, hash] : documents.as_object()) {
     if (!is_service_name(name) || !hash.is_string() || !is_catalogue_hash(hash.as_string()))
-      return invalid_catalogue("a service of the index has no valid name or hash");
+      return invalid_catalogue("a service in the list has no valid name or hash");
     index.documents.emplace_back(name, hash.as_string());
   }
   std::ranges::sort(index.documents);

@@ -179,10 +179,10 @@ TEST(CatalogueDocument, parameters_are_those_of_the_schema) {
   EXPECT_EQ((*read_catalogue(written.text()))->services[0].methods[0].parameters,
             (std::vector<std::string>{"a", "b"}));
   written.method.set("parameters", Value::array({"b", "c"}));
-  EXPECT_EQ(refusal(written), "parameters and the schema have different names");
+  EXPECT_EQ(refusal(written), "a method's parameter names differ from those in its schema");
   written.method.set("parameters", nullptr);
   written.method.set("params", Value{{"properties", Value{{"a\x1b", Value::object()}}}});
-  EXPECT_EQ(refusal(written), "a parameter has an invalid name, or there are too many");
+  EXPECT_EQ(refusal(written), "a method has a parameter with an invalid name, or too many parameters");
 }
 
 TEST(CatalogueDocument, control_characters_are_removed_from_texts) {

@@ -210,7 +210,7 @@ TEST_F(GossipDriverTest, a_node_with_another_key_is_no_member_and_is_logged_once
   EXPECT_FALSE(other_cluster.driver->view()->joined);
   EXPECT_EQ(other_cluster.alive(), 1U);
   EXPECT_TRUE(until([&] { return a.driver->counters().decrypt_failed > 1; })) << "it tries again";
-  EXPECT_EQ(a.log.count("a stream not encrypted with a key"), 1U);
+  EXPECT_EQ(a.log.count("a TCP message not encrypted with a key"), 1U);
 }
 
 TEST_F(GossipDriverTest, the_second_node_with_the_same_id_gets_a_conflict) {
@@ -332,7 +332,7 @@ TEST_F(GossipDriverTest, a_node_on_loopback_refuses_other_members_and_logs_it_on
   ASSERT_TRUE(until([&] { return a.driver->view()->find("near") != nullptr; })) << a.log.text();
   EXPECT_EQ(a.driver->view()->find("far"), nullptr);
   EXPECT_EQ(a.driver->counters().rejected_addresses.get(), 5U);
-  EXPECT_EQ(a.log.count("members that are not on loopback"), 1U);
+  EXPECT_EQ(a.log.count("it lists nodes on other machines"), 1U);
 }
 
 TEST_F(GossipDriverTest, invalid_packets_change_nothing_and_are_counted) {

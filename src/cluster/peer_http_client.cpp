@@ -124,10 +124,10 @@ void PeerHttpClient::start(PeerHttpRequest request, ResponseCallback done) {
                       Error(Errc::node_unreachable,
                             request.node + " is a Serf agent, not a p2p_admin node: it has no methods"));
   if (reach_ == PeerReach::loopback && !member->endpoint.is_loopback())
-    return fail_later(
-        std::move(done),
-        Error(Errc::node_unreachable, request.node + " has the address " + member->endpoint.address_text() +
-                                          ", and this node listens on loopback only"));
+    return fail_later(std::move(done),
+                      Error(Errc::node_unreachable,
+                            request.node + " has the address " + member->endpoint.address_text() +
+                                ", which this node cannot reach, because it listens on loopback only"));
   Key key{std::move(request.node), std::move(request.purpose)};
   if (pending_.contains(key))
     return fail_later(std::move(done),
@@ -139,8 +139,9 @@ void PeerHttpClient::start(PeerHttpRequest request, ResponseCallback done) {
   if (!is_link && static_cast<std::size_t>(alike) >= max_per_purpose)
     return fail_later(
         std::move(done),
-        Error(Errc::overloaded,
-              fmt::format("{} requests to other nodes are already running ({})", alike, key.second)));
+        Error(Errc::overloaded, fmt::format("request refused: {} requests to other nodes are already running "
+                                            "({}), which is the limit; try again later",
+                                            alike, key.second)));
   const ServerAddress server = address_of_ ? address_of_(*member) : ServerAddress(member->endpoint);
   Result<std::string> token;
   if (server.tls == nullptr)

@@ -65,7 +65,9 @@ void drain_for_peer(const NodeContext& node, NodeCommands& commands, const PeerC
                         wait.as_int() >= 0 &&
                         wait.as_int() <= std::chrono::milliseconds(longest_wait).count();
   if (!is_valid)
-    return reply(fail(Errc::invalid_request, "body: expected the members draining, wait_ms and actor"));
+    return reply(fail(Errc::invalid_request,
+                      "malformed drain or resume request from another node: expected the fields draining, "
+                      "wait_ms and actor"));
   const NodeCommand command = draining.as_bool() ? NodeCommand::drain : NodeCommand::resume;
   const Result<AuditEvent> event = forwarded_event(call, node_action(command), node.facts.node_id);
   if (!event) return reply(fail(event.error()));

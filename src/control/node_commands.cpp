@@ -42,7 +42,8 @@ void NodeCommands::run(const std::string& id, const NodeCommandRequest& request,
         fail(Errc::node_not_found, "no node " + id.substr(0, 64), Value{{"hint", "p2p_admin nodes"}}));
   if (!is_self && request.command != NodeCommand::forget && !is_node_id(id))
     return done(fail(Errc::node_not_found,
-                     "not a p2p_admin node: " + id.substr(0, 64) + " is another member of the gossip cluster",
+                     "not a p2p_admin node: " + id.substr(0, 64) +
+                         " only takes part in gossip (a Serf agent, for example)",
                      Value{{"hint", "p2p_admin nodes"}}));
   if (stopped_ && is_self) return done(fail(Errc::conflict, id + " is stopping"));
   if (stopped_)

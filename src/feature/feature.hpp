@@ -103,7 +103,8 @@ class Feature {
 /// The error for a service that the node may have: it reads the services folder only after it has begun to listen.
 [[nodiscard]] inline Error not_scanned(std::string_view name) {
   return {Errc::unavailable,
-          std::string(name) + " is not available yet: this node is still starting its services",
+          std::string(name) +
+              " is not available yet: this node is still starting its services; try again shortly",
           Value{{"retry_after", 1}}};
 }
 

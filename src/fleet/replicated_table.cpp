@@ -151,8 +151,8 @@ void Replication::fetch(const std::string& node, Peers::TextDone done) {
         if (!*alive) return;
         const Result<bool> accepted = document ? accept(*document) : fail(document.error());
         if (accepted) return done(std::move(document));
-        log_.warn(spec_.logger, "the {} of {} could not be applied: {}", spec_.format.name, node,
-                  accepted.error().message());
+        log_.warn(spec_.logger, "the {} of node {} could not be applied on this node: {}", spec_.format.name,
+                  node, accepted.error().message());
         done(fail(accepted.error()));
       });
 }
@@ -163,8 +163,9 @@ void Replication::send_missing(const std::string& coordinator, std::string_view 
                    [this, coordinator, alive = alive_](const Result<Value>& response) {
                      if (!*alive || response) return;
                      log_.warn(spec_.logger,
-                               "{} is missing changes to the {}, and they could not be sent: {}", coordinator,
-                               spec_.format.name, response.error().message());
+                               "the coordinator {} is missing changes to the {}, and they could not be sent: "
+                               "{}; this node will retry",
+                               coordinator, spec_.format.name, response.error().message());
                      compared_tag_.clear();
                      try_again(coordinator, response.error());
                    });
@@ -227,7 +228,8 @@ void Replication::notify(const std::shared_ptr<Notice>& notice, const std::strin
                  done = std::move(done)](const Result<std::string>& document) mutable {
       if (document && store_.includes(*document, notice->document.reveal())) return done(save_error);
       notice->has_learnt = notice->has_learnt || (document && own_version() != before);
-      done(fail(Errc::conflict, "that node's copy differs from this node's"));
+      done(fail(Errc::conflict,
+                "that node's copy of the cluster's data still differs from this node's after the update"));
     });
   };
   peers_.request(spec_.notice_route(), {.node = node, .body = notice->version, .timeout = confirm_timeout},
@@ -249,7 +251,8 @@ void Replication::on_notice(const PeerCall& call, NodeDone reply) {
   };
   if (document.is_string()) return respond(accept(document.as_string()));
   if (version.kind() != Value::Kind::integer || version.as_int() < 0)
-    return respond(Result<void>(fail(Errc::invalid_request, "version: expected a number")));
+    return respond(Result<void>(
+        fail(Errc::invalid_request, "malformed update from another node: version must be a number")));
   const bool has_it = hash.get<std::string>("").empty()
                           ? std::cmp_less_equal(version.as_int(), store_.version())
                           : hash.as_string() == store_.hash();

@@ -15,7 +15,8 @@ RoutedBroadcast::RoutedBroadcast(Sources sources, CallRunner& caller, CallRecord
 RoutedBroadcast::~RoutedBroadcast() = default;
 
 bool RoutedBroadcast::take_item(Value&, std::optional<Error>& error) {
-  error.emplace(Errc::invalid_request, "a broadcast cannot be read as a stream");
+  error.emplace(Errc::invalid_request,
+                "a broadcast cannot be read as a stream; call it as an ordinary method");
   return false;
 }
 

@@ -17,7 +17,8 @@ Result<std::string> TableFormat::verify(std::string_view ca_certificate, std::st
   const Value &table = (*parsed)["table"], &signature = (*parsed)["signature"];
   const auto bytes = signature.is_string() ? from_base64url(signature.as_string()) : std::nullopt;
   if (!table.is_string() || !bytes)
-    return fail(Errc::invalid_params, std::string(name) + ": the document lacks the table or its signature");
+    return fail(Errc::invalid_params,
+                std::string(name) + ": the received copy lacks its data or its signature");
   if (auto verified = verify_ca_signature(ca_certificate, std::string(prefix) + table.as_string(), *bytes);
       !verified)
     return fail(std::move(verified.error()));

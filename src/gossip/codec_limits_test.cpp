@@ -69,9 +69,9 @@ TEST(CodecLimits, an_announcement_with_too_few_versions_is_refused) {
   for (std::size_t size = 0; size < 6; ++size) {
     const Bytes few = Fields{}.versions.substr(0, size);
     EXPECT_EQ(datagram_refusal(Fields{.versions = few}.alive()),
-              "alive: a node's Vsn has fewer than 6 bytes");
+              "alive: malformed gossip message: its list of protocol versions (Vsn) is incomplete");
     EXPECT_EQ(datagram_refusal(Fields{.versions = few, .versions_as_list = true}.alive()),
-              "alive: a node's Vsn has fewer than 6 bytes");
+              "alive: malformed gossip message: its list of protocol versions (Vsn) is incomplete");
   }
 }
 
@@ -79,21 +79,23 @@ TEST(CodecLimits, invalid_version_ranges_are_refused) {
   for (const auto& versions : {Bytes("\0\x05\x02\x02\x05\x05"sv), Bytes("\x01\0\x02\x02\x05\x05"sv),
                                Bytes("\x03\x02\x02\x02\x05\x05"sv)})
     EXPECT_EQ(datagram_refusal(Fields{.versions = versions}.alive()),
-              "alive: a node's Vsn is not a valid version range");
+              "alive: malformed gossip message: its range of protocol versions (Vsn) is invalid");
 }
 
 TEST(CodecLimits, names_tags_addresses_and_numbers_have_their_bounds) {
-  EXPECT_EQ(datagram_refusal(Fields{.name = ""}.alive()), "alive: a node's name is not 1 to 255 bytes long");
+  EXPECT_EQ(datagram_refusal(Fields{.name = ""}.alive()),
+            "alive: malformed gossip message: a node name in it is empty or over 255 bytes");
   EXPECT_EQ(datagram_refusal(Fields{.name = Bytes(256, 'n')}.alive()),
-            "alive: a node's name is not 1 to 255 bytes long");
+            "alive: malformed gossip message: a node name in it is empty or over 255 bytes");
   EXPECT_EQ(datagram_refusal(Fields{.meta = Bytes(513, 'm')}.alive()),
-            "alive: a node's tags have more than 512 bytes");
-  EXPECT_EQ(datagram_refusal(Fields{.port = 65'536}.alive()), "alive: a number is out of its range");
+            "alive: malformed gossip message: a node's tags in it exceed 512 bytes");
+  EXPECT_EQ(datagram_refusal(Fields{.port = 65'536}.alive()),
+            "alive: a number in the gossip message is out of range");
   EXPECT_EQ(datagram_refusal(Fields{.incarnation = 1ULL << 32}.alive()),
-            "alive: a number is out of its range");
+            "alive: a number in the gossip message is out of range");
   for (const std::size_t size : {0U, 3U, 5U, 15U, 17U})
     EXPECT_EQ(datagram_refusal(Fields{.address = Bytes(size, '\x01')}.alive()),
-              "alive: an address has neither 4 nor 16 bytes");
+              "alive: an address in the gossip message is neither IPv4 nor IPv6");
   EXPECT_EQ(datagram_refusal(encode(Suspect{.incarnation = 1, .node = Bytes(256, 'n'), .from = "f"})),
             "suspect: a string is too long");
   EXPECT_EQ(
@@ -120,8 +122,10 @@ TEST(CodecLimits, a_push_pull_shorter_than_announced_is_refused) {
   EXPECT_EQ(stream_refusal(push_pull(1, {Fields{}}, 3, "ab")), "pushPull: it ends too early");
   EXPECT_EQ(stream_refusal(push_pull(0, {}, ~0ULL)), "pushPull: it ends too early");
   EXPECT_EQ(stream_refusal(push_pull(65'536, {})), "pushPull: it ends too early");
-  EXPECT_EQ(stream_refusal(push_pull(65'537, {})), "pushPull: a number is out of its range");
-  EXPECT_EQ(stream_refusal(Bytes("\x06\x81\xa5Nodes\xff")), "pushPull: a number is out of its range");
+  EXPECT_EQ(stream_refusal(push_pull(65'537, {})),
+            "pushPull: a number in the gossip message is out of range");
+  EXPECT_EQ(stream_refusal(Bytes("\x06\x81\xa5Nodes\xff")),
+            "pushPull: a number in the gossip message is out of range");
   EXPECT_EQ(stream_refusal(Bytes("\x08\x81\xaaUserMsgLen\x05"
                                  "abcd")),
             "user: it ends too early");
@@ -136,9 +140,11 @@ TEST(CodecLimits, a_truncated_compound_delivers_its_complete_parts) {
   EXPECT_EQ(read->size(), 2U);
   EXPECT_EQ(left_out.truncated, 1U);
   EXPECT_EQ(left_out.invalid, 0U);
-  EXPECT_EQ(datagram_refusal(std::string_view(packet).substr(0, 9)), "compound: it ends too early");
-  EXPECT_EQ(datagram_refusal(std::string_view(packet).substr(0, 7)), "compound: it ends too early");
-  EXPECT_EQ(datagram_refusal(Bytes("\x07\x00"sv)), "compound: it has no parts");
+  EXPECT_EQ(datagram_refusal(std::string_view(packet).substr(0, 9)),
+            "malformed gossip packet: its list of messages ends too early");
+  EXPECT_EQ(datagram_refusal(std::string_view(packet).substr(0, 7)),
+            "malformed gossip packet: its list of messages ends too early");
+  EXPECT_EQ(datagram_refusal(Bytes("\x07\x00"sv)), "malformed gossip packet: its list of messages is empty");
 }
 
 TEST(CodecLimits, an_invalid_part_of_a_compound_is_skipped) {
@@ -148,7 +154,8 @@ TEST(CodecLimits, an_invalid_part_of_a_compound_is_skipped) {
   ASSERT_TRUE(read);
   EXPECT_EQ(read->size(), 2U);
   EXPECT_EQ(left_out.invalid, 1U);
-  EXPECT_EQ(datagram_refusal(Bytes("\x07\x01\x00\x02\x63\x80"sv)), "a datagram holds no message of type 99");
+  EXPECT_EQ(datagram_refusal(Bytes("\x07\x01\x00\x02\x63\x80"sv)),
+            "a datagram holds a gossip message of the unexpected type 99");
 }
 
 TEST(CodecLimits, wrappers_must_be_in_order_and_not_nested) {
@@ -158,42 +165,49 @@ TEST(CodecLimits, wrappers_must_be_in_order_and_not_nested) {
   const Bytes compound = encode_packet(std::vector<Message>{Nack{1}, Nack{2}});
   const Bytes nested = Bytes("\x07\x01\x00"sv) + static_cast<char>(compound.size()) + compound;
   EXPECT_EQ(datagram_refusal(with_checksum(compressed(compound))), "accepted");
-  EXPECT_EQ(datagram_refusal(nested), "a datagram holds no message of type 7");
-  EXPECT_EQ(datagram_refusal(compressed(compressed(nack))), "a datagram holds no message of type 9");
-  EXPECT_EQ(datagram_refusal(compressed(with_checksum(nack))), "a datagram holds no message of type 12");
-  EXPECT_EQ(datagram_refusal(with_checksum(with_checksum(nack))), "a datagram holds no message of type 12");
-  EXPECT_EQ(datagram_refusal(Bytes("\x0c\0\0\0\0"sv)), "an empty message");  // the sum of nothing is 0
-  EXPECT_EQ(datagram_refusal(Bytes("\x0c\0\0\0"sv)), "hasCrc: it ends too early");
+  EXPECT_EQ(datagram_refusal(nested), "a datagram holds a gossip message of the unexpected type 7");
+  EXPECT_EQ(datagram_refusal(compressed(compressed(nack))),
+            "a datagram holds a gossip message of the unexpected type 9");
+  EXPECT_EQ(datagram_refusal(compressed(with_checksum(nack))),
+            "a datagram holds a gossip message of the unexpected type 12");
+  EXPECT_EQ(datagram_refusal(with_checksum(with_checksum(nack))),
+            "a datagram holds a gossip message of the unexpected type 12");
+  EXPECT_EQ(datagram_refusal(Bytes("\x0c\0\0\0\0"sv)),
+            "the gossip message is empty");  // the sum of nothing is 0
+  EXPECT_EQ(datagram_refusal(Bytes("\x0c\0\0\0"sv)), "malformed gossip packet: its checksum is incomplete");
 }
 
 TEST(CodecLimits, a_message_that_decompresses_over_the_limit_is_refused) {
   using test_vectors::compressed;
   const auto user = [](std::size_t size) { return compressed("\x08" + Bytes(size, 'a')); };
   EXPECT_EQ(datagram_refusal(user(packet_limit - 1)), "accepted");
-  EXPECT_EQ(datagram_refusal(user(packet_limit)), "inflates to more than 65536 bytes");
+  EXPECT_EQ(datagram_refusal(user(packet_limit)),
+            "the compressed gossip message inflates to more than 65536 bytes");
   const Bytes stream = compressed(push_pull(0, {}, 5'000, Bytes(5'000, 's')));
   EXPECT_TRUE(decode_stream(stream, 6'000));
-  EXPECT_EQ(decode_stream(stream, 5'000).error().message(), "inflates to more than 5000 bytes");
+  EXPECT_EQ(decode_stream(stream, 5'000).error().message(),
+            "the compressed gossip message inflates to more than 5000 bytes");
 }
 
 TEST(CodecLimits, unknown_compression_algorithms_are_refused) {
   EXPECT_EQ(datagram_refusal(Bytes("\x09\x82\xa4"
                                    "Algo\x01\xa3"
                                    "Buf\xa0")),
-            "compress: an algorithm that is not LZW");
-  EXPECT_EQ(datagram_refusal(Bytes("\x09\x80")), "the compressed data ends too early");
+            "compress: the gossip message uses a compression other than LZW");
+  EXPECT_EQ(datagram_refusal(Bytes("\x09\x80")),
+            "malformed gossip message: the compressed data ends too early");
 }
 
 TEST(CodecLimits, message_types_are_checked_for_datagrams_and_streams) {
-  EXPECT_EQ(datagram_refusal(""), "an empty message");
-  EXPECT_EQ(datagram_refusal("\x06\x80"), "a datagram holds no message of type 6");
-  EXPECT_EQ(datagram_refusal("\x0d\x80"), "a datagram holds no message of type 13");
-  EXPECT_EQ(datagram_refusal("\xc8\x80"), "a datagram holds no message of type 200");
-  EXPECT_EQ(stream_refusal(""), "an empty stream");
-  EXPECT_EQ(stream_refusal("\x04\x80"), "a stream holds no message of type 4");
-  EXPECT_EQ(stream_refusal("\x07\x80"), "a stream holds no message of type 7");
-  EXPECT_EQ(stream_refusal("\x0a\x80"), "it is encrypted with an unknown key");
-  EXPECT_EQ(datagram_refusal(Bytes(packet_limit + 1, '\x08')), "a datagram of more than 64 KiB");
+  EXPECT_EQ(datagram_refusal(""), "the gossip message is empty");
+  EXPECT_EQ(datagram_refusal("\x06\x80"), "a datagram holds a gossip message of the unexpected type 6");
+  EXPECT_EQ(datagram_refusal("\x0d\x80"), "a datagram holds a gossip message of the unexpected type 13");
+  EXPECT_EQ(datagram_refusal("\xc8\x80"), "a datagram holds a gossip message of the unexpected type 200");
+  EXPECT_EQ(stream_refusal(""), "the gossip connection carried no data");
+  EXPECT_EQ(stream_refusal("\x04\x80"), "a stream holds a gossip message of the unexpected type 4");
+  EXPECT_EQ(stream_refusal("\x07\x80"), "a stream holds a gossip message of the unexpected type 7");
+  EXPECT_EQ(stream_refusal("\x0a\x80"), "the gossip message is encrypted with an unknown key");
+  EXPECT_EQ(datagram_refusal(Bytes(packet_limit + 1, '\x08')), "the gossip packet is larger than 64 KiB");
   EXPECT_EQ(decode_stream(Bytes(101, '\x02'), 100).error().code(), Errc::too_large);
 }
 

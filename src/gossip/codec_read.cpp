@@ -18,17 +18,17 @@ std::size_t big_endian_16(std::string_view bytes) {
 
 Result<void> reject_label(std::string_view bytes) {
   if (!is(bytes, MessageType::label)) return {};
-  return fail(Errc::parse_error, "it has a memberlist label, which is not supported");
+  return fail(Errc::parse_error, "the gossip message has a memberlist label, which is not supported");
 }
 
 // The content of a checksum envelope; without one, the input.
 Result<std::string_view> without_checksum(std::string_view bytes) {
   if (!is(bytes, MessageType::has_crc)) return bytes;
-  if (bytes.size() < 5) return fail(Errc::parse_error, "hasCrc: it ends too early");
+  if (bytes.size() < 5) return fail(Errc::parse_error, "malformed gossip packet: its checksum is incomplete");
   const std::string_view message = bytes.substr(5);
   const std::uint32_t expected = static_cast<std::uint32_t>(big_endian_16(bytes.substr(1))) << 16 |
                                  static_cast<std::uint32_t>(big_endian_16(bytes.substr(3)));
-  if (crc32(message) != expected) return fail(Errc::parse_error, "hasCrc: wrong checksum");
+  if (crc32(message) != expected) return fail(Errc::parse_error, "damaged gossip packet: wrong checksum");
   return message;
 }
 
@@ -45,7 +45,7 @@ Result<Bytes> inflate(std::string_view bytes, std::size_t limit) {
       return false;
     return true;
   });
-  if (in.ok() && algorithm != 0) in.set_error("an algorithm that is not LZW");
+  if (in.ok() && algorithm != 0) in.set_error("the gossip message uses a compression other than LZW");
   if (!in.ok()) return fail(Errc::parse_error, "compress: " + std::string(in.error()));
   return lzw_decode(packed, limit);
 }
@@ -56,7 +56,7 @@ class CompoundReader {
   explicit CompoundReader(SkippedParts& skipped) : skipped_(skipped) {}
 
   Result<std::vector<Message>> read(std::string_view bytes) {
-    constexpr std::string_view too_early = "compound: it ends too early";
+    constexpr std::string_view too_early = "malformed gossip packet: its list of messages ends too early";
     if (bytes.size() < 2) return fail(Errc::parse_error, std::string(too_early));
     const std::size_t count = static_cast<unsigned char>(bytes[1]);
     if (bytes.size() < 2 + 2 * count) return fail(Errc::parse_error, std::string(too_early));
@@ -74,7 +74,8 @@ class CompoundReader {
     }
     if (!messages_.empty()) return std::move(messages_);
     if (first_error_) return fail(std::move(*first_error_));
-    return fail(Errc::parse_error, count == 0 ? "compound: it has no parts" : std::string(too_early));
+    return fail(Errc::parse_error, count == 0 ? "malformed gossip packet: its list of messages is empty"
+                                              : std::string(too_early));
   }
 
  private:
@@ -97,7 +98,7 @@ class CompoundReader {
 
 Result<std::vector<Message>> decode_packet(std::string_view datagram, SkippedParts* skipped) {
   SkippedParts ignored;
-  if (datagram.size() > packet_limit) return fail(Errc::too_large, "a datagram of more than 64 KiB");
+  if (datagram.size() > packet_limit) return fail(Errc::too_large, "the gossip packet is larger than 64 KiB");
   if (auto fine = reject_label(datagram); !fine) return fail(std::move(fine.error()));
   auto bytes = without_checksum(datagram);
   if (!bytes) return fail(std::move(bytes.error()));
@@ -120,10 +121,11 @@ Result<std::vector<Message>> decode_packet(std::string_view datagram, SkippedPar
 Result<Message> decode_stream(std::string_view message, std::size_t limit, SkippedParts* skipped) {
   SkippedParts ignored;
   SkippedParts& counted = skipped != nullptr ? *skipped : ignored;
-  if (message.size() > limit) return fail(Errc::too_large, "a stream's message is larger than its limit");
+  if (message.size() > limit)
+    return fail(Errc::too_large, "a gossip message received over TCP exceeds the size limit");
   if (auto fine = reject_label(message); !fine) return fail(std::move(fine.error()));
   if (is(message, MessageType::encrypt))
-    return fail(Errc::unauthenticated, "it is encrypted with an unknown key");
+    return fail(Errc::unauthenticated, "the gossip message is encrypted with an unknown key");
   if (!is(message, MessageType::compress)) return read_stream_message(message, counted);
   const auto inflated = inflate(message, limit);
   if (!inflated) return fail(inflated.error());

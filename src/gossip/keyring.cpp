@@ -11,7 +11,7 @@ namespace {
 
 Result<void> check_size(const Secret& key) {
   if (AesGcm::is_key_size(key.size())) return {};
-  return fail(Errc::invalid_params, "a gossip key has 16, 24 or 32 bytes");
+  return fail(Errc::invalid_params, "invalid gossip key: it must be 16, 24 or 32 bytes long");
 }
 
 // The header of an encrypted stream message; it is authenticated together with the payload.
@@ -41,23 +41,26 @@ std::vector<AesGcm>::iterator Keyring::find(std::string_view key) {
 Result<void> Keyring::add(Secret key) {
   if (auto fine = check_size(key); !fine) return fine;
   if (find(key.reveal()) != keys_.end()) return {};
-  if (keys_.size() >= keys_limit) return fail(Errc::too_large, "the keyring is full: remove a key first");
+  if (keys_.size() >= keys_limit)
+    return fail(Errc::too_large, "the gossip keyring is full; remove a key first");
   keys_.emplace_back(std::move(key));
   return {};
 }
 
 Result<void> Keyring::use(std::string_view key) {
   const auto found = find(key);
-  if (found == keys_.end()) return fail(Errc::not_found, "this key is not in the keyring: add it first");
+  if (found == keys_.end())
+    return fail(Errc::not_found, "this key is not in the gossip keyring; add it first");
   std::rotate(keys_.begin(), found, found + 1);
   return {};
 }
 
 Result<void> Keyring::remove(std::string_view key) {
   const auto found = find(key);
-  if (found == keys_.end()) return fail(Errc::not_found, "this key is not in the keyring");
+  if (found == keys_.end()) return fail(Errc::not_found, "this key is not in the gossip keyring");
   if (found == keys_.begin())
-    return fail(Errc::conflict, "this is the primary key: make another key the primary first");
+    return fail(Errc::conflict,
+                "the primary gossip key cannot be removed; make another key the primary first");
   keys_.erase(found);
   return {};
 }
@@ -76,17 +79,18 @@ Bytes Keyring::seal(std::string_view datagram) {
 }
 
 Result<Bytes> Keyring::open_with_any(std::string_view payload, std::string_view additional_data) {
-  if (payload.size() < sealed_overhead) return fail(Errc::parse_error, "too short to be encrypted");
+  if (payload.size() < sealed_overhead)
+    return fail(Errc::parse_error, "the gossip message is too short to be encrypted");
   for (AesGcm& key : keys_)
     if (auto plain = key.open(payload, additional_data)) return std::move(*plain);
-  return fail(Errc::unauthenticated, "no key of the keyring decrypts it");
+  return fail(Errc::unauthenticated, "the gossip message cannot be decrypted with any key of this node");
 }
 
 Result<Bytes> Keyring::open(std::string_view datagram) {
-  if (datagram.size() > packet_limit) return fail(Errc::too_large, "a datagram of more than 64 KiB");
+  if (datagram.size() > packet_limit) return fail(Errc::too_large, "the gossip packet is larger than 64 KiB");
   auto plain = open_with_any(datagram, {});
   if (plain && !seen_nonces_.add(nonce_of(datagram)))
-    return fail(Errc::conflict, "a copy of an earlier datagram");
+    return fail(Errc::conflict, "the gossip packet is a copy of an earlier one and is ignored");
   return plain;
 }
 
@@ -103,10 +107,11 @@ Bytes Keyring::seal_frame(std::string_view message) {
 
 Result<Bytes> Keyring::open_frame(std::string_view frame) {
   const std::size_t payload = frame.size() < frame_header_size ? 0 : frame.size() - frame_header_size;
-  if (payload > stream_limit) return fail(Errc::too_large, "an encrypted message is larger than its limit");
+  if (payload > stream_limit)
+    return fail(Errc::too_large, "an encrypted gossip message exceeds the size limit");
   const std::string_view header = frame.substr(0, frame_header_size);
   if (header != frame_header(payload))
-    return fail(Errc::parse_error, "an encrypted message does not have its declared length");
+    return fail(Errc::parse_error, "an encrypted gossip message does not have its declared length");
   return open_with_any(frame.substr(frame_header_size), header);
 }
 

@@ -47,13 +47,18 @@ class Decoder {
     while (true) {
       const unsigned code = in_.next(width_);
       if (code == end_code) return std::move(out_);
-      if (code == no_code) return fail(Errc::parse_error, "the compressed data ends too early");
+      if (code == no_code)
+        return fail(Errc::parse_error, "malformed gossip message: the compressed data ends too early");
       if (code == clear_code) {
         start_over();
         continue;
       }
-      if (code > hi_) return fail(Errc::parse_error, "the compressed data uses an undefined code");
-      if (!emit(code)) return fail(Errc::too_large, fmt::format("inflates to more than {} bytes", limit_));
+      if (code > hi_)
+        return fail(Errc::parse_error,
+                    "malformed gossip message: the compressed data uses an undefined code");
+      if (!emit(code))
+        return fail(Errc::too_large,
+                    fmt::format("the compressed gossip message inflates to more than {} bytes", limit_));
       grow(code);
     }
   }

@@ -65,14 +65,17 @@ bool NodeRecord::read(MsgpackReader& in, std::string_view key, std::string_view 
 }
 
 std::string_view NodeRecord::validation_error() const {
-  if (node.empty() || node.size() > name_limit) return "a node's name is not 1 to 255 bytes long";
-  if (!make_endpoint(address, 0)) return "an address has neither 4 nor 16 bytes";
-  if (meta.size() > meta_limit) return "a node's tags have more than 512 bytes";
-  if (version_count < versions.size()) return "a node's Vsn has fewer than 6 bytes";
+  if (node.empty() || node.size() > name_limit)
+    return "malformed gossip message: a node name in it is empty or over 255 bytes";
+  if (!make_endpoint(address, 0)) return "an address in the gossip message is neither IPv4 nor IPv6";
+  if (meta.size() > meta_limit) return "malformed gossip message: a node's tags in it exceed 512 bytes";
+  if (version_count < versions.size())
+    return "malformed gossip message: its list of protocol versions (Vsn) is incomplete";
   if (versions[0] == 0 || versions[1] == 0 || versions[0] > versions[1])
-    return "a node's Vsn is not a valid version range";
-  if (port > 0xffff || incarnation > 0xffff'ffff) return "a number is out of its range";
-  if (state > static_cast<unsigned>(NodeState::left)) return "a node's state is unknown";
+    return "malformed gossip message: its range of protocol versions (Vsn) is invalid";
+  if (port > 0xffff || incarnation > 0xffff'ffff) return "a number in the gossip message is out of range";
+  if (state > static_cast<unsigned>(NodeState::left))
+    return "the gossip message gives a node an unknown status";
   return {};
 }
 
@@ -241,8 +244,8 @@ Result<Message> finish(const MsgpackReader& in, std::string_view what, Message m
 }
 
 Result<Message> no_message(std::string_view where, char type) {
-  return fail(Errc::parse_error,
-              fmt::format("{} holds no message of type {}", where, static_cast<unsigned char>(type)));
+  return fail(Errc::parse_error, fmt::format("{} holds a gossip message of the unexpected type {}", where,
+                                             static_cast<unsigned char>(type)));
 }
 
 }  // namespace
@@ -274,7 +277,7 @@ std::uint64_t read_user_size(MsgpackReader& in) {
 }
 
 Result<Message> read_packet_message(std::string_view bytes) {
-  if (bytes.empty()) return fail(Errc::parse_error, "an empty message");
+  if (bytes.empty()) return fail(Errc::parse_error, "the gossip message is empty");
   MsgpackReader in(bytes.substr(1));
   // No default: the types of envelopes and streams, and unknown ones, are handled below.
   switch (static_cast<MessageType>(bytes.front())) {
@@ -298,7 +301,7 @@ Result<Message> read_packet_message(std::string_view bytes) {
 }
 
 Result<Message> read_stream_message(std::string_view bytes, SkippedParts& skipped) {
-  if (bytes.empty()) return fail(Errc::parse_error, "an empty stream");
+  if (bytes.empty()) return fail(Errc::parse_error, "the gossip connection carried no data");
   MsgpackReader in(bytes.substr(1));
   switch (static_cast<MessageType>(bytes.front())) {
     case MessageType::ping: return finish(in, "ping", read_ping(in));

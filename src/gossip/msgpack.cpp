@@ -76,7 +76,7 @@ void MsgpackReader::set_error(std::string_view error) noexcept {
 // The next head, after checking that the input can contain what it announces; nil after an error.
 MsgpackHead MsgpackReader::read_head() noexcept {
   const MsgpackHead head = msgpack_head(rest_);
-  if (head.kind == Kind::invalid) set_error("an invalid MessagePack type");
+  if (head.kind == Kind::invalid) set_error("the gossip message has an invalid MessagePack type");
   if (head.kind == Kind::incomplete || head.bytes_after() > rest_.size() - head.size ||
       head.values_after() > rest_.size() - head.size)
     set_error("it ends too early");
@@ -95,8 +95,9 @@ std::uint64_t MsgpackReader::number(std::uint64_t limit) {
   const MsgpackHead head = read_head();
   if (head.kind == Kind::nil) return 0;
   if (head.kind == Kind::number && head.value <= limit) return head.value;
-  set_error(head.kind == Kind::number || head.kind == Kind::negative ? "a number is out of its range"
-                                                                     : "expected a number");
+  set_error(head.kind == Kind::number || head.kind == Kind::negative
+                ? "a number in the gossip message is out of range"
+                : "expected a number");
   return 0;
 }
 
@@ -206,7 +207,7 @@ std::optional<Endpoint> make_endpoint(std::string_view address, std::uint16_t po
 
 Endpoint read_endpoint(MsgpackReader& in, std::string_view address, std::uint16_t port) {
   const auto endpoint = make_endpoint(address, port);
-  if (!endpoint) in.set_error("an address has neither 4 nor 16 bytes");
+  if (!endpoint) in.set_error("an address in the gossip message is neither IPv4 nor IPv6");
   return endpoint.value_or(Endpoint{});
 }
 

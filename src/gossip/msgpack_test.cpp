@@ -113,9 +113,10 @@ TEST(MsgpackReader, refuses_values_of_another_type_or_out_of_range) {
   EXPECT_EQ(why("\x05", [](auto& in) { return in.map(); }), "expected a map");
   EXPECT_EQ(why("\x80", [](auto& in) { return in.array(); }), "expected a list");
   EXPECT_EQ(why("\x01", [](auto& in) { return in.boolean(); }), "expected true or false");
-  EXPECT_EQ(why("\xff", [](auto& in) { return in.number(); }), "a number is out of its range");
+  EXPECT_EQ(why("\xff", [](auto& in) { return in.number(); }),
+            "a number in the gossip message is out of range");
   EXPECT_EQ(why("\xcd\x01\x01", [](auto& in) { return in.template number_of<std::uint8_t>(); }),
-            "a number is out of its range");
+            "a number in the gossip message is out of range");
   EXPECT_EQ(why("\xcf\xff\xff\xff\xff\xff\xff\xff\xff", [](auto& in) { return in.integer(); }),
             "expected an integer");
   EXPECT_EQ(why("\xa3"
@@ -123,7 +124,8 @@ TEST(MsgpackReader, refuses_values_of_another_type_or_out_of_range) {
                 [](auto& in) { return in.raw(2); }),
             "a string is too long");
   EXPECT_EQ(why("\x92\x01\x01", [](auto& in) { return in.array(1); }), "too many values");
-  EXPECT_EQ(why("\xc1", [](auto& in) { return in.number(); }), "an invalid MessagePack type");
+  EXPECT_EQ(why("\xc1", [](auto& in) { return in.number(); }),
+            "the gossip message has an invalid MessagePack type");
 }
 
 TEST(MsgpackReader, a_length_beyond_the_input_is_an_error) {

@@ -179,7 +179,7 @@ void SerfCore::reconnect(TimePoint now) {
 }
 
 Result<LamportTime> SerfCore::user_event(TimePoint now, std::string name, Bytes payload, bool coalesce) {
-  if (name.empty()) return fail(Errc::invalid_params, "a user event needs a name");
+  if (name.empty()) return fail(Errc::invalid_params, "a Serf user event needs a name");
   if (leaving_) return fail(Errc::draining, "this node is leaving the cluster");
   if (const std::size_t size = name.size() + payload.size(); size > config_.user_event_bytes)
     return fail(Errc::too_large,

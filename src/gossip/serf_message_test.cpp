@@ -147,7 +147,7 @@ TEST(SerfMessage, a_relay_keeps_its_content_unchanged) {
   EXPECT_EQ(relay.to, v4(3, 8001));
   EXPECT_EQ(relay.node, "c");
   EXPECT_EQ(relay.message, Bytes("\x05\xc1?"));
-  EXPECT_EQ(serf_refusal("\x09\x80"), "serf relay: it has no destination");
+  EXPECT_EQ(serf_refusal("\x09\x80"), "serf relay: the gossip message to be relayed has no destination");
 }
 
 TEST(SerfMessage, responses_about_conflicts_and_keys_survive_a_round_trip) {

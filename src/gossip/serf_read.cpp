@@ -267,7 +267,7 @@ Relay read_relay(MsgpackReader& in) {
     }
     return true;
   });
-  if (!has_destination) in.set_error("it has no destination");
+  if (!has_destination) in.set_error("the gossip message to be relayed has no destination");
   relay.message = in.bytes(in.rest().size());
   return relay;
 }

@@ -27,15 +27,16 @@ Result<std::size_t> StreamFramer::message_size(std::string_view received) {
     case MessageType::has_crc:
     case MessageType::label: break;
   }
-  return fail(Errc::parse_error, fmt::format("a stream holds no message of type {}",
-                                             static_cast<unsigned char>(received.front())));
+  return fail(Errc::parse_error,
+              fmt::format("a TCP connection carried a gossip message of the unexpected type {}",
+                          static_cast<unsigned char>(received.front())));
 }
 
 Result<std::size_t> StreamFramer::encrypted_size(std::string_view received) const {
   if (received.size() < frame_header_size) return frame_header_size;
   std::size_t size = 0;
   for (const char byte : received.substr(1, 4)) size = size << 8 | static_cast<unsigned char>(byte);
-  if (size > limit_) return fail(Errc::too_large, "an encrypted message is larger than its limit");
+  if (size > limit_) return fail(Errc::too_large, "an encrypted gossip message exceeds the size limit");
   return frame_header_size + size;
 }
 
@@ -44,7 +45,8 @@ Result<std::size_t> StreamFramer::encrypted_size(std::string_view received) cons
 Result<std::size_t> StreamFramer::plain_size(std::string_view received, bool has_header) {
   while (true) {
     const std::uint64_t least = next_value_ + values_left_ + trailing_bytes_;
-    if (least > limit_) return fail(Errc::too_large, "a stream's message is larger than its limit");
+    if (least > limit_)
+      return fail(Errc::too_large, "a gossip message received over TCP exceeds the size limit");
     if (values_left_ == 0 && (header_read_ || !has_header)) return least;
     if (next_value_ + std::min<std::uint64_t>(values_left_, 1) > received.size()) return least;
     if (values_left_ == 0) {
@@ -53,7 +55,7 @@ Result<std::size_t> StreamFramer::plain_size(std::string_view received, bool has
     }
     const MsgpackHead head = msgpack_head(received.substr(next_value_));
     if (head.kind == MsgpackHead::Kind::invalid)
-      return fail(Errc::parse_error, "an invalid MessagePack type");
+      return fail(Errc::parse_error, "the gossip message has an invalid MessagePack type");
     if (head.kind == MsgpackHead::Kind::incomplete) return least + head.size - 1;
     next_value_ += head.size + head.bytes_after();
     values_left_ += head.values_after() - 1;

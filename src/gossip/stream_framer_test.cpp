@@ -63,8 +63,8 @@ TEST(StreamFramer, an_encrypted_message_starts_with_its_length) {
   EXPECT_EQ(framer_refusal("\x0a\x00\x00\x01"sv), "needs 5");
   EXPECT_EQ(framer_refusal("\x0a\x00\x00\x01\x00"sv), "needs 261");
   EXPECT_EQ(framer_refusal("\x0a\x00\x40\x00\x00"sv), "needs 4194309");
-  EXPECT_EQ(framer_refusal("\x0a\x00\x40\x00\x01"sv), "an encrypted message is larger than its limit");
-  EXPECT_EQ(framer_refusal("\x0a\xff\xff\xff\xff"sv), "an encrypted message is larger than its limit");
+  EXPECT_EQ(framer_refusal("\x0a\x00\x40\x00\x01"sv), "an encrypted gossip message exceeds the size limit");
+  EXPECT_EQ(framer_refusal("\x0a\xff\xff\xff\xff"sv), "an encrypted gossip message exceeds the size limit");
 }
 
 TEST(StreamFramer, a_length_over_the_limit_is_refused_before_the_content_arrives) {
@@ -76,21 +76,23 @@ TEST(StreamFramer, a_length_over_the_limit_is_refused_before_the_content_arrives
   EXPECT_EQ(framer_refusal("\x09\x81\xa3"
                            "Buf\xda\x00\x5c"sv,
                            100),
-            "a stream's message is larger than its limit");
-  EXPECT_EQ(framer_refusal("\x09\xdf\xff\xff\xff\xff"sv), "a stream's message is larger than its limit");
+            "a gossip message received over TCP exceeds the size limit");
+  EXPECT_EQ(framer_refusal("\x09\xdf\xff\xff\xff\xff"sv),
+            "a gossip message received over TCP exceeds the size limit");
   EXPECT_EQ(framer_refusal("\x06\x81\xacUserStateLen\xcf\xff\xff\xff\xff\xff\xff\xff\xff"sv),
-            "a stream's message is larger than its limit");
+            "a gossip message received over TCP exceeds the size limit");
   EXPECT_EQ(framer_refusal("\x08\x81\xaaUserMsgLen\xcf\xff\xff\xff\xff\xff\xff\xff\xff"sv),
-            "a stream's message is larger than its limit");
-  EXPECT_EQ(framer_refusal("\x06\x81\xa5Nodes\xce\xff\xff\xff\xff"sv), "a number is out of its range");
+            "a gossip message received over TCP exceeds the size limit");
+  EXPECT_EQ(framer_refusal("\x06\x81\xa5Nodes\xce\xff\xff\xff\xff"sv),
+            "a number in the gossip message is out of range");
 }
 
 TEST(StreamFramer, an_unknown_message_type_is_refused_at_once) {
   EXPECT_EQ(framer_refusal(""), "needs 1");
-  EXPECT_EQ(framer_refusal("\x04"), "a stream holds no message of type 4");
-  EXPECT_EQ(framer_refusal("\xf4"), "a stream holds no message of type 244");
-  EXPECT_EQ(framer_refusal("GET /"), "a stream holds no message of type 71");
-  EXPECT_EQ(framer_refusal("\x02\xc1"), "an invalid MessagePack type");
+  EXPECT_EQ(framer_refusal("\x04"), "a TCP connection carried a gossip message of the unexpected type 4");
+  EXPECT_EQ(framer_refusal("\xf4"), "a TCP connection carried a gossip message of the unexpected type 244");
+  EXPECT_EQ(framer_refusal("GET /"), "a TCP connection carried a gossip message of the unexpected type 71");
+  EXPECT_EQ(framer_refusal("\x02\xc1"), "the gossip message has an invalid MessagePack type");
 }
 
 }  // namespace

@@ -56,10 +56,11 @@ void SwimCore::on_response(TimePoint now, const OpenedStream& opened, const Mess
   if (const auto* remote_state = std::get_if<PushPull>(&response))
     return merge(now, *remote_state)
                ? finish_join(now, opened, {}, {})
-               : finish_join(now, opened, Errc::conflict, "incompatible protocol versions");
+               : finish_join(now, opened, Errc::conflict,
+                             "the two nodes use incompatible protocol versions for gossip");
   const auto* refusal = std::get_if<ErrorReply>(&response);
   finish_join(now, opened, Errc::node_unreachable,
-              refusal != nullptr ? refusal->error : "no response to the join");
+              refusal != nullptr ? refusal->error : "no response to the request to join");
 }
 
 void SwimCore::on_stream_failed(TimePoint now, StreamId id, Errc why) {

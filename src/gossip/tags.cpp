@@ -18,14 +18,17 @@ Result<Bytes> encode_tags(const Tags& tags) {
   out.map(tags.size());
   for (const auto& [key, value] : tags) out.key(key).raw(value);
   if (meta.size() > meta_limit) {
-    return fail(Errc::too_large, fmt::format("the tags of this node take {} bytes; at most {} are allowed",
-                                             meta.size(), meta_limit));
+    return fail(
+        Errc::too_large,
+        fmt::format("the tags of this node take {} bytes; at most {} are allowed, so remove or shorten some",
+                    meta.size(), meta_limit));
   }
   return meta;
 }
 
 Result<Tags> decode_tags(std::string_view meta) {
-  if (meta.size() > meta_limit) return fail(Errc::too_large, "tags: more than 512 bytes");
+  if (meta.size() > meta_limit)
+    return fail(Errc::too_large, "a node's tags in a gossip message exceed 512 bytes");
   Tags tags;
   if (meta.empty()) return tags;
   if (meta.front() != tags_prefix) {

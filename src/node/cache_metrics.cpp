@@ -38,7 +38,8 @@ void add_cache_metrics(MetricsText& text, const CacheStats& cache) {
   if (!cache.has_redis) return;
   looked("redis", "hit", cache.redis.hits);
   looked("redis", "miss", cache.redis.misses);
-  text.counter("p2p_redis_rejected_total", "Values in Redis that were not written by this cluster",
+  text.counter("p2p_redis_rejected_total",
+               "Values in Redis that were ignored because this cluster did not write them",
                static_cast<double>(cache.redis.rejected));
   text.counter("p2p_redis_refused_total",
                "Results that Redis refused to store, because it is full or a replica",

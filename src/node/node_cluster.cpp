@@ -61,9 +61,9 @@ Result<Endpoint> advertised_address(const Config& config, const Endpoint& listen
   if (!all) return fail(Errc::invalid_params, "node.advertise: " + all.error().message());
   const auto reachable = std::ranges::find(*all, listen.v6, &Endpoint::v6);
   if (reachable != all->end()) return *reachable;
-  return fail(Errc::invalid_params, "node.advertise: " + config.advertise + " has no " +
-                                        (listen.v6 ? "IPv6" : "IPv4") + " address, and this node is " +
-                                        listen.text());
+  return fail(Errc::invalid_params,
+              "node.advertise: " + config.advertise + " has no " + (listen.v6 ? "IPv6" : "IPv4") +
+                  " address, which is needed because this node listens on " + listen.text());
 }
 
 std::string services_tag(std::vector<std::string> names, std::size_t room) {
@@ -255,7 +255,8 @@ void NodeCluster::announce_tags() {
   tags["svc"] = services_tag(services_, room);
   if (tags == announced_tags_) return;
   if (auto announced = driver_->set_tags(tags); !announced)
-    parts_.log.error("Cluster", "tags: the new ones were not announced: {}", announced.error().message());
+    parts_.log.error("Cluster", "node tags: the new ones were not announced to the other nodes: {}",
+                     announced.error().message());
   announced_tags_ = std::move(tags);
 }
 

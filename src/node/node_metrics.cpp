@@ -81,7 +81,7 @@ void add_memory(MetricsText& text, const MemoryBudget& budget) {
       "p2p_waiting_limit_bytes",
       "Value of p2p_waiting_bytes above which large messages are refused; a quarter of the free memory",
       static_cast<double>(budget.limit()));
-  text.counter("p2p_memory_refusals_total", "Messages and calls for which there was not enough memory",
+  text.counter("p2p_memory_refusals_total", "Messages and calls refused for lack of memory",
                static_cast<double>(budget.refused()));
 }
 
@@ -155,8 +155,9 @@ void add_gossip(MetricsText& text, const GossipCounters& counters) {
   both("p2p_gossip_streams_total", "TCP connections of the gossip (cluster membership) protocol",
        counters.streams_in, counters.streams_out);
   const auto rejected = [&](const char* reason, const Tally& count) {
-    text.counter("p2p_gossip_rejected_total", "Gossip datagrams, streams and members that were rejected",
-                 number_of(count), {{"reason", reason}});
+    text.counter("p2p_gossip_rejected_total",
+                 "Gossip packets, connections and node addresses that were rejected", number_of(count),
+                 {{"reason", reason}});
   };
   rejected("key", counters.decrypt_failed);
   rejected("replay", counters.replayed);

@@ -295,7 +295,8 @@ std::vector<ReadyCheck> NodeState::ready_checks() const {
     checks.push_back({"gossip", view->joined, view->joined ? "" : "not joined: " + view->join_status});
   }
   if (cluster()->detached)  // for information only: the node continues to serve
-    checks.push_back({"cluster", true, "detached: many nodes of the cluster cannot be reached"});
+    checks.push_back({"cluster", true,
+                      "detached: many nodes of the cluster cannot be reached; check this machine's network"});
   if (stopping_)
     checks.push_back({"draining", false, "the node is stopping"});
   else if (drained_)

@@ -152,7 +152,7 @@ void Watchdog::update_degraded(Instant at, DegradedReasons reasons) {
   if (announced.has(DegradedReason::mem))
     why += fmt::format(", {:.1f} % of memory is free", 100 * room_.memory_free.value_or(0));
   if (announced.has(DegradedReason::fd))
-    why += fmt::format(", {} of {} descriptors are in use", room_.descriptors, room_.descriptor_limit);
+    why += fmt::format(", {} of {} file descriptors are in use", room_.descriptors, room_.descriptor_limit);
   log_.warn("Watchdog", "this node is degraded: {}; other nodes will send it fewer calls", why);
 }
 

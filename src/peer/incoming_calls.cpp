@@ -156,7 +156,8 @@ Result<void> IncomingCalls::handle_frame(const Frame& frame) {
       (void)callers_.define(frame.id, frame.body);
       return {};
     case FrameType::call:
-      if (running != running_.end()) return fail(Errc::parse_error, "call frame: the id is in use");
+      if (running != running_.end())
+        return fail(Errc::parse_error, "malformed call from another node: its id is already in use");
       return start_call(frame);
     case FrameType::cancel:
       if (running != running_.end()) running->second->cancel(cancel_code(frame.body));
@@ -177,15 +178,19 @@ Result<void> IncomingCalls::start_call(const Frame& frame) {
     return {};
   };
   const CallerPtr& caller = callers_.find(call->caller);
-  if (caller == nullptr) return refuse(Errc::unauthenticated, "the call has no known caller");
+  if (caller == nullptr)
+    return refuse(Errc::unauthenticated,
+                  "the call was refused: the node that forwarded it sent no valid identity of the caller");
   if (const WallTime now = loop_.clock().wall();
       caller->expires != WallTime::max() && caller->expires + expiry_leeway <= now) {
     refuse_expired(frame.id, *caller, now);
     return {};
   }
-  if (call->options.timeout_ns == 0) return refuse(Errc::timeout, "the deadline of the call has passed");
+  if (call->options.timeout_ns == 0)
+    return refuse(Errc::timeout, "the deadline of the call has passed, so the method was not run");
   if (running_.size() >= max_running)
-    return refuse(Errc::overloaded, "too many calls are already running on this connection");
+    return refuse(Errc::overloaded,
+                  "too many calls are already running on this connection between two nodes; try again later");
   const Result<MethodPath> path = MethodPath::parse(call->path);
   if (!path) return refuse(Errc::method_not_found, "invalid method path: expected service/method");
   Value params;
@@ -240,7 +245,9 @@ Result<std::size_t> IncomingCalls::send_item(std::uint32_t id, const Value& item
   }
   if (frame.body_size() <= max_document_size) return frame.body_size();
   frame.discard();
-  return fail(Errc::too_large, "an item of the stream is over 16 MiB");
+  return fail(
+      Errc::too_large,
+      "an item of the stream is over 16 MiB, the limit between nodes; make the method send smaller items");
 }
 
 void IncomingCalls::refuse_unread(std::uint32_t id, Error why) {
@@ -259,7 +266,9 @@ void IncomingCalls::send_result(std::uint32_t id, const Result<Value>& result, s
 std::optional<Error> IncomingCalls::write_result(std::uint32_t id, const Result<Value>& result,
                                                  std::int64_t age_ns, std::int64_t took_ns) {
   if (result && output_.queued() > max_queued_bytes)
-    return Error(Errc::overloaded, "the method has run, but the connection is too slow for its result",
+    return Error(Errc::overloaded,
+                 "the method has run, but its result was dropped, because the connection between the nodes "
+                 "is too slow",
                  Value{{"sent", true}});
   std::string& out = output_.output();
   FrameWriter frame(out, result ? FrameType::result : FrameType::error, id);
@@ -279,7 +288,8 @@ std::optional<Error> IncomingCalls::write_result(std::uint32_t id, const Result<
   if (size <= max_document_size && budget.has_room(size)) return std::nullopt;
   frame.discard();
   if (size <= max_document_size) return result_without_memory(budget.refuse(size));
-  return Error(Errc::too_large, "the result or the error is over the limit of 16 MiB");
+  return Error(Errc::too_large,
+               "the method's result or error is over the limit of 16 MiB; request less data at once");
 }
 
 }  // namespace p2p

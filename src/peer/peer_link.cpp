@@ -16,7 +16,8 @@ constexpr std::size_t early_output = 4096;
 /// The error that the other node sent.
 Error read_error(std::string_view json) {
   const Result<Value> document = json::parse(json, result_limits);
-  if (!document || !document->is_object()) return {Errc::internal, "invalid error from the other node"};
+  if (!document || !document->is_object())
+    return {Errc::internal, "the call failed on the other node, which sent an error that cannot be read"};
   const Value &code = (*document)["code"], &message = (*document)["message"];
   const auto known = code.is_string() ? errc_of_name(code.as_string()) : std::nullopt;
   return {known.value_or(Errc::internal), message.is_string() ? message.as_string() : std::string(),

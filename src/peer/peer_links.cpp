@@ -30,15 +30,20 @@ Error unreachable_error(const std::string& node, const char* reason, bool sent, 
 }
 
 Error stalled_error(const std::string& node) {
-  return {Errc::unavailable, node + " does not respond: its main loop has been blocked for 5 s",
-          Value{{"reason", "node_stalled"}, {"sent", true}, {"node_id", node}, {"retry_after", 1}}};
+  return {
+      Errc::unavailable,
+      node + " does not respond: its main loop has been blocked for 5 s; its log shows what is blocking it",
+      Value{{"reason", "node_stalled"}, {"sent", true}, {"node_id", node}, {"retry_after", 1}}};
 }
 
 /// Why a call does not fit into a frame. Sending it would close the link, and end the calls of others.
 std::optional<Error> check_call_size(const RemoteCall& call) {
-  if (call.path.size() > 255) return Error(Errc::method_not_found, "the method's path is over 255 bytes");
+  if (call.path.size() > 255)
+    return Error(Errc::method_not_found,
+                 "the name of the service and method is over 255 bytes; check the name");
   if (call.params.size() > max_document_size)
-    return Error(Errc::too_large, "parameters of a call to another node: over the limit of 16 MiB");
+    return Error(Errc::too_large,
+                 "parameters of a call to another node: over the limit of 16 MiB; send less data at once");
   return std::nullopt;
 }
 
@@ -99,8 +104,9 @@ std::uint64_t PeerLinks::send(std::string_view node, const RemoteCall& call, Rem
                   Value{{"retry_after", 1}, {"node_id", name}, {"sent", false}}));
   } else if (const PeerLink* full = peer.open_link();
              full != nullptr && full->queued() > IncomingCalls::max_queued_bytes) {
-    fail_later(id, Error(Errc::overloaded, name + " does not receive data as fast as it is sent",
-                         Value{{"retry_after", 1}, {"node_id", name}, {"sent", false}}));
+    fail_later(id,
+               Error(Errc::overloaded, name + " does not receive data as fast as it is sent; try again later",
+                     Value{{"retry_after", 1}, {"node_id", name}, {"sent", false}}));
   } else if (PeerLink* link = peer.open_link()) {
     pending_[id - 1].link = link;
     link->send_call(id, call);
@@ -157,7 +163,7 @@ Result<void> PeerLinks::on_item(PeerLink& link, std::uint32_t call, Value item) 
   SentCall* pending = find_pending(link, call);
   if (pending == nullptr) return {};
   if (pending->item_credit == 0)
-    return fail(Errc::invalid_request, "it sent more items of a stream than were requested");
+    return fail(Errc::invalid_request, "the other node sent more items of a stream than were requested");
   --pending->item_credit;
   if (pending->listener != nullptr) pending->listener->remote_item(std::move(item));
   return {};
@@ -246,7 +252,7 @@ void PeerLinks::add_incoming(const std::string& node, PeerConnection connection)
   if (peer.incoming != nullptr)
     close_link(node, peer.incoming,
                unreachable_error(node, "connection_lost", true,
-                                 "it has opened a new connection, which replaces this one"));
+                                 "the other node has opened a new connection, which replaces this one"));
   peer.is_draining = false;
   peer.incoming = std::make_unique<PeerLink>(loop_, local_node_, node, std::move(connection), rpc_,
                                              static_cast<PeerLinkListener&>(*this));
@@ -321,7 +327,8 @@ void PeerLinks::on_link_closed(PeerLink& link, const std::string& why) {
   const bool expected = peer.is_draining;
   log_.debug("Peer", "connection to {} closed: {}", node, why);
   close_link(node, slot,
-             unreachable_error(node, "connection_lost", true, "the connection was lost before the response"));
+             unreachable_error(node, "connection_lost", true,
+                               "the connection was lost before the response; the method may have run"));
   if (!expected) hooks_.suspect_node(node);
 }
 
@@ -332,7 +339,10 @@ void PeerLinks::update_health(const HealthOf& health_of) {
     PeerState& peer = peers_[node];
     for (std::unique_ptr<PeerLink>* link : {&peer.outgoing, &peer.incoming})
       if (*link != nullptr && health_of(node, (*link)->instance()) == PeerHealth::gone)
-        close_link(node, *link, unreachable_error(node, "node_died", true, "the node is gone"));
+        close_link(
+            node, *link,
+            unreachable_error(node, "node_died", true,
+                              "the node is gone from the cluster or was restarted; the method may have run"));
     const PeerLink* link = peer.open_link();
     const bool stalls = link != nullptr && health_of(node, link->instance()) == PeerHealth::stalled;
     if (stalls && peer.stalled == Instant{}) peer.stalled = loop_.clock().now();

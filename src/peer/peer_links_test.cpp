@@ -266,7 +266,8 @@ TEST_F(PeerLinksTest, calls_whose_connection_is_refused_fail_as_not_sent) {
 
 TEST_F(PeerLinksTest, connecting_is_retried_for_2_s_if_the_other_node_does_not_know_this_one_yet) {
   accepts_ = false;
-  const Error unknown(Errc::forbidden, "the token's node is not a live member of the cluster");
+  const Error unknown(Errc::forbidden,
+                      "the node that signed this request's token is not a live member of the cluster");
   Waiter waiter;
   send(waiter, "store/add", "[1,2]");
   finish_connect(unknown);

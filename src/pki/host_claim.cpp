@@ -113,7 +113,8 @@ std::string name_refusal(const std::string& name, const TakenHosts& taken) {
 std::string lookup_refusal(const std::string& name, NameTarget target, const TakenHosts& taken) {
   if (target == NameTarget::claimant) return {};
   if (target == NameTarget::elsewhere)
-    return "on the coordinator it resolves to an address at which this node does not respond";
+    return "on the coordinator it resolves to an address at which this node does not respond; correct it in "
+           "DNS, or in /etc/hosts there";
   const bool is_private =
       !name.contains('.') ||
       std::ranges::any_of(private_domains, [&](std::string_view domain) { return name.ends_with(domain); });

@@ -24,7 +24,9 @@ AuditChecks::Done copyable(NodeDone reply) {
 Result<std::string> read_reason(const Value& body) {
   const Value& reason = body["reason"];
   if (!reason.is_string() || reason.as_string().empty() || reason.as_string().size() > max_reason_bytes)
-    return fail(Errc::invalid_request, "reason: expected a string of 1 to 500 bytes that explains the gap");
+    return fail(
+        Errc::invalid_request,
+        "reason: expected a string of 1 to 500 bytes that explains why audit records are missing or changed");
   return reason.as_string();
 }
 

@@ -17,12 +17,15 @@ Error audit_pool_is_busy() {
 /// Why records may be missing at the end of the log without being noticed; empty: the witnesses rule that out.
 std::string unchecked_text(const AuditTestimony& testimony) {
   if (!testimony.unreachable.empty())
-    return fmt::format("no response from witness {} (a node that keeps the hash of this log's latest record)",
-                       fmt::join(testimony.unreachable, ", "));
+    return fmt::format(
+        "no response from witness {} (a node that keeps the hash of this log's latest record), so records "
+        "deleted from its end could go unnoticed",
+        fmt::join(testimony.unreachable, ", "));
   if (!testimony.witnesses.empty()) return {};
-  return testimony.has_other_nodes
-             ? "no live node with this release keeps the hash of this log's latest record"
-             : "there is no other node to keep the hash of this log's latest record";
+  return testimony.has_other_nodes ? "no live node with this release keeps the hash of this log's latest "
+                                     "record, so records deleted from its end would go unnoticed"
+                                   : "there is no other node to keep the hash of this log's latest record, "
+                                     "so records deleted from its end would go unnoticed";
 }
 
 Value with_testimony(Value result, const AuditTestimony& testimony) {

@@ -161,10 +161,14 @@ void AuditWitnesses::take_response(const std::string& id, const AuditLink& told,
     witness.is_of_older_release = heads.error().code() == Errc::not_found;
     witness.not_before = now + retry_pause;
     if (heads.error().code() == Errc::unavailable)  // it responds, but cannot store the head
-      return parts_.log.warn("Audit", "cannot store the hash of the latest audit record on {}: {}", id,
-                             heads.error().message());
-    return parts_.log.debug("Audit", "cannot store the hash of the latest audit record on {}: {}", id,
-                            heads.error().message());
+      return parts_.log.warn(
+          "Audit",
+          "cannot store the hash of this node's latest audit record on node {}: {}; this node will retry", id,
+          heads.error().message());
+    return parts_.log.debug(
+        "Audit",
+        "cannot store the hash of this node's latest audit record on node {}: {}; this node will retry", id,
+        heads.error().message());
   }
   witness.heads = *std::move(heads);
   const auto is_gone = [&](const AuditHead& head) {
@@ -210,8 +214,9 @@ void AuditWitnesses::take_search_result(const std::string& id, const AuditHead& 
     return;
   missing_.push_back(head);
   parts_.log.warn("Audit",
-                  "{} remembers record {} of this node, which the log lacks; run: p2p_admin audit verify", id,
-                  head.link.seq);
+                  "{} remembers record {} of this node, which the log lacks, so audit records may have been "
+                  "deleted; run: p2p_admin audit verify",
+                  id, head.link.seq);
 }
 
 void AuditWitnesses::when_responded(const std::vector<std::string>& ids, std::function<void()> done) {

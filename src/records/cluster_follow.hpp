@@ -9,7 +9,7 @@
 namespace p2p {
 
 /// Each costs a call on every node.
-inline constexpr StreamKind cluster_log_streams{32, "{} log streams are already open"};
+inline constexpr StreamKind cluster_log_streams{32, "{} log streams are already open, which is the limit"};
 
 /// `exchange` has begun its response; the stream ends it.
 void follow_cluster_log(ApiContext& api, HttpExchange& exchange, ClusterLog::Query query,

@@ -19,10 +19,10 @@
 
 namespace p2p {
 
-inline constexpr StreamKind event_streams{256, "{} event streams are already open"};
+inline constexpr StreamKind event_streams{256, "{} event streams are already open, which is the limit"};
 /// Each costs a call on every node.
-inline constexpr StreamKind event_log_streams{32, "{} event streams with the topic logs are already open",
-                                              &event_streams};
+inline constexpr StreamKind event_log_streams{
+    32, "{} event streams with the topic logs are already open, which is the limit", &event_streams};
 
 [[nodiscard]] inline const StreamKind& stream_kind_of(const EventQuery& query) {
   return query.logs ? event_log_streams : event_streams;

@@ -19,7 +19,7 @@
 
 namespace p2p {
 
-inline constexpr StreamKind log_streams{256, "{} log streams are already open"};
+inline constexpr StreamKind log_streams{256, "{} log streams are already open, which is the limit"};
 
 class LogFeed {
  public:

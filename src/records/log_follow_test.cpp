@@ -191,7 +191,7 @@ TEST_F(LogFollow, the_number_of_followers_is_limited) {
     follow(client, "follow=1&tail=0");
   }
   EXPECT_EQ(streams.admit(log_streams).error().message(),
-            "256 log streams are already open; try again later");
+            "256 log streams are already open, which is the limit; try again later");
   EXPECT_EQ(streams.counts(log_streams).refused, 1U);
   const StreamKind other{1, "other"}, part{1, "part", &log_streams};
   EXPECT_TRUE(streams.admit(other));

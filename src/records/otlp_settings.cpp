@@ -75,7 +75,7 @@ class Reader {
     if (read.ec == std::errc() && read.ptr == text.data() + text.size() && number >= least && number <= most)
       value = number;
     else
-      warn(name, fmt::format("expected a number from {} to {}; {} is used", least, most, value));
+      warn(name, fmt::format("expected a number from {} to {}; {} is used instead", least, most, value));
   }
   void read_milliseconds(std::string_view name, std::chrono::milliseconds& value) {
     auto number = static_cast<std::size_t>(value.count());
@@ -126,8 +126,8 @@ class Reader {
     if (follows_parent) text.remove_prefix(parent.size());
     if (text != "always_on" && text != "always_off" && text != "traceidratio")
       return warn(name,
-                  "expected always_on, always_off or traceidratio, or one of them after parentbased_; "
-                  "parentbased_always_on is used");
+                  "expected always_on, always_off or traceidratio, with or without the prefix parentbased_; "
+                  "parentbased_always_on is used instead");
     sampler.follows_parent = follows_parent;
     if (text == "always_off") sampler.ratio = 0;
     if (text != "traceidratio" || get(argument).empty()) return;
@@ -137,7 +137,7 @@ class Reader {
     if (read.ec == std::errc() && read.ptr == share.data() + share.size() && ratio >= 0 && ratio <= 1)
       sampler.ratio = ratio;
     else
-      warn(argument, "expected a number from 0 to 1; 1 is used");
+      warn(argument, "expected a number from 0 to 1; 1 is used instead");
   }
 
   void warn(std::string_view name, std::string_view what) {

@@ -21,7 +21,9 @@ Result<std::string> installation_of(const NodeContext& node) {
   if (self.role == "coordinator") return "coordinator " + self.cluster_id.substr(0, 16);
   const auto saved = read_node_certificate(node.state, node_id);
   if (!saved) return fail(saved.error());
-  if (!*saved) return fail(Errc::unavailable, "the certificate of " + node_id + " is missing; join again");
+  if (!*saved)
+    return fail(Errc::unavailable, "the certificate of " + node_id +
+                                       " is missing; join the cluster again with a new join token");
   const Result<std::string> key = public_key_hash((*saved)->certificate);
   if (!key) return fail(key.error());
   return "key " + hex(as_text(sha256(*key))).substr(0, 32);
@@ -29,13 +31,14 @@ Result<std::string> installation_of(const NodeContext& node) {
 
 void add_trace_export(MetricsText& text, const TraceExporter::Stats& stats) {
   const auto spans = [&](const char* outcome, std::uint64_t count) {
-    text.counter("p2p_trace_spans_total", "Spans for the OpenTelemetry collector, by outcome",
+    text.counter("p2p_trace_spans_total", "Trace spans for the OpenTelemetry collector, by outcome",
                  static_cast<double>(count), {{"outcome", outcome}});
   };
   spans("exported", stats.exported);
   spans("rejected", stats.rejected);
   spans("dropped", stats.dropped);
-  text.gauge("p2p_trace_spans_waiting", "Spans waiting to be exported", static_cast<double>(stats.waiting));
+  text.gauge("p2p_trace_spans_waiting", "Trace spans waiting to be exported",
+             static_cast<double>(stats.waiting));
   text.counter("p2p_trace_export_failures_total", "Requests to the OpenTelemetry collector that failed",
                static_cast<double>(stats.failures));
 }

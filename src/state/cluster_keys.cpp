@@ -82,7 +82,8 @@ Result<std::vector<Secret>> load_gossip_keys(const StateDir& state, Random& rand
 Result<Secret> gossip_file_of(const std::vector<Secret>& keys) {
   std::string bytes;
   for (const Secret& key : keys) {
-    if (key.size() != key_bytes) return fail(Errc::invalid_params, "a gossip key has 32 bytes");
+    if (key.size() != key_bytes)
+      return fail(Errc::invalid_params, "invalid gossip key: it must be 32 bytes long");
     bytes += key.reveal();
   }
   Secret all(std::move(bytes));
@@ -125,7 +126,7 @@ Result<std::string> read_cluster_id(const StateDir& state) {
 
 Result<std::vector<FileChange>> files_of_keys(const ClusterKeys& keys) {
   if (!is_cluster_id(keys.cluster_id))
-    return fail(Errc::invalid_params, "a cluster id has 32 hexadecimal digits");
+    return fail(Errc::invalid_params, "invalid cluster id: it must be 32 hexadecimal digits");
   auto gossip = gossip_file_of(keys.gossip_keys);
   if (!gossip) return fail(std::move(gossip.error()));
   const std::pair<std::string_view, std::string> problems[] = {

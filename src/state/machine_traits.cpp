@@ -97,7 +97,8 @@ Result<std::optional<MachineTraits>> read_machine_traits(const StateDir& state, 
   const Result<Value> document = json::parse(text->reveal(), {.depth = 3, .values = 4 * max_hardware});
   if (!document || !(*document)["hardware"].is_array())
     return fail(Errc::unavailable, (state.path() / name).native() +
-                                       ": is damaged; delete it if this is the machine that joined");
+                                       ": is damaged; this file detects copies of the state directory, so "
+                                       "delete it if this is the machine that joined");
   const auto trait = [](const Value& value) { return value.is_string() ? value.as_string() : std::string(); };
   MachineTraits traits{trait((*document)["hostname"]), trait((*document)["address"]),
                        trait((*document)["machine_id"]), trait((*document)["directory"])};

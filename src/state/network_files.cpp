@@ -45,7 +45,8 @@ Result<FileChange> pem_file(std::string_view name, std::string_view text) {
   if (!text.empty() && text.size() <= max_pem_bytes)
     return FileChange{std::string(name), Secret(std::string(text))};
   return fail(Errc::invalid_params, std::string(name) + ": " + std::to_string(text.size()) +
-                                        " bytes are not 1 to " + std::to_string(max_pem_bytes));
+                                        " bytes cannot be saved; a certificate or key must have 1 to " +
+                                        std::to_string(max_pem_bytes));
 }
 
 Result<bool> in_network_mode(const StateDir& state) {

@@ -148,7 +148,8 @@ Result<Secret> StateDir::read(std::string_view name) const {
                        at->path.native());
   if (!bytes) return fail(std::move(bytes.error()));
   if (bytes->size() > max_file_bytes)
-    return fail(Errc::too_large, at->path.native() + ": is larger than 16 MiB");
+    return fail(Errc::too_large,
+                at->path.native() + ": is larger than 16 MiB, the limit for a file in the state directory");
   return Secret(std::move(*bytes));
 }
 

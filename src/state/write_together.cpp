@@ -65,7 +65,7 @@ Result<void> StateDir::write_together(std::span<const FileChange> changes) const
   }
   const Secret text = text_of_changes(changes);
   if (text.size() > max_file_bytes)
-    return fail(Errc::too_large, path_.native() + ": changes of more than 16 MiB");
+    return fail(Errc::too_large, path_.native() + ": cannot save changes of more than 16 MiB at once");
   std::vector<StagedFile> staged;
   for (const FileChange& change : changes) {
     if (!change.bytes) continue;

@@ -338,7 +338,7 @@ class Loops(NodeCase):
     def test_a_blocked_loop_is_named_in_the_log(self):
         _, sides = self.home()
         sides[0].call("keep_here", {"ms": 200})
-        self.node.wait_log("loops/keep_here blocked loop ")
+        self.node.wait_log("loops/keep_here blocked event loop ")
 
     def test_a_second_node_on_the_port_is_refused_with_any_number_of_threads(self):
         def second(more):

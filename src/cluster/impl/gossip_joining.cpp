@@ -72,7 +72,7 @@ void GossipLoop::join_seed(const std::string& seed) {
   });
   if (is_queued) return;
   resolving_.erase(seed);
-  joiner_.on_failed(seed, "cannot resolve its name now: the thread pool is busy");
+  joiner_.on_failed(seed, "cannot resolve its name now, because the node's background threads are busy");
 }
 
 /// Contacts all addresses of the seed, except those of the other IP version, which this node's UDP socket
@@ -154,7 +154,7 @@ void GossipLoop::save_members_when_due() {
 
 void GossipLoop::keys_changed(std::string_view what) {
   dependencies_.log.warn(
-      "Gossip", "another member changed the cluster's keys: a key was {}; keys in use: {}{}", what,
+      "Gossip", "another member changed the cluster's keys for gossip: a key was {}; keys in use: {}{}", what,
       keys_.keys().size(), settings_.save_keys ? "" : "; they are not saved for the next start");
   save_keys_due_ = settings_.save_keys != nullptr;
   save_keys();
@@ -235,7 +235,7 @@ std::string GossipLoop::name_conflict_status() const {
            "that one dead; once it is dead, you can skip the wait with: p2p_admin forget " +
            id;
   return conflicting_node_ ? id + " is also registered at " + conflicting_node_->endpoint.text() +
-                                 ", which is being checked"
+                                 ", and this node is checking whether a node still runs there"
                            : std::string();
 }
 

@@ -28,7 +28,8 @@ void GossipLog::event(const gossip::MemberEvent& event, gossip::TimePoint now) {
     case LogRateLimiter::Decision::write: return write(event);
     case LogRateLimiter::Decision::write_last:
       write(event);
-      return log_.warn("Gossip", "{}: further events are only counted for this minute",
+      return log_.warn("Gossip",
+                       "{}: this happens too often to log; further events are only counted for this minute",
                        describe_event_kind(event.kind));
     case LogRateLimiter::Decision::suppress: return;
   }
@@ -37,7 +38,7 @@ void GossipLog::event(const gossip::MemberEvent& event, gossip::TimePoint now) {
 void GossipLog::summarise(gossip::TimePoint now) {
   for (std::size_t kind = 0; kind < LogRateLimiter::kinds; ++kind)
     if (const std::size_t more = events_.take_suppressed(kind, now); more != 0)
-      log_.warn("Gossip", "{}: further occurrences within a minute: {}",
+      log_.warn("Gossip", "{}: further occurrences within a minute: {} (not logged individually)",
                 describe_event_kind(static_cast<gossip::MemberEventKind>(kind)), more);
 }
 
@@ -69,8 +70,9 @@ void GossipLog::write(const gossip::MemberEvent& event) const {
       return log_.info("Gossip", "{} is forgotten: it was removed from the list of members", node);
     case Kind::user_event: return log_.debug("Gossip", "event {}", event.name);
     case Kind::conflict:
-      return log_.warn("Gossip", "two nodes are named {}: {} and {}", event.node->name,
-                       event.node->endpoint.text(), event.other.text());
+      return log_.warn("Gossip",
+                       "two nodes are named {}: {} and {}; start one of them with another --node-id",
+                       event.node->name, event.node->endpoint.text(), event.other.text());
   }
 }
 

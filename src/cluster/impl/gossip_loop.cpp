@@ -32,7 +32,7 @@ constexpr TimePoint min_publish_interval = 50 * milliseconds_us;  // when there 
 constexpr TimePoint min_tags_interval = 1 * seconds_us;           // each change is sent to every node
 constexpr TimePoint late_timer = 50 * milliseconds_us;  // from here on a timer reads the socket first
 constexpr std::string_view undecryptable_stream =
-    "a stream not encrypted with a key of this cluster (gossip.keys)";
+    "a TCP message not encrypted with a key of this cluster (gossip.keys)";
 
 MemberStatus view_status_of(const gossip::Member& member) {
   if (member.status == gossip::MemberStatus::left) return MemberStatus::left;
@@ -108,7 +108,7 @@ void GossipLoop::log_rejected(const Endpoint& from, std::string_view what, Tally
 
 void GossipLoop::log_rejected_members(const Endpoint& from, std::uint64_t out_of_place_before) {
   if (core_.swim().rejected_addresses() == out_of_place_before) return;
-  log_rejected(from, "members that are not on loopback, since this node listens on loopback only",
+  log_rejected(from, "it lists nodes on other machines, but this node listens on loopback only",
                dependencies_.counters.rejected_addresses);
 }
 
@@ -147,8 +147,8 @@ void GossipLoop::log_rejected_streams() {
   dependencies_.counters.rejected_streams += all - std::exchange(rejected_streams_counted_, all);
   if (const std::uint64_t more = rejected_streams_warning_.take(all, now()); more != 0)
     dependencies_.log.warn("Gossip",
-                           "too many concurrent gossip connections: closed {}, most recently from {}; this "
-                           "may be an attempt to keep nodes from joining",
+                           "too many concurrent gossip connections: closed {} of them, most recently from "
+                           "{}; this may be an attempt to keep nodes from joining",
                            more, streams_.last_rejected().text());
 }
 
@@ -330,11 +330,11 @@ void GossipLoop::update_detached() {
   switch (partition_detector_.update(observation)) {
     case PartitionDetector::Change::none: return;
     case PartitionDetector::Change::began:
-      dependencies_.log.warn(
-          "Gossip",
-          "this node has lost contact with many nodes (detached): {} of the last 10 probes failed, {} of "
-          "{} members died within a minute",
-          failed, observation.recently_dead, observation.members);
+      dependencies_.log.warn("Gossip",
+                             "this node has lost contact with many nodes (detached): {} of the last 10 "
+                             "probes failed, {} of {} members died within a minute; check whether those "
+                             "nodes are down or this machine has lost its network",
+                             failed, observation.recently_dead, observation.members);
       break;
     case PartitionDetector::Change::ended:
       dependencies_.log.info("Gossip", "this node can reach the cluster again (no longer detached)");
@@ -372,7 +372,8 @@ void GossipLoop::broadcast_tags() {
   }
   if (phase_ != Phase::not_started) tags_sent_at_ = at;  // before the start nothing is sent
   if (auto result = core_.set_tags(at, with_node_tags(settings_.tags, degraded_reasons_, draining_)); !result)
-    dependencies_.log.error("Gossip", "cannot set tags: {}", result.error().message());
+    dependencies_.log.error("Gossip", "cannot announce this node's tags to the other nodes: {}",
+                            result.error().message());
   act();
   publish_soon();
 }

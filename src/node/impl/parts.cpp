@@ -255,8 +255,10 @@ Result<void> P2PAdminSystem::Parts::make_loops(const Config& config, const Clust
     if (auto listens = side.listen_beside(server); !listens) return listens;
     side.runner().on_slow_step([this, number](std::string_view service, std::chrono::milliseconds time) {
       loop.post([this, time] { counters.stalled(time); });
-      log.warn("Main", "{} blocked loop {} for {} ms and delayed its other calls", service, number,
-               time.count());
+      log.warn("Main",
+               "{} blocked event loop {} for {} ms and delayed its other calls; move blocking work into "
+               "run_blocking",
+               service, number, time.count());
     });
     dependencies->side_runners.push_back(&side.runner());
     side_executors.push_back(&side.loop());

@@ -98,7 +98,9 @@ Result<void> P2PAdminSystem::Parts::install_access() {
 
 void P2PAdminSystem::Parts::use_access_table(const AccessTablePtr& table) {
   if (auto used = authenticator->use(table); !used)
-    log.error("Access", "the new access table cannot be used: {}", used.error().message());
+    log.error("Access",
+              "the new access table (users, revocations and keys) cannot be used to check tokens: {}",
+              used.error().message());
   const RevocationRule rule{++applied_tables,
                             [table](const TokenOrigin& token) { return table->is_revoked(token); }};
   for (const auto& side : sides) side->use_access_table(table, rule);

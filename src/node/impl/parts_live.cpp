@@ -80,7 +80,7 @@ void P2PAdminSystem::Parts::log_startup(const Config& config) {
   if (is_networked && facts.role == "worker" && config.jwt_secret)
     log.warn("Auth",
              "JWT_SECRET_KEY has no effect on this worker: in network mode, only the coordinator accepts "
-             "tokens signed with it");
+             "tokens signed with it; unset it here");
   report_data_at_other_port();
   if (!sides.empty())
     log.info("Main", "{} event loops: threadsafe methods run on the loop where the call arrives",

@@ -21,7 +21,10 @@ void P2PAdminSystem::Parts::stop() {
   folder->stop();
   const auto drain_timeout = live.current().drain_timeout;
   drain_timer = loop.post_at(clock.now() + drain_timeout, [this] {
-    log.warn("Main", "cancelling calls that did not finish in time: {}", calls.running());
+    log.warn("Main",
+             "stopping: cancelling calls that did not finish in time: {} (node.drain_timeout sets how long "
+             "the node waits)",
+             calls.running());
     for_each_runner([](CallRunner& call_runner) { call_runner.fail_all(); });
     drain_timer = loop.post_at(clock.now() + cancelled_answer_time, [this] {
       for_each_server([](HttpServer& http_server) { http_server.close_all(); });
