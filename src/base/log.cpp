@@ -41,7 +41,8 @@ Log::Log(LogLevel level, Format format, const std::string& file, const Clock* cl
     line.level = LogLevel::warn;
     line.logger = "Main";
     line.message = fmt::format(
-        "{} lines are missing here: they could not be written; GET /logs returns the most recent lines",
+        "{} log lines are missing here because they could not be written; GET /logs returns the most recent "
+        "lines",
         dropped);
     return format_line(line);
   });

@@ -44,7 +44,8 @@ void MemoryBudget::set_limit(std::size_t limit) noexcept {
 Error MemoryBudget::refuse(std::size_t message) {
   count_refusal();
   if (can_fit(message))
-    return {Errc::overloaded, "not enough memory for a message of " + size_text(message) + " at the moment",
+    return {Errc::overloaded,
+            "not enough memory for a message of " + size_text(message) + " at the moment; try again later",
             Value{{"retry_after", 1}, {"reason", "memory"}}};
   return {Errc::too_large,
           "a message of " + size_text(message) +

@@ -14,7 +14,9 @@ void SystemRandom::fill(std::span<std::byte> bytes) {
     if (count > 0) {
       bytes = bytes.subspan(static_cast<std::size_t>(count));
     } else if (errno != EINTR) {
-      std::fputs("getrandom failed: no random bytes for generating keys\n", stderr);
+      std::fputs(
+          "getrandom failed: the kernel gives no random bytes for generating keys, so the process aborts\n",
+          stderr);
       std::abort();
     }
   }

@@ -186,11 +186,11 @@ std::optional<RedisCache::Result> RedisCache::unseal(std::string_view key, std::
 void RedisCache::reject(std::string_view key) {
   ++stats_.rejected;
   if (!std::exchange(logged_rejected_, true))
-    log_.warn(
-        "Cache",
-        "{}: {} was not written with the keys of this cluster and is ignored. This is normal after a key "
-        "rotation; otherwise give each cluster its own database. Further occurrences are only counted",
-        servers_.first().address().text(), key);
+    log_.warn("Cache",
+              "Redis at {}: the entry {} was not written with the keys of this cluster and is ignored. This "
+              "is normal after a key rotation; otherwise give each cluster its own Redis database. Further "
+              "such entries are counted but not logged",
+              servers_.first().address().text(), key);
 }
 
 void RedisCache::put(const KeySpace& key_space, std::string_view params, std::string_view stamps,

@@ -90,7 +90,8 @@ void remove_deployment(Deployments& deployments, ApiContext& api, const Request&
 void report_services(Deployments& deployments, const PeerCall& call, NodeDone reply) {
   const Value &version = call.body["version"], &service = call.body["service"];
   if (version.kind() != Value::Kind::integer || version.as_int() < 0 || !service.is_string())
-    return reply(fail(Errc::invalid_request, "body: expected the members version and service"));
+    return reply(fail(Errc::invalid_request,
+                      "body: expected a JSON object with version (a whole number) and service (a string)"));
   deployments.report(call.from.subject, static_cast<std::uint64_t>(version.as_int()),
                      service.as_string().substr(0, 64), std::move(reply));
 }

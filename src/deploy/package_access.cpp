@@ -18,7 +18,9 @@ void PackageAccess::describe(std::string_view hash, Done done) {
   run_on_pool(
       loop_, alive_,
       [store = store_, name = std::string(hash)]() -> Result<Value> {
-        if (!is_package_hash(name)) return fail(Errc::not_found, "no package has this name");
+        if (!is_package_hash(name))
+          return fail(Errc::not_found,
+                      "no package has this name; a package's name is its hash, 64 hexadecimal digits");
         return description_of(name, store.progress(name));
       },
       std::move(done));

@@ -33,7 +33,10 @@ PackageVersions::~PackageVersions() {
 
 void PackageVersions::start() {
   if (auto cleaned = folders_.clean_up(); !cleaned)
-    log_.warn("Deploy", "an interrupted deployment could not be finished: {}", cleaned.error().message());
+    log_.warn("Deploy",
+              "cannot check for and clean up an interrupted deployment in the services folder: {}; this is "
+              "tried again at the next deployment",
+              cleaned.error().message());
   installed_ = folders_.installed();
   look_timer_ = loop_.post_at(loop_.clock().now() + look_interval, [this] { look(); });
   keep_packages();
@@ -118,8 +121,10 @@ void PackageVersions::report(const Task& task, const ServiceFolders::Change& cha
   else
     log_.info("Deploy", "{}: version {} is installed", task.service, short_hash(task.package));
   if (!change.kept.empty())
-    log_.info("Deploy", "{}: its folder was changed by hand or by the service, so it is kept in {}",
-              task.service, change.kept.string());
+    log_.info(
+        "Deploy",
+        "{}: its folder was changed by hand or by the service, so a copy of the changed folder is kept in {}",
+        task.service, change.kept.string());
   hooks_.changed(task.service, task.package);
 }
 

@@ -35,7 +35,8 @@ std::string final_failure(const Rollout& rollout, const RolloutWatch::Look& look
     return fmt::format("the version failed on every node that was tried; {}: {}", failed->id, failed->error);
   const auto is_live = [&](const std::string& id) { return look(id).presence == Presence::alive; };
   return rollout.is_canary || std::ranges::any_of(rollout.removes, is_live)
-             ? "the version could not be tried on any of the selected nodes"
+             ? "the version could not be tried on any of the selected nodes; check that they are alive and "
+               "up to date, then deploy again"
              : "";
 }
 

@@ -64,8 +64,9 @@ std::optional<FailureReason> LiveService::prepare() {
   std::vector<std::string> rejected;
   generation_ = make_generation(settings_.methods, &rejected);
   for (const std::string& method : rejected)
-    dependencies_.log.warn("Registry", "{}: method {} is not registered: its name is reserved or invalid",
-                           name_, method);
+    dependencies_.log.warn(
+        "Registry", "{}: method {} is not registered: its name is reserved or invalid; rename the method",
+        name_, method);
   return std::nullopt;
 }
 
@@ -235,9 +236,10 @@ void LiveService::wait_for_threads(Instant leave_at) {
   if (left.why != CodeLeft::Why::nothing)
     dependencies_.log.write(
         left.why == CodeLeft::Why::callable ? LogLevel::info : LogLevel::warn, "Hosting",
-        fmt::format("{}: the code of generation {} stays in memory ({} KiB) until the node exits: {}{}",
-                    name_, number_, (left.bytes + 1023) / 1024, left.reason,
-                    left.why == CodeLeft::Why::threads ? "; stop threads in cleanup()" : ""));
+        fmt::format(
+            "{}: the old code from load number {} stays in memory ({} KiB) until the node exits: {}{}", name_,
+            number_, (left.bytes + 1023) / 1024, left.reason,
+            left.why == CodeLeft::Why::threads ? "; stop threads in cleanup()" : "; no action is needed"));
   leaked_ = left.why == CodeLeft::Why::threads;  // which may still use the object and its logger
   std::exchange(on_retired_, {})(leaked_                             ? End::leaked
                                  : left.why == CodeLeft::Why::loader ? End::mapped
@@ -249,7 +251,8 @@ void LiveService::leak(const std::string& why) {
   leaked_ = true;
   limit_timer_ = 0;
   dependencies_.log.warn("Hosting",
-                         "{}: generation {} stays in memory: {}; its memory is freed when the node restarts",
+                         "{}: the old version from load number {} stays in memory: {}; its memory is freed "
+                         "when the node restarts",
                          name_, number_, why);
   if (on_retired_) {
     auto gone = std::move(on_retired_);

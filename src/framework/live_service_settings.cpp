@@ -34,7 +34,8 @@ void LiveService::apply(ServiceSettings settings, std::function<void(std::option
         if (was_replaced) replace_config(settings_.config);
         set_home_only(false);
         const std::string what =
-            (was_replaced ? "config_changed() failed: " : "calls on other event loops did not end: ") +
+            (was_replaced ? "config_changed() failed: "
+                          : "the service's running calls on other threads did not end: ") +
             exception_text(error);
         done(FailureReason{"config", what + "; the old settings remain in force", settings.file, 0, 0, {}});
       });

@@ -117,19 +117,21 @@ void ServiceRegistry::try_start(Slot& at) {
   if (const auto waits_for = missing_dependencies(at); !waits_for.empty()) {
     if (const std::string step = "wait for " + waits_for.front(); at.step != step) {
       at.step = step;
-      log_.info("Registry", "{} waits for {}, which is not running", at.service, waits_for.front());
+      log_.info("Registry", "service {} waits for {}, which is not running", at.service, waits_for.front());
     }
     if (at.running == nullptr) publish(at, ServiceStatus::starting);
-    executor_.post_at(at.waiting_since + long_dependency_wait,
-                      [this, folder = at.folder, number = at.candidate->number()] {
-                        const auto found = slots_.find(folder);
-                        if (found == slots_.end()) return;
-                        Slot& late = *found->second;
-                        if (late.activity != Activity::waiting || late.candidate->number() != number) return;
-                        if (std::exchange(late.has_waited_long, true)) return;
-                        log_.warn("Registry", "{} has not started after 30 s: {}, which is not running",
-                                  late.service, late.step);
-                      });
+    executor_.post_at(at.waiting_since + long_dependency_wait, [this, folder = at.folder,
+                                                                number = at.candidate->number()] {
+      const auto found = slots_.find(folder);
+      if (found == slots_.end()) return;
+      Slot& late = *found->second;
+      if (late.activity != Activity::waiting || late.candidate->number() != number) return;
+      if (std::exchange(late.has_waited_long, true)) return;
+      log_.warn(
+          "Registry",
+          "{} has not started after 30 s: {}, which is not running; it starts as soon as that service runs",
+          late.service, late.step);
+    });
     return;
   }
   if (at.running != nullptr && at.candidate->settings().reload == ReloadMode::stop_first)
@@ -263,7 +265,9 @@ std::optional<FailureReason> ServiceRegistry::hand_over_state(Slot& at, LiveServ
   }
   auto failure = restore_state(at, to);
   if (const auto took = executor_.clock().now() - before; took > slow_hand_over)
-    log_.warn("Service." + at.service, "hand_over() and take_over() took {:.0f} ms and blocked the main loop",
+    log_.warn("Service." + at.service,
+              "hand_over() and take_over() took {:.0f} ms, during which the node's main thread was blocked; "
+              "make them faster, or hand over less state",
               milliseconds(took));
   return failure;
 }

@@ -110,7 +110,8 @@ void ServiceRuntime::post_to(void* loop, void (*job)(void*), void* data) {
 
 /// May be called by a method on a side loop; the task itself runs on the home loop from its beginning.
 void ServiceRuntime::spawn(std::string_view name, Task<> task) {
-  if (stopping_) throw Error(Errc::unavailable, "the service is stopping: no new background tasks");
+  if (stopping_)
+    throw Error(Errc::unavailable, "the background task was not started because the service is stopping");
   if (&dependencies_.current_runner() == &dependencies_.runner)
     return begin_task(std::string(name), std::move(task));
   executor_.post([this, called = std::string(name), body = std::move(task)]() mutable {
@@ -187,7 +188,9 @@ Value ServiceRuntime::invalidate_results(const Value& results, bool everywhere) 
   executor_.post(
       [&dependencies = dependencies_, all = std::move(all), results, everywhere, logger = logger_] {
         if (auto done = invalidate_locally(dependencies, all, results, everywhere); !done)
-          dependencies.log.warn(logger, "cached results were not invalidated: {}", done.error().message());
+          dependencies.log.warn(
+              logger, "the service asked to invalidate cached results, but they were not invalidated: {}",
+              done.error().message());
       });
   return Value::array();
 }

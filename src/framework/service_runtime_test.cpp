@@ -183,7 +183,7 @@ TEST_F(ServiceRuntimeTest, a_stopping_service_gets_no_new_tasks) {
   (void)service;
   node.services.remove("a");
   node.executor.advance(1s);
-  EXPECT_EQ(refused, "the service is stopping: no new background tasks");
+  EXPECT_EQ(refused, "the background task was not started because the service is stopping");
 }
 
 TEST_F(ServiceRuntimeTest, a_service_can_read_its_name_and_its_node) {

@@ -103,17 +103,21 @@ bool ResourceLimiter::is_exceeded_too_long(bool breached, Instant& since, Instan
 std::string ResourceLimiter::check(const GroupUsage& usage, Instant now) {
   const std::int64_t memory = usage.resident_bytes / mib;
   if (is_exceeded_too_long(limits_.memory_mib > 0 && memory > limits_.memory_mib, memory_since_, now))
-    return fmt::format("used too much memory: {} MiB, the limit is {}", memory, limits_.memory_mib);
+    return fmt::format("used too much memory: {} MiB, the limit is {} (limits.memory_mib in service.toml)",
+                       memory, limits_.memory_mib);
   if (is_exceeded_too_long(limits_.processes > 0 && usage.processes > limits_.processes, processes_since_,
                            now))
-    return fmt::format("had too many processes: {}, the limit is {}", usage.processes, limits_.processes);
+    return fmt::format("had too many processes: {}, the limit is {} (limits.processes in service.toml)",
+                       usage.processes, limits_.processes);
   if (cpu_since_ != Instant{} && now - cpu_since_ < cpu_window) return {};
   const auto used = usage.cpu - std::exchange(cpu_then_, usage.cpu);
   const auto window = now - std::exchange(cpu_since_, now);
   if (limits_.cpu_percent == 0 || window > 2 * cpu_window) return {};  // the first measurement
   const std::int64_t percent = 100 * used / window;
   if (percent <= limits_.cpu_percent) return {};
-  return fmt::format("used too much CPU: {} % of a core, the limit is {}", percent, limits_.cpu_percent);
+  return fmt::format(
+      "used too much CPU: {} % of a core, the limit is {} (limits.cpu_percent in service.toml)", percent,
+      limits_.cpu_percent);
 }
 
 }  // namespace p2p

@@ -34,10 +34,12 @@ TEST(ResourceLimiter, a_short_excess_is_allowed) {
   EXPECT_EQ(guard.check(large, begin + 2s), "");
   EXPECT_EQ(guard.check(small, begin + 3s), "");
   EXPECT_EQ(guard.check(large, begin + 4s), "") << "the measurement starts again";
-  EXPECT_EQ(guard.check(large, begin + 7s), "used too much memory: 200 MiB, the limit is 100");
+  EXPECT_EQ(guard.check(large, begin + 7s),
+            "used too much memory: 200 MiB, the limit is 100 (limits.memory_mib in service.toml)");
   const GroupUsage many{.processes = 9};
   EXPECT_EQ(guard.check(many, begin + 8s), "");
-  EXPECT_EQ(guard.check(many, begin + 11s), "had too many processes: 9, the limit is 4");
+  EXPECT_EQ(guard.check(many, begin + 11s),
+            "had too many processes: 9, the limit is 4 (limits.processes in service.toml)");
 }
 
 TEST(ResourceLimiter, cpu_usage_is_averaged_over_ten_seconds) {
@@ -45,7 +47,8 @@ TEST(ResourceLimiter, cpu_usage_is_averaged_over_ten_seconds) {
   EXPECT_EQ(guard.check({.cpu = 100s}, begin), "") << "what was before is not known";
   EXPECT_EQ(guard.check({.cpu = 104s}, begin + 4s), "");
   EXPECT_EQ(guard.check({.cpu = 105s}, begin + 10s), "");
-  EXPECT_EQ(guard.check({.cpu = 114s}, begin + 20s), "used too much CPU: 90 % of a core, the limit is 50");
+  EXPECT_EQ(guard.check({.cpu = 114s}, begin + 20s),
+            "used too much CPU: 90 % of a core, the limit is 50 (limits.cpu_percent in service.toml)");
 }
 
 TEST(ResourceLimiter, zero_is_no_limit) {

@@ -159,7 +159,9 @@ Result<std::int64_t> HostChannel::send_request(std::string_view method, const Va
   if (stream_ == nullptr) return fail(Errc::unavailable, "the connection to the service is closed");
   stream_->flush_soon();
   if (!Frame(stream_->output()).id(++last_id_).method(method).member("params", params).close())
-    return fail(Errc::too_large, "the parameters are over 16 MiB");
+    return fail(
+        Errc::too_large,
+        "the parameters are over 16 MiB, the limit for a call to a service's process; send less at once");
   return last_id_;
 }
 
@@ -174,7 +176,9 @@ void HostChannel::send_response(std::int64_t id, const Result<Value>& result) no
   } catch (const std::bad_alloc&) {
     return send_response(id, fail(out_of_memory()));
   }
-  send_response(id, fail(Errc::too_large, "the response is over 16 MiB"));
+  send_response(id, fail(Errc::too_large,
+                         "the response is over 16 MiB, the limit for a service's process; return less at "
+                         "once, for example as a stream"));
 }
 
 void HostChannel::send_notification(std::string_view method, const Value& params) {
@@ -247,7 +251,8 @@ std::string HostChannel::fail_message(std::string_view frame, Error why) {
                       Value{{"id", stream}, {"reason", "caller"}});  // a gap must not go unnoticed
     listener_.on_response(stream, fail(result_without_memory(why)));
   } else if (!has_method) {
-    return "it has sent a message that does not fit in memory and does not begin with its id";
+    return "it has sent a message that does not fit in the node's memory and does not begin with the id of a "
+           "call";
   }
   return {};
 }

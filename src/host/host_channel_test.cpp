@@ -95,7 +95,9 @@ TEST_F(HostChannelTest, a_message_over_16_MiB_is_refused_and_the_connection_cont
   const std::string large(HostChannel::max_frame_size, 'x');
   EXPECT_EQ(node_channel_->send_request("invoke", Value(large)).error().code(), Errc::too_large);
   host_channel_->send_response(5, Value(large));
-  EXPECT_EQ(received(node_), "5 = too_large the response is over 16 MiB; ");
+  EXPECT_EQ(received(node_),
+            "5 = too_large the response is over 16 MiB, the limit for a service's process; return less at "
+            "once, for example as a stream; ");
   EXPECT_TRUE(node_channel_->send_request("ping", Value()));
   EXPECT_EQ(received(host_), "? ping null; ");
 }

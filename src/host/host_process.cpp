@@ -129,9 +129,10 @@ void HostProcess::on_exit(const ChildResult& result) {
 
 void HostProcess::log_dropped_lines() {
   if (const std::uint64_t lost = std::exchange(lines_dropped_, 0); lost > 0)
-    log_.write_unfiltered(
-        LogLevel::warn, logger_,
-        fmt::format("{} log lines were dropped: the service writes more than 1000 lines per second", lost));
+    log_.write_unfiltered(LogLevel::warn, logger_,
+                          fmt::format("{} log lines were dropped: the service writes more than 1000 lines "
+                                      "per second, which is the limit; make it log less",
+                                      lost));
 }
 
 void HostProcess::check_limits() {

@@ -62,13 +62,15 @@ void ServiceHost::start(Declared declared) {
   if (!listener) return fail_start(std::move(listener.error()));
   acceptor_ = *std::move(listener);
   if (!launch_.manual_file.empty()) {
-    log_.info(name(), "waits for its process to be started by hand, with the variables in {}",
+    log_.info(name(),
+              "the service waits for its process to be started by hand, with the environment variables in {}",
               launch_.manual_file);
     return;
   }
   timer_ = loop_.post_at(loop_.clock().now() + launch_.start_timeout, [this] {
     timer_ = 0;
-    fail_start({Errc::timeout, fmt::format("its process did not complete the handshake within {:.4g} s",
+    fail_start({Errc::timeout, fmt::format("its process did not complete the handshake within {:.4g} s; it "
+                                           "must connect to the node and send hello",
                                            seconds(launch_.start_timeout))});
   });
   ChildSpec spec;
@@ -103,10 +105,13 @@ void ServiceHost::on_hello(std::int64_t id, const Value& params) {
     fail_start(std::move(why));
   };
   const Value &token = params["token"], &language = params["language"];
-  if (!declared_) return channel_->send_response(id, fail(Errc::invalid_request, "hello was already sent"));
+  if (!declared_)
+    return channel_->send_response(
+        id, fail(Errc::invalid_request, "the handshake message hello was already sent"));
   if (!token.is_string() || launch_.token.empty() ||
       !equal_in_constant_time(token.as_string(), launch_.token))
-    return refuse({Errc::unauthenticated, "hello has the wrong token"});
+    return refuse({Errc::unauthenticated,
+                   "the handshake message hello has the wrong token; send the value of P2P_TOKEN"});
   if (params["protocol"] != Value(1))
     return refuse(
         {Errc::invalid_request, "its protocol version is not supported: this node supports version 1"});
@@ -168,11 +173,13 @@ Result<std::int64_t> ServiceHost::send_request(HostCall& call, std::string_view 
   const auto most = static_cast<std::size_t>(launch_.limits.in_flight);
   const bool full = launch_.limits.in_flight > 0 && calls_.size() + abandoned_calls_.size() >= 2 * most;
   if (method == "invoke" && (full || channel_->queued() > max_queued_bytes))
-    return fail(Errc::overloaded,
-                full ? fmt::format("{} calls are already running in {}",
-                                   calls_.size() + abandoned_calls_.size(), service_)
-                     : service_ + " does not read its requests fast enough",
-                Value{{"retry_after", 1}, {"sent", false}});
+    return fail(
+        Errc::overloaded,
+        full ? fmt::format("{} calls are already running in {}, the most that limits.in_flight in its "
+                           "service.toml allows; try again later",
+                           calls_.size() + abandoned_calls_.size(), service_)
+             : service_ + " does not read its requests fast enough, so the call was refused; try again later",
+        Value{{"retry_after", 1}, {"sent", false}});
   Result<std::int64_t> id = channel_->send_request(method, params);
   if (id) calls_.emplace(*id, &call);
   return id;
@@ -224,7 +231,10 @@ void ServiceHost::on_request(std::int64_t id, std::string_view method, Value par
     return channel_->close("it does not read the responses to its calls");
   if (channel_->queued() > max_queued_bytes)
     return channel_->send_response(
-        id, fail(Errc::overloaded, "the service does not read its responses fast enough"));
+        id,
+        fail(
+            Errc::overloaded,
+            "the service does not read its responses fast enough, so its call was refused; try again later"));
   if (!hello_response_sent_)
     return channel_->send_response(id, fail(Errc::unavailable,
                                             "the service cannot make calls before it has started; call other "
@@ -237,13 +247,16 @@ void ServiceHost::start_nested_call(std::int64_t id, bool is_broadcast, Value pa
   if (nested_.contains(id)) return channel_->close("it reused the id of a running call");
   if (launch_.limits.in_flight > 0 && nested_.size() >= 2 * most)
     return channel_->send_response(
-        id,
-        fail(Errc::overloaded, fmt::format("{} calls of this service are already running", nested_.size())));
+        id, fail(Errc::overloaded,
+                 fmt::format("the call was refused: this service already has {} outgoing calls running, the "
+                             "most that limits.in_flight in its service.toml allows; try again later",
+                             nested_.size())));
   const Context* inside = nullptr;
   if (const Value& parent = params["parent"]; !parent.is_null()) {
     const auto call = parent.kind() == Value::Kind::integer ? calls_.find(parent.as_int()) : calls_.end();
     if (call == calls_.end() || call->second->context().owner == nullptr)
-      return channel_->send_response(id, fail(Errc::cancelled, "the calling method has already ended"));
+      return channel_->send_response(
+          id, fail(Errc::cancelled, "the calling method has already ended, so its call was not run"));
     inside = &call->second->context();
   }
   auto items = [this, id](const Value& batch) { return channel_->send_items(id, batch.as_array()); };

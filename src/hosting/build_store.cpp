@@ -162,7 +162,8 @@ HostingResult<BuildStore::Built> BuildStore::store_library(const std::string& se
   fs::rename(work + '/' + std::string(library_name), built.path, error);
   if (error == std::errc::no_such_file_or_directory &&
       ::access((work + '/' + std::string(library_name)).c_str(), F_OK) != 0)
-    return failed_step("compile", "the compiler reported success but wrote no library");
+    return failed_step(
+        "compile", "the compiler reported success but wrote no library; check the setting services.compiler");
   if (error) return state_dir_error(error);
   std::string list;
   for (const std::string& name : built.dependencies) list += name + '\n';

@@ -63,7 +63,8 @@ TEST_F(BuildStoreTest, reports_a_missing_library) {
   const auto kept = store.store_library("a", base, sources, source, work);
   ASSERT_FALSE(kept);
   EXPECT_EQ(kept.error().step, "compile");
-  EXPECT_EQ(kept.error().message, "the compiler reported success but wrote no library");
+  EXPECT_EQ(kept.error().message,
+            "the compiler reported success but wrote no library; check the setting services.compiler");
 }
 
 TEST_F(BuildStoreTest, keeps_the_last_three) {

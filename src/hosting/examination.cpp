@@ -114,7 +114,10 @@ ExaminationResult examine_library(const ExaminationRequest& request, const std::
   if (need_not_load(request, done)) return done;
   if (!is_complete_library(bytes)) {
     done.outcome = Outcome::incomplete;
-    done.reason = FailureReason{"load", "is not a complete library for this machine", shown, 0, 0, {}};
+    done.reason = FailureReason{
+        "load", "is not a complete library for this machine; copy it again, or rebuild it for this machine",
+        shown,  0,
+        0,      {}};
     return done;
   }
   auto copy = request.store.write_to_run(request.listing.name, request.number, bytes);

@@ -76,7 +76,9 @@ FolderWatch::FolderWatch(Loop& loop, Log& log, std::string services_folder, Hook
       hooks_(std::move(hooks)),
       inotify_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {
   if (!inotify_) {
-    log_.warn("Hosting", "inotify is not available, changes in services are found by the next scan: {}",
+    log_.warn("Hosting",
+              "inotify is not available, so changed services are noticed only by the periodic scan "
+              "(services.scan_interval): {}",
               std::generic_category().message(errno));
     return;
   }
@@ -91,7 +93,9 @@ int FolderWatch::add(const std::string& path, Watched watched, std::uint32_t mas
   if (watch >= 0)
     watches_[watch] = std::move(watched);
   else if (errno == ENOSPC && !std::exchange(full_, true))
-    log_.warn("Hosting", "too many folders to watch: changes in some of them are found by the next scan");
+    log_.warn("Hosting",
+              "too many folders to watch: some changed services are noticed only by the periodic scan "
+              "(services.scan_interval); check the sysctl fs.inotify.max_user_watches");
   return watch;
 }
 

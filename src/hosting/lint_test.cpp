@@ -163,8 +163,8 @@ TEST_F(Lint, a_command_that_sends_no_hello_is_reported_with_its_output) {
             "ends: 1 error, 0 warnings\n");
   put("silent/service.toml", "command = [\"sh\", \"-c\", \"tail -f /dev/null\"]\n");
   EXPECT_EQ(text(of("silent", std::chrono::seconds(1))),
-            "services/silent: error: its process did not complete the handshake within 1 s\nsilent: 1 error, "
-            "0 warnings\n");
+            "services/silent: error: its process did not complete the handshake within 1 s; it must connect "
+            "to the node and send hello\nsilent: 1 error, 0 warnings\n");
   put("none/service.toml", "command = [\"no-such-program\"]\n");
   EXPECT_TRUE(text_of("none").starts_with("services/none: error: program 'no-such-program' not found in "));
 }

@@ -90,10 +90,12 @@ class DescriptionChecker {
   void check_failed_if(const std::string& name, const std::string& member, const Value& method) {
     const Value &schema = method["result_schema"], &members = schema["properties"];
     if (method["stream"].as_bool())
-      return add_method_finding(name, " has failed_if, but a stream has no result that could mean failure",
+      return add_method_finding(name, " has failed_if, which has no effect on a streaming method; remove it",
                                 Level::warning);
     if (schema["type"].is_string() && schema["type"] != Value("object"))
-      return add_method_finding(name, " has failed_if, but its result has no members", Level::warning);
+      return add_method_finding(
+          name, " has failed_if, but its result has no members; return an object, or remove failed_if",
+          Level::warning);
     if (!members.is_object() || members.size() == 0 || members.find(member) != nullptr) return;
     std::string names;
     for (const Member& known : members.as_object()) names += (names.empty() ? "" : ", ") + known.first;

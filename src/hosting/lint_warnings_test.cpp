@@ -72,8 +72,9 @@ TEST(LintWarnings, failed_if_must_name_a_member_that_the_result_can_have) {
   EXPECT_EQ(warning("!ok", typed), "");
   EXPECT_EQ(warning("!okay", typed),
             "warning: run has failed_if = \"okay\", but its result has no such member; it has ok, code\n");
-  EXPECT_EQ(warning("error", Value{{"type", "string"}}),
-            "warning: run has failed_if, but its result has no members\n");
+  EXPECT_EQ(
+      warning("error", Value{{"type", "string"}}),
+      "warning: run has failed_if, but its result has no members; return an object, or remove failed_if\n");
   EXPECT_EQ(warning("error", Value::object()), "") << "any result";
 }
 

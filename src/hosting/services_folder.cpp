@@ -134,7 +134,10 @@ void ServicesFolder::read_disabled() {
     if (classify_folder_name(name) == FolderName::service)
       disabled_.insert(name);
     else if (!name.empty())
-      log_.error("Hosting", "the list of disabled services has a line that names no service: '{}'", name);
+      log_.error("Hosting",
+                 "the list of disabled services in the state directory has a line that names no service: "
+                 "'{}'; the line is ignored",
+                 name);
   }
 }
 
@@ -282,7 +285,8 @@ void ServicesFolder::log_scan(const ServicesListing& all) {
     return logged_.size() < 1000 && logged_.insert(what).second;
   };
   if (all.unreadable.empty() && !all.exists && is_first_time("/missing"))
-    log_.info("Hosting", "the services folder {} does not exist yet", settings_.services_dir);
+    log_.info("Hosting", "the services folder {} does not exist yet; create it to add services",
+              settings_.services_dir);
   if (all.builtin_ignored && is_first_time("/system"))
     log_.debug("Hosting",
                "the folder named system is ignored, because that name belongs to the built-in service");

@@ -92,7 +92,7 @@ TEST_F(ServicesFolderWithLibrary, a_broken_library_does_not_replace_one_that_ser
   node.put_whole("steady/steady.so", library.substr(0, library.size() / 2));
   ASSERT_TRUE(node.until_update_refused("steady")) << node.log.text();
   EXPECT_EQ(node.registry.describe("steady")["update"]["reason"]["message"].as_string(),
-            "is not a complete library for this machine");
+            "is not a complete library for this machine; copy it again, or rebuild it for this machine");
   EXPECT_EQ(node.call("steady", "say"), "built");
   EXPECT_TRUE(node.log.has("the old version keeps running")) << node.log.text();
 }

@@ -137,10 +137,10 @@ bool ServicesFolder::waits_for_missing(Folder& at, const FolderListing& listing)
   const auto end = at.missing_since + settings_.missing_grace;
   if (at.missing.empty() || !serves || at.request == Request::load || now >= end) return false;
   if (is_new)
-    log_.info(
-        "Hosting",
-        "{}: its {} is missing; the service keeps running for {:.0f} s in case the file is being replaced",
-        at.name, at.missing, seconds(settings_.missing_grace));
+    log_.info("Hosting",
+              "{}: its file {} is missing; the service keeps running for {:.0f} s in case the file is being "
+              "replaced",
+              at.name, at.missing, seconds(settings_.missing_grace));
   if (at.timer == 0)
     schedule_listing(at, std::chrono::duration_cast<std::chrono::milliseconds>(end - now) + next_loop_turn);
   at.unsettled_since = {};  // this wait is none for files to settle

@@ -107,7 +107,10 @@ CodeLeft SharedObject::close_library() {
   code_.reset();
   ::dlclose(handle_);
   if (!is_mapped(file_)) return {};
-  return {Why::loader, "it has a thread_local variable with a destructor, or unique symbols of g++", bytes};
+  return {Why::loader,
+          "the library cannot be unloaded, because it has a thread_local variable with a destructor or GNU "
+          "unique symbols from g++",
+          bytes};
 }
 
 CodeLeft SharedObject::reopen(std::string_view service, std::string reason) {

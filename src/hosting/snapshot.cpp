@@ -68,7 +68,10 @@ HostingResult<void> Snapshot::read(const UniqueFd& services, const std::string& 
   if (read.bytes.size() > limit)
     return failed_step("folder", "is larger than " + std::to_string(limit / 1024 / 1024) + " MiB", path);
   size_ += read.bytes.size();
-  if (size_ > total_limit) return failed_step("folder", "the folder contains more than 64 MiB", path);
+  if (size_ > total_limit)
+    return failed_step(
+        "folder", "the folder contains more than 64 MiB, the limit for a service; move large files elsewhere",
+        path);
   files_.push_back(std::move(read));
   return {};
 }

@@ -28,8 +28,10 @@ HttpChunkDecoder::State HttpChunkDecoder::refuse(std::string_view detail) {
 
 HttpChunkDecoder::State HttpChunkDecoder::decode_size_digit(char c) {
   const auto value = hex_value(c);
-  if (value < 0) return digits_ == 0 ? refuse("chunk size is not a hexadecimal number") : end_size(c);
-  if (++digits_ > max_digits) return refuse("chunk size is too long");
+  if (value < 0)
+    return digits_ == 0 ? refuse("malformed chunked HTTP body: chunk size is not a hexadecimal number")
+                        : end_size(c);
+  if (++digits_ > max_digits) return refuse("malformed chunked HTTP body: chunk size is too long");
   chunk_left_ = chunk_left_ * 16 + static_cast<unsigned>(value);  // 16 digits fill the 64 bits exactly
   position_ = Position::size_digits;
   return State::more;
@@ -37,7 +39,7 @@ HttpChunkDecoder::State HttpChunkDecoder::decode_size_digit(char c) {
 
 HttpChunkDecoder::State HttpChunkDecoder::end_size(char c) {
   if (c != '\r' && c != ';' && c != ' ' && c != '\t')
-    return refuse("chunk size is followed by something other than an extension");
+    return refuse("malformed chunked HTTP body: unexpected text after a chunk size");
   if (chunk_left_ > limit_left_) return State::oversized;
   limit_left_ -= chunk_left_;
   position_ = c == '\r' ? Position::size_end : Position::extension;
@@ -47,26 +49,31 @@ HttpChunkDecoder::State HttpChunkDecoder::end_size(char c) {
 
 HttpChunkDecoder::State HttpChunkDecoder::decode_extension(char c) {
   if (c == '\r') {
-    if (!extensions_.may_end()) return refuse("chunk extension is incomplete");
+    if (!extensions_.may_end()) return refuse("malformed chunked HTTP body: chunk extension is incomplete");
     position_ = Position::size_end;
     return State::more;
   }
-  if (!extensions_.take(c)) return refuse("chunk extension has a character in the wrong place");
-  return ++dropped_bytes_ > max_dropped_bytes ? refuse("chunk extensions are too long") : State::more;
+  if (!extensions_.take(c))
+    return refuse("malformed chunked HTTP body: invalid character in a chunk extension");
+  return ++dropped_bytes_ > max_dropped_bytes
+             ? refuse("malformed chunked HTTP body: chunk extensions are too long")
+             : State::more;
 }
 
 HttpChunkDecoder::State HttpChunkDecoder::decode_trailer(char c) {
-  if (++dropped_bytes_ > max_dropped_bytes) return refuse("trailers are too long");
+  if (++dropped_bytes_ > max_dropped_bytes)
+    return refuse("malformed chunked HTTP body: trailers are too long");
   if (c == '\r') {
-    if (!trailer_has_name_) return refuse("trailer without a name");
+    if (!trailer_has_name_) return refuse("malformed chunked HTTP body: trailer without a name");
     position_ = Position::trailer_end;
     return State::more;
   }
-  if (!is_text_byte(c)) return refuse("trailer has a forbidden character");
+  if (!is_text_byte(c)) return refuse("malformed chunked HTTP body: trailer has a forbidden character");
   if (position_ == Position::line && (c == ':' || c == ' ' || c == '\t'))
-    return refuse("trailer without a name");
+    return refuse("malformed chunked HTTP body: trailer without a name");
   if (c == ':') trailer_has_name_ = true;
-  if ((c == ' ' || c == '\t') && !trailer_has_name_) return refuse("white space before a trailer's colon");
+  if ((c == ' ' || c == '\t') && !trailer_has_name_)
+    return refuse("malformed chunked HTTP body: white space before a trailer's colon");
   position_ = Position::trailer;
   return State::more;
 }
@@ -78,15 +85,15 @@ HttpChunkDecoder::State HttpChunkDecoder::decode_framing(char c) {
     case Position::size_digits: return decode_size_digit(c);
     case Position::extension: return decode_extension(c);
     case Position::size_end:
-      if (c != '\n') return refuse("carriage return without line feed after the chunk size");
+      if (c != '\n') return refuse("malformed chunked HTTP body: CR without LF after a chunk size");
       position_ = chunk_left_ > 0 ? Position::data : Position::line;
       return State::more;
     case Position::data_end:
-      if (c != '\r') return refuse("chunk is longer than its size");
+      if (c != '\r') return refuse("malformed chunked HTTP body: chunk is longer than its size");
       position_ = Position::data_feed;
       return State::more;
     case Position::data_feed:
-      if (c != '\n') return refuse("chunk is longer than its size");
+      if (c != '\n') return refuse("malformed chunked HTTP body: chunk is longer than its size");
       position_ = Position::size;
       digits_ = 0;
       return State::more;
@@ -97,14 +104,14 @@ HttpChunkDecoder::State HttpChunkDecoder::decode_framing(char c) {
       return State::more;
     case Position::trailer: return decode_trailer(c);
     case Position::trailer_end:
-      if (c != '\n') return refuse("carriage return without line feed in a trailer");
+      if (c != '\n') return refuse("malformed chunked HTTP body: CR without LF in a trailer");
       position_ = Position::line;
       return State::more;
     case Position::end:
-      return c == '\n' ? State::done : refuse("carriage return without line feed in a trailer");
+      return c == '\n' ? State::done : refuse("malformed chunked HTTP body: CR without LF in a trailer");
     case Position::data: break;  // handled in decode()
   }
-  return refuse("chunk decoder is in an invalid state");
+  return refuse("internal error: the HTTP chunk decoder is in an invalid state");
 }
 
 HttpChunkDecoder::Step HttpChunkDecoder::decode(std::string_view in, char* out) {

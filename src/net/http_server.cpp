@@ -67,9 +67,10 @@ struct HttpServer::Impl {
     const auto connection = std::make_shared<HttpConnection>(context, std::move(fd), client, server);
     connection->local_peer = peer;
     if (!connection->start())
-      return context->log.error(
-          "Http", "{}: connection closed: epoll cannot watch it; check fs.epoll.max_user_watches",
-          connection->client_name().text());
+      return context->log.error("Http",
+                                "client {}: connection closed because epoll cannot watch it; check the "
+                                "sysctl fs.epoll.max_user_watches",
+                                connection->client_name().text());
     if (!refusal.empty()) connection->reject_new_connection(Errc::overloaded, refusal);
   }
 
@@ -80,11 +81,10 @@ struct HttpServer::Impl {
     if (paused && (!last_logged || now - *last_logged >= std::chrono::minutes(1))) {
       last_logged = now;
       recovery_log_due = true;
-      context->log.warn(
-          "Http",
-          "out of file descriptors: new connections wait until others close; {} descriptors are "
-          "for connections, {} connections are open; raise LimitNOFILE (systemd) or ulimit -n",
-          max_connections, context->counters.connections.get());
+      context->log.warn("Http",
+                        "out of file descriptors: new connections wait until others close; the limit allows "
+                        "{} connections, and {} are open; raise LimitNOFILE (systemd) or ulimit -n",
+                        max_connections, context->counters.connections.get());
     } else if (!paused && std::exchange(recovery_log_due, false)) {
       context->log.info("Http", "file descriptors are free again: new connections are accepted");
     }

@@ -206,7 +206,7 @@ Result<TlsClientPtr> TlsClient::make(const Settings& settings) {
   } else if (!settings.ca.empty()) {
     if (auto trusted = trust(*context, settings.ca); !trusted) return fail(trusted.error());
   } else if (SSL_CTX_set_default_verify_paths(context) != 1) {
-    return tls_error("cannot read the CAs of this machine");
+    return tls_error("cannot read this machine's trusted CA certificates");
   }
   if (settings.certificate != nullptr)
     if (auto used = use_certificate(*context, *settings.certificate); !used) return fail(used.error());

@@ -293,7 +293,9 @@ TEST_F(HomeLoopCallTest, a_side_loop_runs_only_threadsafe_methods) {
   EXPECT_TRUE(node.rpc.may_run({"asker", "not_for_sides"}));
   FakeCall call;
   side.rpc.call(FakeNode::request("asker/not_for_sides", {}, Role::admin), call);
-  EXPECT_EQ(call.response, "internal: asker/not_for_sides does not run on this loop");
+  EXPECT_EQ(call.response,
+            "internal: asker/not_for_sides was not run: it reached the wrong thread, which is a bug in the "
+            "node; please report it");
 }
 
 TEST_F(HomeLoopCallTest, the_home_loop_runs_threadsafe_methods_as_any_other) {

@@ -207,7 +207,11 @@ void RPCMethods::dispatch(CallRequest request, RpcCall& call) {
     return refuse(call, method->stats, std::move(allowed.error()));
   // SideLoopHandler has checked this; an error is safer than running the method here.
   if (!runner_.is_home() && !method->threadsafe && method->cache == nullptr)
-    return refuse(call, method->stats, Error(Errc::internal, method->path + " does not run on this loop"));
+    return refuse(
+        call, method->stats,
+        Error(Errc::internal,
+              method->path +
+                  " was not run: it reached the wrong thread, which is a bug in the node; please report it"));
   call.trace_start_.method = method->stats;
   if (method->role >= Role::operator_ && audit_ != nullptr) prepare_audit(request, *method, call);
   if (CallRecord* record = runner_.start(*method, std::move(request), call)) call.record_ = record;

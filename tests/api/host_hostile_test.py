@@ -140,7 +140,7 @@ hello()
 answer = answer_to(2)
 serve(lambda message: answer["error"]["message"])
 """,
-        "hello was already sent",
+        "the handshake message hello was already sent",
     ),
     "curious": (
         """

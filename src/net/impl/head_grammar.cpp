@@ -71,14 +71,15 @@ std::string_view take_bytes(std::string_view& rest, std::size_t size) {
 /// `rest`: what follows the usable part of the target.
 HttpRefusal invalid_target(std::string_view rest) {
   if (!rest.substr(0, rest.find('\n')).contains(' '))
-    return invalid_head("the target or the version is missing");
-  return invalid_head("the target is empty or has a character that must be percent-encoded");
+    return invalid_head("the HTTP request line lacks the path or the version");
+  return invalid_head("the request's URL is empty or has a character that must be percent-encoded");
 }
 
 /// method SP target SP HTTP/1.x CRLF
 std::optional<HttpRefusal> read_request_line(std::string_view& rest, HttpRequestHead& head) {
   head.method = take_bytes(rest, token_size(rest));
-  if (head.method.empty() || !skip_expected(rest, " ")) return invalid_head("the method is not a token");
+  if (head.method.empty() || !skip_expected(rest, " "))
+    return invalid_head("the HTTP method is empty or has a forbidden character");
   head.target = take_bytes(rest, target_size(rest));
   if (head.target.empty() || !skip_expected(rest, " ")) return invalid_target(rest);
   if (skip_expected(rest, "HTTP/1.1\r\n")) return std::nullopt;
@@ -91,7 +92,7 @@ std::optional<HttpRefusal> read_request_line(std::string_view& rest, HttpRequest
 std::optional<HttpRefusal> read_field(std::string_view& rest, HttpRequestHead& head) {
   const std::string_view name = take_bytes(rest, token_size(rest));
   if (name.empty() || !skip_expected(rest, ":"))
-    return invalid_head("a header's name is not a token directly followed by a colon");
+    return invalid_head("an HTTP header's name is invalid or not directly followed by a colon");
   const std::string_view value = take_bytes(rest, text_size(rest));
   if (!skip_expected(rest, "\r\n")) return invalid_head("a header's value has a forbidden character");
   head.fields.push_back({name, trimmed(value)});
@@ -103,7 +104,8 @@ std::optional<HttpRefusal> read_connection(std::string_view list, HttpRequestHea
   for (;;) {
     const auto comma = std::min(list.find(','), list.size());
     const auto option = trimmed(list.substr(0, comma));
-    if (token_size(option) != option.size()) return invalid_head("Connection is not a list of tokens");
+    if (token_size(option) != option.size())
+      return invalid_head("the Connection header is not a comma-separated list of words");
     if (same_ignoring_case(option, "close")) head.keep_alive = false;
     if (comma == list.size()) return std::nullopt;
     list.remove_prefix(comma + 1);

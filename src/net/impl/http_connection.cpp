@@ -108,7 +108,8 @@ void HttpConnection::receive() {
   try {
     if (!no_more_requests_) room = reader_.prepare();
   } catch (const std::bad_alloc&) {
-    return refuse({Errc::overloaded, "not enough memory for the body of the request at the moment"});
+    return refuse(
+        {Errc::overloaded, "not enough memory for the body of the request at the moment; try again later"});
   }
   const auto count = socket_.read(room);
   if (count < 0 && errno == EPROTO) return tls_failed();
@@ -238,7 +239,9 @@ void HttpConnection::dispatch_request() {
   if (reader_.oversized()) {
     ++context_->counters.rejected_limit;
     ++context_->counters.over_body;
-    context_->log_limit_hit(Errc::too_large, client_name(), "the body exceeds its limit");
+    context_->log_limit_hit(Errc::too_large, client_name(),
+                            "the request was refused because the body exceeds its limit (http.max_body, "
+                            "unless the method or route has its own)");
   }
   try {
     context_->handler.on_request(request(), exchange);
@@ -269,7 +272,8 @@ std::optional<HttpRefusal> HttpConnection::timeout_refusal(Instant now) const {
   const auto& limits = context_->limits;
   const auto age = now - since_;
   if (phase_ == HttpRequestReader::Phase::head) {
-    if (age >= limits.header_timeout) return HttpRefusal{Errc::request_timeout, "the headers took too long"};
+    if (age >= limits.header_timeout)
+      return HttpRefusal{Errc::request_timeout, "the request's headers took too long to arrive"};
   } else if (phase_ == HttpRequestReader::Phase::body) {
     if (now - last_read_ >= limits.body_timeout)
       return HttpRefusal{Errc::request_timeout, "the rest of the body did not arrive in time"};
@@ -291,7 +295,8 @@ void HttpConnection::sweep(Instant now) {
     if (now - last_write_ < (stream ? context_->limits.stream_timeout : context_->limits.body_timeout))
       return;
     ++context_->counters.rejected_timeout;
-    context_->log_limit_hit(Errc::request_timeout, client_name(), "the client does not read its responses");
+    context_->log_limit_hit(Errc::request_timeout, client_name(),
+                            "the client does not read its responses, so its connection was closed");
     close();
   } else if (output_size() > 0 || running_ > 0 || no_more_requests_) {
     return;

@@ -85,8 +85,11 @@ void HttpConnection::upgrade(Exchange& exchange, std::string_view headers, RawCo
   const bool alone = &exchange == first_ && exchange.next == nullptr && output_size() == 0;
   if (!alone || exchange.http_1_0 || exchange.head_only || exchange.close || context_->draining) {
     std::string lines;
-    const auto body = context_->handler.error_body(
-        Error(Errc::invalid_request, "the connection cannot be upgraded now"), lines);
+    const auto body =
+        context_->handler.error_body(Error(Errc::invalid_request,
+                                           "the connection cannot be upgraded now; send the Upgrade request "
+                                           "alone on a new HTTP/1.1 connection"),
+                                     lines);
     return exchange.respond({.status = 400,
                              .content_type = "application/problem+json",
                              .headers = lines,

@@ -253,9 +253,10 @@ void peer_catalogues(ApiContext& api, const Request& request, HttpExchange& exch
 void peer_catalogue(ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto text = api.node.own_catalogue(request.path_params[0]);
   if (text == nullptr)
-    return respond_error(
-        api, request, exchange,
-        Error(Errc::not_found, "unknown catalogue hash: this node does not offer it, or not any more"));
+    return respond_error(api, request, exchange,
+                         Error(Errc::not_found,
+                               "no list of services with this hash: this node's services may have changed "
+                               "since the hash was announced"));
   respond_with_etag(api, request, exchange, *text, '"' + std::string(request.path_params[0]) + '"');
 }
 

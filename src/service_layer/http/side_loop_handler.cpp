@@ -8,7 +8,9 @@ void SideLoopHandler::on_request(const HttpRequest& request, HttpExchange& excha
   if (is_for_this_loop(request)) return layer_.on_request(request, exchange);
   if (!main_loop_.send(request, exchange))
     layer_.reject(request, exchange,
-                  Error(Errc::overloaded, "too many requests are waiting for the main loop; try again later",
+                  Error(Errc::overloaded,
+                        "the request was refused because too many are waiting for the node's main thread; "
+                        "try again later",
                         Value{{"retry_after", 1}, {"sent", false}}));
 }
 

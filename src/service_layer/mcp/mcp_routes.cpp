@@ -55,7 +55,9 @@ Result<Envelope> read_message(const Request& request, const json::Limits& limits
   if (!message) return message;
   if (!message->jsonrpc) return fail(Errc::invalid_request, "jsonrpc: must be \"2.0\"");
   if (auto valid = check_envelope(*message); !valid) return fail(std::move(valid.error()));
-  if (!message->method) return fail(Errc::invalid_request, "method: missing; this node sends no requests");
+  if (!message->method)
+    return fail(Errc::invalid_request,
+                "method: missing; this node accepts only requests and notifications, not responses");
   if (message->id && message->id->is_null()) return fail(Errc::invalid_request, "id: must not be null");
   if (message->params && !message->params->is_object())
     return fail(Errc::invalid_params, "params: expected an object");

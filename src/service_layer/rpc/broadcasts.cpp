@@ -103,9 +103,13 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     without.duration_ms = row.duration_ms;
     without.age_ns = row.age_ns;
     std::string text = json::dump(row.take_value());
-    const char* too_much = text.size() > max_row_bytes              ? "the result is larger than 1 MiB"
-                           : bytes_ + text.size() > max_total_bytes ? "the results exceed 64 MiB in total"
-                                                                    : nullptr;
+    const char* too_much = text.size() > max_row_bytes
+                               ? "the result is larger than 1 MiB, the limit per node in a broadcast; the "
+                                 "method ran, but its result was dropped"
+                           : bytes_ + text.size() > max_total_bytes
+                               ? "the results exceed 64 MiB in total, the limit for a broadcast, so this "
+                                 "node's result was dropped; select fewer nodes"
+                               : nullptr;
     if (too_much != nullptr) {
       without = too_large(std::move(without), too_much);
       outcome = without.outcome;

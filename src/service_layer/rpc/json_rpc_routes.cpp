@@ -62,8 +62,9 @@ class Batch final : public HttpExchangeListener {
     pending_ = requests.size() + 1;  // one for this function
     for (std::size_t i = 0; i < requests.size(); ++i) {
       if (too_large_ && requests[i] && requests[i]->id)
-        entries_[i]->on_result(
-            fail(Errc::cancelled, "not run: the responses of this batch already exceed the size limit"));
+        entries_[i]->on_result(fail(Errc::cancelled,
+                                    "not run: the responses of this batch already exceed the size limit; "
+                                    "send this request in another batch"));
       else
         start_call(*entries_[i], std::move(requests[i]));
     }
