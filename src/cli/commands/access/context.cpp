@@ -21,7 +21,7 @@ constexpr Column context_columns[] = {
     {.title = "COORD", .member = "coord", .min_width = 20},
     {.title = "TOKEN", .member = "token", .min_width = 20},
     {.title = "PROTECTED", .member = "protected", .drop_order = 1},
-    {.title = "AS", .member = "as", .drop_order = 2},
+    {.title = "AS", .member = "as", .wide = true},
     {.title = "STATE", .member = "state", .cell = Cell::state},
 };
 
