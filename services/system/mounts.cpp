@@ -3,14 +3,19 @@
 #include <algorithm>
 #include <array>
 
+#include <sys/socket.h>
 #include <sys/statvfs.h>
+#include <sys/un.h>
 
+#include "descriptor.hpp"
+#include "proc_reader.hpp"
 #include "text_scan.hpp"
 
 namespace system_service {
 namespace {
 
 constexpr std::size_t max_mounts = 64;
+constexpr std::string_view disks_socket = "/run/p2p-admin-disks.sock";
 
 /// File systems that hold files although their device is not a path.
 constexpr std::array<std::string_view, 16> without_device = {
@@ -38,16 +43,66 @@ std::string unescaped(std::string_view text) {
   return out;
 }
 
+struct MountEntry {
+  std::string_view device;
+  std::string mount;
+  std::string_view type;
+};
+
+MountEntry next_mount_entry(std::string_view& mounts_text) {
+  std::string_view line = next_line(mounts_text);
+  return {next_word(line), unescaped(next_word(line)), next_word(line)};
+}
+
+/// Empty when nothing is mounted there, or a later mount may cover it.
+std::string_view device_at(std::string_view mount, std::string_view mounts_text) {
+  std::string_view device;
+  while (!mounts_text.empty()) {
+    const MountEntry entry = next_mount_entry(mounts_text);
+    if (entry.mount == mount)
+      device = entry.device;
+    else if (mount.starts_with(entry.mount + '/'))
+      device = {};
+  }
+  return device;
+}
+
+bool may_use_disks_socket() { return ::access(disks_socket.data(), W_OK) == 0; }
+
+/// Blocks for as long as the file system does, like statvfs.
+std::optional<DiskSpace> ask_for_disk_space(const std::string& mount) {
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  disks_socket.copy(address.sun_path, disks_socket.size());
+  const Descriptor connection(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (::connect(connection.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 ||
+      ::send(connection.get(), mount.data(), mount.size(), MSG_NOSIGNAL) != std::ssize(mount) ||
+      ::shutdown(connection.get(), SHUT_WR) != 0)
+    return std::nullopt;
+  std::array<char, 256> response{};
+  if (::recv(connection.get(), response.data(), response.size() - 1, MSG_WAITALL) <= 0) return std::nullopt;
+  std::string_view line(response.data());
+  const DiskSpace space{next_number(line), next_number(line), next_number(line)};
+  return space.total > 0 ? std::optional(space) : std::nullopt;
+}
+
 }  // namespace
+
+std::string read_machine_mounts() {
+  std::string text = may_use_disks_socket() ? read_text("/proc/1/mounts") : std::string();
+  return text.empty() ? read_text("/proc/self/mounts") : text;  // `hidepid` hides process 1
+}
+
+bool is_hidden_mount(std::string_view mount, std::string_view own, std::string_view machine) {
+  const std::string_view device = device_at(mount, own);
+  return device.empty() || device != device_at(mount, machine);
+}
 
 std::vector<std::string> real_mounts(std::string_view mounts_text) {
   std::vector<std::string> mounts;
   std::vector<std::string_view> devices;
   while (!mounts_text.empty() && mounts.size() < max_mounts) {
-    std::string_view line = next_line(mounts_text);
-    const std::string_view device = next_word(line);
-    std::string mount = unescaped(next_word(line));
-    const std::string_view type = next_word(line);
+    auto [device, mount, type] = next_mount_entry(mounts_text);
     if (mount.empty() || !holds_files(device, type, mount)) continue;
     if (std::ranges::find(devices, device) != devices.end() ||
         std::ranges::find(mounts, mount) != mounts.end())
@@ -59,6 +114,8 @@ std::vector<std::string> real_mounts(std::string_view mounts_text) {
 }
 
 std::optional<DiskSpace> read_disk_space(const std::string& mount) {
+  if (may_use_disks_socket() && is_hidden_mount(mount, read_text("/proc/self/mounts"), read_machine_mounts()))
+    return ask_for_disk_space(mount);
   struct statvfs facts{};
   if (::statvfs(mount.c_str(), &facts) != 0 || facts.f_blocks == 0) return std::nullopt;
   const auto bytes = [&](fsblkcnt_t blocks) { return static_cast<std::int64_t>(blocks * facts.f_frsize); };

@@ -55,6 +55,7 @@ void AccessFeature::tick() {
   }
   renewal_->tick();
   sync_->tick();
+  inventory_->set_hostname(node_.facts.hostname);
   inventory_->tick();
   control_->forget_removed(node_.peers.members());
 }

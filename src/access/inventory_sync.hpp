@@ -61,6 +61,11 @@ class InventorySync {
   void cluster_changed(bool was_announced);
   /// Call it once a second.
   void tick();
+  /// Call it with this machine's current name. The next `tick` passes a new one on.
+  void set_hostname(const std::string& hostname) {
+    if (hostname != parts_.hostname) poll_at_ = {};
+    parts_.hostname = hostname;
+  }
   /// Writes the file; a failure becomes the `problem`, and `tick` tries again.
   void save();
 

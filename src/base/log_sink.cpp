@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/journal.hpp"
 #include "base/process_limits.hpp"
 
 namespace p2p {
@@ -77,10 +78,16 @@ bool LogSink::try_write(std::string_view text) {
   return done > 0;
 }
 
-void LogSink::write_line(std::string_view line) {
+std::string LogSink::with_priority(LogLevel level, std::string_view line) const {
+  return std::string(is_journal_ ? journal_prefix(level) : "").append(line);
+}
+
+void LogSink::write_line(std::string_view line, LogLevel level) {
   const std::lock_guard lock(mutex_);
+  std::string text = with_priority(level, line);
   // In one write with the line: otherwise a notice might fit where no line does, again and again.
-  const bool begun = unreported_ == 0 ? try_write(line) : try_write(notice_(unreported_).append(line));
+  if (unreported_ > 0) text.insert(0, with_priority(LogLevel::warn, notice_(unreported_)));
+  const bool begun = try_write(text);
   unreported_ = begun ? 0 : unreported_ + 1;
   if (!begun) dropped_.fetch_add(1, std::memory_order_relaxed);
 }
@@ -92,7 +99,7 @@ void LogSink::flush() {
 
 void LogSink::flush_locked() {
   if (unreported_ > 0) {
-    if (try_write(notice_(unreported_))) unreported_ = 0;
+    if (try_write(with_priority(LogLevel::warn, notice_(unreported_)))) unreported_ = 0;
   } else if (!partial_line_.empty()) {
     partial_line_.erase(0, write_some(partial_line_));
   }
@@ -110,6 +117,7 @@ Result<void> LogSink::open(const std::string& file) {
   owns_fd_ = fd >= 0;
   poll_first_ = false;
   if (fd < 0) use_stderr();
+  is_journal_ = is_journal(fd_);
   return {};
 }
 

@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/log_line.hpp"
 #include "base/result.hpp"
 
 namespace p2p {
@@ -31,8 +32,8 @@ class LogSink {
   ~LogSink();
 
   /// Writes one line, including its line feed, in one write, so that lines of several threads or processes do
-  /// not mix.
-  void write_line(std::string_view line);
+  /// not mix. In systemd's journal, `level` becomes its priority.
+  void write_line(std::string_view line, LogLevel level = LogLevel::info);
   /// Writes what is pending, if possible now: the rest of a line, and the number of dropped ones.
   void flush();
   /// Continues in `file`, or in stderr when it is empty. On failure the old file is kept.
@@ -45,6 +46,7 @@ class LogSink {
 
  private:
   [[nodiscard]] bool try_write(std::string_view text);
+  [[nodiscard]] std::string with_priority(LogLevel level, std::string_view line) const;
   void flush_locked();
   [[nodiscard]] std::size_t write_some(std::string_view text);
   void use_stderr();
@@ -53,8 +55,9 @@ class LogSink {
   std::mutex mutex_;  // guards all below
   std::string file_;
   int fd_ = -1;
-  bool owns_fd_ = false;      // close it at the end
-  bool poll_first_ = false;   // it could not be reopened: poll before each write
+  bool owns_fd_ = false;     // close it at the end
+  bool poll_first_ = false;  // it could not be reopened: poll before each write
+  bool is_journal_ = false;
   std::string partial_line_;  // of a line that was written in part
   std::uint64_t unreported_ = 0;
   std::atomic<std::uint64_t> dropped_{0};

@@ -1,6 +1,7 @@
 #include "config/live_config.hpp"
 
 #include "base/pool_job.hpp"
+#include "net/systemd.hpp"
 
 namespace p2p {
 namespace {
@@ -49,7 +50,16 @@ void LiveConfig::on_read(Result<Config> reloaded) {
                "reload: the new configuration has errors, so the old one stays in effect; correct it and "
                "send SIGHUP");
   }
-  if (reload_pending_) reload();
+  if (reload_pending_) return reload();
+  report_to_systemd();
+}
+
+/// packaging/reload waits for this text to change, and takes the result of `systemctl reload` from its last word.
+void LiveConfig::report_to_systemd() {
+  const std::string result =
+      refusal_.empty() ? "succeeded"
+                       : "failed (" + escape_control(refusal_) + "); the old settings stay in effect";
+  notify_systemd(config_.notify_socket, fmt::format("STATUS=reload {} {}", ++reloads_, result));
 }
 
 void LiveConfig::log_changes(const std::vector<ConfigChange>& changes) const {

@@ -44,6 +44,7 @@ class LiveConfig {
  private:
   void on_checked(const Result<Config>& checked);
   void on_read(Result<Config> reloaded);
+  void report_to_systemd();
   void log_changes(const std::vector<ConfigChange>& changes) const;
 
   Config config_;
@@ -52,6 +53,7 @@ class LiveConfig {
   Log& log_;
   Apply apply_;
   std::string refusal_;
+  std::size_t reloads_ = 0;
   bool reading_ = false, reload_pending_ = false;
   std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

@@ -16,6 +16,8 @@
 #include <ucontext.h>
 #include <unistd.h>
 
+#include "base/journal.hpp"
+
 namespace p2p {
 namespace {
 
@@ -28,7 +30,7 @@ std::array<Range, CodeRange::most> ranges;  // NOLINT: a signal handler has no c
 
 struct CrashLog {
   std::array<char, 4096> file{};
-  bool json = false;
+  bool json = false, stderr_is_journal = false;
 };
 std::array<CrashLog, 2> log_places;                         // NOLINT: see above; one is written, one is read
 std::atomic<const CrashLog*> log_place{log_places.data()};  // NOLINT: see above
@@ -159,6 +161,7 @@ void write_crash_line(std::string_view number, std::string_view what, std::strin
   else
     line.add("p2p_admin: ");
   line.add(number).add(what).add(service).add(log.json ? "\"}\n" : "\n");
+  if (log.stderr_is_journal) CrashLine().add(journal_prefix(LogLevel::error)).write_to(STDERR_FILENO);
   line.write_to(STDERR_FILENO);
   if (log.file[0] == '\0') return;
   if (const int fd = ::open(log.file.data(), O_WRONLY | O_APPEND | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
@@ -215,6 +218,7 @@ void set_crash_log(const std::string& file, bool json) {
   CrashLog& other = log_places[log_place.load(std::memory_order_relaxed) == log_places.data() ? 1 : 0];
   other = {};
   other.json = json;
+  other.stderr_is_journal = is_journal(STDERR_FILENO);
   if (file.size() < other.file.size()) std::memcpy(other.file.data(), file.data(), file.size());
   log_place.store(&other, std::memory_order_release);
 }

@@ -44,6 +44,17 @@ TEST(Mounts, the_number_of_mounts_is_limited) {
   EXPECT_EQ(real_mounts(text).size(), 64U);
 }
 
+TEST(Mounts, a_disk_is_hidden_when_the_sandbox_replaces_removes_or_covers_it) {
+  const std::string root = "/dev/a / ext4 rw 0 0\n", data = "/dev/b /home/data ext4 rw 0 0\n";
+  const std::string machine = root + "/dev/c /home ext4 rw 0 0\n" + data,
+                    cover = "tmpfs /home tmpfs ro 0 0\n";
+  EXPECT_TRUE(is_hidden_mount("/home", root + cover, machine));
+  EXPECT_TRUE(is_hidden_mount("/home/data", root + cover, machine));
+  EXPECT_TRUE(is_hidden_mount("/home/data", machine + cover, machine));
+  EXPECT_FALSE(is_hidden_mount("/", root + cover, machine));
+  EXPECT_FALSE(is_hidden_mount("/home/data", machine, machine));
+}
+
 TEST(Mounts, space_is_read_and_absent_for_a_missing_path) {
   const auto space = read_disk_space("/");
   ASSERT_TRUE(space);

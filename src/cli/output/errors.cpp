@@ -1,5 +1,8 @@
 #include "cli/output/errors.hpp"
 
+#include <unistd.h>
+
+#include "base/journal.hpp"
 #include "base/log.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/terminal.hpp"
@@ -60,7 +63,7 @@ int print_error(Terminal& terminal, OutputFormat output, const Error& error) {
     block += "cause: " + indented_text(cause, "       ");
   if (const std::string hint = string_or_empty(detail["hint"]); !hint.empty())
     block += "hint:  " + indented_text(hint, "       ");
-  terminal.err(block);
+  terminal.err(is_journal(STDERR_FILENO) ? with_journal_prefix(LogLevel::error, block) : block);
   return exit_code_of(error);
 }
 

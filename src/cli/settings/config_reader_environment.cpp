@@ -8,6 +8,7 @@
 #include "base/lower_case.hpp"
 #include "base/text_encoding.hpp"
 #include "cli/settings/config_reader.hpp"
+#include "cli/settings/credentials.hpp"
 #include "config/config_values.hpp"
 #include "config/guarded_file.hpp"
 
@@ -128,16 +129,14 @@ void ConfigReader::check_unknown_variables(const Environment& environment) {
 /// Uses the first that exists: JWT_SECRET_KEY, the file of JWT_SECRET_KEY_FILE, systemd's credential
 /// jwt_secret, the file of auth.secret_file.
 void ConfigReader::merge_secrets(const Environment& environment) {
-  const std::string credentials(environment.get("CREDENTIALS_DIRECTORY"));
-  const std::string credential = credentials.empty() ? "" : credentials + "/jwt_secret";
+  const std::string credential = find_credential(environment, "jwt_secret");
   const std::string from_settings = config_.secret_file,
                     origin(origin_of(config_, *find_config_key("auth.secret_file")));
-  std::error_code ignored;
   if (const auto text = environment.get("JWT_SECRET_KEY"); !text.empty())
     set_secret("env JWT_SECRET_KEY", "JWT_SECRET_KEY", Secret(std::string(text)));
   else if (const std::string path = path_in(environment, "JWT_SECRET_KEY_FILE"); !path.empty())
     set_secret("env JWT_SECRET_KEY_FILE (" + path + ')', path, read_secret("JWT_SECRET_KEY_FILE", path));
-  else if (!credential.empty() && std::filesystem::exists(credential, ignored))
+  else if (!credential.empty())
     set_secret("env CREDENTIALS_DIRECTORY (" + credential + ')', credential,
                read_secret("CREDENTIALS_DIRECTORY", credential));
   else if (!from_settings.empty())
