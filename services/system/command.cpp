@@ -79,7 +79,9 @@ bool Command::start() {
   if (!directory) return fail_start(End::no_directory, errno);
   if (const int error = guard_.ensure_running(); error != 0) return fail_start(End::not_started, error);
   auto spawned =
-      spawn_process(request_.arguments, directory, with_variables(environment_, request_.variables));
+      spawn_process(request_.arguments, directory, with_variables(environment_, request_.variables),
+                    request_.input ? request_.input->pipe.get() : -1);
+  if (request_.input) request_.input->pipe.reset();
   if (!spawned) {
     const bool directory_closed =
         spawned.error() == EACCES && request_.working_dir != "/";  // the program may be executed by everyone
@@ -209,6 +211,7 @@ void Command::handle_stop_request() {
 }
 
 void Command::enter_phase(Phase phase) {
+  if (phase == Phase::terminating && request_.input && request_.input->is_incomplete) phase = Phase::killing;
   phase_ = phase;
   if (phase == Phase::terminating) {
     signal_group(SIGTERM);

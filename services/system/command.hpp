@@ -1,6 +1,6 @@
 // Command: runs one program, usually a shell, and ends its process group.
 //
-// It has a session and process group of its own, stdin from /dev/null, none of the node's descriptors and a
+// It has a session and process group of its own, stdin from /dev/null or a pipe, none of the node's descriptors and a
 // small environment. It has finished when the program has ended and its pipes are closed, or `drain_ms` after
 // the program's end. Background jobs left in the group are then killed, except after `nohup` or `setsid`
 // (background_jobs.hpp), and filters of its output are waited for. At the time limit and on `stop` the group gets SIGTERM, and SIGKILL after `grace_ms`;
@@ -36,6 +36,14 @@ class CommandSink {
   [[nodiscard]] virtual bool has_room() = 0;
 };
 
+/// The stdin of a command.
+struct CommandInput {
+  Descriptor pipe;  ///< the read end, which is closed once the command has it
+  /// While it is set, the command is ended with SIGKILL at once. SIGTERM could end only the first part of a pipeline, and
+  /// the rest would see a normal end of its input.
+  std::atomic<bool> is_incomplete = true;
+};
+
 struct CommandRequest {
   std::vector<std::string> arguments;  ///< starts with the path of the program
   std::int64_t timeout_ms = 30'000;
@@ -44,6 +52,7 @@ struct CommandRequest {
   std::shared_ptr<CommandSink> sink{};              ///< gets the output instead of the outcome; null: none
   std::vector<std::string>
       variables{};  ///< NAME=VALUE; they replace those of the same name in the environment
+  std::shared_ptr<CommandInput> input{};  ///< null: /dev/null
 };
 
 /// `timeout_ms` of a command without a time limit: ten years.

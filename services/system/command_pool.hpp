@@ -54,6 +54,7 @@ class CommandPool {
   void stop_all();
   /// The number of running commands; also joins the threads of those that have ended.
   [[nodiscard]] std::size_t running();
+  [[nodiscard]] const std::vector<std::string>& environment() const noexcept { return environment_; }
 
  private:
   const std::vector<std::string> environment_;

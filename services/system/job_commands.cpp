@@ -17,13 +17,17 @@ std::shared_ptr<JobCommands::Running> JobCommands::find(const std::string& job) 
   return found == all_.end() ? nullptr : *found;
 }
 
+void JobCommands::refuse_if_cancelled(const std::string& job) const {
+  if (std::ranges::find(cancelled_early_, job) != cancelled_early_.end())
+    throw p2p::Error(p2p::Errc::conflict, "the job was cancelled before its command started");
+}
+
 void JobCommands::start(const std::string& job, CommandRequest request, std::string script) {
   drop_old();
   auto running = std::make_shared<Running>();
   running->job = job;
   running->script = std::move(script);
-  if (std::ranges::find(cancelled_early_, job) != cancelled_early_.end())
-    throw p2p::Error(p2p::Errc::conflict, "the job was cancelled before its command started");
+  refuse_if_cancelled(job);
   if (pool_.running() >= CommandPool::max_commands)
     throw p2p::Error(p2p::Errc::overloaded,
                      std::to_string(CommandPool::max_commands) +

@@ -55,6 +55,8 @@ class JobCommands {
   /// False when it is unknown or has ended. An unknown one cannot be started afterwards: its start may be delayed in the
   /// network.
   bool cancel(const std::string& job);
+  /// Throws conflict if the job was cancelled before its command started.
+  void refuse_if_cancelled(const std::string& job) const;
   /// Whether a command runs, or has ended without anybody having read how.
   [[nodiscard]] bool has_unreported() const;
   /// Lets readers that wait for output respond, which shows their callers that this node is reachable.

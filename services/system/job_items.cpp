@@ -88,16 +88,14 @@ Value line_item(const OutputBuffer::Part& part, std::uint64_t lines_before) {
   return Value{{"last", last}, {"lines", std::move(rows)}};
 }
 
-Value end_item(const JobCommands::Running& running) {
+Value end_item(const CommandOutcome& outcome, bool is_cancelled) {
   using End = CommandOutcome::End;
-  const CommandOutcome& outcome = running.outcome();
   const bool is_ok = outcome.end == End::ended && outcome.return_code == 0;
-  const char* const status = running.is_cancelled ? "cancelled" : "failed";
+  const char* const status = is_cancelled ? "cancelled" : "failed";
   Value end{{"status", is_ok ? "done" : status}, {"duration_ms", outcome.duration_ms}};
   if (outcome.end == End::ended && outcome.return_code) end.set("return_code", *outcome.return_code);
   if (outcome.end == End::no_directory || outcome.end == End::not_started) end.set("started", false);
-  if (const std::string error = error_of(outcome, running.is_cancelled); !error.empty())
-    end.set("error", error);
+  if (const std::string error = error_of(outcome, is_cancelled); !error.empty()) end.set("error", error);
   if (outcome.is_filter_cut) end.set("output_dropped", true);
   if (!outcome.ended_jobs.empty()) end.set("note", note_of(outcome.ended_jobs));
   return end;

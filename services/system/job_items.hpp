@@ -5,7 +5,7 @@
 
 #include <p2p/value.hpp>
 
-#include "job_commands.hpp"
+#include "output_buffer.hpp"
 
 namespace system_service {
 
@@ -17,6 +17,6 @@ namespace system_service {
 [[nodiscard]] p2p::Value line_item(const OutputBuffer::Part& part, std::uint64_t lines_before);
 
 /// How the command has ended: `status` is that of the node in the job.
-[[nodiscard]] p2p::Value end_item(const JobCommands::Running& running);
+[[nodiscard]] p2p::Value end_item(const CommandOutcome& outcome, bool is_cancelled);
 
 }  // namespace system_service

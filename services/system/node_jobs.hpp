@@ -15,6 +15,8 @@
 
 #include <p2p/service.hpp>
 
+#include "detached_commands.hpp"
+
 namespace system_service {
 
 /// What a job has printed, from the oldest to the newest row.
@@ -70,6 +72,10 @@ class NodeJobs {
   /// stops its commands itself.
   [[nodiscard]] virtual std::shared_ptr<const void> when_revoked(const p2p::Context& call,
                                                                  std::function<void()> end) = 0;
+  /// Whether the token behind `call` can be revoked, as above.
+  [[nodiscard]] virtual bool is_revocable(const p2p::Context& call) const = 0;
+  /// Null when the node has none.
+  [[nodiscard]] virtual DetachedCommands* detached() const = 0;
   /// During a reload there are two instances. Each removes its hooks before it is destroyed.
   virtual void add_hooks(const void* instance, CommandHooks hooks) = 0;
   virtual void remove_hooks(const void* instance) = 0;

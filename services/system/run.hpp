@@ -104,19 +104,21 @@ class Run : public p2p::BaseService {
   // Called by the job's node for each of its nodes.
   SERVICE_METHOD(start_command,
                  (job, command = "", script = "", arguments = [], timeout_ms = 0, working_dir = "/",
-                  script_base64 = "", env = null),
+                  script_base64 = "", env = null, user = "", input = false, reboot = null),
                  description = "Starts a job's command on this node, at most once per job", public = true,
                  role = "admin", timeout = 30, broadcastable = false, max_body = 2097152, secret = "env");
   Task<Value> start_command(std::string job, std::string command, std::string script,
                             std::vector<std::string> arguments, std::int64_t timeout_ms,
-                            std::string working_dir, std::string script_base64, std::optional<Value> env);
+                            std::string working_dir, std::string script_base64, std::optional<Value> env,
+                            std::string user, bool input, std::optional<Value> reboot);
 
-  SERVICE_METHOD(read_command, (job, after = 0, max_bytes = 65536, attach = false),
+  SERVICE_METHOD(read_command, (job, after = 0, max_bytes = 65536, attach = false, release = false),
                  description =
                      "Returns the output of a job's command on this node from byte offset `after`, and its "
                      "result. Waits up to 5 s for new output or the result",
                  public = true, role = "admin", idempotent = true, timeout = 60, broadcastable = false);
-  Task<Value> read_command(std::string job, std::int64_t after, std::int64_t max_bytes, bool attach);
+  Task<Value> read_command(std::string job, std::int64_t after, std::int64_t max_bytes, bool attach,
+                           bool release);
 
   SERVICE_METHOD(
       follow_command, (job, after = 0),
@@ -126,7 +128,7 @@ class Run : public p2p::BaseService {
 
   SERVICE_METHOD(stop_command, (job), description = "Terminates a job's command on this node", public = true,
                  role = "admin", idempotent = true, broadcastable = false);
-  Value stop_command(std::string job);
+  Task<Value> stop_command(std::string job);
 
   // The jobs that this node keeps, for /jobs of any node.
   SERVICE_METHOD(list_jobs, (), description = "Lists the jobs that were started from this node, newest first",
@@ -235,6 +237,9 @@ class Run : public p2p::BaseService {
   [[nodiscard]] NodeJobs& jobs() const;
   Task<std::string> write_script(std::string text);
   [[nodiscard]] std::shared_ptr<JobCommands::Running> command_of(const std::string& job) const;
+  [[nodiscard]] DetachedCommands* detached_for(const std::string& job) const;
+  Task<Value> await_reply(std::function<void(DetachedCommands::Reply)> ask);
+  Task<> start_detached(DetachedOrder order);
   Task<> wake_command_readers();
   [[nodiscard]] std::string position_in(const Positions& positions) const;
   void read_config();

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <p2p/detail/attachment.hpp>
 #include <p2p/detail/base64.hpp>
 #include <unistd.h>
 
@@ -128,16 +129,56 @@ Task<std::string> Run::write_script(std::string text) {
   co_return file;
 }
 
+/// Null unless the job has a detached command here.
+DetachedCommands* Run::detached_for(const std::string& job) const {
+  if (jobs_ == nullptr || job_commands_.find(job) != nullptr) return nullptr;
+  DetachedCommands* const detached = jobs_->detached();
+  return detached != nullptr && detached->knows(job) ? detached : nullptr;
+}
+
+Task<Value> Run::await_reply(std::function<void(DetachedCommands::Reply)> ask) {
+  struct Awaited {
+    explicit Awaited(BaseService& service) : signal(service) {}
+    Signal signal;
+    std::expected<Value, Error> reply;
+  };
+  const auto awaited = std::make_shared<Awaited>(*this);
+  ask([weak = std::weak_ptr(awaited)](std::expected<Value, Error> reply) {
+    const std::shared_ptr<Awaited> kept = weak.lock();
+    if (kept == nullptr) return;  // the call has ended
+    kept->reply = std::move(reply);
+    kept->signal.set();
+  });
+  co_await awaited->signal;
+  if (!awaited->reply) throw Error(awaited->reply.error());
+  co_return *std::move(awaited->reply);
+}
+
+/// A job ends its commands when its token is revoked. After a restart, this node could not do that for a direct call.
+Task<> Run::start_detached(DetachedOrder order) {
+  DetachedCommands* const detached = jobs().detached();
+  const Context& call = co_await this_call();
+  if (detached == nullptr || jobs().is_revocable(call))
+    throw Error(Errc::invalid_params, "user, input and reboot are only for jobs; use POST /jobs");
+  job_commands_.refuse_if_cancelled(order.job);
+  if (order.user.empty())
+    order.variables.insert(order.variables.begin(), job_pool_.environment().begin(),
+                           job_pool_.environment().end());
+  (void)co_await await_reply(
+      [&](DetachedCommands::Reply reply) { detached->start(std::move(order), std::move(reply)); });
+}
+
 Task<Value> Run::start_command(std::string job, std::string command, std::string script,
                                std::vector<std::string> arguments, std::int64_t timeout_ms,
-                               std::string working_dir, std::string script_base64, std::optional<Value> env) {
+                               std::string working_dir, std::string script_base64, std::optional<Value> env,
+                               std::string user, bool input, std::optional<Value> reboot) {
   const Value started{{"job", job}, {"started", true}}, known{{"job", job}, {"started", false}};
-  if (job_commands_.find(job) != nullptr) co_return known;
+  if (job_commands_.find(job) != nullptr || detached_for(job) != nullptr) co_return known;
   const AdminWork::Entry entry = admin_work_.begin(Role::admin);
   const Value values = std::move(env).value_or(Value());
   CommandRequest request;
   request.variables = variables_of(values);
-  if (command.empty() && script.empty() &&
+  if (!reboot && command.empty() && script.empty() &&
       script_base64.empty()) {  // it is a job of this node, whose audit log has the text already
     const Value body = jobs().request_of(job);
     throw_unless_empty(missing_value_error(body["env"], values));
@@ -148,7 +189,8 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
   }
   ParameterValidator parameters;
   parameters.check_length("job", job, 1, max_job_id);
-  parameters.check_length("command", command, script.empty() && script_base64.empty() ? 1 : 0, max_command);
+  parameters.check_length("command", command, !reboot && script.empty() && script_base64.empty() ? 1 : 0,
+                          max_command);
   parameters.check_length("script", script, 0, max_script);
   parameters.check_length("script_base64", script_base64, 0, max_script);
   parameters.check_range("timeout_ms", timeout_ms, 0, max_timeout_ms);
@@ -158,6 +200,20 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
   if (!p2p::detail::append_from_base64(script_base64, script))
     throw Error(Errc::invalid_params, "script_base64: expected base64");
   request.timeout_ms = timeout_ms == 0 ? no_time_limit_ms : timeout_ms;
+  if (!user.empty() || input || reboot) {
+    DetachedOrder order{.job = job,
+                        .user = std::move(user),
+                        .command = std::move(command),
+                        .script = std::move(script),
+                        .arguments = std::move(arguments),
+                        .variables = std::move(request.variables),
+                        .working_dir = std::move(working_dir),
+                        .timeout_ms = request.timeout_ms,
+                        .has_input = input,
+                        .reboot = std::move(reboot).value_or(Value())};
+    co_await start_detached(std::move(order));
+    co_return started;
+  }
   request.working_dir = std::move(working_dir);
   std::string file;
   if (script.empty()) {
@@ -189,10 +245,19 @@ Task<> Run::wake_command_readers() {
   co_return;
 }
 
-Task<Value> Run::read_command(std::string job, std::int64_t after, std::int64_t max_bytes, bool attach) {
-  const std::shared_ptr<JobCommands::Running> running = command_of(job);
+Task<Value> Run::read_command(std::string job, std::int64_t after, std::int64_t max_bytes, bool attach,
+                              bool release) {
   const auto offset = static_cast<std::uint64_t>(std::max<std::int64_t>(0, after));
   const auto max = static_cast<std::size_t>(std::clamp<std::int64_t>(max_bytes, 0, max_read_bytes));
+  if (DetachedCommands* const detached = detached_for(job)) {
+    Value item = co_await await_reply(
+        [&](DetachedCommands::Reply reply) { detached->read(job, offset, max, std::move(reply)); });
+    if (release && !item["ended"].is_null()) detached->release(job);
+    const std::string* const bytes = p2p::detail::attachment_of(item);
+    if (attach || bytes == nullptr) co_return item;
+    co_return p2p::detail::without_attachment(item).set("data", p2p::detail::to_base64(*bytes));
+  }
+  const std::shared_ptr<JobCommands::Running> running = command_of(job);
   CommandReader reader(*this, *running->output);
   const Signal& arrival = reader.arrival();
   OutputBuffer::Part part = running->output->read(offset, max);
@@ -202,7 +267,7 @@ Task<Value> Run::read_command(std::string job, std::int64_t after, std::int64_t 
     part = running->output->read(offset, max);
   }
   if (part.is_end) running->is_end_read = true;
-  Value ended = part.is_end ? end_item(*running) : Value();
+  Value ended = part.is_end ? end_item(running->outcome(), running->is_cancelled) : Value();
   co_return chunk_item(std::move(part), std::move(ended), attach);
 }
 
@@ -226,14 +291,19 @@ Stream<Value> Run::follow_command(std::string job, std::int64_t after) {
     co_await sleep(pause_for_output);
   }
   running->is_end_read = true;
-  co_yield Value{{"ended", end_item(*running)}};
+  co_yield Value{{"ended", end_item(running->outcome(), running->is_cancelled)}};
 }
 
-Value Run::stop_command(std::string job) {
+Task<Value> Run::stop_command(std::string job) {
   ParameterValidator parameters;
   parameters.check_length("job", job, 0, max_job_id);
   parameters.throw_if_invalid();
-  return Value{{"job", job}, {"stopped", job_commands_.cancel(job)}};
+  DetachedCommands* const detached = detached_for(job);
+  Value stopped = job_commands_.cancel(job);
+  if (detached != nullptr)
+    stopped =
+        co_await await_reply([&](DetachedCommands::Reply reply) { detached->stop(job, std::move(reply)); });
+  co_return Value{{"job", job}, {"stopped", std::move(stopped)}};
 }
 
 Value Run::get_job(std::string job, bool with_request) {

@@ -32,6 +32,11 @@ std::expected<Pipe, int> make_pipe() {
   return pipe;
 }
 
+struct StandardStreams {
+  int in = -1, out = -1, err = -1;
+  int later_in = -1;  ///< becomes descriptor 3
+};
+
 /// The arguments of posix_spawn, which must be destroyed in any case.
 class SpawnPlan {
  public:
@@ -53,12 +58,14 @@ class SpawnPlan {
                     : posix_spawn_file_actions_adddup2(&actions_, from, number);
   }
   /// The order matters: `directory` is one of the descriptors that are closed last.
-  int streams_and_directory(int in, int out, int err, int directory) {
-    int failed = stream(STDIN_FILENO, in);
-    if (failed == 0) failed = stream(STDOUT_FILENO, out);
-    if (failed == 0) failed = stream(STDERR_FILENO, err);
+  int streams_and_directory(const StandardStreams& ends, int directory) {
+    int failed = stream(STDIN_FILENO, ends.in);
+    if (failed == 0) failed = stream(STDOUT_FILENO, ends.out);
+    if (failed == 0) failed = stream(STDERR_FILENO, ends.err);
     if (failed == 0) failed = posix_spawn_file_actions_addfchdir_np(&actions_, directory);
-    if (failed == 0) failed = posix_spawn_file_actions_addclosefrom_np(&actions_, STDERR_FILENO + 1);
+    int next = STDERR_FILENO + 1;
+    if (failed == 0 && ends.later_in >= 0) failed = stream(next++, ends.later_in);
+    if (failed == 0) failed = posix_spawn_file_actions_addclosefrom_np(&actions_, next);
     return failed;
   }
   /// A new session is also a new process group and has no terminal: `sudo` fails instead of asking for a
@@ -92,15 +99,11 @@ class SpawnPlan {
   posix_spawnattr_t attributes_{};
 };
 
-struct StandardStreams {
-  int in = -1, out = -1, err = -1;
-};
-
 std::expected<SpawnedProcess, int> spawn(const std::vector<std::string>& arguments, StandardStreams ends,
                                          int directory, const std::vector<std::string>& environment) {
   SpawnPlan plan;
   SpawnedProcess spawned;
-  int failed = plan.streams_and_directory(ends.in, ends.out, ends.err, directory);
+  int failed = plan.streams_and_directory(ends, directory);
   if (failed == 0) failed = plan.session_and_signals();
   if (failed == 0) failed = plan.spawn(spawned.pid, arguments, environment);
   if (failed != 0) return std::unexpected(failed);
@@ -123,7 +126,7 @@ void SpawnedProcess::start() {
 
 std::expected<SpawnedProcess, int> spawn_process(const std::vector<std::string>& arguments,
                                                  const Descriptor& directory,
-                                                 const std::vector<std::string>& environment) {
+                                                 const std::vector<std::string>& environment, int input) {
   auto out = make_pipe();
   if (!out) return std::unexpected(out.error());
   auto err = make_pipe();
@@ -133,10 +136,11 @@ std::expected<SpawnedProcess, int> spawn_process(const std::vector<std::string>&
   for (const Descriptor* pipe_end : {&out->read, &err->read})
     if (::fcntl(pipe_end->get(), F_SETFL, O_NONBLOCK) != 0) return std::unexpected(errno);
   if (::access(arguments.front().c_str(), X_OK) != 0) return std::unexpected(errno);
-  std::vector<std::string> waiting{"/bin/sh", "-c", "read -r _p2p_go && exec \"$@\" </dev/null", "sh"};
+  const std::string redirection = input < 0 ? "</dev/null" : "<&3 3<&-";
+  std::vector<std::string> waiting{"/bin/sh", "-c", "read -r _p2p_go && exec \"$@\" " + redirection, "sh"};
   waiting.insert(waiting.end(), arguments.begin(), arguments.end());
-  auto spawned =
-      spawn(waiting, {gate->read.get(), out->write.get(), err->write.get()}, directory.get(), environment);
+  auto spawned = spawn(waiting, {gate->read.get(), out->write.get(), err->write.get(), input},
+                       directory.get(), environment);
   if (!spawned) return spawned;
   spawned->start_pipe = std::move(gate->write);
   spawned->out = std::move(out->read);
@@ -146,10 +150,10 @@ std::expected<SpawnedProcess, int> spawn_process(const std::vector<std::string>&
 
 std::expected<SpawnedProcess, int> spawn_reader(const std::vector<std::string>& arguments,
                                                 const Descriptor& input,
-                                                const std::vector<std::string>& environment) {
+                                                const std::vector<std::string>& environment, int output) {
   const Descriptor root(::open("/", O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (!root) return std::unexpected(errno);
-  return spawn(arguments, {.in = input.get()}, root.get(), environment);
+  return spawn(arguments, {.in = input.get(), .out = output}, root.get(), environment);
 }
 
 }  // namespace system_service

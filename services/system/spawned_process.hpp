@@ -25,15 +25,17 @@ struct SpawnedProcess {
   void start();
 };
 
-/// `arguments[0]` is the path of the program. It has no input and does not run until `start`: if the node is
+/// `arguments[0]` is the path of the program. Its stdin is `input`, or /dev/null for -1. It does not run until `start`: if the node is
 /// killed before it has reported the process to its guard, nothing has run. On failure the errno.
 [[nodiscard]] std::expected<SpawnedProcess, int> spawn_process(const std::vector<std::string>& arguments,
                                                                const Descriptor& directory,
-                                                               const std::vector<std::string>& environment);
+                                                               const std::vector<std::string>& environment,
+                                                               int input = -1);
 
-/// The same in /, without output and with `input` as stdin.
+/// The same in /, with `input` as stdin. Its stdout is `output`, or /dev/null for -1.
 [[nodiscard]] std::expected<SpawnedProcess, int> spawn_reader(const std::vector<std::string>& arguments,
                                                               const Descriptor& input,
-                                                              const std::vector<std::string>& environment);
+                                                              const std::vector<std::string>& environment,
+                                                              int output = -1);
 
 }  // namespace system_service

@@ -78,6 +78,7 @@ Value JobNode::to_value() const {
   if (certainty == Certainty::was_off) document.set("was_off", true);
   if (certainty == Certainty::lost) document.set("may_still_run", true);
   if (has_dropped_output) document.set("output_dropped", true);
+  if (accepts_input && !has_ended()) document.set("accepts_input", true);
   return document;
 }
 
@@ -98,6 +99,8 @@ Value JobRecord::to_value(bool with_nodes) const {
       {"stopped_by", stopped_by.empty() ? Value() : Value(stopped_by)},
       {"retry_of", request.body["retry_of"]},
       {"protocol_level", protocol_level}};
+  request.add_mode(document);
+  if (request.is_reboot()) document.set("timeout_ms", request.timeout().count());
   if (!with_nodes) return document;
   Value rows = Value::array();
   for (const JobNode& each : nodes) rows.push_back(each.to_value());
@@ -107,7 +110,7 @@ Value JobRecord::to_value(bool with_nodes) const {
 Value JobRecord::to_plan() const {
   Value rows = Value::array();
   for (const JobNode& each : nodes) rows.push_back(each.to_value());
-  return Value{
+  Value plan{
       {"dry_run", true},
       {"command", request.text()},
       {"total_count", nodes.size()},
@@ -115,6 +118,9 @@ Value JobRecord::to_plan() const {
       {"max_failures",
        request.nodes.max_failures ? Value(request.nodes.max_failures->limit(reachable_count())) : Value()},
       {"nodes", std::move(rows)}};
+  request.add_mode(plan);
+  if (!nodes.empty() && goes_last(nodes.back())) plan.set("last", node_id);
+  return plan;
 }
 
 Value JobRecord::to_saved() const {
@@ -222,6 +228,7 @@ std::vector<std::size_t> JobRecord::due() const {
   const std::size_t at_once = batch_size();
   for (std::size_t i = 0; i < nodes.size() && running < at_once; ++i) {
     if (nodes[i].status != JobNodeStatus::waiting) continue;
+    if (goes_last(nodes[i]) && running > 0) continue;
     all.push_back(i);
     ++running;
   }

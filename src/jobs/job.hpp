@@ -37,6 +37,7 @@ struct JobNode {
   std::uint64_t output_bytes = 0;   ///< the offset up to which its output was read
   std::uint64_t lines = 0;          ///< the same in lines, for protocol level 1
   bool has_dropped_output = false;  ///< part of its output never reached the job's log
+  bool accepts_input = false;       ///< its command can be reached by a channel of the kind `input`
 
   [[nodiscard]] Value to_value() const;
   /// "ok", "failed", "not_run" or "unknown"; empty until it has ended.
@@ -85,6 +86,10 @@ struct JobRecord {
   /// Machines that were off are neither failures nor part of a batch, so percentages do not include them.
   [[nodiscard]] std::size_t reachable_count() const;
   [[nodiscard]] std::size_t batch_size() const;
+  /// The job's own machine is rebooted last and alone, because the job stands still meanwhile.
+  [[nodiscard]] bool goes_last(const JobNode& node) const {
+    return request.is_reboot() && node.id == node_id;
+  }
 };
 
 }  // namespace p2p

@@ -7,15 +7,19 @@
 #include <p2p/detail/nearest.hpp>
 #include <system/command_environment.hpp>
 
+#include "channel/login_user.hpp"
+
 namespace p2p {
 namespace {
 
-constexpr std::array<std::string_view, 13> request_members{
-    "command",      "script",     "script_base64", "arguments", "select",   "batch", "batch_wait_ms",
-    "max_failures", "timeout_ms", "working_dir",   "dry_run",   "retry_of", "env"};
+constexpr std::array<std::string_view, 16> request_members{
+    "command",       "script",       "script_base64", "arguments",   "select",  "batch",
+    "batch_wait_ms", "max_failures", "timeout_ms",    "working_dir", "dry_run", "retry_of",
+    "env",           "as",           "stdin",         "reboot"};
 constexpr std::size_t max_command = std::size_t{96} << 10;  // bytes: what the kernel takes as one argument
 constexpr std::size_t max_shown_command = 4096;
 constexpr std::int64_t max_timeout_ms = std::int64_t{366} * 24 * 3600 * 1000;
+constexpr std::int64_t default_reboot_ms = 600'000;
 constexpr std::size_t max_job_id = 255;
 
 std::unexpected<Error> invalid(std::string message) { return fail(Errc::invalid_params, std::move(message)); }
@@ -39,7 +43,35 @@ Result<void> check_text(const Value& text, const std::string& name) {
   return {};
 }
 
+Result<void> check_reboot(const Value& body) {
+  for (const char* name :
+       {"command", "script", "script_base64", "arguments", "env", "as", "stdin", "working_dir"})
+    if (!body[name].is_null()) return invalid(std::string(name) + ": not valid with reboot");
+  if (!body["reboot"].is_object()) return invalid("reboot: expected an object, which may be empty");
+  for (const auto& [name, value] : body["reboot"].as_object()) {
+    if (name == "check" && text_in(value).size() <= max_command) {
+      if (auto checked = check_text(value, "reboot.check"); !checked) return checked;
+    } else if (name != "if_needed" || value.kind() != Value::Kind::boolean) {
+      return invalid("reboot: expected only check (a command of at most 96 KiB) and if_needed (a boolean)");
+    }
+  }
+  if (body["timeout_ms"] == Value(0)) return invalid("timeout_ms: a reboot needs a time limit");
+  return {};
+}
+
+/// One machine at a time, and none after a failure.
+void add_reboot_defaults(Value& body) {
+  if (body["batch"].is_null()) body.set("batch", 1);
+  if (body["max_failures"].is_null()) body.set("max_failures", 0);
+  if (body["timeout_ms"].is_null()) body.set("timeout_ms", default_reboot_ms);
+}
+
 Result<void> check_what_runs(const Value& body) {
+  if (!body["reboot"].is_null()) return check_reboot(body);
+  if (const Value& user = body["as"]; !user.is_null() && !is_account_name(text_in(user)))
+    return invalid("as: expected the name of an account");
+  if (const Value& input = body["stdin"]; !input.is_null() && input.kind() != Value::Kind::boolean)
+    return invalid("stdin: expected true or false");
   const Value &command = body["command"], &script = body["script"], &exact = body["script_base64"];
   if (std::ranges::count(std::array{command.is_null(), script.is_null(), exact.is_null()}, false) != 1)
     return invalid("command: expected either command or script");
@@ -89,6 +121,7 @@ Result<JobRequest> JobRequest::read(Value body) {
   if (std::string error = system_service::environment_error(body["env"]); !error.empty())
     return invalid(std::move(error));
   Value env_values = take_env_values(body);
+  if (!body["reboot"].is_null()) add_reboot_defaults(body);
   if (const Value& first = body["retry_of"];
       !first.is_null() && (text_in(first).empty() || text_in(first).size() > max_job_id))
     return invalid("retry_of: expected the id of a job");
@@ -107,7 +140,18 @@ Result<JobRequest> JobRequest::read(Value body) {
   return JobRequest{std::move(body), *std::move(nodes), has_batch, std::move(env_values)};
 }
 
+std::string JobRequest::user() const { return text_in(body["as"]); }
+
+void JobRequest::add_mode(Value& document) const {
+  if (!user().empty()) document.set("as", user());
+  if (has_input()) document.set("stdin", true);
+  if (is_reboot()) document.set("reboot", body["reboot"]);
+}
+
 std::string JobRequest::source() const {
+  if (const Value& reboot = body["reboot"]; is_reboot())
+    return std::string(reboot["if_needed"] == Value(true) ? "reboot if needed" : "reboot") +
+           (reboot["check"].is_null() ? "" : ", and check: " + text_in(reboot["check"]));
   std::string text = text_in(body["command"]) + text_in(body["script"]);
   (void)detail::append_from_base64(text_in(body["script_base64"]), text);  // `read` has checked it
   return text;
@@ -123,7 +167,9 @@ Value JobRequest::env_names() const {
 }
 
 Value JobRequest::audit_params() const {
-  Value params{{body["command"].is_null() ? "script" : "command", source()}};
+  Value params = Value::object();
+  add_mode(params);
+  if (!is_reboot()) params.set(body["command"].is_null() ? "script" : "command", source());
   if (body["arguments"].size() > 0) params.set("args", body["arguments"]);
   if (Value names = env_names(); names.size() > 0) params.set("env", std::move(names));
   return params;

@@ -10,7 +10,7 @@
 namespace p2p {
 
 struct JobRequest {
-  Value body;              ///< as it was sent, but the values in `env` are null
+  Value body;              ///< as it was sent, with the defaults of a reboot; the values in `env` are null
   BroadcastOptions nodes;  ///< select, batch, batch_wait, max_failures, dry_run
   bool has_batch = false;  ///< without it, all nodes begin at once
   /// `env` as it was sent. It exists only in memory, so it is null after a restart.
@@ -18,6 +18,12 @@ struct JobRequest {
 
   /// invalid_request and invalid_params name the member.
   [[nodiscard]] static Result<JobRequest> read(Value body);
+  /// The account of `as`; empty: the node's own.
+  [[nodiscard]] std::string user() const;
+  [[nodiscard]] bool has_input() const { return body["stdin"] == Value(true); }
+  [[nodiscard]] bool is_reboot() const { return !body["reboot"].is_null(); }
+  /// The members `as`, `stdin` and `reboot`, as far as they are set.
+  void add_mode(Value& document) const;
   /// The command, or the whole script.
   [[nodiscard]] std::string source() const;
   /// For lists: the beginning of `source`.

@@ -32,8 +32,16 @@ Value start_params(const JobRecord& job, const JobNode& node) {
   copy({"timeout_ms", "working_dir"});
   // The audit log of this node has the text already, with the start of the job.
   if (node.id != job.node_id) copy({"command", "script", "script_base64", "arguments"});
+  if (const std::string user = job.request.user(); !user.empty()) params.set("user", user);
+  if (job.request.has_input()) params.set("input", true);
+  copy({"reboot"});
   if (!job.request.env_values.is_null()) params.set("env", job.request.env_values);
   return params;
+}
+
+std::chrono::milliseconds time_to_return_for(const JobRequest& request) {
+  if (request.is_reboot()) return request.timeout();
+  return request.user().empty() ? std::chrono::seconds(0) : RemoteCommand::grace_for_detached;
 }
 
 /// The job watches the credential itself, and must be able to stop its commands once that is revoked.
@@ -191,7 +199,9 @@ void JobRun::send_starts(const std::vector<std::size_t>& nodes) {
 RemoteCommand& JobRun::make_command(std::size_t index) {
   RemoteCommandListener& listener = *this;
   commands_[index] = std::make_unique<RemoteCommand>(
-      calls_, RemoteCommand::Where{job_.id, index, by_, job_.request.timeout(), wait_for_nodes_until_},
+      calls_,
+      RemoteCommand::Where{job_.id, index, by_, job_.request.timeout(), wait_for_nodes_until_,
+                           time_to_return_for(job_.request)},
       job_.nodes[index], listener);
   return *commands_[index];
 }
@@ -212,7 +222,10 @@ void JobRun::on_end(std::size_t index, CommandEnd end) {
   node.certainty = end.certainty;
   node.return_code = end.return_code;
   node.duration_ms = end.duration_ms;
+  if (end.certainty == Certainty::lost && job_.request.is_reboot() && !job_.is_cancelled)
+    end.error = "the machine did not return within the time limit";
   node.error = shortened(std::move(end.error), max_error);
+  if (!job_.request.user().empty() || job_.request.has_input()) unreleased_.push_back(index);
   if (!end.note.empty()) add_notice_row(node.id, shortened(std::move(end.note), max_error), pending_);
   changed(index);
   step();
@@ -226,6 +239,22 @@ void JobRun::on_found(std::size_t index) {
   node.certainty = Certainty::ran;
   node.error.clear();
   changed(index);
+}
+
+void JobRun::on_started(std::size_t index) {
+  if (!job_.request.has_input()) return;
+  job_.nodes[index].accepts_input = true;
+  add_state_row(job_.nodes[index], pending_);
+  flush();
+}
+
+void JobRun::on_away(std::size_t index) {
+  add_notice_row(job_.nodes[index].id,
+                 job_.request.is_reboot()
+                     ? "waiting for the machine to return"
+                     : "the node does not respond; waiting for it, since the command outlives it",
+                 pending_);
+  flush();
 }
 
 std::size_t JobRun::room() {
@@ -250,16 +279,22 @@ void JobRun::flush() {
   if (is_writing_ || (pending_.empty() && !needs_save_)) return;
   is_writing_ = true;
   std::string record;
+  std::vector<std::size_t> ended;
   if (std::exchange(needs_save_, false)) {
     job_.log_end = std::max(job_.log_end, log_->end() + pending_.size());
     record = json::dump(job_.to_saved()) + '\n';
+    ended = std::exchange(unreleased_, {});
   }
   const std::uint64_t slowest = feed_->slowest_position(now()).value_or(UINT64_MAX);
   run_on_pool(
       calls_.loop, alive_,
       [log = log_, files = files_, id = job_.id, rows = std::exchange(pending_, {}),
-       record = std::move(record), needed_from = slowest - std::min(slowest, resend_margin)] {
-        Written written{.rows = log->append(rows, needed_from), .record = {}, .has_record = !record.empty()};
+       record = std::move(record), ended = std::move(ended),
+       needed_from = slowest - std::min(slowest, resend_margin)] {
+        Written written{.rows = log->append(rows, needed_from),
+                        .record = {},
+                        .has_record = !record.empty(),
+                        .ended = ended};
         if (written.has_record) written.record = files.save(id, record);
         return written;
       },
@@ -275,6 +310,8 @@ void JobRun::on_written(const Written& written, const std::vector<std::size_t>& 
     on_write_error(written);
   else if (written.has_record)
     write_error_.clear();
+  if (written.record)
+    for (const std::size_t index : written.ended) commands_[index]->release();
   send_starts(starts);
   feed_->wake();
   proceed();

@@ -54,6 +54,7 @@ class JobRun final : private RemoteCommandListener {
   struct Written {
     Result<void> rows, record;
     bool has_record = false;
+    std::vector<std::size_t> ended{};  ///< nodes whose tasks wait for this record
   };
 
   void on_revoked();
@@ -74,6 +75,8 @@ class JobRun final : private RemoteCommandListener {
   void on_output(std::size_t index, const Value& item) override;
   void on_end(std::size_t index, CommandEnd end) override;
   void on_found(std::size_t index) override;
+  void on_started(std::size_t index) override;
+  void on_away(std::size_t index) override;
   [[nodiscard]] std::size_t room() override;
 
   CommandCalls& calls_;
@@ -87,8 +90,9 @@ class JobRun final : private RemoteCommandListener {
   std::function<void(Result<void>)> on_first_save_;
   std::vector<std::unique_ptr<RemoteCommand>> commands_;  // by node; null before its command starts
   std::vector<std::size_t> unsent_;                       // marked as running, but that is not saved yet
-  std::string pending_;                                   // rows that are not written yet
-  std::string write_error_;                               // empty when the last write has succeeded
+  std::vector<std::size_t> unreleased_;  // ended in a task, which waits until that has been saved
+  std::string pending_;                  // rows that are not written yet
+  std::string write_error_;              // empty when the last write has succeeded
   bool needs_save_ = false, needs_publishing_ = false;
   bool is_writing_ = false, is_suspended_ = false, is_end_published_ = false;
   Instant wait_for_nodes_until_{};

@@ -117,5 +117,19 @@ TEST(JobEnd, its_audit_record_says_where_the_command_failed) {
   EXPECT_EQ(record.params, (Value{{"nodes", 2}, {"ok", 1}, {"failed", Value::array({"web-2"})}}));
 }
 
+TEST(JobRecord, a_reboot_takes_the_jobs_own_machine_last_and_alone) {
+  JobRecord job;
+  job.node_id = "ctl";
+  job.request = JobRequest::read(Value{{"reboot", Value::object()}, {"batch", 3}}).value();
+  job.nodes = {{.id = "web-1"}, {.id = "ctl"}};
+  EXPECT_EQ(job.due(), std::vector<std::size_t>{0});
+  job.nodes[0].status = JobNodeStatus::running;
+  EXPECT_TRUE(job.due().empty());
+  job.nodes[0].status = JobNodeStatus::done;
+  EXPECT_EQ(job.due(), std::vector<std::size_t>{1});
+  job.nodes[0].status = JobNodeStatus::unreachable;
+  EXPECT_EQ(job.apply_stop_rules(), std::vector<std::size_t>{1});
+}
+
 }  // namespace
 }  // namespace p2p

@@ -132,6 +132,9 @@ Result<JobRecord> Jobs::plan(JobStart& start) {
   }
   if (job.nodes.empty())
     return fail(Errc::node_not_found, "no node matches", Value{{"hint", "p2p_admin nodes"}});
+  if (const auto own = std::ranges::find(job.nodes, node_id_, &JobNode::id);
+      request->is_reboot() && own != job.nodes.end())
+    std::rotate(own, own + 1, job.nodes.end());
   job.id = new_id();
   job.node_id = node_id_;
   const WallTime now = parts_.loop.clock().wall();
@@ -221,6 +224,10 @@ Value Jobs::cancel(const std::string& job) {
 std::shared_ptr<const void> Jobs::when_revoked(const Context& call, std::function<void()> end) {
   const CallerPtr caller = static_cast<const CallRecord*>(call.owner)->identity();
   return parts_.peers.revocations().watch(caller->credential, std::move(end));
+}
+
+bool Jobs::is_revocable(const Context& call) const {
+  return static_cast<const CallRecord*>(call.owner)->identity()->credential.has_value();
 }
 
 void Jobs::add_hooks(const void* instance, system_service::CommandHooks hooks) {

@@ -49,6 +49,7 @@ class Jobs final : public system_service::NodeJobs {
     Random& random;
     std::function<Value()> known_nodes;                      ///< the rows of GET /cluster/nodes
     std::function<void(const JobRecord& job)> record_end{};  ///< in the audit log; may be empty
+    system_service::DetachedCommands* detached = nullptr;
   };
   /// `folder`: for the jobs, in the state directory. Reads those that are there.
   Jobs(Parts parts, std::string node_id, std::string folder);
@@ -76,6 +77,8 @@ class Jobs final : public system_service::NodeJobs {
   Value cancel(const std::string& job) override;
   [[nodiscard]] std::shared_ptr<const void> when_revoked(const Context& call,
                                                          std::function<void()> end) override;
+  [[nodiscard]] bool is_revocable(const Context& call) const override;
+  [[nodiscard]] system_service::DetachedCommands* detached() const override { return parts_.detached; }
   void add_hooks(const void* instance, system_service::CommandHooks hooks) override;
   void remove_hooks(const void* instance) override { hooks_.erase(instance); }
 

@@ -1,6 +1,7 @@
 #include "jobs/jobs_feature.hpp"
 
 #include "hosting/service_actions.hpp"
+#include "jobs/node_detached.hpp"
 
 namespace p2p {
 namespace {
@@ -8,9 +9,10 @@ namespace {
 class JobsFeature final : public Feature {
  public:
   explicit JobsFeature(NodeContext& node)
-      : jobs_({node.loop, node.peers, node.state, node.log, node.random,
+      : detached_(node),
+        jobs_({node.loop, node.peers, node.state, node.log, node.random,
                [&node] { return node.view.known_nodes(); },
-               [&node](const JobRecord& job) { node.audit.append(job_end_record(job)); }},
+               [&node](const JobRecord& job) { node.audit.append(job_end_record(job)); }, &detached_},
               node.facts.node_id, node.home + "/jobs") {
     node.add_routes(job_routes(jobs_));
     node.actions.set_system_guard(
@@ -19,9 +21,11 @@ class JobsFeature final : public Feature {
   }
 
   void attach(BaseService& system) override { system_service::set_node_jobs(system, jobs_); }
+  void tick() override { detached_.tick(); }
   void begin_stop() override { jobs_.stop(); }
 
  private:
+  NodeDetached detached_;
   Jobs jobs_;
 };
 

@@ -14,7 +14,8 @@ constexpr seconds pause_between_tries{1}, pause_between_stops{5};
 /// While the listener has no room, the other node is still called so often: without a reader it would drop output.
 constexpr seconds keepalive_interval{10};
 constexpr int max_starts = 5;
-constexpr std::int64_t env_level = 3;  // the protocol level from which start_command takes `env`
+constexpr std::int64_t env_level = 3;       // the protocol level from which start_command takes `env`
+constexpr std::int64_t detached_level = 4;  // and `user`, `input` and `reboot`
 constexpr unsigned max_halvings = 4;
 
 /// Whether the method has certainly not run, so that the error is final.
@@ -93,6 +94,12 @@ void RemoteCommand::cancel() {
   if (state_ != State::starting && state_ != State::ended) send_stop();
 }
 
+void RemoteCommand::release() {
+  if (!end_) return;
+  const Value params{{"job", where_.job}, {"after", read_until_}, {"max_bytes", 0}, {"release", true}};
+  calls_.peers.call(request("read_command", params, stop_time), "job", [](const Result<Value>&) {});
+}
+
 void RemoteCommand::proceed() {
   if (state_ == State::waiting_for_room) schedule(State::pausing, {}, &RemoteCommand::read);
   if (state_ == State::reading && !reads_chunks_) schedule_items();
@@ -129,6 +136,11 @@ void RemoteCommand::send_start() {
   if (!params_["env"].is_null() && calls_.protocol_level(node_) < env_level)
     return end({.certainty = Certainty::not_run,
                 .error = "the node is unknown or runs an earlier release, which lacks --env; upgrade it"});
+  for (const auto& [member, option] : {std::pair{"user", "--as"}, {"input", "--stdin"}, {"reboot", "reboot"}})
+    if (!params_[member].is_null() && calls_.protocol_level(node_) < detached_level)
+      return end({.certainty = Certainty::not_run,
+                  .error = std::string("the node is unknown or runs an earlier release, which lacks ") +
+                           option + "; upgrade it"});
   ++starts_;
   wants_items = false;
   call("start_command", params_, start_time);
@@ -175,10 +187,15 @@ void RemoteCommand::take_items() {
     on_item(item);
 }
 
+void RemoteCommand::on_confirmed() {
+  may_start_again_ = false;
+  if (!std::exchange(is_confirmed_, true)) listener_.on_started(where_.index);
+}
+
 void RemoteCommand::on_item(const Value& item) {
   unreachable_since_.reset();
-  may_start_again_ = false;
   if (std::exchange(is_lost_, false)) listener_.on_found(where_.index);
+  on_confirmed();
   if (const Value& ended = item["ended"]; !ended.is_null()) end_ = reported_end(ended);
   read_until_ = std::max(read_until_, unsigned_in(item[reads_chunks_ ? "next" : "last"]));
   listener_.on_output(where_.index, item);
@@ -197,7 +214,7 @@ void RemoteCommand::on_result(Result<Value> result) {
 
 void RemoteCommand::on_start(const Result<Value>& result) {
   if (result) {
-    may_start_again_ = false;
+    on_confirmed();
   } else if (!has_surely_not_run(result.error()) ||
              (!start_error_.empty() && is_unreachable(result.error()))) {
     start_error_ = result.error().message();
@@ -228,6 +245,8 @@ void RemoteCommand::on_read_failed(const Error& error) {
 
 /// The other node does not know the command: the start did not arrive, or the node has been restarted since.
 void RemoteCommand::on_not_found(const Error& error) {
+  if (error.detail()["reason"] == Value("task_is_gone"))
+    return end({.certainty = Certainty::unknown, .error = "outcome unknown: " + error.message()});
   const std::chrono::milliseconds uptime(unsigned_in(error.detail()["uptime_ms"]));
   if (!may_start_again_ || uptime <= now() - first_start_)
     return end({.certainty = Certainty::unknown,
@@ -241,13 +260,18 @@ void RemoteCommand::on_not_found(const Error& error) {
        .error = "the command did not start: " + start_error_});
 }
 
-std::chrono::seconds RemoteCommand::grace() const {
+std::chrono::milliseconds RemoteCommand::grace() const {
   const bool is_overdue = where_.timeout.count() > 0 && now() > first_start_ + where_.timeout;
-  return wants_stop_ || is_overdue || !calls_.is_up(node_) ? short_grace : long_grace;
+  if (wants_stop_ || is_overdue) return short_grace;
+  if (where_.time_to_return.count() > 0) return where_.time_to_return;
+  return calls_.is_up(node_) ? long_grace : short_grace;
 }
 
 void RemoteCommand::on_unreachable(const Error& error) {
   if (!unreachable_since_) unreachable_since_ = now();
+  if (!is_lost_ && now() - *unreachable_since_ >= short_grace && grace() > long_grace &&
+      std::exchange(reported_absence_, unreachable_since_) != unreachable_since_)
+    listener_.on_away(where_.index);
   stop_sent_at_.reset();
   schedule(State::pausing, pause_between_tries, &RemoteCommand::retry);
   if (is_lost_ || now() < where_.wait_until || now() - *unreachable_since_ < grace()) return;

@@ -40,6 +40,10 @@ class RemoteCommandListener {
   virtual void on_end(std::size_t index, CommandEnd end) = 0;
   /// A lost node responds again, and has the command.
   virtual void on_found(std::size_t index) = 0;
+  /// The other node has confirmed that it has the command. It may be called again after a restart.
+  virtual void on_started(std::size_t /*index*/) {}
+  /// The node has become unreachable, and is waited for as long as Where::time_to_return says.
+  virtual void on_away(std::size_t /*index*/) {}
   /// How many bytes of output it takes now. After 0, RemoteCommand::proceed continues.
   [[nodiscard]] virtual std::size_t room() = 0;
 
@@ -64,12 +68,17 @@ class RemoteCommand final : private RpcCall {
   /// After a restart of this node, the cluster has to form first.
   static constexpr std::chrono::seconds grace_after_restart{60};
 
+  /// For a command that outlives its node: enough for a restart, or for an upgrade by the command itself.
+  static constexpr std::chrono::seconds grace_for_detached{120};
+
   struct Where {
     std::string job;
     std::size_t index = 0;  ///< for the listener
     CallerPtr by;
     std::chrono::milliseconds timeout{0};  ///< of the command; zero: none
     Instant wait_until{};                  ///< before this, an unreachable node is waited for in any case
+    /// Replaces both graces until the command is overdue or cancelled; zero: none.
+    std::chrono::milliseconds time_to_return{0};
   };
   /// `node` tells its id, its protocol level and how far its output was read.
   RemoteCommand(CommandCalls& calls, Where where, const JobNode& node, RemoteCommandListener& listener);
@@ -82,6 +91,8 @@ class RemoteCommand final : private RpcCall {
   /// Continues with a command whose start was recorded before this node restarted. It is never started again.
   void resume();
   void cancel();
+  /// Its end has been saved: the other node need not keep it.
+  void release();
   /// The listener has room again.
   void proceed();
 
@@ -100,11 +111,12 @@ class RemoteCommand final : private RpcCall {
   void on_result(Result<Value> result) override;
   void on_start(const Result<Value>& result);
   void on_item(const Value& item);
+  void on_confirmed();
   void on_read_failed(const Error& error);
   void on_not_found(const Error& error);
   void on_unreachable(const Error& error);
   void retry();
-  [[nodiscard]] std::chrono::seconds grace() const;
+  [[nodiscard]] std::chrono::milliseconds grace() const;
   [[nodiscard]] Instant now() const { return calls_.loop.clock().now(); }
   void end(CommandEnd end);
   void items_ready() override { schedule_items(); }
@@ -120,13 +132,14 @@ class RemoteCommand final : private RpcCall {
   State state_ = State::starting;
   bool is_calling_ = false;
   bool may_start_again_ = false;  // until the other node has confirmed that it has the command
+  bool is_confirmed_ = false;
   bool is_lost_, wants_stop_ = false, are_items_scheduled_ = false;
   int starts_ = 0;
   unsigned timeouts_ = 0;     // of reads; each halves the size of the next ones, for a slow network
   std::uint64_t read_until_;  // bytes or lines
   std::optional<CommandEnd> end_;
   Instant first_start_, called_at_{};
-  std::optional<Instant> unreachable_since_, stop_sent_at_;
+  std::optional<Instant> unreachable_since_, reported_absence_, stop_sent_at_;
   Executor::TimerId timer_ = 0;
   const std::shared_ptr<RemoteCommand*> self_;  // null after destruction: for posted jobs
 };

@@ -19,6 +19,9 @@ export interface Job {
   status: string;
   node_id: string;
   by: string;
+  as?: string;
+  stdin?: boolean;
+  reboot?: object;
   started_at: string;
   ended_at: string | null;
   total_count: number;

@@ -16,14 +16,14 @@ import { draft } from './run.tsx';
 
 const t = texts({
   en: {
-    all: 'All jobs', job: 'Job {id}', about: '{ok} of {total} ok, {failed} failed, {other} not run or unknown. Started by {by} on {at}.', cancel: 'Cancel', cancelEffect: 'The command will be stopped on all nodes where it is running, and will not start on any others.',
+    all: 'All jobs', job: 'Job {id}', account: 'Run as {account}, outside the node’s sandbox.', about: '{ok} of {total} ok, {failed} failed, {other} not run or unknown. Started by {by} on {at}.', cancel: 'Cancel', cancelEffect: 'The command will be stopped on all nodes where it is running, and will not start on any others.',
     again: 'Run again', failed: 'Run again where it failed or did not run', node: 'Node', state: 'State', code: 'Exit status', time: 'Duration', last: 'Last line', nodes: 'Nodes', output: 'Output', view: 'Output view',
     coming: 'In order of arrival', together: 'Group identical output', of: 'Output from', every: 'all nodes', none: 'No output yet.', silent: 'The command produced no output.', same: { one: '{n} node: {names}', other: '{n} nodes: {names}' },
     cut: 'Earlier output is not shown here. To see all stored output, run:', stopped: 'The failure limit was exceeded, so the remaining nodes were skipped.',
     incomplete: 'The output is incomplete: part of it was dropped.', unsaved: 'The job could not be saved, so it was not started on the remaining nodes.', unknown: 'The outcome is unknown on {names}. The command may have run there.',
   },
   ru: {
-    all: 'Все задания', job: 'Задание {id}', about: 'Успешно {ok} из {total}, сбоев {failed}, не выполнено или неизвестно {other}. Начато: {by}, {at}.', cancel: 'Отменить', cancelEffect: 'Команда завершится на всех узлах, где она выполняется, и не начнётся на других.',
+    all: 'Все задания', job: 'Задание {id}', account: 'От имени {account}, вне песочницы узла.', about: 'Успешно {ok} из {total}, сбоев {failed}, не выполнено или неизвестно {other}. Начато: {by}, {at}.', cancel: 'Отменить', cancelEffect: 'Команда завершится на всех узлах, где она выполняется, и не начнётся на других.',
     again: 'Выполнить снова', failed: 'Повторить там, где не выполнено', node: 'Узел', state: 'Состояние', code: 'Код', time: 'Время', last: 'Последняя строка', nodes: 'Узлы', output: 'Вывод', view: 'Вид вывода',
     coming: 'По мере поступления', together: 'Одинаковый вывод вместе', of: 'Вывод узла', every: 'всех', none: 'Вывода пока нет.', silent: 'Ничего не выведено.',
     same: { one: '{n} узел: {names}', few: '{n} узла: {names}', many: '{n} узлов: {names}', other: '{n} узла: {names}' },
@@ -59,7 +59,7 @@ export function JobPage({ id }: { id: string }) {
 }
 
 function again(job: Job, nodes: JobNode[]): void {
-  draft.value = { kind: job.command.startsWith('#!') ? 'script' : 'command', text: job.command, words: '' };
+  draft.value = { kind: job.command.startsWith('#!') ? 'script' : 'command', text: job.command, words: '', account: job.as ?? '' };
   location.hash = link(['run'], { nodes: nodes.map((node) => node.node_id).join(' ') });
 }
 
@@ -82,13 +82,14 @@ function Overview({ job }: { job: Job }) {
     <>
       <pre tabIndex={0} aria-label={t('job', { id: job.job_id })}>{job.command}</pre>
       <p aria-live="polite">{t('about', { ok: job.success_count, total: job.total_count, failed: ended.length - other, other, by: job.by, at: dateAndTime(job.started_at) })}</p>
+      {job.as && <p>{t('account', { account: job.as })}</p>}
       {job.stopped_by === 'max_failures' && <p class="note warn">{t('stopped')}</p>}
       {job.stopped_by === 'write_failed' && <p class="note warn">{t('unsaved')}</p>}
       {job.write_error && <p class="note warn">{job.write_error}</p>}
       {unknown.length > 0 && <p class="note warn">{t('unknown', { names: unknown.map((node) => node.node_id).join(', ') })}</p>}
       <div class="row">
         {job.status === 'running' && <ActButton needs="admin" onClick={cancel}>{t('cancel')}</ActButton>}
-        {job.status !== 'running' && job.command.length < longestCommand && (
+        {job.status !== 'running' && !job.stdin && !job.reboot && job.command.length < longestCommand && (
           <>
             {failed.length > 0 && <button type="button" onClick={() => again(job, failed)}>{t('failed')}</button>}
             <button type="button" onClick={() => again(job, nodes)}>{t('again')}</button>

@@ -20,20 +20,20 @@ import { ago } from '../units.ts';
 
 const t = texts({
   en: {
-    title: 'Run', what: 'Command or script', command: 'Command', script: 'Script', arguments: 'Arguments, one per line', timeout: 'Time limit per node', folder: 'Working directory',
+    title: 'Run', what: 'Command or script', command: 'Command', script: 'Script', arguments: 'Arguments, one per line', timeout: 'Time limit per node', folder: 'Working directory', account: 'Run as',
     run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, role: 'Running commands requires the admin role.', jobs: 'Jobs', job: 'Job', status: 'Status', ok: 'Succeeded',
-    of: '{ok} of {total}', by: 'User', started: 'Started', none: 'No jobs have been run yet.', effect: 'This will run as the node’s user: {text}', about: 'The command runs as the node’s user and continues if you close this page. Its text is recorded in the audit log.',
+    of: '{ok} of {total}', by: 'User', started: 'Started', none: 'No jobs have been run yet.', effect: 'This will run as the node’s user: {text}', effectAs: 'This will run as {account}, outside the node’s sandbox: {text}', about: 'The command runs as the node’s user unless you name another account, and continues if you close this page. Its text is recorded in the audit log.',
   },
   ru: {
-    title: 'Команды', what: 'Что выполнить', command: 'Команда', script: 'Скрипт', arguments: 'Аргументы, по одному в строке', timeout: 'Предел времени на каждом узле', folder: 'Рабочий каталог',
+    title: 'Команды', what: 'Что выполнить', command: 'Команда', script: 'Скрипт', arguments: 'Аргументы, по одному в строке', timeout: 'Предел времени на каждом узле', folder: 'Рабочий каталог', account: 'От имени',
     run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, role: 'Команды выполняют только администраторы: нужна роль admin.', jobs: 'Задания', job: 'Задание', status: 'Состояние', ok: 'Успешно',
-    of: '{ok} из {total}', by: 'Кто', started: 'Начато', none: 'Пока ничего не выполнялось.', effect: 'Выполнит от имени пользователя узла: {text}', about: 'Выполняется от имени пользователя узла, продолжается и без этой страницы, текст записывается в журнал.',
+    of: '{ok} из {total}', by: 'Кто', started: 'Начато', none: 'Пока ничего не выполнялось.', effect: 'Выполнит от имени пользователя узла: {text}', effectAs: 'Выполнит от имени {account}, вне песочницы узла: {text}', about: 'Выполняется от имени пользователя узла, если не указан другой, продолжается и без этой страницы, текст записывается в журнал.',
   },
 });
 
 type Kind = 'command' | 'script';
 /** What the form holds, also after a look at another page. */
-export const draft = signal<{ kind: Kind; text: string; words: string }>({ kind: 'command', text: '', words: '' });
+export const draft = signal<{ kind: Kind; text: string; words: string; account?: string }>({ kind: 'command', text: '', words: '' });
 const listInterval = 5000;
 
 export function Run() {
@@ -48,7 +48,7 @@ export function Run() {
 }
 
 function Starter() {
-  const { kind, text, words } = draft.value;
+  const { kind, text, words, account = '' } = draft.value;
   const [timeout, setTimeLimit] = useState('');
   const [folder, setFolder] = useState('');
   const [busy, setBusy] = useState(false);
@@ -63,6 +63,7 @@ function Starter() {
     const job = await post<Job>('/jobs', {
       ...(kind === 'command' ? { command: text } : { script: text, arguments: listed }),
       select: { nodes: chosen },
+      ...(account ? { as: account } : {}),
       ...(batch ? { batch: amount(batch) } : {}),
       ...(maxFailures ? { max_failures: amount(maxFailures) } : {}),
       ...(timeout ? { timeout_ms: milliseconds(timeout) } : {}),
@@ -71,11 +72,11 @@ function Starter() {
     location.hash = link(['run', job.job_id]);
   };
   const what = kind === 'command' ? ['--', quoted(text || 'uptime')] : ['--script FILE', ...(listed.length ? ['--', ...listed.map(quoted)] : [])];
-  const command = ['p2p_admin run', targets.options, timeout && `--timeout ${timeout}`, folder && `--dir ${quoted(folder)}`, ...what].filter(Boolean).join(' ');
+  const command = ['p2p_admin run', account && `--as ${quoted(account)}`, targets.options, timeout && `--timeout ${timeout}`, folder && `--dir ${quoted(folder)}`, ...what].filter(Boolean).join(' ');
   const submit = async (event: Event) => {
     event.preventDefault();
     if (!targets.isNamed && chosen.length > 1)
-      return ask({ title: t('run', { n: chosen.length }), effect: t('effect', { text: text.length > 200 ? `${text.slice(0, 200)} …` : text }), nodes: chosen, command, run: start });
+      return ask({ title: t('run', { n: chosen.length }), effect: t(account ? 'effectAs' : 'effect', { account, text: text.length > 200 ? `${text.slice(0, 200)} …` : text }), nodes: chosen, command, run: start });
     setBusy(true);
     setError(null);
     await start().catch(setError);
@@ -105,6 +106,7 @@ function Starter() {
       <TargetPicker targets={targets} />
       <div class="row">
         <label>{t('timeout')} <input class="short" value={timeout} placeholder="10m" pattern="\d+[smhd]" onInput={(event) => setTimeLimit(event.currentTarget.value)} /></label>
+        <label>{t('account')} <input class="short" value={account} pattern="[^ :]+" autocapitalize="off" spellcheck={false} onInput={(event) => change({ account: event.currentTarget.value })} /></label>
         <label>{t('folder')} <input value={folder} placeholder="/" pattern="/.*" onInput={(event) => setFolder(event.currentTarget.value)} /></label>
       </div>
       <div class="row">
@@ -124,6 +126,7 @@ function Jobs() {
     { id: 'status', title: t('status'), value: (job) => job.status, cell: (job) => <Status of={job.status} /> },
     { id: 'ok', title: t('ok'), value: (job) => job.success_count, cell: (job) => t('of', { ok: job.success_count, total: job.total_count }) },
     { id: 'by', title: t('by'), value: (job) => job.by },
+    { id: 'as', title: t('account'), value: (job) => job.as ?? '' },
     { id: 'started', title: t('started'), value: (job) => -new Date(job.started_at).getTime(), cell: (job) => ago(job.started_at) },
     { id: 'command', title: t('command'), value: (job) => job.command, cell: (job) => <code class="short-text">{job.command}</code> },
   ];

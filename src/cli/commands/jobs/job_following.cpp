@@ -13,7 +13,7 @@ namespace p2p {
 namespace {
 
 constexpr std::chrono::seconds pause_before_reconnect{1};
-constexpr std::chrono::minutes time_for_reconnect{5};  // a machine that reboots is back by then
+constexpr std::chrono::minutes time_for_reconnect{5};  // or the time limit of a reboot
 constexpr std::chrono::seconds max_silence{35};        // the node sends a keep-alive every 15 s
 
 Error lost_error(const std::string& job, Error why) {
@@ -28,8 +28,11 @@ JobView view_of(const Invocation& args) {
 /// Reads the rows of one job into a JobOutput.
 class JobReader {
  public:
-  JobReader(const Invocation& args, CliContext& cli, const Value& job)
+  JobReader(const Invocation& args, CliContext& cli, const Value& job, JobInput* input = nullptr)
       : cli_(cli),
+        input_(input),
+        longest_outage_(std::max<std::chrono::milliseconds>(
+            time_for_reconnect, std::chrono::milliseconds(job["timeout_ms"].get<std::int64_t>()))),
         id_(cell_text(job["job_id"])),
         output_(cli, job, view_of(args)),
         wants_chunks_(job["protocol_level"].get<int>(1) >= 2),
@@ -40,6 +43,8 @@ class JobReader {
   Result<void> read_log(NodeSession& session);
   /// Tells the job that it need not wait for this reader. A failure only delays a job with much output.
   void leave(P2PClient& client) const;
+  /// After Ctrl-C, no further node gets the input.
+  void forget_input() { input_ = nullptr; }
   [[nodiscard]] JobOutput& output() { return output_; }
 
  private:
@@ -49,6 +54,8 @@ class JobReader {
   bool take_row(const ByteRow& stored);
 
   CliContext& cli_;
+  JobInput* input_;  // may be null
+  const std::chrono::milliseconds longest_outage_;
   const std::string id_;
   const std::string name_ = std::to_string(SystemRandom().next());
   JobOutput output_;
@@ -93,7 +100,8 @@ bool JobReader::take_row(const ByteRow& stored) {
   if (std::exchange(lost_since_, std::nullopt)) cli_.terminal.note("--- reconnected ---\n");
   if (const Value& ended = (*row)["job"]; ended.is_object()) end_ = ended;
   output_.show(*row, stored.bytes);
-  return !cli_.terminal.reader_has_gone();
+  if (input_ != nullptr && (*row)["node"].is_object()) input_->take((*row)["node"]);
+  return !cli_.terminal.reader_has_gone() && (input_ == nullptr || !input_->needs_refresh());
 }
 
 Result<void> JobReader::read_stream(P2PClient& client) {
@@ -126,6 +134,12 @@ Result<Value> JobReader::follow(NodeSession& session) {
     const Result<void> read = read_stream(client);
     if (!end_.is_null() || cli_.terminal.reader_has_gone()) return end_;
     if (client.cancelled()) return fail(interrupted_error());
+    if (input_ != nullptr && input_->needs_refresh()) {
+      client.set_timeout(max_silence);
+      input_->refresh();
+      client.set_timeout({});
+      continue;
+    }
     if (is_revoked_)
       return fail(
           Errc::unauthenticated, "your token was revoked, which cancels the jobs that were started with it",
@@ -140,7 +154,7 @@ Result<Value> JobReader::follow(NodeSession& session) {
           fmt::format("--- {} does not respond; the job continues, reconnecting ---\n", client.address()));
     // A silent job shows no row, but a connection that lasted has received keep-alives.
     if (!lost_since_ || now - began > 2 * max_silence) lost_since_ = now;
-    if (now - *lost_since_ > time_for_reconnect)
+    if (now - *lost_since_ > longest_outage_)
       return fail(lost_error(id_, Error(Errc::node_unreachable, client.address() + " no longer responds")));
     if (!client.wait(pause_before_reconnect)) return fail(interrupted_error());
   }
@@ -163,6 +177,7 @@ Result<void> JobReader::read_log(NodeSession& session) {
 /// After Ctrl-C: ends the job and shows the rest. A second Ctrl-C leaves at once.
 int cancel_and_finish(const Invocation& args, CliContext& cli, const std::string& job, JobReader& reader) {
   cli.terminal.err(fmt::format("cancelling job {}; press Ctrl-C again to exit immediately\n", job));
+  reader.forget_input();
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   const Result<Value> cancelled =
       session ? (*session)->client().remove(job_path(job)) : fail(session.error());
@@ -226,9 +241,9 @@ Result<Value> await_job(P2PClient& client, const std::string& job, std::chrono::
 }
 
 Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& session, const Value& job,
-                       OnInterrupt on_interrupt) {
+                       OnInterrupt on_interrupt, JobInput* input) {
   const std::string id = cell_text(job["job_id"]);
-  JobReader reader(args, cli, job);
+  JobReader reader(args, cli, job, input);
   const Result<Value> end = reader.follow(session);
   if (cli.terminal.reader_has_gone())
     return finish_without_reader(cli, id, leave_job(args, cli, id, reader, std::chrono::seconds(1)));

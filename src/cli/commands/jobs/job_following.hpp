@@ -2,6 +2,7 @@
 // connects again and resumes where it was.
 #pragma once
 
+#include "cli/commands/jobs/job_input.hpp"
 #include "cli/commands/jobs/job_output.hpp"
 #include "cli/connection/node_session.hpp"
 
@@ -10,9 +11,9 @@ namespace p2p {
 enum class OnInterrupt { cancel_job, leave_job };
 
 /// Prints the output until the job ends, and then its summary. `job`: its document. Returns the exit status: 0 when the
-/// command succeeded on every node and all output was printed, else 7.
+/// command succeeded on every node and all output was printed, else 7. `input` gets the states of the nodes.
 [[nodiscard]] Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& session,
-                                     const Value& job, OnInterrupt on_interrupt);
+                                     const Value& job, OnInterrupt on_interrupt, JobInput* input = nullptr);
 
 /// Prints the output so far. Returns 0, or 7 when some of it is missing.
 [[nodiscard]] Result<int> print_job_log(const Invocation& args, CliContext& cli, NodeSession& session,

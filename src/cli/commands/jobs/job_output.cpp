@@ -211,6 +211,8 @@ void JobOutput::show_chunk(const Value& row, std::string_view bytes) {
   }
   bytes.remove_prefix(output.offset - std::min(output.offset, offset));
   output.offset = end;
+  if (source.is_stderr && !output.has_sandbox_error)
+    output.has_sandbox_error = looks_like_sandbox_error(bytes);
   if (view_ == JobView::raw) return source.is_stderr ? cli_.terminal.err(bytes) : cli_.terminal.out(bytes);
   printer_.set_source(source);
   show_lines(bytes, row["continues"] == Value(true), output.unfinished[source.is_stderr ? 1 : 0]);
@@ -282,6 +284,15 @@ std::string JobOutput::missing_text(const Value& job) {
   return text;
 }
 
+bool JobOutput::has_failed_in_sandbox(const Value& job) {
+  if (!job["as"].is_null() || !job["reboot"].is_null() || !job["nodes"].is_array()) return false;
+  return std::ranges::any_of(job["nodes"].as_array(), [this](const Value& node) {
+    return node["status"] == Value("failed") &&
+           (outputs_[cell_text(node["node_id"])].has_sandbox_error ||
+            looks_like_sandbox_error(cell_text(node["last_line"]) + cell_text(node["error"])));
+  });
+}
+
 bool JobOutput::finish(Value job) {
   for (auto& [node, output] : outputs_) end_lines(node, output);
   std::string missing = missing_text(job);
@@ -296,6 +307,10 @@ bool JobOutput::finish(Value job) {
     cli_.terminal.err(summary);
   else if (!is_machine_readable(cli_.output))
     cli_.terminal.note(summary);
+  if (has_failed_in_sandbox(job))
+    cli_.terminal.err(
+        "hint:  the command ran under the node's account and inside its sandbox; to run it outside, add --as "
+        "root or --as USER\n");
   if (!is_complete) cli_.terminal.err("error: the output is incomplete\n" + missing);
   return is_complete;
 }

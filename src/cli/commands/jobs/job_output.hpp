@@ -106,6 +106,7 @@ class JobOutput {
     std::uint64_t offset = 0, missing = 0;
     std::array<std::string, 2> unfinished;  // the last lines of stdout and stderr
     std::vector<Value> states;              // rows that were shown
+    bool has_sandbox_error = false;
   };
 
   void show_chunk(const Value& row, std::string_view bytes);
@@ -114,6 +115,7 @@ class JobOutput {
   void show_state(const Value& row);
   void end_lines(const std::string& node, NodeOutput& output);
   [[nodiscard]] std::string missing_text(const Value& job);
+  [[nodiscard]] bool has_failed_in_sandbox(const Value& job);
 
   CliContext& cli_;
   const JobView view_;

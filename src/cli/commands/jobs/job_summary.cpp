@@ -1,6 +1,7 @@
 #include "cli/commands/jobs/job_summary.hpp"
 
 #include <algorithm>
+#include <array>
 #include <map>
 
 #include <fmt/format.h>
@@ -14,6 +15,11 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t max_shown_line = 200;
+/// Without their first letters, which some programs print in lower case. The last two are of sudo and of dpkg.
+constexpr std::array<std::string_view, 6> sandbox_errors{
+    "ead-only file system",   "ermission denied",
+    "peration not permitted", "nteractive authentication required",
+    "no new privileges",      "requires superuser privilege"};
 
 std::string why_not_begun(const Value& job) {
   if (job["stopped_by"] == Value("max_failures")) return "not started: too many nodes had failed";
@@ -81,6 +87,10 @@ std::string job_summary_text(const Value& job) {
   return text + '\n' + job_failure_lines(job);
 }
 
+bool looks_like_sandbox_error(std::string_view output) {
+  return std::ranges::any_of(sandbox_errors, [&](std::string_view text) { return output.contains(text); });
+}
+
 std::string job_plan_text(const Value& plan) {
   std::vector<std::string> reachable;
   for (const Value& node : plan["nodes"].as_array())
@@ -91,9 +101,12 @@ std::string job_plan_text(const Value& plan) {
     text += allowed == Value(0) ? ", and stop at the first failure"
                                 : fmt::format(", and stop after more than {}",
                                               quantity(allowed.get<std::size_t>(), "failure"));
+  if (plan["as"].is_string()) text += ", as " + cell_text(plan["as"]);
   text += ": " + cut_to(job_line_text(first_line(plan["command"].get<std::string>())), max_shown_line) + '\n';
-  return text + batch_lines(reachable, std::max<std::size_t>(1, plan["batch_size"].get<std::size_t>())) +
-         job_failure_lines(plan);
+  const bool has_last = plan["last"].is_string() && std::erase(reachable, cell_text(plan["last"])) > 0;
+  text += batch_lines(reachable, std::max<std::size_t>(1, plan["batch_size"].get<std::size_t>()));
+  if (has_last) text += fmt::format("last     {}, which stores the job\n", cell_text(plan["last"]));
+  return text + job_failure_lines(plan);
 }
 
 }  // namespace p2p

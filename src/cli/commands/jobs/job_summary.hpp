@@ -16,4 +16,7 @@ namespace p2p {
 /// For --dry-run; `plan` is the response of POST /jobs.
 [[nodiscard]] std::string job_plan_text(const Value& plan);
 
+/// Whether output of a command has an error that the node's sandbox or account may have caused.
+[[nodiscard]] bool looks_like_sandbox_error(std::string_view output);
+
 }  // namespace p2p

@@ -109,6 +109,7 @@ constexpr Column job_columns[] = {
     {.title = "FAILED", .member = "failed_count", .cell = Cell::count},
     {.title = "UNKNOWN", .member = "unknown_count", .cell = Cell::count, .drop_order = 2},
     {.title = "BY", .member = "by", .drop_order = 1},
+    {.title = "AS", .member = "as", .drop_order = 3},
     {.title = "STARTED", .member = "started_at", .cell = Cell::ago},
     {.title = "ENDED", .member = "ended_at", .cell = Cell::ago, .wide = true},
     {.title = "COMMAND", .member = "command", .min_width = 16},
@@ -173,6 +174,15 @@ void note_missing_jobs(CliContext& cli, const Value& document) {
                                  std::min<std::size_t>(total, max_listed_jobs)));
 }
 
+/// `failed_count` includes the nodes whose outcome is unknown, for which the table has a column.
+Value counting_nodes_once(Value document) {
+  Array jobs = document["jobs"].as_array();
+  for (Value& job : jobs)
+    job.set("failed_count", std::max<std::int64_t>(0, job["failed_count"].get<std::int64_t>() -
+                                                          job["unknown_count"].get<std::int64_t>()));
+  return std::move(document.set("jobs", Value(std::move(jobs))));
+}
+
 Result<int> list_jobs(const Invocation& args, CliContext& cli) {
   const Result<std::int64_t> limit = args.number("limit", 100, 1, max_listed_jobs);
   if (!limit) return fail(limit.error());
@@ -180,7 +190,7 @@ Result<int> list_jobs(const Invocation& args, CliContext& cli) {
   if (!session) return fail(session.error());
   const Result<Value> document = (*session)->client().get("/jobs?limit=" + std::to_string(*limit));
   if (!document) return fail(document.error());
-  print_list(cli, job_list, *document);
+  print_list(cli, job_list, is_machine_readable(cli.output) ? *document : counting_nodes_once(*document));
   note_missing_jobs(cli, *document);
   return 0;
 }
@@ -239,6 +249,22 @@ Result<void> renew_env(CliContext& cli, Value& request) {
   return {};
 }
 
+Result<void> confirm_retry(const Invocation& args, CliContext& cli, NodeSession& session,
+                           const JobRetry& retry) {
+  if (args.has("dry-run")) return {};
+  const bool has_input = retry.request["stdin"] == Value(true);
+  if (has_input && !args.has("stdin"))
+    return fail(Errc::invalid_params,
+                "jobs retry: the job was started with --stdin, and its input is never stored",
+                Value{{"hint", "p2p_admin jobs retry " + args.text("ID") + " --stdin < FILE"}});
+  if (!has_input && args.has("stdin"))
+    return fail(Errc::invalid_params,
+                "--stdin: the job was started without --stdin; use run to start a new one");
+  if (!retry.request["reboot"].is_null()) return confirm_nodes(args, cli, session, "reboot", retry.nodes);
+  return confirm(args, cli, session,
+                 fmt::format("jobs retry {} on {}", args.text("ID"), names_text(retry.nodes, 5)));
+}
+
 Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& session) {
   session.client().set_timeout(time_for_request);
   Result<JobRetry> retry = plan_retry(session.client(), args.text("ID"), args.has("unknown"));
@@ -254,12 +280,7 @@ Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& sess
     return least_status;
   }
   if (auto renewed = renew_env(cli, retry->request); !renewed) return fail(renewed.error());
-  if (!args.has("dry-run"))
-    if (auto agreed =
-            confirm(args, cli, session,
-                    fmt::format("jobs retry {} on {}", args.text("ID"), names_text(retry->nodes, 5)));
-        !agreed)
-      return fail(agreed.error());
+  if (auto agreed = confirm_retry(args, cli, session, *retry); !agreed) return fail(agreed.error());
   select_exactly(retry->request, retry->nodes);
   const Result<int> status = start_and_follow(args, cli, session, retry->request);
   return status == 0 ? least_status : status;
@@ -306,6 +327,8 @@ Command jobs_command() {
       .options = {{.names = "--unknown",
                    .purpose = "also retry on nodes where it is unknown whether the command ran; the command "
                               "may then run twice"},
+                  {.names = "--stdin",
+                   .purpose = "send standard input; required if the job was started with --stdin"},
                   plan_job_option,
                   group_option,
                   raw_option,
@@ -325,7 +348,7 @@ Command jobs_command() {
                     .examples = {"p2p_admin jobs log k7m2xq --group"},
                     .description = "Exits with status 7 if part of the output is missing."};
   return {.name = "jobs",
-          .purpose = "manage the jobs that `run` started (ls, attach, cancel, retry, log)",
+          .purpose = "manage the jobs of `run` and `reboot` (ls, attach, cancel, retry, log)",
           .run = &list_jobs,
           .options = {jobs_ls_options},
           .option_sets = request_options,

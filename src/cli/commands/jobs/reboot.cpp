@@ -1,7 +1,73 @@
-#include "cli/command_line/command.hpp"
+// reboot: reboots machines one batch at a time, as a job.
+#include "cli/command_line/confirmation.hpp"
+#include "cli/commands/jobs/run.hpp"
+#include "cli/connection/node_selection.hpp"
+#include "cli/output/cells.hpp"
 
 namespace p2p {
+namespace {
 
-Command reboot_command() { return {.name = "reboot", .purpose = "reboot"}; }
+Result<Value> reboot_body(const Invocation& args) {
+  Value options = Value::object();
+  if (args.has("check")) options.set("check", args.text("check"));
+  if (args.has("if-needed")) options.set("if_needed", true);
+  Value body{{"reboot", std::move(options)}};
+  if (Value select = selectors_of(args); select.size() > 0) body.set("select", std::move(select));
+  for (const auto& [key, member] : {std::pair{"batch", "batch"}, {"max-failures", "max_failures"}})
+    if (args.has(key)) body.set(member, parse_amount(args.text(key)));
+  if (auto added = add_job_durations(args, body); !added) return fail(added.error());
+  return body;
+}
+
+/// Asks on every context, and then reboots exactly the machines that were shown.
+Result<void> confirm_reboot(const Invocation& args, CliContext& cli, NodeSession& session, Value& body) {
+  if (args.has("yes") || args.has("dry-run")) return {};
+  const Result<Value> plan = post_job(session.client(), Value(body).set("dry_run", true));
+  if (!plan) return fail(plan.error());
+  std::vector<std::string> nodes;
+  for (const Value& node : (*plan)["nodes"].as_array()) nodes.push_back(cell_text(node["node_id"]));
+  if (auto agreed = confirm_nodes(args, cli, session, "reboot", nodes); !agreed) return agreed;
+  select_exactly(body, nodes);
+  return {};
+}
+
+Result<int> reboot_machines(const Invocation& args, CliContext& cli, NodeSession& session) {
+  Result<Value> body = reboot_body(args);
+  if (!body) return fail(body.error());
+  session.client().set_timeout(time_for_request);
+  if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
+  const Result<void> agreed = confirm_reboot(args, cli, session, *body);
+  if (!agreed && agreed.error().code() == Errc::node_not_found) return report_no_match(args, cli);
+  if (!agreed) return fail(agreed.error());
+  return start_and_follow(args, cli, session, *body);
+}
+
+}  // namespace
+
+Command reboot_command() {
+  return {
+      .name = "reboot",
+      .purpose = "reboot machines in batches, and wait until each one is back",
+      .run = &connected<reboot_machines, false>,
+      .options = {{"--batch", "N|N%", "reboot this many machines at a time", "1"},
+                  {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
+                  {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed", "0"},
+                  {"--check", "COMMAND", "after the boot, run this shell command as root until it succeeds"},
+                  {.names = "--if-needed", .purpose = "reboot only machines that have /run/reboot-required"},
+                  {"--timeout", "DUR", "time for each machine to drain, reboot and pass the check", "10m"},
+                  plan_job_option,
+                  detach_job_option},
+      .option_sets = fleet_change_options,
+      .examples = {"p2p_admin reboot --role worker --check 'systemctl is-active nginx'",
+                   "p2p_admin reboot --node 'web-*' --batch 25% --if-needed", "p2p_admin reboot --dry-run"},
+      .description =
+          "Drains each node, reboots its machine through systemd, waits for a new boot id and for the check, "
+          "and lets the node accept calls again. A machine that does not return, or fails the check, stops "
+          "the "
+          "job. The node that stores the job goes last. The machines need the root socket.\n"
+          "The job continues if you lose this terminal; reattach with `jobs attach`. Ctrl-C cancels it. "
+          "Exits "
+          "with status 0 if all selected machines succeeded, and with status 7 otherwise."};
+}
 
 }  // namespace p2p

@@ -20,6 +20,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/jobs/job_following.hpp"
 #include "cli/commands/jobs/job_summary.hpp"
+#include "cli/connection/as_user.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/connection/secret_file.hpp"
@@ -122,6 +123,11 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
         fmt::format("warning: {} loses its quotes: the shell of each node gets: {}\n"
                     "hint:  add --exec to pass the arguments exactly, or quote the whole command\n",
                     escape_control(shell_quote(*word)), escape_control(line)));
+  if (is_reboot_command(line))
+    cli.terminal.err(
+        "warning: `run` does not wait for a machine to return from a reboot, so all of them may be down at "
+        "once\n"
+        "hint:  p2p_admin reboot drains each node and waits until its machine is back\n");
   return Value{{"command", line}};
 }
 
@@ -142,8 +148,9 @@ Result<void> confirm_job(const Invocation& args, CliContext& cli, NodeSession& s
       nodes.push_back(cell_text(row["node_id"]));
   }
   if (nodes.empty() || (live == 1 && !session.is_protected())) return {};
-  const std::string what = args.has("script") ? "run --script " + args.text("script")
-                                              : "run -- " + cut_to(cell_text(body["command"]), 200);
+  const std::string verb = body["as"].is_null() ? "run" : "run --as " + cell_text(body["as"]);
+  const std::string what = args.has("script") ? verb + " --script " + args.text("script")
+                                              : verb + " -- " + cut_to(cell_text(body["command"]), 200);
   if (auto agreed = confirm_nodes(args, cli, session, what, nodes); !agreed) return agreed;
   select_exactly(body, nodes);
   return {};
@@ -161,15 +168,6 @@ Error with_start_hint(Error error, const Value& body) {
   if (is_response_lost && body["dry_run"].is_null())
     error.with("hint", "the job may have started; check before you run it again: p2p_admin jobs");
   return error;
-}
-
-Result<Value> post_job(P2PClient& client, const Value& body) {
-  client.set_timeout(time_for_request);
-  Result<Value> job = client.post("/jobs", body);
-  if (const Value keeper = job ? Value() : job.error().detail()["keeper"]; keeper.is_string())
-    job.error().with("hint", "connect to the node that stores the job with" +
-                                 coord_option_for(client, Value::array({keeper})));
-  return job ? job : fail(with_start_hint(job.error(), body));
 }
 
 /// Sends a dry run for --dry-run and --raw. Otherwise, and for --raw afterwards, starts the job.
@@ -219,6 +217,7 @@ Result<int> run_job(const Invocation& args, CliContext& cli) {
   const bool has_warned = warn_of_ignored_input(args, cli, false);
   Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
+  if (const std::string user = as_user(args, **session); !user.empty()) body->set("as", user);
   (*session)->client().set_timeout(time_for_request);
   if (auto known = check_selection(args, cli, **session); !known) return fail(known.error());
   if (auto agreed = confirm_job(args, cli, **session, *body); !agreed) return fail(agreed.error());
@@ -228,6 +227,38 @@ Result<int> run_job(const Invocation& args, CliContext& cli) {
 }
 
 }  // namespace
+
+Result<Value> post_job(P2PClient& client, const Value& body) {
+  client.set_timeout(time_for_request);
+  Result<Value> job = client.post("/jobs", body);
+  if (const Value keeper = job ? Value() : job.error().detail()["keeper"]; keeper.is_string())
+    job.error().with("hint", "connect to the node that stores the job with" +
+                                 coord_option_for(client, Value::array({keeper})));
+  return job ? job : fail(with_start_hint(job.error(), body));
+}
+
+int report_no_match(const Invocation& args, CliContext& cli) {
+  cli.terminal.err("no node matches\n");
+  return args.values_of("allow-empty").empty() ? exit_nothing_matched : 0;
+}
+
+bool is_reboot_command(std::string_view line) {
+  std::vector<std::string_view> words;  // of the present simple command, without options and wrappers
+  while (!line.empty()) {
+    const std::size_t end = std::min(line.find_first_of(" \t\n;&|()"), line.size());
+    std::string_view word = line.substr(0, end);
+    word.remove_prefix(word.rfind('/') + 1);  // npos + 1 is 0
+    if (!words.empty() && words[0] == "shutdown" && (word == "-r" || word == "--reboot")) return true;
+    const bool is_wrapper =
+        word == "sudo" || word == "p2p_as_root" || word == "exec" || word == "nohup" || word == "then";
+    if (!word.empty() && !word.starts_with('-') && !is_wrapper) words.push_back(word);
+    if (word == "reboot" && (words.size() == 1 || (words.size() == 2 && words[0] == "systemctl")))
+      return true;
+    if (end < line.size() && line[end] != ' ' && line[end] != '\t') words.clear();
+    line.remove_prefix(std::min(end + 1, line.size()));
+  }
+  return false;
+}
 
 Result<Value> env_member(const std::vector<std::string>& names) {
   Value env = Value::object();
@@ -288,15 +319,22 @@ Result<Value> script_members(std::string script, std::string_view line_endings) 
 
 bool warn_of_ignored_input(const Invocation& args, CliContext& cli, bool counts_open_pipe) {
   const std::string script = args.text("script");
-  if (cli.terminal.info().in_is_terminal || script == "-" || script == "/dev/stdin") return false;
+  if (cli.terminal.info().in_is_terminal || args.has("stdin") || script == "-" || script == "/dev/stdin")
+    return false;
   if (!has_waiting_input() && !(counts_open_pipe && is_input_an_open_pipe())) return false;
-  cli.terminal.err("warning: standard input is ignored: the command reads an empty input on every node\n");
+  cli.terminal.err(
+      "warning: standard input is ignored: the command reads an empty input on every node\n"
+      "hint:  add --stdin to send it\n");
   return true;
 }
 
 Result<Value> job_body(const Invocation& args, CliContext& cli) {
+  if (args.has("stdin") && (args.text("script") == "-" || args.text("script") == "/dev/stdin"))
+    return fail(Errc::invalid_params,
+                "--stdin: standard input is already used for --script; put the script into a file");
   Result<Value> body = what_runs(args, cli);
   if (!body) return body;
+  if (args.has("stdin")) body->set("stdin", true);
   if (Value select = selectors_of(args); select.size() > 0) body->set("select", std::move(select));
   if (args.has("batch")) body->set("batch", parse_amount(args.text("batch")));
   for (const char* key : {"max-failures", "batch-wait"})
@@ -310,12 +348,17 @@ Result<Value> job_body(const Invocation& args, CliContext& cli) {
   if (!env) return env;
   if (env->size() > 0) body->set("env", *std::move(env));
   if (args.has("dir")) body->set("working_dir", args.text("dir"));
+  if (auto added = add_job_durations(args, *body); !added) return fail(added.error());
+  return body;
+}
+
+Result<void> add_job_durations(const Invocation& args, Value& body) {
   for (const auto& [key, member] : {std::pair{"timeout", "timeout_ms"}, {"batch-wait", "batch_wait_ms"}}) {
     const auto span = args.duration(key, {});
     if (!span) return fail(span.error());
-    if (args.has(key)) body->set(member, span->count());
+    if (args.has(key)) body.set(member, span->count());
   }
-  return body;
+  return {};
 }
 
 void select_exactly(Value& body, const std::vector<std::string>& nodes) {
@@ -324,11 +367,15 @@ void select_exactly(Value& body, const std::vector<std::string>& nodes) {
 
 Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,
                              const Value& body) {
+  InputSource source;
+  const bool has_input = body["stdin"] == Value(true);
+  if (has_input && args.has("detach"))
+    return fail(Errc::invalid_params,
+                "--stdin: cannot be combined with --detach, because this program sends the input");
+  if (auto opened = has_input ? source.open(!body["batch"].is_null()) : Result<void>(); !opened)
+    return fail(opened.error());
   const Result<Value> job = plan_or_start(args, cli, session.client(), body);
-  if (!job && job.error().code() == Errc::node_not_found) {
-    cli.terminal.err("no node matches\n");
-    return args.values_of("allow-empty").empty() ? exit_nothing_matched : 0;
-  }
+  if (!job && job.error().code() == Errc::node_not_found) return report_no_match(args, cli);
   if (!job) return fail(job.error());
   if (args.has("dry-run")) {
     is_machine_readable(cli.output) ? print_document(cli.terminal, cli.output, *job)
@@ -340,9 +387,12 @@ Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSessio
   if (!args.has("detach"))
     cli.terminal.note(fmt::format("job {} on {}; to reattach: p2p_admin jobs attach {}\n", id,
                                   quantity((*job)["nodes"].size(), "node"), id));
-  const Result<int> status = args.has("detach")
-                                 ? print_detached(cli, *job)
-                                 : follow_job(args, cli, session, *job, OnInterrupt::cancel_job);
+  std::optional<JobInput> input;
+  if (has_input) input.emplace(cli, session.client(), source, *job);
+  const Result<int> status =
+      args.has("detach")
+          ? print_detached(cli, *job)
+          : follow_job(args, cli, session, *job, OnInterrupt::cancel_job, input ? &*input : nullptr);
   return is_partial && status == 0 ? exit_partial : status;
 }
 
@@ -355,7 +405,9 @@ Command run_command() {
                      .purpose = "the command that each node's shell runs; put -- before it",
                      .takes_rest = true}},
       .options =
-          {{"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0", "all"},
+          {as_option,
+           {.names = "--stdin", .purpose = "send standard input to the command on every node"},
+           {"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0", "all"},
            {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
            {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed"},
            plan_job_option,
@@ -382,17 +434,20 @@ Command run_command() {
             .repeatable = true},
            {"--dir", "PATH", "the working directory on each node", "/"}},
       .option_sets = fleet_change_options,
-      .examples = {"p2p_admin run --node 'web-*' -- systemctl is-active nginx",
-                   "p2p_admin run --role worker --batch 25% -- 'apt-get update && apt-get -y upgrade'",
-                   "p2p_admin run --group -- uname -r",
-                   "p2p_admin run --node web-1 --exec -- rm -r '/srv/shop old'",
-                   "p2p_admin run --node db-1 --raw -- tar -cz /etc > etc.tar.gz",
-                   "p2p_admin run --node db-1 --env PGPASSWORD -- pg_dump -f /srv/shop.sql shop",
-                   "p2p_admin run --script patch.sh --timeout 2h -- --reboot"},
+      .examples =
+          {"p2p_admin run --node 'web-*' -- systemctl is-active nginx",
+           "p2p_admin run --as root --role worker --batch 25% -- 'apt-get update && apt-get -y upgrade'",
+           "p2p_admin run --stdin --node db-1 --as postgres -- psql < fix.sql",
+           "p2p_admin run --group -- uname -r", "p2p_admin run --node web-1 --exec -- rm -r '/srv/shop old'",
+           "p2p_admin run --node db-1 --raw -- tar -cz /etc > etc.tar.gz",
+           "p2p_admin run --node db-1 --env PGPASSWORD -- pg_dump -f /srv/shop.sql shop",
+           "p2p_admin run --script patch.sh --timeout 2h -- --reboot"},
       .description =
           "Prints each line of output as it arrives, prefixed with the name of its node, and then lists the "
           "nodes that did not succeed. Unless you select nodes, the command runs on all machines; add "
           "--status alive to skip those that are off.\n"
+          "With --as, the command runs outside the node's sandbox and survives a restart of the node. With "
+          "--stdin, a command whose input breaks off is killed and counts as failed.\n"
           "The job continues if you lose this terminal; reattach from any node with `jobs attach`. Ctrl-C "
           "cancels the job.\n"
           "Exits with status 0 if the command succeeded on every selected machine and all output was "

@@ -37,10 +37,23 @@ inline constexpr std::chrono::seconds time_for_request{30};  ///< --timeout of `
 /// Warns if stdin has data, which no command will get, or with `counts_open_pipe` may still get some. Returns whether it did.
 bool warn_of_ignored_input(const Invocation& args, CliContext& cli, bool counts_open_pipe);
 
+/// Whether the command line obviously reboots the machine.
+[[nodiscard]] bool is_reboot_command(std::string_view line);
+
+/// Adds --timeout and --batch-wait to a request.
+[[nodiscard]] Result<void> add_job_durations(const Invocation& args, Value& body);
+
+/// POST /jobs, with hints in its errors.
+[[nodiscard]] Result<Value> post_job(P2PClient& client, const Value& body);
+
+/// Says that no node matches, and returns the exit status.
+[[nodiscard]] int report_no_match(const Invocation& args, CliContext& cli);
+
 /// Replaces the selectors of a request by these node ids.
 void select_exactly(Value& body, const std::vector<std::string>& nodes);
 
-/// Starts the job, or prints its plan for --dry-run. Follows its output unless --detach was given. Returns the exit status.
+/// Starts the job, or prints its plan for --dry-run. Follows its output unless --detach was given, and sends it standard
+/// input if the request has `stdin`. Returns the exit status.
 [[nodiscard]] Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,
                                            const Value& body);
 

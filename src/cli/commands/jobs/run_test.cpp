@@ -77,5 +77,15 @@ TEST(RunCommand, our_options_after_its_words_still_apply_and_cause_a_warning) {
   EXPECT_EQ(parse_command_line({"run", "-y", "--", "grep", "-v", "x", "-y"}).warning, "");
 }
 
+TEST(RunCommand, an_obvious_reboot_is_recognised) {
+  for (const char* line :
+       {"reboot", "sudo -n /sbin/reboot", "apt-get -y upgrade && p2p_as_root systemctl reboot",
+        "systemctl --no-block reboot", "sync;shutdown -r now"})
+    EXPECT_TRUE(is_reboot_command(line)) << line;
+  for (const char* line :
+       {"", "last reboot", "cat /run/reboot-required", "systemctl status reboot", "shutdown -c; ls -r"})
+    EXPECT_FALSE(is_reboot_command(line)) << line;
+}
+
 }  // namespace
 }  // namespace p2p

@@ -1,0 +1,100 @@
+#include "jobs/node_detached.hpp"
+
+#include <unistd.h>
+
+#include "base/pool_job.hpp"
+#include "base/read_text.hpp"
+#include "service_layer/node_view.hpp"
+
+namespace p2p {
+
+NodeDetached::NodeDetached(NodeContext& node)
+    : node_(node),
+      reboot_file_(node.home + "/reboot.json"),
+      tasks_(node.loop, node.channels, node.state, node.home + "/commands"),
+      reboot_(node.clock, machine(), saved_reboot()) {
+  node.channels.add({.name = "input", .open = std::bind_front(&CommandTasks::open_input, &tasks_)});
+  node.loop.post([this, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) reboot_.resume();
+  });
+}
+
+Reboot::Machine NodeDetached::machine() {
+  const std::string boot_id = read_text("/proc/sys/kernel/random/boot_id");
+  return {.boot_id = boot_id.substr(0, boot_id.find('\n')),
+          .has_systemd = ::access("/run/systemd/system/", F_OK) == 0,  // see sd_booted(3)
+          .needs_reboot = [] { return ::access("/run/reboot-required", F_OK) == 0; },
+          .is_drained = [this] { return node_.view.health()["state"] == Value("draining"); },
+          .set_drained =
+              [this](bool is_drained) {
+                if (!node_.is_stopping) node_.set_drained(is_drained);
+              },
+          .running_calls = [this] { return node_.view.running_calls(); },
+          .run =
+              [this](const std::string& command, std::chrono::milliseconds limit,
+                     std::function<void(Value)> done) {
+                reboot_step_ = "reboot " + std::to_string(node_.random.next());
+                tasks_.run(
+                    {.job = reboot_step_, .user = "root", .command = command, .timeout_ms = limit.count()},
+                    std::move(done));
+              },
+          .stop_command = [this] { tasks_.stop(reboot_step_, [](const Result<Value>&) {}); },
+          .save = std::bind_front(&NodeDetached::save_reboot, this),
+          .on_progress = [this] { answer_readers(); }};
+}
+
+Value NodeDetached::saved_reboot() const {
+  const Result<Secret> text = node_.state.read(reboot_file_);
+  const Result<Value> record = text ? json::parse(text->reveal()) : fail(text.error());
+  if (!record && record.error().code() != Errc::not_found)
+    node_.log.error("Jobs", "the record of the last reboot cannot be read: {}", record.error().message());
+  return record.value_or(Value());
+}
+
+void NodeDetached::save_reboot(const Value& record, std::function<void(Result<void>)> done) {
+  run_on_pool(
+      node_.loop, alive_,
+      [&state = node_.state, file = reboot_file_, text = json::dump(record)] {
+        return state.write(file, text);
+      },
+      [this, done = std::move(done)](const Result<void>& saved) {
+        if (!saved) node_.log.error("Jobs", "the reboot cannot be recorded: {}", saved.error().message());
+        done(saved);
+      });
+}
+
+void NodeDetached::tick() {
+  tasks_.tick();
+  if (!node_.is_stopping) reboot_.step();
+  answer_readers();
+}
+
+void NodeDetached::answer_readers() {
+  for (const auto& answer : std::exchange(readers_, {})) answer();
+}
+
+bool NodeDetached::knows(const std::string& job) const { return reboot_.knows(job) || tasks_.knows(job); }
+
+void NodeDetached::start(system_service::DetachedOrder order, Reply done) {
+  if (order.reboot.is_null()) return tasks_.start(order, std::move(done));
+  const Result<void> started =
+      reboot_.start(order.job, order.reboot, std::chrono::milliseconds(order.timeout_ms));
+  done(started ? Result<Value>() : fail(started.error()));
+}
+
+void NodeDetached::read(const std::string& job, std::uint64_t after, std::size_t max_bytes, Reply done) {
+  if (!reboot_.knows(job)) return tasks_.read(job, after, max_bytes, std::move(done));
+  const Value item = reboot_.read(after);
+  if (max_bytes == 0 || item["chunks"].size() > 0 || !item["ended"].is_null()) return done(item);
+  readers_.emplace_back([this, job, after, done = std::move(done)] { read(job, after, 0, done); });
+}
+
+void NodeDetached::stop(const std::string& job, Reply done) {
+  reboot_.knows(job) ? done(Value(reboot_.cancel())) : tasks_.stop(job, std::move(done));
+}
+
+void NodeDetached::release(const std::string& job) {
+  if (!reboot_.knows(job)) tasks_.release(job);
+}
+
+}  // namespace p2p

@@ -1,0 +1,44 @@
+// NodeDetached: the commands of jobs that outlive this node. It passes each request to the command's task or to the reboot,
+// and connects the reboot to the node and its machine.
+//
+// Threads: the main loop. Lifetime: no callback runs after its destruction.
+#pragma once
+
+#include <system/detached_commands.hpp>
+
+#include "feature/feature.hpp"
+#include "jobs/command_tasks.hpp"
+#include "jobs/reboot.hpp"
+
+namespace p2p {
+
+class NodeDetached final : public system_service::DetachedCommands {
+ public:
+  /// Adds the channel kind `input`.
+  explicit NodeDetached(NodeContext& node);
+
+  /// Call it once a second.
+  void tick();
+
+  [[nodiscard]] bool knows(const std::string& job) const override;
+  void start(system_service::DetachedOrder order, Reply done) override;
+  void read(const std::string& job, std::uint64_t after, std::size_t max_bytes, Reply done) override;
+  void stop(const std::string& job, Reply done) override;
+  void release(const std::string& job) override;
+
+ private:
+  [[nodiscard]] Reboot::Machine machine();
+  [[nodiscard]] Value saved_reboot() const;
+  void save_reboot(const Value& record, std::function<void(Result<void>)> done);
+  void answer_readers();
+
+  NodeContext& node_;
+  const std::string reboot_file_;
+  CommandTasks tasks_;
+  Reboot reboot_;
+  std::vector<std::function<void()>> readers_;  // of the reboot; they wait for a second at most
+  std::string reboot_step_;                     // names the task of the reboot's latest command
+  const std::shared_ptr<const void> alive_ = std::make_shared<int>();
+};
+
+}  // namespace p2p

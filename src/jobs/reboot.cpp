@@ -1,0 +1,222 @@
+#include "jobs/reboot.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+#include <system/job_items.hpp>
+
+#include "jobs/job_request.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::array<std::string_view, 5> reboot_phases{"ended", "preparing", "draining", "rebooting",
+                                                        "checking"};
+constexpr const char* reboot_command_line = "test -d /run/systemd/system && exec systemctl reboot";
+constexpr std::chrono::seconds shortest_drain{1};  // for the other nodes to learn of it
+/// A machine that returns late is still checked once.
+constexpr std::chrono::milliseconds shortest_step_limit{10'000};
+constexpr const char* stays_drained = "; the node stays drained until you run `p2p_admin resume`";
+
+std::string failure_of_step(const Value& ended) {
+  std::string text = text_in(ended["error"]);
+  if (text.empty()) text = fmt::format("exit code {}", ended["return_code"].get<std::int64_t>());
+  const std::string line = text_in(ended["last_line"]);
+  return line.empty() ? text : text + ": " + line;
+}
+
+Value failed_reboot(std::string why) { return Value{{"status", "failed"}, {"error", std::move(why)}}; }
+
+}  // namespace
+
+Value Reboot::Record::to_value() const {
+  return Value{{"job", job},
+               {"boot_id", boot_id},
+               {"check", check},
+               {"phase", reboot_phases.at(static_cast<std::size_t>(phase))},
+               {"started_ms", started_ms},
+               {"limit_ms", limit_ms},
+               {"was_drained", was_drained},
+               {"output", output},
+               {"ended", ended}};
+}
+
+Reboot::Record Reboot::Record::of(const Value& saved) {
+  const auto* const name = std::ranges::find(reboot_phases, text_in(saved["phase"]));
+  const auto phase = static_cast<Phase>(name - reboot_phases.begin());
+  if (name == reboot_phases.end() || (phase == Phase::ended && !saved["ended"].is_object())) return {};
+  return {.job = text_in(saved["job"]),
+          .boot_id = text_in(saved["boot_id"]),
+          .check = text_in(saved["check"]),
+          .phase = phase,
+          .started_ms = static_cast<std::int64_t>(unsigned_in(saved["started_ms"])),
+          .limit_ms = static_cast<std::int64_t>(unsigned_in(saved["limit_ms"])),
+          .was_drained = saved["was_drained"] == Value(true),
+          .output = text_in(saved["output"]),
+          .ended = saved["ended"]};
+}
+
+Reboot::Reboot(const Clock& clock, Machine machine, const Value& saved)
+    : clock_(clock), machine_(std::move(machine)), record_(Record::of(saved)), reported_(record_) {}
+
+void Reboot::resume() {
+  if (record_.phase == Phase::ended) return;
+  if (record_.phase < Phase::rebooting) return give_up("the node was restarted before the reboot began");
+  machine_.set_drained(true);
+  step();
+}
+
+std::int64_t Reboot::elapsed_ms() const {
+  const auto now = std::chrono::floor<std::chrono::milliseconds>(clock_.wall()).time_since_epoch();
+  return std::max<std::int64_t>(0, now.count() - record_.started_ms);
+}
+
+Result<void> Reboot::start(const std::string& job, const Value& options, std::chrono::milliseconds limit) {
+  if (!machine_.has_systemd)
+    return fail(Errc::conflict, "the machine was not booted with systemd, which `reboot` requires");
+  if (machine_.boot_id.empty())
+    return fail(Errc::conflict, "the machine's boot id cannot be read, so a reboot could not be verified");
+  if (record_.phase != Phase::ended || is_busy_)
+    return fail(Errc::conflict, "job " + record_.job + " is already rebooting this machine");
+  record_ = {
+      .job = job, .boot_id = machine_.boot_id, .check = text_in(options["check"]), .limit_ms = limit.count()};
+  record_.started_ms = elapsed_ms();
+  reported_ = record_;
+  is_cancelled_ = false;
+  if (options["if_needed"] == Value(true) && !machine_.needs_reboot())
+    end(Value{{"status", "done"}}, "no reboot needed: /run/reboot-required does not exist");
+  else
+    enter(Phase::preparing, {});
+  return {};
+}
+
+bool Reboot::cancel() {
+  if (record_.phase == Phase::ended) return false;
+  is_cancelled_ = true;
+  if (record_.phase == Phase::checking) machine_.stop_command();
+  step();
+  return true;
+}
+
+void Reboot::step() {
+  if (is_busy_) return;
+  switch (record_.phase) {
+    case Phase::preparing: return prepare();
+    case Phase::draining: return drain();
+    case Phase::rebooting: return await_boot();
+    case Phase::checking: return check();
+    case Phase::ended: break;
+  }
+}
+
+/// A node that cannot run commands as root is not even drained.
+void Reboot::prepare() {
+  run("true", [this](const Value& ended) {
+    if (is_cancelled_ || ended["status"] != Value("done"))
+      return give_up("a reboot needs root: " + failure_of_step(ended));
+    record_.was_drained = machine_.is_drained();
+    machine_.set_drained(true);
+    waiting_since_ = clock_.now();
+    enter(Phase::draining, record_.was_drained ? "already drained" : "draining");
+  });
+}
+
+void Reboot::drain() {
+  if (is_cancelled_) return give_up({});
+  const std::uint64_t calls = machine_.running_calls();
+  if (clock_.now() - waiting_since_ < (calls > 0 ? longest_drain : shortest_drain)) return;
+  const std::string line =
+      calls == 0 ? "rebooting" : fmt::format("rebooting; calls that are still running: {}", calls);
+  enter(Phase::rebooting, line, [this](const Result<void>& saved) {
+    if (!saved) return give_up("the reboot cannot be recorded: " + saved.error().message());
+    is_cancelled_ ? give_up({}) : request_reboot();
+  });
+}
+
+/// The shutdown may kill the command before it reports its success.
+void Reboot::request_reboot() {
+  run(reboot_command_line, [this](const Value& ended) {
+    if (ended["started"] != Value(false) && ended["return_code"].get<std::int64_t>() <= 0) return;
+    restore_drain();
+    end(failed_reboot("systemctl reboot failed: " + failure_of_step(ended)));
+  });
+}
+
+void Reboot::await_boot() {
+  if (!machine_.boot_id.empty() && machine_.boot_id != record_.boot_id)
+    return enter(Phase::checking,
+                 fmt::format("back after {} s, with the boot id {}", elapsed_ms() / 1000, machine_.boot_id));
+  if (elapsed_ms() >= record_.limit_ms)
+    end(failed_reboot(std::string("the machine did not reboot within the time limit") + stays_drained));
+}
+
+void Reboot::check() {
+  const auto succeed = [this](const std::string& prefix) {
+    restore_drain();
+    end(Value{{"status", "done"}}, prefix + (record_.was_drained ? "the node stays drained, as it was before"
+                                                                 : "accepting calls again"));
+  };
+  if (record_.check.empty()) return succeed({});
+  if (is_cancelled_)
+    return end(
+        Value{{"status", "cancelled"},
+              {"error", std::string("cancelled after the reboot, before the check passed") + stays_drained}});
+  if (waiting_since_ != Instant() && clock_.now() - waiting_since_ < pause_between_checks) return;
+  run(record_.check, [this, succeed](const Value& ended) {
+    waiting_since_ = clock_.now();
+    if (ended["status"] == Value("done")) return succeed("the check has passed; ");
+    if (!is_cancelled_ && elapsed_ms() >= record_.limit_ms)
+      end(failed_reboot("rebooted, but the check did not pass within the time limit (" +
+                        failure_of_step(ended) + ')' + stays_drained));
+  });
+}
+
+void Reboot::run(const std::string& command, std::function<void(const Value&)> then) {
+  is_busy_ = true;
+  const std::chrono::milliseconds left(record_.limit_ms - elapsed_ms());
+  machine_.run(command, std::max(left, shortest_step_limit),
+               [this, then = std::move(then)](const Value& ended) {
+                 is_busy_ = false;
+                 then(ended);
+               });
+}
+
+/// Only the step before the reboot depends on its record. Elsewhere a failed write must not keep a node drained.
+void Reboot::enter(Phase phase, const std::string& line, std::function<void(const Result<void>&)> then) {
+  record_.phase = phase;
+  const std::size_t size = record_.output.size();
+  if (!line.empty()) record_.output += line + '\n';
+  is_busy_ = true;
+  machine_.save(record_.to_value(), [this, size, then = std::move(then)](const Result<void>& saved) {
+    is_busy_ = false;
+    if (!saved && then) record_.output.resize(size);
+    reported_ = record_;
+    machine_.on_progress();
+    then ? then(saved) : step();
+  });
+}
+
+void Reboot::end(Value ended, const std::string& line) {
+  if (ended["status"] == Value("done")) ended.set("return_code", 0);
+  record_.ended = std::move(ended.set("duration_ms", elapsed_ms()));
+  enter(Phase::ended, line);
+}
+
+/// Before systemd was asked to reboot.
+void Reboot::give_up(const std::string& why) {
+  if (record_.phase != Phase::preparing) restore_drain();
+  end((is_cancelled_ ? Value{{"status", "cancelled"}} : failed_reboot(why)).set("started", false));
+}
+
+void Reboot::restore_drain() const { machine_.set_drained(record_.was_drained); }
+
+Value Reboot::read(std::uint64_t after) const {
+  system_service::OutputBuffer::Part part;
+  part.bytes = reported_.output.substr(std::min<std::uint64_t>(after, reported_.output.size()));
+  part.next = after + part.bytes.size();
+  if (!part.bytes.empty()) part.chunks.push_back({.offset = after, .size = part.bytes.size()});
+  return system_service::chunk_item(std::move(part), reported_.ended, true);
+}
+
+}  // namespace p2p

@@ -1,0 +1,92 @@
+// Reboot: the part of a reboot job that runs on the machine itself. To the job it looks like a command whose output tells
+// the progress.
+//
+//   preparing ─▶ draining ─▶ rebooting ─▶ checking ─▶ ended
+//
+// Each step is saved before it is taken or reported, so the node continues after its next start. The machine counts as
+// rebooted only when its boot id has changed. A node whose machine does not pass the check stays drained.
+//
+// Threads: one. It does no I/O. Limits: one reboot at a time; the next one replaces its record.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "base/clock.hpp"
+#include "base/result.hpp"
+
+namespace p2p {
+
+class Reboot {
+ public:
+  /// Running calls are given so long to finish before the machine goes down.
+  static constexpr std::chrono::seconds longest_drain{30};
+  static constexpr std::chrono::seconds pause_between_checks{2};
+
+  struct Machine {
+    std::string boot_id;  ///< empty: unknown
+    bool has_systemd = false;
+    std::function<bool()> needs_reboot, is_drained;
+    std::function<void(bool)> set_drained;
+    std::function<std::uint64_t()> running_calls;
+    /// Runs a command line as root. `done` is as for CommandTasks::run.
+    std::function<void(const std::string& command, std::chrono::milliseconds limit,
+                       std::function<void(Value ended)> done)>
+        run;
+    std::function<void()> stop_command;
+    /// Durably. `done` runs later.
+    std::function<void(const Value& record, std::function<void(Result<void>)> done)> save;
+    std::function<void()> on_progress;  ///< `read` has something new
+  };
+
+  /// `saved`: the last record that was saved, or null.
+  Reboot(const Clock& clock, Machine machine, const Value& saved);
+  /// Call it once, when the node can be drained.
+  void resume();
+
+  [[nodiscard]] bool knows(const std::string& job) const { return !job.empty() && job == record_.job; }
+  /// `options`: the member `reboot` of POST /jobs. After an error nothing was done.
+  [[nodiscard]] Result<void> start(const std::string& job, const Value& options,
+                                   std::chrono::milliseconds limit);
+  /// Returns whether it was still running. A reboot that systemd has begun cannot be stopped.
+  bool cancel();
+  /// Call it once a second.
+  void step();
+  /// The result of system.read_command, with an attachment.
+  [[nodiscard]] Value read(std::uint64_t after) const;
+
+ private:
+  enum class Phase { ended, preparing, draining, rebooting, checking };
+  struct Record {
+    std::string job{}, boot_id{}, check{};
+    Phase phase = Phase::ended;
+    std::int64_t started_ms = 0, limit_ms = 0;  // since 1970, and from then on
+    bool was_drained = false;
+    std::string output{};
+    Value ended{};
+
+    [[nodiscard]] Value to_value() const;
+    [[nodiscard]] static Record of(const Value& saved);
+  };
+
+  void prepare();
+  void drain();
+  void request_reboot();
+  void await_boot();
+  void check();
+  void run(const std::string& command, std::function<void(const Value& ended)> then);
+  void enter(Phase phase, const std::string& line, std::function<void(const Result<void>&)> then = {});
+  void end(Value ended, const std::string& line = {});
+  void give_up(const std::string& why);
+  void restore_drain() const;
+  [[nodiscard]] std::int64_t elapsed_ms() const;
+
+  const Clock& clock_;
+  const Machine machine_;
+  Record record_, reported_;  // readers see what has been saved
+  bool is_busy_ = false, is_cancelled_ = false;
+  Instant waiting_since_{};  // for running calls, or for the next check
+};
+
+}  // namespace p2p

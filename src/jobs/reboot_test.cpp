@@ -1,0 +1,100 @@
+#include "jobs/reboot.hpp"
+
+#include <optional>
+#include <random>
+
+#include <gtest/gtest.h>
+
+#include "testing/manual_clock.hpp"
+
+namespace p2p {
+namespace {
+
+/// A node on a machine that exists only here. What it has asked for happens when the test says so.
+struct RebootWorld {
+  ManualClock clock;
+  std::optional<Reboot> reboot;
+  Value saved;
+  std::function<void(bool succeeds)> pending;
+  int boots = 0, requests = 0;
+  bool is_drained = false, has_passed = false, is_going_down = false;
+
+  void start_node(bool has_systemd = true) {
+    pending = nullptr;
+    is_drained = false;
+    reboot.emplace(clock,
+                   Reboot::Machine{.boot_id = "boot-" + std::to_string(boots),
+                                   .has_systemd = has_systemd,
+                                   .needs_reboot = [] { return true; },
+                                   .is_drained = [this] { return is_drained; },
+                                   .set_drained = [this](bool drained) { is_drained = drained; },
+                                   .running_calls = [] { return 0; },
+                                   .run = std::bind_front(&RebootWorld::run, this),
+                                   .stop_command = [] {},
+                                   .save = std::bind_front(&RebootWorld::save, this),
+                                   .on_progress = [] {}},
+                   saved);
+    reboot->resume();
+  }
+  void run(const std::string& command, std::chrono::milliseconds /*limit*/, std::function<void(Value)> done) {
+    const bool is_reboot = command.contains("systemctl reboot");
+    if (is_reboot) {
+      EXPECT_TRUE(is_drained);
+      EXPECT_EQ(saved["phase"], Value("rebooting"));
+      ++requests;
+    }
+    pending = [=, this](bool succeeds) {
+      is_going_down = is_going_down || (is_reboot && succeeds);
+      has_passed = has_passed || (command == "check" && succeeds);
+      done(Value{{"status", succeeds ? "done" : "failed"}, {"return_code", succeeds ? 0 : 1}});
+    };
+  }
+  void save(const Value& record, std::function<void(Result<void>)> done) {
+    pending = [=, this](bool succeeds) {
+      if (succeeds) saved = record;
+      done(succeeds ? Result<void>() : fail(Errc::unavailable, "disk full"));
+    };
+  }
+  void act(std::mt19937& random) {
+    const auto choice = random() % 100;
+    if (choice < 50 && pending) return std::exchange(pending, nullptr)(random() % 8 != 0);
+    if (choice == 50 && random() % 4 == 0) return (void)reboot->cancel();
+    if (choice == 51) return start_node();
+    if (choice > 90 && std::exchange(is_going_down, false)) return (void)++boots, start_node();
+    clock.advance(std::chrono::seconds(1));
+    reboot->step();
+  }
+};
+
+TEST(Reboot, a_machine_without_systemd_is_refused) {
+  RebootWorld world;
+  world.start_node(false);
+  EXPECT_EQ(world.reboot->start("job", Value::object(), std::chrono::minutes(1)).error().code(),
+            Errc::conflict);
+  EXPECT_FALSE(world.pending || world.is_drained);
+}
+
+TEST(Reboot, whatever_fails_it_reboots_at_most_once_and_succeeds_only_after_a_new_boot_and_the_check) {
+  int successes = 0;
+  for (unsigned seed = 0; seed < 500; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    RebootWorld world;
+    world.start_node();
+    const bool was_drained = world.is_drained = seed % 2 == 0;
+    ASSERT_TRUE(world.reboot->start("job", Value{{"check", "check"}}, std::chrono::minutes(1)));
+    for (int i = 0; i < 1000 && world.reboot->knows("job") && world.reboot->read(0)["ended"].is_null(); ++i)
+      world.act(random);
+    const Value ended = world.reboot->read(0)["ended"];
+    ASSERT_TRUE(ended.is_object() || !world.reboot->knows("job"));
+    EXPECT_LE(world.requests, ended["started"] == Value(false) ? 0 : 1);
+    if (ended["status"] != Value("done")) continue;
+    ++successes;
+    EXPECT_TRUE(world.boots == 1 && world.has_passed);
+    EXPECT_TRUE(was_drained || !world.is_drained);
+  }
+  EXPECT_GT(successes, 100);
+}
+
+}  // namespace
+}  // namespace p2p

@@ -1,0 +1,62 @@
+"""`run --as` with the packaged node and the root socket."""
+
+import subprocess
+import unittest
+
+from machines import MachinesTest, wait_for
+
+SLOW_PACKAGE = """
+mkdir -p /root/slow/DEBIAN && cd /root/slow
+printf 'Package: slow\\nVersion: 1\\nArchitecture: all\\nMaintainer: test\\nDescription: waits\\n' > DEBIAN/control
+printf '#!/bin/sh\\ntouch /run/configuring\\nuntil test -e /run/continue; do sleep 0.1; done\\necho configured\\n' > DEBIAN/postinst
+chmod 755 DEBIAN/postinst && dpkg-deb --build . /root/slow.deb
+"""
+
+
+class RunAs(MachinesTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.ctl, cls.web = cls.shared().cluster(workers=1)
+
+    def on_web(self, words, **more):
+        return self.ctl.run(f"p2p_admin run -q --node web-1 {words}", **more)
+
+    def test_the_sandbox_suggests_as_and_root_has_the_real_file_system(self):
+        self.assertEqual(self.on_web("-- touch /etc/app.conf", code=7).err.count("--as root"), 1)
+        self.on_web("--as root --stdin -- 'cat > /etc/app.conf; cp /etc/app.conf /home/'", stdin="new\n")
+        self.assertEqual((self.web.read("/etc/app.conf"), self.web.read("/home/app.conf")), ("new\n", "new\n"))
+
+    def test_an_account_has_its_groups_and_its_home(self):
+        self.web.run("useradd --create-home --groups adm shop")
+        self.assertEqual(self.on_web("--as shop --raw --script -", stdin="id -Gn; echo $HOME").out, "shop adm\n/home/shop\n")
+
+    def test_without_the_root_socket_the_error_says_how_to_enable_it(self):
+        self.web.run("systemctl stop p2p-admin-root.socket")
+        self.addCleanup(self.web.run, "systemctl start p2p-admin-root.socket")
+        self.assertRegex(self.on_web("--as root -- touch /root/ran", code=7).err, "not run: .*the root socket is off")
+        self.assertFalse(self.web.succeeds("test -e /root/ran"))
+
+    def test_a_package_installation_survives_a_restart_of_the_node(self):
+        self.web.run(SLOW_PACKAGE)
+        run = self.ctl.start("p2p_admin run --node web-1 --as root -- dpkg --install /root/slow.deb",
+                             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        wait_for("dpkg to run", lambda: self.web.succeeds("test -e /run/configuring"))
+        self.web.run("systemctl stop p2p-admin@worker; touch /run/continue")
+        wait_for("dpkg to end", lambda: self.web.succeeds("dpkg --status slow | grep -q 'ok installed'"))
+        self.web.run("systemctl start p2p-admin@worker")
+        said = run.communicate(timeout=60)[0]
+        self.assertEqual(run.returncode, 0, said)
+        self.assertIn("web-1 | configured\n", said)
+        wait_for("its unit to end", lambda: not self.web.run("systemctl list-units --plain --no-legend 'p2p-admin-root@*'").out)
+
+    def test_a_job_upgrades_the_node_that_stores_it(self):
+        pid = "systemctl show --property MainPID p2p-admin@coordinator"
+        before = self.ctl.run(pid).out
+        upgrade = "dpkg --force-unsafe-io --install /var/cache/p2p-admin.deb && systemctl restart p2p-admin@coordinator && echo upgraded"
+        self.assertIn("| upgraded\n", self.ctl.run(f"p2p_admin run --role coordinator --as root -- '{upgrade}'").out)
+        self.assertNotEqual(self.ctl.run(pid).out, before)
+        wait_for("all nodes to be alive", lambda: ": 2 alive" in self.ctl.run("p2p_admin nodes", code=None).out)
+
+
+if __name__ == "__main__":
+    unittest.main()
