@@ -80,7 +80,7 @@ class As(Tasks):
         self.assertNotIn("hint:", self.as_user("nobody", "--", "id -un; touch /not-allowed").err)
         job = self.last_job()["job_id"]
         self.assertRegex(self.works("jobs", "-o", "wide").out, f"{job} .* nobody ")
-        records = self.works("audit", "-o", "json").json["records"]
+        records = self.works("audit", "-o", "json").json["audit"]
         self.assertEqual([one["params"]["as"] for one in records if (one["action"], one["object"]) == ("job.start", job)], ["nobody"])
         self.assertIn("| nobody\n", self.cli("jobs", "retry", job).out)
 
@@ -103,13 +103,6 @@ class As(Tasks):
         self.assertEqual(self.last_job()["nodes"][0]["status"], "cancelled")
         until(lambda: not is_running(task), "the task exits", 10)
         self.assertIn("time limit", self.as_user("nobody", "--timeout", "1s", "--", "sleep 30").err)
-
-    def test_a_revocation_ends_it(self):
-        token = self.works("token", "issue", "-q", "--role", "admin").out.strip()
-        self.as_user("root", "--token", token, "--detach", "--", f"echo $$ > {self.path('pid')}; {self.until_there('never')}")
-        shell = self.pid_in("pid")
-        self.works("token", "revoke", token)
-        until(lambda: not is_running(shell), "the command ends", 20)
 
     def test_a_killed_task_gives_an_unknown_outcome_that_is_counted_once(self):
         done = self.as_user("nobody", "--", "kill -KILL $PPID; sleep 30")

@@ -36,6 +36,14 @@ class RunAs(MachinesTest):
         self.assertRegex(self.on_web("--as root -- touch /root/ran", code=7).err, "not run: .*the root socket is off")
         self.assertFalse(self.web.succeeds("test -e /root/ran"))
 
+    def test_a_revocation_ends_the_command_also_after_a_restart_of_its_node(self):
+        token = self.ctl.run("p2p_admin token issue -q --role admin").out.strip()
+        self.ctl.run(f"P2P_TOKEN={token} p2p_admin run --node web-1 --as nobody --detach -- sleep 600")
+        wait_for("the command to run", lambda: self.web.succeeds("pgrep --uid nobody sleep"))
+        self.web.run("systemctl restart p2p-admin@worker; pgrep --uid nobody sleep")
+        self.ctl.run(f"p2p_admin token revoke {token}")
+        wait_for("the command to end", lambda: not self.web.succeeds("pgrep --uid nobody sleep"), 30)
+
     def test_a_package_installation_survives_a_restart_of_the_node(self):
         self.web.run(SLOW_PACKAGE)
         run = self.ctl.start("p2p_admin run --node web-1 --as root -- dpkg --install /root/slow.deb",
