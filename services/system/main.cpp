@@ -125,7 +125,7 @@ Task<> Run::initialize() {
   try {
     co_await refresh_disks();  // so that the first get_system_info is complete
   } catch (const Error& error) {
-    logger.warning("disk usage is not available yet: {}", error.message());
+    logger.warning("disk usage is not available yet: {}; it is measured again every 30 s", error.message());
   }
   every("disk usage", 30_s, &Run::refresh_disks);
   every("sampler", 5_s, &Run::check_sampler);
@@ -145,7 +145,8 @@ Task<> Run::cleanup() {
   try {
     while (commands_.running() + systemctl_.running() + job_pool_.running() > 0) co_await sleep(10_ms);
   } catch (const Error&) {
-    logger.warning("stopped before all commands had finished; killing them");  // by the pools' destructors
+    logger.warning(
+        "the system service stopped before all commands had finished; killing them");  // by the pools' destructors
   }
 }
 
@@ -188,8 +189,10 @@ std::int64_t Run::sample_age_ms() const { return (steady_ns() - sampler_.newest(
 bool Run::is_sampler_late(std::int64_t age_ms) {
   const SampleAge::Status status = sample_age_.update(age_ms, sampler_.interval_ms());
   if (status == SampleAge::Status::newly_late)
-    logger.warning("system metrics are not updated: the last sample is {} ms old, but one is due every {} ms",
-                   age_ms, sampler_.interval_ms());
+    logger.warning(
+        "system metrics are not updated: the last sample is {} ms old, but one is due every {} ms; the "
+        "machine may be overloaded",
+        age_ms, sampler_.interval_ms());
   return status != SampleAge::Status::fresh;
 }
 

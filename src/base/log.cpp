@@ -93,7 +93,7 @@ void Log::write_line(LogLevel level, std::string_view logger, std::string_view m
 }
 
 void Log::emit(LogLine line) {
-  output_->sink.write_line(format_line(line));
+  output_->sink.write_line(format_line(line), line.level);
   ring_.add(std::move(line));
 }
 

@@ -13,7 +13,7 @@ struct NodeFacts {
   Endpoint listen;
   WallTime started_wall{};
   Instant started{};
-  std::string hostname{};
+  std::string hostname{};  ///< the exception: the main loop updates it once a second
   std::string instance{};  ///< the gossip tag `inst`, which differs after each start
 };
 

@@ -78,7 +78,9 @@ bool give_up_waiting_nodes(JobRecord& job) {
     has_waiting = true;
     node.status = JobNodeStatus::failed;
     node.certainty = Certainty::unknown;
-    node.error = "outcome unknown: the job was restored from a backup, and the command may have run since";
+    node.error =
+        "outcome unknown: the job was restored from a backup, and the command may have run since; check the "
+        "machine before you retry";
   }
   return has_waiting;
 }
@@ -106,7 +108,8 @@ std::vector<JobFiles::Loaded> JobFiles::load(Log& log) const {
   for (const std::string& id : ids) {
     Result<JobRecord> job = read_record(id);
     if (!job) {
-      log.warn("Jobs", "{} cannot be read, so this job is unknown: {}", record_of(id), job.error().message());
+      log.warn("Jobs", "the job file {} cannot be read, so this job is not listed or resumed: {}",
+               record_of(id), job.error().message());
       continue;
     }
     std::ranges::sort(pieces[id]);
@@ -117,7 +120,9 @@ std::vector<JobFiles::Loaded> JobFiles::load(Log& log) const {
   std::ranges::sort(all, {}, [](const Loaded& each) -> const std::string& { return each.job.started_at; });
   Result<void> settled = is_restored() ? stop_restored_jobs(all, log) : Result<void>();
   if (settled) settled = record_origin();
-  if (!settled) log.warn("Jobs", "{}/origin cannot be saved: {}", folder_, settled.error().message());
+  if (!settled)
+    log.warn("Jobs", "{}/origin, which lets the node detect jobs restored from a backup, cannot be saved: {}",
+             folder_, settled.error().message());
   return all;
 }
 

@@ -61,8 +61,8 @@ void add_chunks(const Value& item, JobNode& node, bool has_room, std::string& ro
     node.last_line = shortened(last.as_string(), max_last_line);
   if (item["ended"]["output_dropped"] == Value(true))
     add_dropped_row(node, 0,
-                    "output may be missing here: an output filter of the command was silent for too long and "
-                    "was terminated",
+                    "output may be missing here: a background process that read the command's output, such "
+                    "as tee, was silent for too long and was terminated",
                     rows);
 }
 

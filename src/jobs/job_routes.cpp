@@ -190,7 +190,9 @@ void job_output(ApiContext& api, const Request& request, HttpExchange& exchange)
   if (const std::string_view after = query->get("after"); !after.empty()) {
     if (after.size() > 18 || !std::ranges::all_of(after, [](char c) { return c >= '0' && c <= '9'; }))
       return respond_error(api, request, exchange,
-                           Error(Errc::invalid_request, "after: expected the position of a row, or `next`"));
+                           Error(Errc::invalid_request,
+                                 "after: expected a number: the position of an output row, or the value of "
+                                 "`next` in the previous response"));
     params.set("after", std::stoll(std::string(after)));
   }
   for (const char* name : {"node", "reader"})

@@ -340,8 +340,8 @@ void JobRun::on_write_error(const Written& written) {
   job_.stopped_by = "write_failed";
   if (error.detail()["is_marked"] != Value(true))
     add_notice_row(job_.node_id,
-                   "cannot record that the job has stopped: if this node restarts before it can, the job may "
-                   "start on the remaining nodes",
+                   "the job has stopped, but this cannot be saved to disk; make the state directory writable "
+                   "before this node restarts, or the job may start on the remaining nodes",
                    pending_);
 }
 

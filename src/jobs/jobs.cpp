@@ -31,7 +31,8 @@ Jobs::Jobs(Parts parts, std::string node_id, std::string folder)
       calls_{parts_.loop, parts_.peers, [this](const std::string& node) { return known(node).is_up; },
              [this](const std::string& node) { return known(node).protocol_level; }} {
   if (!files_) {
-    parts_.log.error("Jobs", "jobs cannot be stored: {}", files_.error().message());
+    parts_.log.error("Jobs", "jobs cannot be stored: {}; new jobs are refused until this is fixed",
+                     files_.error().message());
     return;
   }
   for (JobFiles::Loaded& loaded : files_->load(parts_.log)) add(std::move(loaded.job), std::move(loaded.log));
@@ -102,8 +103,11 @@ Result<void> Jobs::check_room() {
   if (!files_) files_ = JobFiles::open(parts_.state, folder_);  // the disk may have been full at the start
   if (!files_) return fail(not_started(files_.error()));
   if (std::ranges::count_if(runs_, &JobRun::is_running) < static_cast<std::ptrdiff_t>(max_running)) return {};
-  return fail(Errc::overloaded, std::to_string(max_running) + " jobs are already running on this node",
-              Value{{"hint", "p2p_admin jobs"}, {"retry_after", 60}});
+  return fail(
+      Errc::overloaded,
+      std::to_string(max_running) +
+          " jobs are already running on this node, which is the limit; try again when one has finished",
+      Value{{"hint", "p2p_admin jobs"}, {"retry_after", 60}});
 }
 
 Result<JobRecord> Jobs::plan(JobStart& start) {

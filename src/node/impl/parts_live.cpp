@@ -10,6 +10,7 @@
 #include "net/systemd.hpp"
 #include "node/impl/parts.hpp"
 #include "node/system_settings.hpp"
+#include "state/machine_traits.hpp"
 #include "state/service_data.hpp"
 
 namespace p2p {
@@ -203,6 +204,7 @@ void P2PAdminSystem::Parts::tell_systemd_when_ready() {
 
 /// Once a second. A blocked main loop sends no signs of life, so that systemd restarts the node.
 void P2PAdminSystem::Parts::tick() {
+  facts.hostname = host_name();
   log.tick();
   node->tick();
   live.tick();

@@ -10,6 +10,7 @@
 #include "base/lower_case.hpp"
 #include "cli/commands/node/join_cluster.hpp"
 #include "cli/connection/secret_file.hpp"
+#include "cli/settings/credentials.hpp"
 #include "node/node_cluster.hpp"
 #include "state/machine_traits.hpp"
 #include "state/network_files.hpp"
@@ -165,10 +166,8 @@ Result<Secret> read_join_token(const Invocation& args, const Environment& enviro
   if (const auto text = environment.get("P2P_JOIN_TOKEN"); !text.empty()) return without_white_space(text);
   if (const std::string path(environment.get("P2P_JOIN_TOKEN_FILE")); !path.empty())
     return read_token_file(path);
-  const std::string credentials(environment.get("CREDENTIALS_DIRECTORY"));
-  std::error_code ignored;
-  if (!credentials.empty() && std::filesystem::exists(credentials + "/join_token", ignored))
-    return read_token_file(credentials + "/join_token");
+  if (const std::string path = find_credential(environment, "join_token"); !path.empty())
+    return read_token_file(path);
   return Secret();
 }
 

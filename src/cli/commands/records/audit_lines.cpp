@@ -63,7 +63,11 @@ std::string text_of_arguments(const Value& parameters) {
 /// A job, or its command on one node. The node that keeps the job has the command in the record of its start. The
 /// arguments come before the script, since long lines are cut at their end.
 std::string text_of_job(const Value& parameters, const std::string& job) {
-  const std::string arguments = text_of_arguments(parameters);
+  if (parameters["reboot"].is_object()) return "reboot" + parameter_text(parameters["reboot"]);
+  const Value& user = parameters["as"].is_null() ? parameters["user"] : parameters["as"];
+  const bool has_input = parameters["stdin"] == Value(true) || parameters["input"] == Value(true);
+  const std::string arguments = (user.is_string() ? " as " + cell_text(user) : "") +
+                                (has_input ? " with input" : "") + text_of_arguments(parameters);
   if (parameters["command"].is_string()) return "run" + arguments + " -- " + cell_text(parameters["command"]);
   if (parameters["script"].is_string())
     return "run a script" + arguments + ": " + cell_text(parameters["script"]);
