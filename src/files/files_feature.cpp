@@ -1,7 +1,61 @@
 #include "files/files_feature.hpp"
 
-namespace p2p {
+#include "files/copy_request.hpp"
+#include "files/piece_links.hpp"
 
-Installed install_files(NodeContext& /*node*/) { return std::make_unique<Feature>(); }
+namespace p2p {
+namespace {
+
+class FilesFeature final : public Feature {
+ public:
+  explicit FilesFeature(NodeContext& node) : node_(node), links_(node) {
+    node.peers.accept(pieces_route, std::bind_front(&PieceLinks::accept, &links_));
+    node.channels.add({.name = "files",
+                       .open = std::bind_front(&FilesFeature::open, this),
+                       .prepare = std::bind_front(&FilesFeature::add_ticket, this)});
+  }
+
+  void begin_stop() override { links_.close_all(); }
+
+ private:
+  Result<void> add_ticket(ChannelRequest& channel) const {
+    const Result<CopyRequest> request = CopyRequest::parse(channel.params);
+    if (!request) return fail(request.error());
+    if (request->source.empty()) return {};
+    const auto& credential = channel.caller->credential;
+    PieceTicket ticket{.id = channel.id,
+                       .source = request->source,
+                       .receiver = channel.node,
+                       .user = channel.user,
+                       .request = CopyRequest{.to = request->to, .kind = request->kind}.to_value(),
+                       .subject = channel.caller->subject,
+                       .credential = credential ? credential->to_value() : Value()};
+    Result<std::string> document = ticket.issue(node_.leadership.signer(), node_.clock.wall());
+    if (!document) return fail(document.error());
+    channel.params.set("ticket", *std::move(document));
+    return {};
+  }
+
+  void open(const ChannelRequest& channel, SocketDone done) {
+    const Result<CopyRequest> request = CopyRequest::parse(channel.params);
+    if (!request) return done(fail(request.error()));
+    TaskRequest task{
+        .kind = "files", .user = channel.user, .params = Value{{"request", request->to_value()}}};
+    if (request->source.empty()) return node_.channels.start_task(std::move(task), std::move(done));
+    links_.connect(request->source, channel.params["ticket"],
+                   [this, task = std::move(task), done = std::move(done)](Result<UniqueFd> source) mutable {
+                     if (!source) return done(fail(source.error()));
+                     task.descriptors.push_back(*std::move(source));
+                     node_.channels.start_task(std::move(task), std::move(done));
+                   });
+  }
+
+  NodeContext& node_;
+  PieceLinks links_;
+};
+
+}  // namespace
+
+Installed install_files(NodeContext& node) { return std::make_unique<FilesFeature>(node); }
 
 }  // namespace p2p

@@ -1,7 +1,62 @@
 #include "files/files_task.hpp"
 
-namespace p2p {
+#include "files/copy_request.hpp"
+#include "files/file_names.hpp"
+#include "files/pieces.hpp"
+#include "files/tree_receiver.hpp"
+#include "files/tree_sender.hpp"
 
-int serve_files(TaskContext& /*task*/) { return 1; }
+namespace p2p {
+namespace {
+
+/// After so long without a byte from the node that serves pieces, the client sends the rest.
+constexpr std::chrono::seconds piece_source_timeout{30};
+
+/// As with scp, a relative path starts in the account's home directory.
+std::string path_from_home(const TaskContext& task, const std::string& path) {
+  if (path.starts_with('/')) return path;
+  if (path == "~") return task.user.home;
+  return task.user.home + '/' + (path.starts_with("~/") ? path.substr(2) : path);
+}
+
+Result<void> send_requested(TaskContext& task, const CopyRequest& request) {
+  SendOptions options;
+  for (const std::string& path : request.from) options.sources.push_back({path_from_home(task, path)});
+  return send_tree(task.channel, options, {});
+}
+
+Result<void> receive_requested(TaskContext& task, const CopyRequest& request, const CopyTarget& target) {
+  const Result<WantedAttributes> attributes = WantedAttributes::read(request.owner, request.mode);
+  if (!attributes) return fail(attributes.error());
+  std::optional<Channel> other_node;
+  if (!task.descriptors.empty())
+    other_node.emplace(std::move(task.descriptors[0])).set_timeout(piece_source_timeout);
+  const ReceiveOptions options{.target = target,
+                               .attributes = *attributes,
+                               .is_dry_run = request.is_dry_run,
+                               .wants_diff = request.wants_diff};
+  return receive_tree(task.channel, options, nullptr, other_node ? &*other_node : nullptr);
+}
+
+Result<void> run_files_task(TaskContext& task) {
+  const Result<CopyRequest> request = CopyRequest::parse(task.params["request"]);
+  if (!request) return fail(request.error());
+  if (!request->from.empty()) return send_requested(task, *request);
+  const CopyTarget target{path_from_home(task, request->to), request->kind};
+  return task.params["serves_pieces"] == Value(true) ? serve_pieces(task.channel, target)
+                                                     : receive_requested(task, *request, target);
+}
+
+}  // namespace
+
+int serve_files(TaskContext& task) {
+  const Result<void> done = run_files_task(task);
+  if (done) return 0;
+  task.channel.set_timeout(piece_source_timeout);
+  // Closing while the other end still sends would reset the connection, and could discard the error.
+  if (task.channel.send_error(done.error()))
+    while (task.channel.receive()) continue;
+  return 1;
+}
 
 }  // namespace p2p

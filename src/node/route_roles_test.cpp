@@ -143,6 +143,7 @@ constexpr RoleRow role_table[] = {
     {"GET", "/channels", "----y-"},
     {"GET", "/channels/{node}/{kind}", "----y-"},
     {"POST", "/peer/channels", "-----y"},
+    {"POST", "/peer/pieces", "-----y"},
     {"GET", "/jobs", "----y-"},
     {"POST", "/jobs", "----y-"},
     {"GET", "/jobs/{id}", "----y-"},

@@ -1,7 +1,120 @@
-#include "cli/command_line/command.hpp"
+// cp: copies files and folders to the selected nodes, or from them.
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/log_line.hpp"
+#include "cli/command_line/confirmation.hpp"
+#include "cli/commands/files/copy_run.hpp"
+#include "cli/connection/as_user.hpp"
+#include "cli/connection/node_selection.hpp"
+#include "cli/connection/one_node.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/errors.hpp"
+#include "cli/output/lists.hpp"
+#include "files/file_names.hpp"
+#include "fleet/broadcast.hpp"
 
 namespace p2p {
+namespace {
 
-Command cp_command() { return {.name = "cp", .purpose = "cp"}; }
+/// Without selectors: all machines of the cluster, also those that are off.
+Result<std::vector<CopyNode>> select_copy_nodes(const Invocation& args, CliContext& cli, NodeSession& session,
+                                                const CopyPlan& plan) {
+  QueryBuilder query("/cluster/nodes");
+  const bool has_selectors = add_selectors(args, query);
+  if (!plan.node.empty()) {
+    if (has_selectors)
+      return fail(Errc::invalid_params, "cp: NODE:PATH cannot be combined with selectors",
+                  Value{{"hint", "write :PATH for the selected nodes"}});
+    const Result<std::string> node = one_live_node(session.client(), plan.node);
+    if (!node) return fail(node.error());
+    return std::vector<CopyNode>{{*node}};
+  }
+  if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
+  const Result<Value> rows = fetch_list(session.client(), query, node_list);
+  if (!rows) return fail(rows.error());
+  std::vector<CopyNode> nodes;
+  for (const Value& row : (*rows)["nodes"].as_array())
+    if (has_selectors || !is_off(row) || row["in_inventory"] != Value(false))
+      nodes.push_back({cell_text(row["node_id"]), is_off(row),
+                       row["self"] == Value(true) || row["role"] == Value("coordinator")});
+  return nodes;
+}
+
+/// Like run: on a protected context, and when all nodes are meant without having been named.
+Result<void> confirm_copy(const Invocation& args, CliContext& cli, const NodeSession& session,
+                          const CopyPlan& plan, const std::vector<CopyNode>& nodes) {
+  const bool is_deliberate = !plan.node.empty() || selectors_of(args).size() > 0 ||
+                             std::ranges::count(nodes, false, &CopyNode::is_off) == 1;
+  if (plan.is_dry_run || (is_deliberate && !session.is_protected())) return {};
+  std::vector<std::string> ids;
+  ids.reserve(nodes.size());
+  for (const CopyNode& node : nodes) ids.push_back(node.id);
+  const std::string words =
+      escape_control(shown_bytes(fmt::format("cp {}", fmt::join(args.all("PATH"), " "))));
+  return confirm_nodes(args, cli, session, cut_to(words, 200), ids);
+}
+
+Result<int> run_cp(const Invocation& args, CliContext& cli) {
+  Result<CopyPlan> plan = read_copy_plan(args);
+  if (!plan) return fail(plan.error());
+  const Result<std::unique_ptr<NodeSession>> opened = NodeSession::open(args, cli, false);
+  if (!opened) return fail(opened.error());
+  NodeSession& session = **opened;
+  Result<std::vector<CopyNode>> nodes = select_copy_nodes(args, cli, session, *plan);
+  if (!nodes) return fail(nodes.error());
+  if (nodes->empty()) {
+    cli.terminal.err("no node matches\n");
+    return exit_nothing_matched;
+  }
+  if (plan->direction != CopyPlan::Direction::to_nodes && !plan->has_node_folders && nodes->size() > 1)
+    return fail(Errc::invalid_params,
+                fmt::format("cp: {} are selected, but the target takes the file of only one",
+                            quantity(nodes->size(), "node")),
+                Value{{"hint", "select one node, or copy to a folder, such as logs/"}});
+  if (auto allowed = session.client().channel_access(nodes->front().id); !allowed)
+    return fail(allowed.error());
+  if (auto agreed = confirm_copy(args, cli, session, *plan, *nodes); !agreed) return fail(agreed.error());
+  const bool lists_files = plan->is_dry_run || args.has("diff") || cli.output == OutputFormat::wide;
+  return run_copy(cli, session, *std::move(plan), *std::move(nodes), as_user(args, session), lists_files);
+}
+
+}  // namespace
+
+Command cp_command() {
+  return {
+      .name = "cp",
+      .purpose = "copy files and folders to or from nodes",
+      .run = &run_cp,
+      .arguments = {{.name = "PATH",
+                     .purpose =
+                         "the sources, then the target; :PATH is on the selected nodes, NODE:PATH on one "
+                         "node, and - is standard input or output",
+                     .required = true,
+                     .takes_rest = true,
+                     .value_kind = ValueKind::file}},
+      .options = {as_option,
+                  {"--owner", "USER:GROUP", "the owner of all that is copied; USER or :GROUP sets only one",
+                   "that of the replaced file"},
+                  {"--mode", "MODE", "the permissions of the files, such as 0640",
+                   "those of the replaced file, else of the source"},
+                  {.names = "--dry-run", .purpose = "list what would change, and write nothing"},
+                  {.names = "--diff", .purpose = "show the changed lines of text files"}},
+      .option_sets = fleet_change_options,
+      .examples = {"p2p_admin cp nginx.conf :/etc/nginx/ --node 'web-*' --as root --dry-run --diff",
+                   "p2p_admin cp :/var/log/syslog logs/ --node 'web-*' --as root",
+                   "pg_dump shop | p2p_admin cp - db-2:shop.sql --as postgres"},
+      .description =
+          "Folders are copied with their contents; as with rsync, DIR/ stands for the contents alone. Files "
+          "from "
+          "the selected nodes go into TARGET/NODE/.\n"
+          "Each file is verified with SHA-256 and replaces the old one atomically. Equal files are skipped, "
+          "and an "
+          "interrupted copy resumes when you run it again. -o wide lists the changed files. Exits with "
+          "status 7 if "
+          "a node has failed. Requires the admin role."};
+}
 
 }  // namespace p2p

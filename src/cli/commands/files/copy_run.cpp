@@ -1,0 +1,214 @@
+#include "cli/commands/files/copy_run.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <filesystem>
+#include <list>
+#include <thread>
+
+#include <fcntl.h>
+#include <sys/eventfd.h>
+
+#include "base/file_io.hpp"
+#include "cli/commands/files/copy_report.hpp"
+#include "cli/output/errors.hpp"
+#include "files/copy_spread.hpp"
+#include "files/file_names.hpp"
+#include "files/tree_receiver.hpp"
+#include "files/tree_sender.hpp"
+#include "net/fd_watch.hpp"
+
+namespace p2p {
+namespace {
+
+/// With less, sending to all nodes at once is faster than waiting for the first ones.
+constexpr std::uint64_t min_passed_on_copy = std::uint64_t{4} << 20;
+constexpr std::chrono::milliseconds copy_progress_interval{200};
+
+/// Several nodes need standard input, which can be read only once. The file has no name, so nothing is left behind.
+Result<UniqueFd> spool_stdin(P2PClient& client, int interrupt) {
+  std::error_code unusable;
+  const std::string folder = std::filesystem::temp_directory_path(unusable);
+  UniqueFd spool(::open(folder.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
+  if (!spool) return file_failure("TMPDIR", "storing standard input");
+  Result<void> stored;
+  std::jthread reading([&] {
+    stored =
+        PieceReader(interrupt).read_stream(STDIN_FILENO, -1, "standard input", [&](std::string_view piece) {
+          return write_all(spool.get(), piece, "the copy of standard input in " + folder);
+        });
+    client.loop().post([&client] { client.loop().stop(); });
+  });
+  client.run_loop([interrupt] { (void)::eventfd_write(interrupt, 1); });
+  reading.join();
+  if (!stored) return fail(client.cancelled() ? interrupted_error() : stored.error());
+  return spool;
+}
+
+struct CopySize {
+  std::uint64_t all = 0, passable = 0;
+};
+
+CopySize measure_sources(const std::vector<CopySource>& sources) {
+  CopySize size;
+  SourceTree tree(sources);
+  while (const std::optional<SourceEntry> entry = tree.next()) {
+    const std::uint64_t bytes = entry->offer.size.value_or(0);
+    size.all += bytes;
+    if (bytes >= min_passed_file) size.passable += bytes;
+  }
+  return size;
+}
+
+class CopyRun {
+ public:
+  CopyRun(CliContext& cli, NodeSession& session, const CopyPlan& plan, const std::vector<CopyNode>& nodes,
+          const std::string& user, CopyReport& report, int interrupt)
+      : cli_(cli),
+        session_(session),
+        plan_(plan),
+        nodes_(nodes),
+        user_(user),
+        report_(report),
+        interrupt_(interrupt) {}
+
+  /// `finished`: an eventfd, with which the threads wake this one.
+  void run(CopySpread spread, int finished) {
+    P2PClient& client = session_.client();
+    while (true) {
+      while (const std::optional<CopySpread::Step> step = spread.next()) start(*step, finished);
+      if (running_.empty()) return;
+      if (stopped_) {
+        running_.front().thread.join();
+      } else {
+        const FdWatch watch(client.loop(), finished, [&client] { client.loop().stop(); });
+        (void)client.wait(copy_progress_interval);
+      }
+      eventfd_t count = 0;
+      (void)::eventfd_read(finished, &count);
+      check_stop();
+      running_.remove_if([&](const Running& each) { return each.is_done && collect(each, spread); });
+      report_.show_progress();
+    }
+  }
+
+ private:
+  struct Running {
+    CopySpread::Step step;
+    Result<void> copied;
+    std::atomic<bool> is_done = false;
+    std::jthread thread;
+  };
+
+  void check_stop() {
+    const std::optional<Instant> deadline = session_.deadline();
+    if (session_.client().cancelled())
+      stopped_ = Error(Errc::cancelled, "interrupted; run the command again to resume");
+    else if (deadline && cli_.clock.now() >= *deadline)
+      stopped_ = Error(Errc::timeout, "not finished within --timeout; run the command again to resume");
+    if (stopped_) (void)::eventfd_write(interrupt_, 1);
+  }
+
+  bool collect(const Running& done, CopySpread& spread) {
+    const bool was_stopped = !done.copied && done.copied.error().code() == Errc::cancelled;
+    const CopyReport::Outcome outcome =
+        report_.finish_node(done.step.node, was_stopped && stopped_ ? fail(*stopped_) : done.copied);
+    spread.finish(done.step, !outcome.has_failed && !nodes_[done.step.node].is_relay, outcome.used_source);
+    return true;
+  }
+
+  /// Asked for each node, because a long copy outlasts a token.
+  Result<ChannelAccess> access_to(const CopyNode& node) {
+    if (node.is_off) return fail(Errc::node_unreachable, "not copied: the machine is off");
+    if (stopped_) return fail(*stopped_);
+    session_.client().set_timeout(session_.timeout());
+    return session_.client().channel_access(node.id);
+  }
+
+  void start(const CopySpread::Step& step, int finished) {
+    Running& added = running_.emplace_back();
+    added.step = step;
+    added.thread = std::jthread([this, &added, finished, access = access_to(nodes_[step.node])] {
+      added.copied = access ? copy(*access, added.step) : fail(access.error());
+      added.is_done = true;
+      (void)::eventfd_write(finished, 1);
+    });
+  }
+
+  Result<void> copy(const ChannelAccess& access, const CopySpread::Step& step) {
+    const CopyListener listener = report_.listener(step.node);
+    const std::string& node = nodes_[step.node].id;
+    CopyRequest request = plan_.request;
+    if (step.source) request.source = nodes_[*step.source].id;
+    report_.set_source(step.node, request.source);
+    Result<Channel> channel = open_channel(access, {node, "files", user_, request.to_value()});
+    if (!channel && step.source) {
+      const std::string why = channel.error().message();
+      request.source.clear();
+      channel = open_channel(access, {node, "files", user_, request.to_value()});
+      if (channel) listener.on_fallback(why);
+    }
+    if (!channel) return fail(channel.error());
+    channel->set_interrupt(interrupt_);
+    if (plan_.direction == CopyPlan::Direction::to_nodes)
+      return send_tree(*channel, {plan_.sources, !request.source.empty(), &digests_, interrupt_}, listener);
+    if (plan_.direction == CopyPlan::Direction::from_nodes) return fetch(*channel, node, listener);
+    return receive_stream(*channel, [&](std::string_view piece) {
+      listener.on_bytes(piece.size(), false);
+      return write_all(STDOUT_FILENO, piece, "standard output");
+    });
+  }
+
+  Result<void> fetch(Channel& channel, const std::string& node, const CopyListener& listener) const {
+    ReceiveOptions options = plan_.local;
+    options.interrupt = interrupt_;
+    if (plan_.has_node_folders) options.target.subfolder = node;
+    if (node.contains('/') || !is_path_below(node))
+      return fail(Errc::forbidden, "its id cannot be the name of a folder");
+    return receive_tree(channel, options, &listener);
+  }
+
+  CliContext& cli_;
+  NodeSession& session_;
+  const CopyPlan& plan_;
+  const std::vector<CopyNode>& nodes_;
+  const std::string& user_;
+  CopyReport& report_;
+  const int interrupt_;
+  DigestCache digests_;
+  std::optional<Error> stopped_;
+  std::list<Running> running_;
+};
+
+}  // namespace
+
+Result<int> run_copy(CliContext& cli, NodeSession& session, CopyPlan plan, std::vector<CopyNode> nodes,
+                     const std::string& user, bool lists_files) {
+  const UniqueFd interrupt(::eventfd(0, EFD_CLOEXEC)), finished(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+  if (!interrupt || !finished) return system_failure("cp", "eventfd");
+  Result<UniqueFd> spool;
+  if (plan.reads_stdin() && nodes.size() > 1) {
+    spool = spool_stdin(session.client(), interrupt.get());
+    if (!spool) return fail(spool.error());
+    plan.sources = {{plan.sources[0].path, spool->get(), true}};
+  }
+  const bool may_pass_on = nodes.size() > CopySpread::client_copies && !plan.is_dry_run;
+  const CopySize size =
+      may_pass_on || cli.terminal.info().err_is_terminal ? measure_sources(plan.sources) : CopySize();
+  std::ranges::sort(nodes, {}, [](const CopyNode& node) { return std::tie(node.is_relay, node.id); });
+  std::vector<std::string> ids;
+  ids.reserve(nodes.size());
+  for (const CopyNode& node : nodes) ids.push_back(node.id);
+  CopyReport report(cli, ids,
+                    {.is_dry_run = plan.is_dry_run,
+                     .lists_files = lists_files,
+                     .keeps_stdout = plan.direction == CopyPlan::Direction::to_stdout,
+                     .is_sandboxed = user.empty(),
+                     .all_bytes = size.all});
+  CopyRun(cli, session, plan, nodes, user, report, interrupt.get())
+      .run(CopySpread(nodes.size(), may_pass_on && size.passable >= min_passed_on_copy), finished.get());
+  const int status = report.finish();
+  return status != 0 && session.client().cancelled() ? exit_interrupted : status;
+}
+
+}  // namespace p2p

@@ -1,0 +1,62 @@
+#include "files/copy_request.hpp"
+
+#include "files/file_names.hpp"
+
+namespace p2p {
+namespace {
+
+bool read_request_text(const Value& value, std::string& text) {
+  text = value.is_string() ? decode_file_name(value.as_string()).value_or("") : "";
+  return !text.empty();
+}
+
+bool read_request_flag(const Value& value, bool& flag) {
+  flag = value == Value(true);
+  return value.kind() == Value::Kind::boolean;
+}
+
+bool read_request_member(const std::string& key, const Value& value, CopyRequest& request) {
+  if (key == "to") return read_request_text(value, request.to);
+  if (key == "owner") return read_request_text(value, request.owner);
+  if (key == "mode") return read_request_text(value, request.mode);
+  if (key == "source") return read_request_text(value, request.source);
+  if (key == "dry_run") return read_request_flag(value, request.is_dry_run);
+  if (key == "diff") return read_request_flag(value, request.wants_diff);
+  if (key == "kind") {
+    request.kind = value == Value("file") ? CopyTarget::Kind::file : CopyTarget::Kind::folder;
+    return value == Value("file") || value == Value("folder");
+  }
+  if (key != "from" || !value.is_array()) return key == "ticket";
+  for (const Value& path : value.as_array())
+    if (!read_request_text(path, request.from.emplace_back())) return false;
+  return true;
+}
+
+}  // namespace
+
+Value CopyRequest::to_value() const {
+  Value params = Value::object(), paths;
+  for (const std::string& path : from) paths.push_back(encode_file_name(path));
+  if (!from.empty()) params.set("from", std::move(paths));
+  for (const auto& [key, text] :
+       {std::pair{"to", &to}, {"owner", &owner}, {"mode", &mode}, {"source", &source}})
+    if (!text->empty()) params.set(key, encode_file_name(*text));
+  if (kind != CopyTarget::Kind::any) params.set("kind", kind == CopyTarget::Kind::file ? "file" : "folder");
+  if (is_dry_run) params.set("dry_run", true);
+  if (wants_diff) params.set("diff", true);
+  return params;
+}
+
+Result<CopyRequest> CopyRequest::parse(const Value& params) {
+  CopyRequest request;
+  if (!params.is_object()) return fail(Errc::invalid_params, "params: expected a JSON object");
+  for (const auto& [key, value] : params.as_object())
+    if (!read_request_member(key, value, request))
+      return fail(Errc::invalid_params,
+                  "params: " + key.substr(0, 64) + " is unknown or has an invalid value");
+  if (request.from.empty() == request.to.empty())
+    return fail(Errc::invalid_params, "params: expected either from or to");
+  return request;
+}
+
+}  // namespace p2p

@@ -1,0 +1,124 @@
+#include "files/file_attributes.hpp"
+
+#include <cerrno>
+#include <charconv>
+#include <vector>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <grp.h>
+#include <pwd.h>
+#include <sys/xattr.h>
+
+#include "files/confined_folder.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_account_entry = std::size_t{1} << 20;  // a group lists all its members
+constexpr std::size_t max_xattr_bytes = 65'536;  // the kernel's limit for a value and for the list
+
+std::optional<unsigned> whole_number(const std::string& text, int base) {
+  unsigned number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
+  if (error != std::errc() || end != text.data() + text.size() || number == ~0U) return std::nullopt;
+  return number;
+}
+
+template <class Entry>
+std::optional<unsigned> id_of_name(const std::string& name, unsigned Entry::* id,
+                                   int (*look_up)(const char*, Entry*, char*, std::size_t, Entry**)) {
+  std::string buffer(max_account_entry, '\0');
+  Entry entry{}, *found = nullptr;
+  (void)look_up(name.c_str(), &entry, buffer.data(), buffer.size(), &found);
+  return found != nullptr ? entry.*id : whole_number(name, 10);
+}
+
+std::string path_of_descriptor(int fd) { return fmt::format("/proc/self/fd/{}", fd); }
+
+/// Those that describe the old contents are left behind, as they would be by a write.
+bool is_kept_xattr(std::string_view name) {
+  return name != "security.capability" && name != "security.ima" && name != "security.evm";
+}
+
+Result<void> inherit_xattrs(int fd, const std::string& old_path, std::string_view shown) {
+  (void)::fremovexattr(fd,
+                       "system.posix_acl_access");  // the folder's default, which the old file may not have
+  const ssize_t listed = ::llistxattr(old_path.c_str(), nullptr, 0);
+  if (listed == 0 || (listed < 0 && errno == ENOTSUP)) return {};
+  std::string names(max_xattr_bytes, '\0'), value(max_xattr_bytes, '\0');
+  const ssize_t size = ::llistxattr(old_path.c_str(), names.data(), names.size());
+  if (size < 0) return file_failure(shown, "reading its extended attributes");
+  for (const char* name = names.c_str(); name < names.c_str() + size;
+       name += std::string_view(name).size() + 1) {
+    if (!is_kept_xattr(name)) continue;
+    const ssize_t got = ::lgetxattr(old_path.c_str(), name, value.data(), value.size());
+    if (got < 0 || ::fsetxattr(fd, name, value.data(), static_cast<std::size_t>(got), 0) != 0)
+      return file_failure(shown, std::string("keeping its attribute ") + name);
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<WantedAttributes> WantedAttributes::read(const std::string& owner, const std::string& mode) {
+  const std::size_t colon = owner.find(':');
+  const std::string user = owner.substr(0, colon),
+                    group_name = colon == owner.npos ? "" : owner.substr(colon + 1);
+  WantedAttributes wanted;
+  if (owner.ends_with(':')) return fail(Errc::invalid_params, "--owner: expected USER, USER:GROUP or :GROUP");
+  if (!user.empty()) wanted.user = id_of_name(user, &passwd::pw_uid, &::getpwnam_r);
+  if (!user.empty() && !wanted.user) return fail(Errc::invalid_params, "--owner: there is no user " + user);
+  if (!group_name.empty()) wanted.group = id_of_name(group_name, &::group::gr_gid, &::getgrnam_r);
+  if (!group_name.empty() && !wanted.group)
+    return fail(Errc::invalid_params, "--owner: there is no group " + group_name);
+  if (!mode.empty()) wanted.mode = whole_number(mode, 8);
+  if (!mode.empty() && wanted.mode.value_or(~0U) > 07777)
+    return fail(Errc::invalid_params, "--mode: expected an octal number, such as 0640");
+  return wanted;
+}
+
+std::string WantedAttributes::changes_to(const struct stat& facts) const {
+  std::vector<std::string> changes;
+  const uid_t new_user = user.value_or(facts.st_uid);
+  const gid_t new_group = group.value_or(facts.st_gid);
+  if (new_user != facts.st_uid || new_group != facts.st_gid)
+    changes.push_back(fmt::format("owner {}:{} -> {}:{}", facts.st_uid, facts.st_gid, new_user, new_group));
+  if (mode && S_ISREG(facts.st_mode) && *mode != (facts.st_mode & 07777))
+    changes.push_back(fmt::format("mode {:04o} -> {:04o}", facts.st_mode & 07777, *mode));
+  return fmt::format("{}", fmt::join(changes, ", "));
+}
+
+Result<void> change_attributes(int folder, const std::string& name, const WantedAttributes& wanted,
+                               std::string_view shown) {
+  const UniqueFd entry(::openat(folder, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+  struct stat facts{};
+  if (!entry || ::fstat(entry.get(), &facts) != 0) return file_failure(shown, "opening");
+  if ((wanted.user || wanted.group) && ::fchownat(entry.get(), "", wanted.user.value_or(facts.st_uid),
+                                                  wanted.group.value_or(facts.st_gid), AT_EMPTY_PATH) != 0)
+    return file_failure(shown, "setting the owner");
+  // Also without --mode, because a change of the owner clears the set-user-ID bit.
+  if (S_ISREG(facts.st_mode) &&
+      ::chmod(path_of_descriptor(entry.get()).c_str(), wanted.mode.value_or(facts.st_mode & 07777)) != 0)
+    return file_failure(shown, "setting the mode");
+  return {};
+}
+
+Result<void> inherit_attributes(int fd, int folder, const std::string& name, const WantedAttributes& wanted,
+                                mode_t new_mode, std::string_view shown) {
+  struct stat old{};
+  const bool replaces =
+      ::fstatat(folder, name.c_str(), &old, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(old.st_mode);
+  if (replaces)
+    if (auto kept = inherit_xattrs(fd, path_of_descriptor(folder) + '/' + name, shown); !kept) return kept;
+  if ((replaces || wanted.user || wanted.group) &&
+      ::fchown(fd, wanted.user.value_or(replaces ? old.st_uid : ~0U),
+               wanted.group.value_or(replaces ? old.st_gid : ~0U)) != 0)
+    return file_failure(shown, wanted.user || wanted.group ? "setting the owner" : "keeping its owner");
+  if (::fchmod(fd, wanted.mode.value_or(replaces ? old.st_mode & 07777 : new_mode)) != 0)
+    return file_failure(shown, "setting the mode");
+  return {};
+}
+
+}  // namespace p2p

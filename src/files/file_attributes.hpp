@@ -1,0 +1,35 @@
+// The owner, mode and extended attributes of what a copy writes. Threads: any.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include <sys/stat.h>
+
+#include "base/result.hpp"
+
+namespace p2p {
+
+/// What --owner and --mode ask for.
+struct WantedAttributes {
+  std::optional<uid_t> user{};
+  std::optional<gid_t> group{};
+  std::optional<mode_t> mode{};  ///< of files only
+
+  /// `owner`: USER, USER:GROUP or :GROUP, as names or numbers on this machine. `mode`: octal. Either may be empty.
+  [[nodiscard]] static Result<WantedAttributes> read(const std::string& owner, const std::string& mode);
+  /// What they would change: "owner 0:0 -> 0:33, mode 0644 -> 0640". Empty: nothing.
+  [[nodiscard]] std::string changes_to(const struct stat& facts) const;
+};
+
+/// Gives an existing file, folder or link the wanted attributes. It never follows a link.
+[[nodiscard]] Result<void> change_attributes(int folder, const std::string& name,
+                                             const WantedAttributes& wanted, std::string_view shown);
+
+/// Gives the new file `fd` the wanted attributes, and otherwise those of the file `name` that it will replace, with its
+/// ACL and security label. If there is no such file, it gets `new_mode`.
+[[nodiscard]] Result<void> inherit_attributes(int fd, int folder, const std::string& name,
+                                              const WantedAttributes& wanted, mode_t new_mode,
+                                              std::string_view shown);
+
+}  // namespace p2p

@@ -1,0 +1,51 @@
+// PartFile: the hidden file, beside its target, into which a copy is written until it is verified. That of a large file
+// has a name that the next copy finds, so that it can resume.
+//
+// Threads: one at a time. Lifetime: it removes the file unless `keep` was called.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/result.hpp"
+#include "base/unique_fd.hpp"
+
+namespace p2p {
+
+/// Smaller files are sent again after an interruption, and leave nothing behind.
+inline constexpr std::uint64_t min_resumed_file = std::uint64_t{1} << 20;
+
+/// A hidden name that no other copy on this machine uses.
+[[nodiscard]] std::string unique_part_name();
+
+class PartFile {
+ public:
+  /// What an earlier copy to `name` has left. None when there is nothing, or it is in use or belongs to someone else.
+  [[nodiscard]] static UniqueFd find(int folder, const std::string& name);
+  /// Writing continues at `offset`, which is 0 unless `find` has found as much.
+  [[nodiscard]] static Result<PartFile> open(int folder, const std::string& name, bool is_resumable,
+                                             std::uint64_t offset, std::string shown);
+  PartFile(PartFile&&) noexcept = default;
+  PartFile& operator=(PartFile&&) = delete;
+  ~PartFile();
+
+  [[nodiscard]] Result<void> write(std::string_view bytes);
+  /// Leaves the file in place. The descriptor holds its lock.
+  UniqueFd keep() { return std::move(file_); }
+
+  [[nodiscard]] int fd() const noexcept { return file_.get(); }
+  [[nodiscard]] int folder() const noexcept { return folder_.get(); }
+  [[nodiscard]] const std::string& name() const noexcept { return name_; }
+  [[nodiscard]] std::uint64_t size() const noexcept { return size_; }
+  [[nodiscard]] bool is_resumable() const noexcept { return is_resumable_; }
+
+ private:
+  PartFile() = default;
+
+  UniqueFd folder_, file_;
+  std::string name_, shown_;
+  std::uint64_t size_ = 0, flushed_ = 0;
+  bool is_resumable_ = false;
+};
+
+}  // namespace p2p

@@ -1,0 +1,31 @@
+// The sending end of a copy, in the client or in a task. It offers files ahead, so that none needs a round trip of its own.
+//
+// A file that grows while it is read is sent as it was when it was opened. One that changes in any other way fails.
+//
+// Threads: any; it blocks.
+#pragma once
+
+#include <vector>
+
+#include "channel/channel.hpp"
+#include "files/copy_listener.hpp"
+#include "files/piece_reader.hpp"
+#include "files/source_tree.hpp"
+
+namespace p2p {
+
+/// Smaller files always come from the client, because each file from another node costs a round trip.
+inline constexpr std::uint64_t min_passed_file = std::uint64_t{16} << 10;
+
+struct SendOptions {
+  std::vector<CopySource> sources;
+  bool has_other_source = false;   ///< the receiver can fetch files from another node
+  DigestCache* digests = nullptr;  ///< may be null
+  int interrupt = -1;              ///< the copy fails with `cancelled` when this is readable
+};
+
+/// Succeeds when the receiver has confirmed the end, even if some files have failed: `listener` gets those.
+[[nodiscard]] Result<void> send_tree(Channel& channel, const SendOptions& options,
+                                     const CopyListener& listener);
+
+}  // namespace p2p

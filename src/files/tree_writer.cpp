@@ -1,0 +1,232 @@
+#include "files/tree_writer.hpp"
+
+#include <cerrno>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include "base/file_io.hpp"
+#include "files/file_names.hpp"
+#include "files/text_diff.hpp"
+
+namespace p2p {
+namespace {
+
+void add_remark(std::string& text, const std::string& remark) {
+  if (!remark.empty()) text.append(", ").append(remark);
+}
+
+}  // namespace
+
+Result<void> IncomingFile::add(std::string_view bytes) {
+  sum.add(bytes);
+  size += bytes.size();
+  if (size > max_diffed_file) text.reset();
+  if (text) text->append(bytes);
+  return part ? part->write(bytes) : Result<void>();
+}
+
+void IncomingFile::suspend() {
+  if (part && part->is_resumable() && size > 0) part->keep();
+}
+
+Result<TreeWriter::Existing> TreeWriter::look_at(const std::string& path) {
+  const Result<int> folder = target_.parent(path);
+  if (!folder) return fail(folder.error());
+  Existing old{*folder, name_of_path(path), full_path(path)};
+  if (old.folder >= 0 && ::fstatat(old.folder, old.name.c_str(), &old.facts, AT_SYMLINK_NOFOLLOW) != 0 &&
+      errno != ENOENT)
+    return file_failure(old.shown, "opening");
+  return old;
+}
+
+Result<void> TreeWriter::check_replaceable(const Existing& old) const {
+  if (!old.is(0) && !old.is(S_IFREG) && !old.is(S_IFLNK))
+    return fail(Errc::conflict, fmt::format("{}: not replaced, because it is a {}", shown_bytes(old.shown),
+                                            old.is(S_IFDIR) ? "folder" : "device, pipe or socket"));
+  if (options_.is_dry_run && old.folder >= 0 && ::faccessat(old.folder, ".", W_OK, AT_EACCESS) != 0)
+    return file_failure(old.shown, "writing");
+  return {};
+}
+
+CommitBatch::Change TreeWriter::replacement(const std::string& path, const Existing& old,
+                                            std::string_view what) const {
+  CopyMessage result{.op = CopyMessage::Op::changed, .path = old.shown, .text = "new " + std::string(what)};
+  if (old.is(S_IFREG) && what == "file") {
+    result.text = "contents";
+    add_remark(result.text, options_.attributes.changes_to(old.facts));
+  } else if (!old.is(0)) {
+    result.text += old.is(S_IFLNK) ? " in place of a link" : " in place of a file";
+  }
+  return {path, std::move(result)};
+}
+
+void TreeWriter::report(CommitBatch::Change change) {
+  options_.is_dry_run ? listener_.on_result(change.result, change.diff) : batch_.add(std::move(change));
+}
+
+Result<void> TreeWriter::keep_entry(const std::string& path) {
+  const Result<Existing> old = look_at(path);
+  if (!old) return fail(old.error());
+  if (old->is(0))
+    return fail(Errc::conflict, shown_bytes(old->shown) + ": it was removed during the copy; copy it again");
+  const std::string changes = options_.attributes.changes_to(old->facts);
+  if (changes.empty()) {
+    listener_.on_result({.op = CopyMessage::Op::unchanged, .path = old->shown}, {});
+    return {};
+  }
+  if (!options_.is_dry_run)
+    if (auto changed = change_attributes(old->folder, old->name, options_.attributes, old->shown); !changed)
+      return changed;
+  report({path, {.op = CopyMessage::Op::changed, .path = old->shown, .text = changes}});
+  return {};
+}
+
+Result<void> TreeWriter::add_folder(const CopyMessage& offer) {
+  if (offer.path.empty()) {  // the target itself, whose attributes stay
+    const auto op = target_.is_new() ? CopyMessage::Op::changed : CopyMessage::Op::unchanged;
+    listener_.on_result({.op = op, .path = full_path(""), .text = target_.is_new() ? "new folder" : ""}, {});
+    return {};
+  }
+  const Result<Existing> old = look_at(offer.path);
+  if (!old) return fail(old.error());
+  if (old->is(S_IFDIR)) return keep_entry(offer.path);
+  if (!old->is(0))
+    return fail(Errc::conflict,
+                shown_bytes(old->shown) + ": not a folder; symbolic links in a tree are not followed");
+  if (auto allowed = check_replaceable(*old); !allowed) return allowed;
+  if (!options_.is_dry_run) {
+    if (::mkdirat(old->folder, old->name.c_str(), offer.mode | 0700) != 0 && errno != EEXIST)
+      return file_failure(old->shown, "creating the folder");
+    if (auto owned = change_attributes(old->folder, old->name, options_.attributes, old->shown); !owned)
+      return owned;
+  }
+  report(replacement(offer.path, *old, "folder"));
+  return {};
+}
+
+Result<void> TreeWriter::add_link(const CopyMessage& offer) {
+  const Result<Existing> old = look_at(offer.path);
+  if (!old) return fail(old.error());
+  std::string target(offer.text.size() + 1, '\0');
+  if (::readlinkat(old->folder, old->name.c_str(), target.data(), target.size()) == std::ssize(offer.text) &&
+      target.starts_with(offer.text))
+    return keep_entry(offer.path);
+  if (auto allowed = check_replaceable(*old); !allowed) return allowed;
+  CommitBatch::Change change = replacement(offer.path, *old, "link to " + offer.text);
+  if (!options_.is_dry_run) {
+    change.part = unique_part_name();
+    if (::symlinkat(offer.text.c_str(), old->folder, change.part.c_str()) != 0)
+      return file_failure(old->shown, "creating the link");
+    if (auto owned = change_attributes(old->folder, change.part, options_.attributes, old->shown); !owned) {
+      (void)::unlinkat(old->folder, change.part.c_str(), 0);
+      return owned;
+    }
+  }
+  report(std::move(change));
+  return {};
+}
+
+/// Empty when the file has another size or cannot be read.
+std::string TreeWriter::digest_if_size(const std::string& path, const Existing& old, std::uint64_t size) {
+  if (!old.is(S_IFREG) || size_of_file(old.facts) != size) return {};
+  const Result<OpenedFile> file = target_.open_file(path);
+  return file ? reader_.digest(file->fd.get(), size, old.shown).value_or("") : "";
+}
+
+Result<CopyMessage> TreeWriter::examine(const CopyMessage& offer) {
+  const Result<Existing> old = look_at(offer.path);
+  if (!old) return fail(old.error());
+  CopyMessage reply{.op = CopyMessage::Op::want, .id = offer.id};
+  if (offer.size) reply.sha256 = digest_if_size(offer.path, *old, *offer.size);
+  if (auto allowed = check_replaceable(*old); !allowed && offer.size && reply.sha256.empty())
+    return fail(allowed.error());
+  if (!offer.size) return reply;
+  if (options_.is_dry_run && (!options_.wants_diff || *offer.size > max_diffed_file)) {
+    reply.op = reply.sha256.empty() ? CopyMessage::Op::settled : CopyMessage::Op::compare;
+    if (reply.sha256.empty())
+      if (auto reported = would_replace(offer.path); !reported) return fail(reported.error());
+  } else if (const UniqueFd part =
+                 *offer.size >= min_resumed_file ? PartFile::find(old->folder, old->name) : UniqueFd()) {
+    reply.offset = std::min(static_cast<std::uint64_t>(::lseek(part.get(), 0, SEEK_END)), *offer.size);
+    reply.part_sha256 = reader_.digest(part.get(), reply.offset, old->shown).value_or("");
+  }
+  return reply;
+}
+
+Result<void> TreeWriter::would_replace(const std::string& path) {
+  const Result<Existing> old = look_at(path);
+  if (!old) return fail(old.error());
+  if (auto allowed = check_replaceable(*old); !allowed) return allowed;
+  CommitBatch::Change change = replacement(path, *old, "file");
+  change.diff = diff_to(path, *old, std::nullopt);
+  report(std::move(change));
+  return {};
+}
+
+Result<std::unique_ptr<IncomingFile>> TreeWriter::begin_file(const CopyMessage& offer, std::uint64_t offset) {
+  auto file = std::make_unique<IncomingFile>();
+  file->offer = offer;
+  file->size = file->resumed_at = offset;
+  if (options_.wants_diff && offset == 0) file->text.emplace();
+  if (options_.is_dry_run) return file;
+  const Result<int> folder = target_.parent(offer.path);
+  if (!folder) return fail(folder.error());
+  const std::string shown = full_path(offer.path);
+  Result<PartFile> part = PartFile::open(*folder, name_of_path(offer.path),
+                                         offer.size.value_or(0) >= min_resumed_file, offset, shown);
+  if (!part) return fail(part.error());
+  if (auto hashed = reader_.hash(file->part.emplace(*std::move(part)).fd(), offset, shown, file->sum);
+      !hashed) {
+    file->suspend();
+    return fail(hashed.error());
+  }
+  return file;
+}
+
+Result<void> TreeWriter::verify(IncomingFile& file, const CopyMessage& end) const {
+  if (end.size == file.size && end.sha256 == finish_as_hex(file.sum)) return {};
+  return fail(Errc::conflict,
+              shown_bytes(full_path(file.offer.path)) +
+                  ": the data that arrived has another SHA-256 than its source; copy it again");
+}
+
+Result<void> TreeWriter::finish_file(IncomingFile& file, const CopyMessage& end) {
+  const std::string& path = file.offer.path;
+  const Result<Existing> old = look_at(path);
+  if (!old) return fail(old.error());
+  if (!file.offer.size && digest_if_size(path, *old, file.size) == end.sha256) return keep_entry(path);
+  if (auto allowed = check_replaceable(*old); !allowed) return allowed;
+  CommitBatch::Change change = replacement(path, *old, "file");
+  change.result.sha256 = end.sha256;
+  if (file.resumed_at > 0)
+    add_remark(change.result.text, fmt::format("resumed after {} bytes", file.resumed_at));
+  add_remark(change.result.text, end.text);
+  if (!end.text.empty()) change.result.size = end.size;
+  change.diff = diff_to(path, *old, file.text);
+  if (std::optional<PartFile>& part = file.part) {
+    const Result<void> inherited =
+        inherit_attributes(part->fd(), part->folder(), old->name, options_.attributes,
+                           file.offer.mode & ~options_.umask, old->shown);
+    if (!inherited) return fail(inherited.error());
+    change.part = part->name();
+    change.is_locked = part->is_resumable();
+    change.file = part->keep();
+  }
+  report(std::move(change));
+  return {};
+}
+
+std::string TreeWriter::diff_to(const std::string& path, const Existing& old,
+                                const std::optional<std::string>& text) {
+  if (!options_.wants_diff) return {};
+  if (!text || size_of_file(old.facts) > max_diffed_file)
+    return fmt::format("No diff is shown for files of more than {} KiB.\n", max_diffed_file >> 10);
+  if (!old.is(S_IFREG)) return unified_diff("", *text);
+  const Result<OpenedFile> file = target_.open_file(path);
+  const Result<std::string> before =
+      file ? read_at(file->fd.get(), 0, max_diffed_file, old.shown) : fail(file.error());
+  return before ? unified_diff(*before, *text) : "No diff is shown: " + before.error().message() + '\n';
+}
+
+}  // namespace p2p

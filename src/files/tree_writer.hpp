@@ -1,0 +1,93 @@
+// TreeWriter: what the receiver of a copy does to the file system, or in a dry run would do. It reports each entry that
+// succeeds to its listener, and returns the error of one that fails.
+//
+// Threads: one at a time. Lifetime: call `commit` before destroying it.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "files/commit_batch.hpp"
+#include "files/file_attributes.hpp"
+#include "files/part_file.hpp"
+#include "files/piece_reader.hpp"
+
+namespace p2p {
+
+struct ReceiveOptions {
+  CopyTarget target;
+  WantedAttributes attributes{};
+  mode_t umask = 022;
+  bool is_dry_run = false, wants_diff = false;
+  int interrupt = -1;  ///< the copy fails with `cancelled` when this is readable
+};
+
+/// A file whose contents are arriving.
+struct IncomingFile {
+  CopyMessage offer;               ///< its path is from `place`
+  std::optional<PartFile> part{};  ///< none in a dry run
+  Sha256 sum{};
+  std::uint64_t size = 0, resumed_at = 0;
+  std::optional<std::string> text{};  ///< the contents, while they may be needed for a diff
+
+  [[nodiscard]] Result<void> add(std::string_view bytes);
+  /// Leaves what has arrived for the next copy, if that can resume.
+  void suspend();
+};
+
+/// The paths of offers are those that `place` has given.
+class TreeWriter {
+ public:
+  TreeWriter(const ReceiveOptions& options, const CopyListener& listener)
+      : options_(options),
+        listener_(listener),
+        target_(options.target, options.is_dry_run),
+        batch_(target_, listener),
+        reader_(options.interrupt) {}
+
+  [[nodiscard]] Result<std::string> place(const CopyMessage& offer) { return target_.place(offer); }
+  [[nodiscard]] std::string full_path(const std::string& path) const { return target_.full_path(path); }
+
+  [[nodiscard]] Result<void> add_folder(const CopyMessage& offer);
+  [[nodiscard]] Result<void> add_link(const CopyMessage& offer);
+  /// The reply to the offer of a file: `want`, `compare`, or in a dry run `settled`.
+  [[nodiscard]] Result<CopyMessage> examine(const CopyMessage& offer);
+  /// The contents are equal, but the attributes may differ.
+  [[nodiscard]] Result<void> keep_entry(const std::string& path);
+  /// In a dry run: the contents differ.
+  [[nodiscard]] Result<void> would_replace(const std::string& path);
+
+  [[nodiscard]] Result<std::unique_ptr<IncomingFile>> begin_file(const CopyMessage& offer,
+                                                                 std::uint64_t offset);
+  /// `end` has the size and SHA-256 that the file must have.
+  [[nodiscard]] Result<void> verify(IncomingFile& file, const CopyMessage& end) const;
+  [[nodiscard]] Result<void> finish_file(IncomingFile& file, const CopyMessage& end);
+  void commit() { batch_.commit(); }
+
+ private:
+  /// What is at a path now.
+  struct Existing {
+    int folder = -1;  ///< valid until the next use of target_
+    std::string name, shown;
+    struct stat facts{};  ///< zeros when there is nothing
+
+    [[nodiscard]] bool is(mode_t type) const { return (facts.st_mode & S_IFMT) == type; }
+  };
+  [[nodiscard]] Result<Existing> look_at(const std::string& path);
+  [[nodiscard]] Result<void> check_replaceable(const Existing& old) const;
+  [[nodiscard]] std::string digest_if_size(const std::string& path, const Existing& old, std::uint64_t size);
+  [[nodiscard]] std::string diff_to(const std::string& path, const Existing& old,
+                                    const std::optional<std::string>& text);
+  [[nodiscard]] CommitBatch::Change replacement(const std::string& path, const Existing& old,
+                                                std::string_view what) const;
+  void report(CommitBatch::Change change);
+
+  const ReceiveOptions& options_;
+  const CopyListener& listener_;
+  TargetFolder target_;
+  CommitBatch batch_;
+  PieceReader reader_;
+};
+
+}  // namespace p2p

@@ -1,0 +1,166 @@
+"""cp in local mode, where all nodes share one file system. tests/machines/cp_test.py has nodes with disks of their own."""
+
+import hashlib
+import os
+import pathlib
+import pwd
+import signal
+import stat
+import subprocess
+import tempfile
+import unittest
+
+from fleet import Fleet
+from session import main, start
+from wire import until
+
+
+def tree(root):
+    """What is in a folder, by relative path."""
+    def contents(path):
+        return os.readlink(path) if path.is_symlink() else None if path.is_dir() else path.read_bytes()
+    return {str(path.relative_to(root)): contents(path) for path in root.rglob("*")}
+
+
+def mode(path):
+    return stat.S_IMODE(path.stat().st_mode)
+
+
+class Copying(Fleet):
+    def setUp(self):
+        os.umask(0o022)
+        self.place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.place.chmod(0o755)
+        self.here, self.there = self.place / "here", self.place / "there"
+        self.here.mkdir()
+        self.there.mkdir()
+        self.file, self.copy, self.node = self.here / "app.conf", self.there / "app.conf", self.ids[0]
+        self.file.write_text("port 80\n")
+
+    def row(self, *words, code=0, **more):
+        done = self.cli("cp", *words, "--node", self.node, "-o", "json", **more)
+        self.assertEqual(done.code, code, done)
+        return done.json["nodes"][0]
+
+    def push(self, *words, **more):
+        return self.row(self.file, f":{self.there}/", *words, **more)
+
+    def test_a_file_is_replaced_atomically_keeps_its_mode_and_is_then_skipped(self):
+        self.copy.write_text("port 81\n")
+        self.copy.chmod(0o640)
+        with self.copy.open() as reader:
+            row = self.push()
+            self.assertEqual(reader.read(), "port 81\n")
+        self.assertEqual((row["status"], row["files"][0]["sha256"]), ("changed", hashlib.sha256(b"port 80\n").hexdigest()))
+        self.assertEqual((tree(self.there), mode(self.copy)), (tree(self.here), 0o640))
+        inode, row = self.copy.stat().st_ino, self.push()
+        self.assertEqual((row["status"], row["bytes"], self.copy.stat().st_ino), ("unchanged", 0, inode))
+        self.assertEqual(self.push("--mode", "600")["files"][0]["detail"], "mode 0640 -> 0600")
+        self.assertEqual(mode(self.copy), 0o600)
+
+    def test_a_tree_with_odd_names_arrives_in_both_directions(self):
+        (self.here / "a/empty").mkdir(parents=True)
+        for name in ("with space", "line\nbreak", "100%25", "-n", "привет", os.fsdecode(b"\xff\xfe"), "x" * 255):
+            (self.here / "a" / name).write_bytes(os.fsencode(name))
+        (self.here / "nothing").touch(0o755)
+        (self.here / "large").write_bytes(os.urandom(3_000_000))
+        (self.here / "link").symlink_to("a")
+        (self.here / "dangling").symlink_to("/no/such/file")
+        self.row(self.here, f":{self.there}")
+        self.assertEqual((tree(self.there / "here"), mode(self.there / "here/nothing")), (tree(self.here), 0o755))
+        self.assertEqual(self.row(f"{self.here}/", f":{self.there}/here")["status"], "unchanged")
+        self.works("cp", f":{self.there}/here", f"{self.place}/back/", "--role", "worker")
+        for node in self.ids:
+            self.assertEqual(tree(self.place / "back" / node / "here"), tree(self.here))
+
+    def test_a_special_file_is_reported_and_the_rest_is_copied(self):
+        os.mkfifo(self.here / "pipe")
+        done = self.cli("cp", f"{self.here}/", f"{self.node}:{self.there}")
+        self.assertEqual(done.code, 7, done)
+        self.assertIn(f"{self.node}: {self.here}/pipe: not copied, because it is a named pipe", done.err)
+        self.assertEqual(list(tree(self.there)), ["app.conf"])
+        self.assertIn("not replaced", self.row(self.file, f":{self.here}/pipe", code=7)["files"][0]["detail"])
+
+    def test_a_dry_run_shows_the_diff_and_writes_nothing(self):
+        self.copy.write_text("port 81\x1b[2J\n")
+        (self.here / "new").mkdir()
+        (self.here / "new/file").write_text("a\n")
+        before = tree(self.there)
+        done = self.works("cp", f"{self.here}/", f":{self.there}", "--node", self.node, "--dry-run", "--diff", "--mode", "0640")
+        self.assertIn(f"{self.node}: {self.copy}: contents, mode 0644 -> 0640\n@@ -1,1 +1,1 @@\n-port 81\\u001b[2J\n+port 80\n",
+                      done.out)
+        self.assertEqual(self.row(self.here, f":{self.there}/missing", "--dry-run")["changed"], 4)
+        self.assertEqual((tree(self.there), mode(self.copy)), (before, 0o644))
+        self.copy.write_text("port 81\n")
+        self.assertEqual(self.push("--dry-run")["status"], "changed")
+        self.assertIn("-port 81\n", self.push("--diff")["files"][0]["diff"])
+        self.assertEqual(self.push("--dry-run")["status"], "unchanged")
+
+    def test_standard_streams_are_copied_and_contents_reach_no_log(self):
+        secret = os.urandom(8).hex()
+        self.assertEqual(self.row("-", f":{self.copy}", "--diff", stdin=secret)["status"], "changed")
+        self.assertEqual(self.row("-", f":{self.copy}", stdin=secret)["status"], "unchanged")
+        self.assertEqual(self.works("cp", f"{self.node}:{self.copy}", "-").out, secret)
+        self.works("cp", "-", f":{self.copy}", "--role", "worker", stdin=secret * 100_000)
+        self.assertEqual(tree(self.there), {"app.conf": secret.encode() * 100_000})
+        self.assertIn("MemTotal", self.works("cp", f"{self.node}:/proc/meminfo", "-").out)
+        self.assertEqual(self.cli("cp", f"{self.node}:{self.there}", "-").code, 7)
+        self.assertIn(str(self.copy), str(self.coordinator.audit(starts=True)))
+        for path in self.folders.path.rglob("*"):
+            self.assertFalse(path.is_file() and secret.encode() in path.read_bytes(), path)
+
+    def test_a_glob_is_expanded_on_the_node_and_a_missing_file_fails(self):
+        (self.here / "other.txt").touch()
+        self.works("cp", f"{self.node}:{self.here}/*.conf", self.there)
+        for missing in ("*.log", "missing"):
+            self.assertEqual(self.row(f":{self.here}/{missing}", self.there, code=7)["failed"], 1)
+        self.assertEqual(list(tree(self.there)), ["app.conf"])
+        self.assertIn("there/no: ", self.row(self.file, f":{self.there}/no/such/", code=7)["error"]["detail"])
+
+    def test_an_interrupted_copy_leaves_the_old_file_and_resumes(self):
+        size = 400 << 20
+        os.truncate(self.file, size)
+        self.copy.write_text("old")
+        with start(self.folders, "cp", self.file, f"{self.node}:{self.copy}", env=self.environment()) as process:
+            until(lambda: any(part.stat().st_size for part in self.there.glob(".p2p-part-*")), "the copy has begun")
+            process.send_signal(signal.SIGINT)
+            self.assertEqual(process.wait(30), 130)
+        subprocess.run(["flock", *self.there.glob(".p2p-part-*"), "true"], check=True, timeout=60)  # the task has ended
+        self.assertEqual(self.copy.read_text(), "old")
+        self.assertLess(self.push()["bytes"], size)
+        self.assertEqual((os.listdir(self.there), self.copy.stat().st_size), (["app.conf"], size))
+
+    def test_a_terminal_shows_progress(self):
+        screen = self.screen("cp", "-", f"{self.node}:{self.copy}")
+        screen.type("abc\n")
+        screen.wait_for(r"4 B, .*/s, 0 of 1 node done")
+        screen.type("\x04")
+        self.assertEqual((screen.end(), self.copy.read_text()), (0, "abc\n"))
+
+    def test_unclear_arguments_change_nothing(self):
+        target, node = f":{self.there}/", ("--node", self.node)
+        for words in ((self.file, target), (self.file, self.there), (target, target, *node), ("-", target, *node),
+                      (self.here / "missing", target, *node), (self.file, self.file, target, *node),
+                      (self.file, target, "--mode", "u+x", *node), (self.file, self.node + target, *node),
+                      (f":{self.file}", self.copy, "--role", "worker"), (f":{self.file}", "-", "--role", "worker")):
+            self.assertEqual(self.cli("cp", *words).code, 2, words)
+        self.assertEqual(self.cli("cp", self.file, target, "--node", "none-*").code, 8)
+        self.assertIn("no user nobody-here", self.push("--owner", "nobody-here", code=7)["error"]["detail"])
+        self.assertEqual(tree(self.there), {})
+        self.assertEqual(len(self.works("cp", self.file, target, "--yes", "-o", "json").json["nodes"]), 3)
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_files_are_opened_as_the_account_and_keep_their_owner(self):
+        self.assertIn("denied", self.push("--as", "nobody", code=7)["files"][0]["detail"])
+        self.push("--owner", "daemon:4321", "--mode", "0600")
+        self.assertIn("denied", self.row(f":{self.copy}", self.here, "--as", "nobody", code=7)["files"][0]["detail"])
+        os.setxattr(self.copy, "user.note", b"kept")
+        self.file.write_text("port 443\n")
+        self.push()
+        facts, note = self.copy.stat(), os.getxattr(self.copy, "user.note")
+        self.assertEqual((facts.st_uid, facts.st_gid, mode(self.copy), note, self.copy.read_text()),
+                         (pwd.getpwnam("daemon").pw_uid, 4321, 0o600, b"kept", "port 443\n"))
+
+
+if __name__ == "__main__":
+    main()
