@@ -89,8 +89,7 @@ TaskCommand::TaskCommand(const Value& params, const LoginUser& user, const std::
     return;
   }
   if (input_) input_->give_up();
-  ended_ = unstarted_end(request.error().message());
-  output_->finish();
+  finish(unstarted_end(request.error().message()));
 }
 
 Result<system_service::CommandRequest> TaskCommand::prepare(const Value& params, const std::string& script) {
@@ -111,15 +110,21 @@ Result<system_service::CommandRequest> TaskCommand::prepare(const Value& params,
 }
 
 void TaskCommand::run() {
-  ended_ = run_to_end();
+  Value ended = run_to_end();
   const std::string input_error = input_ ? input_->finish() : "";
   // A time limit or a cancel is the cause of what happens to the input afterwards.
-  const bool has_other_cause = is_cancelled_ || ended_["started"] == Value(false) ||
+  const bool has_other_cause = is_cancelled_ || ended["started"] == Value(false) ||
                                command_->outcome().end == system_service::CommandOutcome::End::timed_out;
-  if (!input_error.empty() && (!has_other_cause || ended_["status"] == Value("done")))
-    ended_.set("status", "failed").set("error", input_error);
+  if (!input_error.empty() && (!has_other_cause || ended["status"] == Value("done")))
+    ended.set("status", "failed").set("error", input_error);
   if (!script_file_.empty()) (void)::unlink(script_file_.c_str());
+  finish(std::move(ended));
+}
+
+void TaskCommand::finish(Value ended) {
+  ended_ = std::move(ended);
   output_->finish();
+  has_finished_.set_value();
 }
 
 Value TaskCommand::run_to_end() {
@@ -146,7 +151,7 @@ Value TaskCommand::read(std::uint64_t after, std::size_t max_bytes) {
     std::unique_lock lock(mutex);
     arrival.wait_for(lock, longest_wait_for_output, [&] { return has_news; });
     lock.unlock();
-    if (!has_ended()) std::this_thread::sleep_for(pause_to_collect_output);
+    (void)std::shared_future(end_).wait_for(pause_to_collect_output);
     part = output_->read(after, max_bytes);
   }
   output_->notify(&arrival, {});

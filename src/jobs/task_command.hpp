@@ -5,6 +5,7 @@
 #pragma once
 
 #include <atomic>
+#include <future>
 #include <memory>
 #include <optional>
 #include <thread>
@@ -34,6 +35,7 @@ class TaskCommand {
   [[nodiscard]] Result<system_service::CommandRequest> prepare(const Value& params,
                                                                const std::string& script);
   void run();
+  void finish(Value ended);
   [[nodiscard]] Value run_to_end();
 
   const std::vector<std::string> environment_;
@@ -45,6 +47,8 @@ class TaskCommand {
   std::string script_file_;
   std::atomic<bool> is_cancelled_ = false;
   Value ended_;  // set before the output finishes
+  std::promise<void> has_finished_;
+  const std::shared_future<void> end_ = has_finished_.get_future();
   std::jthread thread_;
 };
 

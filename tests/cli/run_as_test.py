@@ -204,6 +204,11 @@ class Hints(Tasks):
     def test_an_obvious_reboot_causes_a_warning(self):
         self.assertIn("p2p_admin reboot drains", self.works("run", "--dry-run", "--", "systemctl reboot").err)
 
+    def test_reboot_shows_its_plan_with_the_jobs_own_node_last(self):
+        """Only as a dry run: these nodes run on the machine of the test."""
+        lines = self.works("reboot", "--dry-run", "--batch", "5").lines
+        self.assertEqual(lines[1:], [f"batch 1  {', '.join(self.ids)}", f"last     {self.coordinator.id}, which stores the job"])
+
 
 if __name__ == "__main__":
     main()

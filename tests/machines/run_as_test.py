@@ -38,11 +38,20 @@ class RunAs(MachinesTest):
 
     def test_a_revocation_ends_the_command_also_after_a_restart_of_its_node(self):
         token = self.ctl.run("p2p_admin token issue -q --role admin").out.strip()
-        self.ctl.run(f"P2P_TOKEN={token} p2p_admin run --node web-1 --as nobody --detach -- sleep 600")
+        self.ctl.run(f"P2P_API_TOKEN={token} p2p_admin run --node web-1 --as nobody --detach -- sleep 600")
         wait_for("the command to run", lambda: self.web.succeeds("pgrep --uid nobody sleep"))
         self.web.run("systemctl restart p2p-admin@worker; pgrep --uid nobody sleep")
         self.ctl.run(f"p2p_admin token revoke {token}")
         wait_for("the command to end", lambda: not self.web.succeeds("pgrep --uid nobody sleep"), 30)
+
+    def test_a_kill_for_lack_of_memory_is_reported(self):
+        if self.web.succeeds("grep -qw memory /sys/fs/cgroup/cgroup.controllers"):
+            self.skipTest("it imitates the counter that is used without the memory controller")
+        self.web.run(r"printf 'pgfault 1\noom_kill 0\n' > /run/vmstat; mount --bind /run/vmstat /proc/vmstat")
+        self.addCleanup(self.web.run, "umount /proc/vmstat")
+        self.assertNotIn("out of memory", self.on_web("--as root -- 'kill -KILL $$'", code=7).err)
+        self.assertIn("out of memory", self.on_web("--as root --script -", code=7,
+                                                   stdin=r"printf 'pgfault 1\noom_kill 1\n' > /run/vmstat; kill -KILL $$").err)
 
     def test_a_package_installation_survives_a_restart_of_the_node(self):
         self.web.run(SLOW_PACKAGE)

@@ -21,8 +21,8 @@ Error lost_error(const std::string& job, Error why) {
 }
 
 JobView view_of(const Invocation& args) {
-  if (args.has("raw")) return JobView::raw;
-  return args.has("group") ? JobView::groups : JobView::lines;
+  if (wants_raw_view(args)) return JobView::raw;
+  return args.values_of("group").empty() ? JobView::lines : JobView::groups;
 }
 
 /// Reads the rows of one job into a JobOutput.
@@ -36,7 +36,7 @@ class JobReader {
         id_(cell_text(job["job_id"])),
         output_(cli, job, view_of(args)),
         wants_chunks_(job["protocol_level"].get<int>(1) >= 2),
-        needs_chunks_(args.has("raw")) {}
+        needs_chunks_(wants_raw_view(args)) {}
 
   /// The job's document at its end; null when the reader of stdout has gone.
   Result<Value> follow(NodeSession& session);
@@ -213,10 +213,12 @@ int finish_without_reader(CliContext& cli, const std::string& id, const Value& j
 
 }  // namespace
 
+bool wants_raw_view(const Invocation& args) { return !args.values_of("raw").empty(); }
+
 std::string job_path(std::string_view job) { return "/jobs/" + percent_encoded(job); }
 
 Result<void> check_raw_view(const Invocation& args, const CliContext& cli, const Value& job) {
-  if (!args.has("raw")) return {};
+  if (!wants_raw_view(args)) return {};
   if (args.has("group") || is_machine_readable(cli.output))
     return fail(Errc::invalid_params, "--raw: cannot be combined with --group, or with JSON or YAML output");
   if (const std::size_t count = job["nodes"].size(); count != 1)

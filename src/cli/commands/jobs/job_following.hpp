@@ -19,6 +19,9 @@ enum class OnInterrupt { cancel_job, leave_job };
 [[nodiscard]] Result<int> print_job_log(const Invocation& args, CliContext& cli, NodeSession& session,
                                         const Value& job);
 
+/// Whether --raw was given. The command need not have that option.
+[[nodiscard]] bool wants_raw_view(const Invocation& args);
+
 /// invalid_params when --raw was given but cannot work with the other options, or for this job or plan.
 [[nodiscard]] Result<void> check_raw_view(const Invocation& args, const CliContext& cli, const Value& job);
 

@@ -172,7 +172,7 @@ Error with_start_hint(Error error, const Value& body) {
 
 /// Sends a dry run for --dry-run and --raw. Otherwise, and for --raw afterwards, starts the job.
 Result<Value> plan_or_start(const Invocation& args, CliContext& cli, P2PClient& client, Value body) {
-  if (!args.has("dry-run") && !args.has("raw")) return post_job(client, body);
+  if (!args.has("dry-run") && !wants_raw_view(args)) return post_job(client, body);
   Result<Value> plan = post_job(client, Value(body).set("dry_run", true));
   if (!plan) return plan;
   if (auto usable = check_raw_view(args, cli, *plan); !usable) return fail(usable.error());
