@@ -6,6 +6,7 @@ import sys
 import unittest
 from pathlib import Path
 
+from images import ROOT
 from machines import BOOT_ID, HERE, MachinesTest, wait_for
 
 KILLED = """
@@ -43,6 +44,15 @@ class Harness(MachinesTest):
     def test_a_node_in_its_sandbox_sees_the_boot_id_of_its_machine(self):
         ctl, web = self.cluster(workers=1)
         self.assertIn(web.boot_id(), ctl.run(f"p2p_admin run --node web-1 -- cat {BOOT_ID}").out)
+
+    def test_a_command_of_an_ordinary_test_cannot_reboot_its_host(self):
+        host, = self.machines().add("host", install=False)
+        host.put("/root/guard", (ROOT / "tools/without_systemd.sh").read_bytes(), 0o755)
+        before = host.boot_id()
+        for command in ("systemctl reboot", "reboot", "shutdown -r now"):
+            self.assertNotEqual(host.run(f"/root/guard {command}", code=None).code, 0, command)
+        self.assertEqual(host.run("systemctl list-jobs --no-legend").out, "")
+        self.assertEqual(host.boot_id(), before)
 
     def test_nothing_is_left_of_the_machines_of_a_test_that_is_killed(self):
         with subprocess.Popen([sys.executable, "-B", "-c", KILLED], env={**os.environ, "PYTHONPATH": HERE}, text=True,
