@@ -239,15 +239,11 @@ class Machines:
         Root on `ctl` is an administrator of the cluster.
         """
         ctl, *others = machines = self.add("ctl", *(f"web-{i + 1}" for i in range(workers)))
-        root = "p2p-admin-root.socket" if allow_root else ""
-        ctl.put("/etc/p2p_admin/config.toml", '[node]\naddress = "0.0.0.0"\n')
-        ctl.run(f"systemctl enable --now {root} p2p-admin@coordinator")
+        root = "--allow-root" if allow_root else ""
+        ctl.run(f"p2p_admin setup coordinator {root}")
         token = ctl.run("p2p_admin token join -q --uses 100").out
         for worker in others:
-            worker.put("/etc/p2p_admin/config.toml", f'[join]\ncoordinators = ["{ctl.address}:8001"]\n')
-            worker.put("/etc/credstore/p2p_admin.join_token", token, 0o600)
-            worker.run(f"systemctl enable --now {root} p2p-admin@worker")
-        wait_for("all nodes to be alive", lambda: f": {len(machines)} alive" in ctl.run("p2p_admin nodes", code=None).out)
+            worker.run(f"p2p_admin setup worker --coord {ctl.address}:8001 --join-token-file - {root}", stdin=token)
         return machines
 
     def close(self) -> None:

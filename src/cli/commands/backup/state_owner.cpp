@@ -1,41 +1,25 @@
 #include "cli/commands/backup/state_owner.hpp"
 
-#include <array>
 #include <cerrno>
 #include <cstdlib>
-#include <optional>
 #include <system_error>
-#include <utility>
 
 #include <grp.h>
-#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file_io.hpp"
 #include "base/user_name.hpp"
+#include "cli/commands/setup/packaged_node.hpp"
 #include "cli/settings/config_sources.hpp"
 
 namespace p2p::backup {
-namespace {
-
-/// The user of the package's systemd unit, if this process is root and the package is installed.
-std::optional<std::pair<uid_t, gid_t>> packaged_user() {
-  passwd user{};
-  passwd* found = nullptr;
-  std::array<char, 4096> texts{};
-  if (::geteuid() != 0 || ::getpwnam_r("p2p_admin", &user, texts.data(), texts.size(), &found) != 0 ||
-      found == nullptr)
-    return std::nullopt;
-  return std::pair(user.pw_uid, user.pw_gid);
-}
-
-}  // namespace
 
 std::filesystem::path find_state_dir(const std::string& configured, bool is_default) {
   std::filesystem::path folder = is_default ? state_dir_in_use(configured) : configured;
   std::error_code ignored;
-  if (is_default && !std::filesystem::exists(folder / "nodes", ignored) && packaged_user())
+  if (is_default && !std::filesystem::exists(folder / "nodes", ignored) && ::geteuid() == 0 &&
+      packaged_user())
     folder = packaged_state_dir;
   folder = std::filesystem::absolute(folder, ignored).lexically_normal();
   return folder.has_filename() ? folder : folder.parent_path();
@@ -43,12 +27,11 @@ std::filesystem::path find_state_dir(const std::string& configured, bool is_defa
 
 Result<void> prepare_packaged_state_dir(const std::filesystem::path& folder) {
   const auto user = packaged_user();
-  if (!user || folder != packaged_state_dir) return {};
+  if (::geteuid() != 0 || !user || folder != packaged_state_dir) return {};
   if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) return system_failure(folder.native(), "mkdir");
   std::error_code ignored;
   if (std::filesystem::exists(folder / "cluster.json", ignored)) return {};
-  if (::lchown(folder.c_str(), user->first, user->second) != 0)
-    return system_failure(folder.native(), "chown");
+  if (::lchown(folder.c_str(), user->uid, user->gid) != 0) return system_failure(folder.native(), "chown");
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include "cli/commands/doctor/cluster.hpp"
 #include "cli/commands/doctor/machine.hpp"
 #include "cli/commands/doctor/node.hpp"
+#include "cli/commands/doctor/package.hpp"
 #include "cli/commands/doctor/programs.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/output/cells.hpp"
@@ -46,27 +47,38 @@ struct Settings {
   bool is_valid = false;
 };
 
-Settings settings(const Invocation& args, const std::string& home, DoctorReport& report) {
-  Result<Config> found = local_config();
-  const bool is_valid = found.has_value();
-  Config config;
-  if (is_valid) {
-    config = *std::move(found);
-  } else {
+Settings checked_settings(Result<Config> found, DoctorReport& report) {
+  if (!found) {
     report_config_errors(found.error(), report);
-    find_sdk(config);
+    Config defaults;
+    find_sdk(defaults);
+    return {std::move(defaults), false};
   }
-  if (config.state_dir == default_state_dir(Environment::capture()))
-    config.state_dir = state_dir_in_use(config.state_dir);
-  const std::string state_dir = args.text("state-dir", config.state_dir);
-  config.state_dir = written_path(state_dir, home).value_or(state_dir);
-  config.services_dir = args.text("services-dir", config.services_dir);
-  if (!is_valid) return {std::move(config), is_valid};
-  if (auto checked = P2PAdminSystem::check(config); !checked)  // as the start of a node does
+  if (auto checked = P2PAdminSystem::check(*found); !checked)  // as the start of a node does
     report.fail("configuration", checked.error().message(), "p2p_admin config check");
   else
     report.ok("configuration", "no errors");
-  return {std::move(config), is_valid};
+  return {*std::move(found), true};
+}
+
+/// With the folders of the command line.
+Settings settings(const Invocation& args, Environment environment, const std::string& home,
+                  DoctorReport& report) {
+  ConfigSources sources;
+  sources.files = ConfigSources::default_files(environment, {});
+  sources.environment = std::move(environment);
+  const auto set_folders = [&](Config& config) {
+    if (config.state_dir == default_state_dir(sources.environment))
+      config.state_dir = state_dir_in_use(config.state_dir);
+    const std::string state_dir = args.text("state-dir", config.state_dir);
+    config.state_dir = written_path(state_dir, home).value_or(state_dir);
+    config.services_dir = args.text("services-dir", config.services_dir);
+  };
+  Result<Config> read = sources.read();
+  if (read) set_folders(*read);
+  Settings found = checked_settings(std::move(read), report);
+  if (!found.is_valid) set_folders(found.config);
+  return found;
 }
 
 /// Whether this machine only connects to nodes of others.
@@ -77,23 +89,69 @@ bool is_client_only(const Invocation& args, const CliContext& cli, const Config&
   return target && target->login != nullptr;
 }
 
-void check_machine(const Settings& found, bool has_services, DoctorReport& report) {
-  const Config& config = found.config;
+void check_own_ports(const Config& config, DoctorReport& report) {
+  const std::span<const std::uint16_t> ports = config.port
+                                                   ? std::span(&*config.port, *config.port == 0 ? 0U : 1U)
+                                                   : std::span(default_ports);  // 0: any free one
+  check_ports(config.address, ports, report);
+  if (config.local_trust) check_proxies(ports, report);
+}
+
+void check_folders(const Config& config, bool has_services, DoctorReport& report) {
   if (!config.state_dir.empty()) {
     check_state_dir(config.state_dir, report);
     check_space(config.state_dir, report);
     check_audit_log(config.state_dir, config.audit_file, report);
   }
   if (has_services) check_services_dir(config.services_dir, report, user_of_node(config.state_dir));
-  if (found.is_valid)
-    check_secret_strength(config.jwt_secret,
-                          report);  // otherwise the secret may be missing only because of the error
-  const std::span<const std::uint16_t> ports = config.port
-                                                   ? std::span(&*config.port, *config.port == 0 ? 0U : 1U)
-                                                   : std::span(default_ports);  // 0: any free one
-  check_ports(config.address, ports, report);
-  if (config.local_trust) check_proxies(ports, report);
+}
+
+/// For nodes that this user starts by hand.
+Config check_machine(const Invocation& args, const CliContext& cli, Settings found, DoctorReport& report) {
+  const Config& config = found.config;
+  check_program(config, report);
+  check_folders(config, !is_client_only(args, cli, config), report);
+  if (found.is_valid)  // otherwise the secret may be missing only because of the error
+    check_secret_strength(config.jwt_secret, report);
+  check_own_ports(config, report);
   check_open_files(report);
+  return std::move(found.config);
+}
+
+/// The files of a packaged node, as its user sees them.
+Settings check_packaged_files(const PackagedUnit& unit, DoctorReport& report) {
+  const ActingAsNode acting;
+  Settings found =
+      checked_settings(acting.status() ? unit.sources().read() : fail(acting.status().error()), report);
+  Config& config = found.config;
+  check_program(config, report);
+  if (!found.is_valid) return found;
+  config.services_dir = std::filesystem::absolute(config.services_dir).lexically_normal();
+  std::error_code ignored;
+  if (config.state_dir == packaged_state_dir && !std::filesystem::exists(config.state_dir, ignored))
+    config.state_dir.clear();  // systemd creates it
+  check_named_paths(unit, config, report);
+  check_folders(config, true, report);
+  return found;
+}
+
+Config check_packaged_machine(const PackagedUnit& unit, DoctorReport& report) {
+  report.set_packaged_role(unit.role);
+  report_unit(unit, report);
+  report.ok("root socket", root_socket_text());
+  if (::geteuid() != 0) {
+    report.warn("configuration", "not checked: only root can see the files of " + unit.name,
+                "sudo p2p_admin doctor");
+    return {};
+  }
+  Settings found = check_packaged_files(unit, report);
+  if (const std::string credential = secret_credential(); !credential.empty())
+    report.ok("secret", "systemd reads it from " + credential);
+  else if (found.is_valid)
+    check_secret_strength(found.config.jwt_secret, report);
+  check_own_ports(found.config, report);
+  if (unit.open_files != 0) report_open_files(unit.open_files, report);
+  return std::move(found.config);
 }
 
 /// With -o name it prints only the checks that are not ok.
@@ -112,10 +170,13 @@ void print_report(const DoctorReport& report, CliContext& cli) {
 Result<int> run_doctor(const Invocation& args, CliContext& cli) {
   DoctorReport report;
   Loop loop(cli.clock, nullptr);
-  const Settings found = settings(args, cli.environment.home, report);
-  const Config& config = found.config;
-  check_program(config, report);
-  check_machine(found, !is_client_only(args, cli, config), report);
+  Environment environment = Environment::capture();
+  const bool names_folders = args.has("state-dir") || args.has("services-dir");
+  const std::optional<PackagedUnit> unit = names_folders ? std::nullopt : find_packaged_unit(environment);
+  const Config config =
+      unit ? check_packaged_machine(*unit, report)
+           : check_machine(args, cli, settings(args, std::move(environment), cli.environment.home, report),
+                           report);
   if (!config.sdk_include.empty()) check_compiler(loop, config.compiler, report);
   const auto link = NodeSession::open(args, cli);
   if (!link) return fail(link.error());
@@ -141,7 +202,8 @@ Command doctor_command() {
           .examples = {"p2p_admin doctor", "p2p_admin doctor --coord 127.0.0.1:9001 -o json"},
           .description =
               "Checks this machine and the node without changing anything. Exits with status 1 if any check "
-              "reports FAIL."};
+              "reports FAIL.\nWith the Debian package, run it as root: it then checks the files of the "
+              "packaged node as the user p2p_admin sees them."};
 }
 
 }  // namespace p2p

@@ -77,7 +77,8 @@ void check_state_dir(const std::string& path, DoctorReport& report) {
     return report.fail(name,
                        fmt::format("{} cannot be written: {}", path, std::generic_category().message(errno)),
                        "mount it read-write, or choose another directory: --state-dir DIR");
-  report.ok(name, path + ", private to this user");
+  report.ok(name, path + ", private to " +
+                      (report.packaged_role().empty() ? "this user" : user_in_words(::geteuid())));
 }
 
 void report_space(const std::string& path, std::uint64_t bytes, std::uint64_t files, DoctorReport& report) {

@@ -53,9 +53,9 @@ void report_node(const Value& row, const std::string& self, const Value& nodes, 
                                        closed.text(), why.empty() ? "" : " (" + why + ')');
   if (status != "alive" && why.contains("refused")) {  // a firewall would drop the packets
     const std::string role = fact_of(nodes, id, "role");
-    return report.warn(
-        name, text,
-        fmt::format("start the node again, on {}: p2p_admin {}", id, role.empty() ? "worker" : role));
+    return report.warn(name, text,
+                       fmt::format("start the node again, on {}: {}", id,
+                                   report.start_command(role.empty() ? "worker" : role)));
   }
   if (status == "dead" && closed.tcp && closed.udp)
     return report.warn(name, text, "if it is running, " + open_port_on(id, address, closed));

@@ -150,8 +150,10 @@ bool check_node(P2PClient& node, DoctorReport& report) {
   const Result<ClientResponse> health = node.send({.target = "/health", .without_token = true});
   if (!health) {
     const std::string cause = request_failure(health.error());
+    const bool is_local = !node.server().socket_path.empty() || node.server().endpoint.is_loopback();
     report.fail(name, fmt::format("{} does not respond: {}", node.address(), cause),
-                repair_unreachable(node.server(), cause));
+                is_local && !report.packaged_role().empty() ? report.start_command(report.packaged_role())
+                                                            : repair_unreachable(node.server(), cause));
     return false;
   }
   const auto took = node.loop().clock().now() - began;

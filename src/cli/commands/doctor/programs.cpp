@@ -12,8 +12,6 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds version_timeout{10};  // for `program --version`
-
 void check_linker(Loop& loop, DoctorReport& report) {
   if (const auto linker = output_of(loop, {"ld.lld-19", "--version"}))
     return report.ok("linker", first_line(*linker));
@@ -40,12 +38,13 @@ void report_redis(const std::string& address, const std::vector<RedisTrouble>& t
 
 }  // namespace
 
-Result<std::string> output_of(Loop& loop, std::vector<std::string> command) {
+Result<std::string> output_of(Loop& loop, std::vector<std::string> command,
+                              std::chrono::milliseconds time_limit) {
   ChildSpec spec;
   spec.argv = std::move(command);
   spec.environment = {"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C",
                       "LC_ALL=C"};
-  spec.time_limit = version_timeout;
+  spec.time_limit = time_limit;
   std::optional<Result<std::string>> output;
   std::unique_ptr<ChildProcess> child;
   loop.post([&] {

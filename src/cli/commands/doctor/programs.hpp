@@ -2,6 +2,7 @@
 // limit; what a node can do without is only a warning.
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,8 +16,9 @@ namespace p2p {
 /// Runs `program --version`, and the same for the linker lld.
 void check_compiler(Loop& loop, const std::string& program, DoctorReport& report);
 
-/// Runs a program for at most ten seconds and returns its output; not_found when it is not installed.
-[[nodiscard]] Result<std::string> output_of(Loop& loop, std::vector<std::string> command);
+/// Runs a program and returns its output; not_found when it is not installed.
+[[nodiscard]] Result<std::string> output_of(Loop& loop, std::vector<std::string> command,
+                                            std::chrono::milliseconds time_limit = std::chrono::seconds(10));
 
 /// What a node says about its Redis. Its settings may differ from those of this shell, as with systemd. `cache`: that of
 /// its GET /cluster/status.

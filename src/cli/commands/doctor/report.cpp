@@ -35,6 +35,10 @@ void DoctorReport::fail(std::string_view check, std::string text, std::string re
   lines_.push_back({DoctorLine::Level::fail, std::string(check), std::move(text), std::move(repair)});
 }
 
+std::string DoctorReport::start_command(const std::string& role) const {
+  return (packaged_role_.empty() ? "p2p_admin " : "systemctl start p2p-admin@") + role;
+}
+
 std::size_t DoctorReport::count(DoctorLine::Level level) const {
   return static_cast<std::size_t>(
       std::ranges::count_if(lines_, [&](const DoctorLine& line) { return line.level == level; }));

@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <p2p/value.hpp>
@@ -25,6 +26,12 @@ class DoctorReport {
   void warn(std::string_view check, std::string text, std::string repair);
   void fail(std::string_view check, std::string text, std::string repair);
 
+  /// Says that this machine's node comes from the package, so that repairs start nodes with systemctl.
+  void set_packaged_role(std::string role) { packaged_role_ = std::move(role); }
+  [[nodiscard]] const std::string& packaged_role() const noexcept { return packaged_role_; }
+  /// The command that starts a node with this role.
+  [[nodiscard]] std::string start_command(const std::string& role) const;
+
   [[nodiscard]] const std::vector<DoctorLine>& lines() const noexcept { return lines_; }
   [[nodiscard]] std::size_t count(DoctorLine::Level level) const;
   /// {"checks": [{"check", "level", "text", "repair"}], "ok", "warnings", "failures"}
@@ -34,6 +41,7 @@ class DoctorReport {
 
  private:
   std::vector<DoctorLine> lines_;
+  std::string packaged_role_;  // empty: nodes are started by hand
 };
 
 }  // namespace p2p

@@ -4,13 +4,16 @@
 #include <system_error>
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/staged_file.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/commands/doctor/package.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/settings/config_sources.hpp"
 #include "config/config_text.hpp"
 #include "config/guarded_file.hpp"
+#include "hosting/folder_check.hpp"
 #include "node/p2p_admin_system.hpp"
 #include "pki/public_certificate.hpp"
 #include "state/network_files.hpp"
@@ -139,17 +142,57 @@ Result<int> config_show(const Invocation& args, CliContext& cli) {
   return 0;
 }
 
+/// Prints the errors or, without any, the warnings. Returns whether there are no errors.
+bool check_settings(const Result<Config>& config, CliContext& cli) {
+  Result<void> valid = config ? P2PAdminSystem::check(*config) : fail(config.error());
+  if (valid) valid = check_certificate(*config, cli.clock.wall());
+  if (!valid) print_config_errors(cli, valid.error());
+  if (valid)
+    for (const std::string& note : config->warnings) cli.terminal.note(note + '\n');
+  return valid.has_value();
+}
+
+/// The settings of a packaged node. A folder that it cannot use counts as an error in them.
+Result<Config> read_packaged_config(const PackagedUnit& unit) {
+  Result<Config> config = unit.sources().read();
+  if (!config) return config;
+  DoctorReport report;
+  check_named_paths(unit, *config, report);
+  const std::string services = std::filesystem::absolute(config->services_dir).lexically_normal(),
+                    state = config->state_dir;
+  ConfigReader errors(*std::move(config));
+  for (const DoctorLine& line : report.lines()) errors.add_error(unit.name, line.text + "; " + line.repair);
+  if (!report.lines().empty()) return errors.finish();
+  if (const auto safe = exists(services) ? check_path_permissions(services) : HostingResult<void>(); !safe)
+    errors.add_error(unit.name, safe.error().message);
+  if (exists(state))
+    if (const Result<StateDir> usable = StateDir::open(state); !usable)
+      errors.add_error(unit.name,
+                       usable.error().message() + "; " + string_or_empty(usable.error().detail()["hint"]));
+  return errors.finish();
+}
+
+Result<int> check_packaged_config(const PackagedUnit& unit, CliContext& cli) {
+  const std::string root_socket = root_socket_text();
+  const ActingAsNode acting;
+  const Result<Config> config = acting.status() ? read_packaged_config(unit) : fail(acting.status().error());
+  if (!check_settings(config, cli)) return exit_usage;
+  cli.terminal.note(unit.name + ": no errors; " + config_origin_text(*config) + "\nthe root socket is " +
+                    root_socket + '\n');
+  return 0;
+}
+
 Result<int> config_check(const Invocation& args, CliContext& cli) {
   const std::string path = args.text("FILE");
   const ConfigSources sources = sources_of(args);
+  const auto unit =
+      path.empty() && !args.has("config") ? find_packaged_unit(sources.environment) : std::nullopt;
+  if (unit && ::geteuid() == 0) return check_packaged_config(*unit, cli);
   const Result<Config> config = path.empty() ? sources.read() : read_file_alone(path, sources.environment);
-  if (!config) return print_config_errors(cli, config.error());
-  if (auto checked = P2PAdminSystem::check(*config); !checked)
-    return print_config_errors(cli, checked.error());
-  if (auto usable = check_certificate(*config, cli.clock.wall()); !usable)
-    return print_config_errors(cli, usable.error());
-  for (const std::string& note : config->warnings) cli.terminal.note(note + '\n');
+  if (!check_settings(config, cli)) return exit_usage;
   cli.terminal.note((path.empty() ? "" : path + ": ") + "no errors; " + config_origin_text(*config) + '\n');
+  if (unit)
+    cli.terminal.note("the folders of " + unit->name + " were not checked; run this command as root\n");
   return 0;
 }
 

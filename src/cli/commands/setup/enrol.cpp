@@ -1,0 +1,172 @@
+#include "cli/commands/setup/enrol.hpp"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file_io.hpp"
+#include "base/staged_file.hpp"
+#include "base/toml.hpp"
+#include "cli/commands/backup/state_owner.hpp"
+#include "cli/commands/node/network_start.hpp"
+#include "cli/settings/config_edit.hpp"
+#include "node/p2p_admin_system.hpp"
+#include "state/network_files.hpp"
+#include "state/saved_start.hpp"
+
+namespace p2p {
+namespace {
+
+struct Assignment {
+  std::string_view key;
+  Value value;
+};
+
+/// What `setup` finds out while it acts as the node's user.
+struct EnrolPlan {
+  std::vector<Assignment> assignments;
+  EnrolResult result;
+};
+
+enum class Membership { none, worker, coordinator };
+
+Membership membership_of(const StateDir& state) {
+  const Result<CaFiles> ca = read_ca(state);
+  return !ca ? Membership::none : ca->private_key ? Membership::coordinator : Membership::worker;
+}
+
+std::string certificate_text(const StateDir& state, const std::string& node_id) {
+  const std::optional<NodeCertificate> own = read_node_certificate(state, node_id).value_or(std::nullopt);
+  return own ? own->certificate : std::string();
+}
+
+/// A variable of the unit has priority over the file, so that writing the setting there would have no effect.
+Result<void> check_not_overridden(const PackagedUnit& unit, const std::vector<FlagSetting>& settings) {
+  const Result<Config> current = unit.sources().read();
+  if (!current) return fail(current.error());
+  for (const FlagSetting& setting : settings) {
+    const std::string_view origin = origin_of(*current, *find_config_key(setting.key));
+    if (current->origins.contains(setting.key) && !origin.starts_with(system_config_file))
+      return fail(Errc::conflict,
+                  fmt::format("{}: {} sets {} itself ({})", setting.flag, unit.name, setting.key, origin),
+                  Value{{"hint", "omit the option, or remove that setting: systemctl edit " + unit.name}});
+  }
+  return {};
+}
+
+Result<void> plan_coordinator(const StateDir& state, const Config& config, EnrolPlan& plan) {
+  if (membership_of(state) == Membership::worker)
+    return fail(
+        Errc::conflict, "setup coordinator: this machine is a worker of another cluster",
+        Value{{"hint", "to start a new cluster here, stop the worker and delete " + config.state_dir}});
+  if (config.origins.contains("node.address")) {
+    if (const Result<Endpoint> at = Endpoint::parse(config.address, 0); !at || !at->is_loopback()) return {};
+    return fail(Errc::invalid_params, "node.address: no other machine can connect to " + config.address,
+                Value{{"hint", "p2p_admin setup coordinator --listen 0.0.0.0"}});
+  }
+  const std::optional<SavedStart> last = read_saved_start(state, "coordinator").value_or(std::nullopt);
+  if (!last) plan.assignments.push_back({"node.address", "0.0.0.0"});
+  return {};
+}
+
+Result<void> check_token_fits(Membership membership, const Config& config, const Secret& token) {
+  if (membership == Membership::coordinator && !token.empty())
+    return fail(Errc::conflict,
+                "setup worker: this machine is the coordinator of a cluster and cannot join another",
+                Value{{"hint", "to run a worker beside the coordinator, omit the join token"}});
+  if (membership == Membership::none && (token.empty() || !config.origins.contains("join.coordinators")))
+    return fail(Errc::invalid_params,
+                "setup worker: needs --coord and --join-token, because this machine has not joined a cluster",
+                Value{{"hint", "create a token on the coordinator: sudo p2p_admin token join"}});
+  return {};
+}
+
+Result<void> plan_worker(const PackagedUnit& unit, const StateDir& state, Config& config, EnrolOrder& order,
+                         EnrolPlan& plan, CliContext& cli) {
+  if (auto fits = check_token_fits(membership_of(state), config, order.token); !fits) return fits;
+  if (order.token.empty()) return {};
+  if (auto added = add_network_defaults(config); !added) return added;
+  const std::optional<SavedStart> last = read_saved_start(state, "worker").value_or(std::nullopt);
+  if (unit.is_active() && last && config.node_id.empty())
+    config.node_id = last->node_id;  // not a second worker
+  const std::string earlier_id = config.node_id, earlier_certificate = certificate_text(state, earlier_id);
+  config.join_timeout = order.timeout;
+  if (auto joined = join_if_ordered(std::move(order.token), config, cli); !joined) return joined;
+  plan.result.has_changed = certificate_text(state, config.node_id) != earlier_certificate;
+  // What the join has decided, and the next start would not find by itself: the new name of a clone, and IPv6.
+  if (!earlier_id.empty() && config.node_id != earlier_id)
+    plan.assignments.push_back({"node.id", config.node_id});
+  if (plan.result.has_changed && config.address == "::") plan.assignments.push_back({"node.address", "::"});
+  return {};
+}
+
+Result<EnrolPlan> plan_as_node(const PackagedUnit& unit, EnrolOrder& order, CliContext& cli) {
+  const ActingAsNode acting;
+  if (!acting.status()) return fail(acting.status().error());
+  if (auto free = check_not_overridden(unit, order.settings); !free) return fail(free.error());
+  ConfigSources sources = unit.sources();
+  sources.flags = order.settings;
+  Result<Config> config = sources.read();
+  if (!config) return fail(config.error());
+  if (auto checked = P2PAdminSystem::check(*config); !checked) return fail(checked.error());
+  const Result<StateDir> state = StateDir::open(config->state_dir);
+  if (!state) return fail(state.error());
+  EnrolPlan plan;
+  plan.result.state_dir = std::filesystem::absolute(config->state_dir);
+  for (const FlagSetting& setting : order.settings)
+    plan.assignments.push_back({setting.key, find_config_key(setting.key)->get(*config)});
+  const Result<void> planned = unit.role == "worker" ? plan_worker(unit, *state, *config, order, plan, cli)
+                                                     : plan_coordinator(*state, *config, plan);
+  if (!planned) return fail(planned.error());
+  return plan;
+}
+
+/// Keeps the owner and the mode, and follows a link.
+Result<void> replace_config_file(std::string_view text) {
+  std::error_code ignored;
+  const std::filesystem::path path = std::filesystem::weakly_canonical(system_config_file, ignored);
+  struct stat old{};
+  if (::stat(path.c_str(), &old) != 0) old.st_mode = 0644;
+  Result<StagedFile> file = StagedFile::create(path, {.mode = old.st_mode & 0777});
+  if (!file) return fail(file.error());
+  if (::fchown(file->descriptor(), old.st_uid, old.st_gid) != 0)
+    return system_failure(path.native(), "chown");
+  if (auto written = write_all(file->descriptor(), text, path.native()); !written) return written;
+  return file->publish();
+}
+
+/// Returns whether the file has changed.
+Result<bool> write_assignments(const std::vector<Assignment>& assignments, CliContext& cli) {
+  std::string text, changes;
+  {
+    const ActingAsNode acting;  // the file may belong to that user
+    Result<GuardedFile> file = read_guarded(system_config_file, Guard::readable, ConfigReader::file_bytes);
+    if (!file && file.error().code() != Errc::not_found) return fail(file.error());
+    if (file) text = std::move(file->text);
+  }
+  for (const auto& [key, value] : assignments) {
+    Result<std::string> edited = with_setting(text, key, value);
+    if (!edited) return fail(edited.error());
+    if (*edited != text)
+      changes += fmt::format("{}: set {} = {}\n", system_config_file, key, toml_text(value));
+    text = *std::move(edited);
+  }
+  if (changes.empty()) return false;
+  if (auto written = replace_config_file(text); !written) return fail(written.error());
+  cli.terminal.note(changes);
+  return true;
+}
+
+}  // namespace
+
+Result<EnrolResult> enrol_packaged_node(const PackagedUnit& unit, EnrolOrder order, CliContext& cli) {
+  if (auto made = backup::prepare_packaged_state_dir(packaged_state_dir); !made) return fail(made.error());
+  Result<EnrolPlan> plan = plan_as_node(unit, order, cli);
+  if (!plan) return fail(plan.error());
+  const Result<bool> is_written = write_assignments(plan->assignments, cli);
+  if (!is_written) return fail(is_written.error());
+  plan->result.has_changed |= *is_written;
+  return std::move(plan->result);
+}
+
+}  // namespace p2p

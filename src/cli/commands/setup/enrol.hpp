@@ -1,0 +1,30 @@
+// The first steps of `setup`: joining the cluster, and writing the settings of a packaged node. The join happens in this
+// process, so the token is never written to a file.
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "base/secret.hpp"
+#include "cli/cli_context.hpp"
+#include "cli/commands/setup/packaged_node.hpp"
+
+namespace p2p {
+
+struct EnrolOrder {
+  std::vector<FlagSetting> settings;  ///< to be written to config.toml
+  Secret token;                       ///< may be empty
+  std::chrono::milliseconds timeout{0};
+};
+
+struct EnrolResult {
+  std::string state_dir;
+  bool has_changed = false;  ///< a running node must be restarted
+};
+
+/// config.toml is written last, so it stays as it is when a setting is invalid or the machine cannot join.
+[[nodiscard]] Result<EnrolResult> enrol_packaged_node(const PackagedUnit& unit, EnrolOrder order,
+                                                      CliContext& cli);
+
+}  // namespace p2p

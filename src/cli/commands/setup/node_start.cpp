@@ -1,0 +1,123 @@
+#include "cli/commands/setup/node_start.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/trimmed.hpp"
+#include "cli/commands/doctor/network.hpp"
+#include "cli/commands/doctor/programs.hpp"
+#include "cli/output/cells.hpp"
+#include "client/p2p_client.hpp"
+#include "state/node_id.hpp"
+#include "state/saved_start.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::milliseconds join_poll_interval{200};
+
+/// With the last lines that the node has logged since `since`; without any, with `otherwise`.
+std::unexpected<Error> unit_failure(const PackagedUnit& unit, std::string_view what, WallTime since,
+                                    const std::string& otherwise, const Clock& clock) {
+  Loop loop(clock, nullptr);
+  (void)output_of(loop, {"journalctl", "--sync"});  // at worst the last lines are missing
+  const std::string log = output_of(loop, {"journalctl", "--quiet", "--output=cat", "--lines=5",
+                                           fmt::format("--since=@{:.6f}", seconds(since.time_since_epoch())),
+                                           "_SYSTEMD_UNIT=" + unit.name + ".service"})
+                              .value_or("");
+  return fail(Errc::unavailable, fmt::format("{}: {}", unit.name, what),
+              Value{{"cause", log.empty() ? otherwise : std::string(trimmed(log, "\n"))},
+                    {"hint", "read its log with `journalctl -u " + unit.name +
+                                 "`, fix the cause, and run setup again"}});
+}
+
+Result<std::unique_ptr<P2PClient>> connect_to_unit(Loop& loop, const PackagedUnit& unit,
+                                                   const std::string& state_dir) {
+  const ActingAsNode acting;
+  const Result<StateDir> state = acting.status() ? StateDir::open(state_dir) : fail(acting.status().error());
+  const Result<std::optional<SavedStart>> start =
+      state ? read_saved_start(*state, unit.role) : fail(state.error());
+  if (!start) return fail(start.error());
+  const std::optional<SavedStart>& saved = *start;
+  if (!saved) return fail(Errc::node_unreachable, unit.name + ": has not started in network mode");
+  return P2PClient::make(loop, {.address = "unix:" + state_dir + '/' + api_socket(saved->port)});
+}
+
+/// A worker can join although the coordinator cannot connect to it. No command would run there.
+Result<void> check_both_directions(P2PClient& client, const Value& coordinators) {
+  Result<Value> found = client.get("/cluster/reachability");
+  if (!found) return fail(found.error());
+  const auto& rows = (*found)["nodes"].as_array();
+  auto tested = std::ranges::find(rows, coordinators["nodes"][0]["node_id"],
+                                  [](const Value& row) { return row["node_id"]; });
+  if (tested == rows.end())  // a large cluster is sampled: another node stands in
+    tested = std::ranges::find_if(rows, [](const Value& row) { return row["back"].is_object(); });
+  if (tested == rows.end()) return fail(Errc::node_unreachable, "no other node has responded to this worker");
+  Value one = Value::array();
+  one.push_back(*tested);
+  found->set("nodes", std::move(one));
+  DoctorReport report;
+  report.set_packaged_role("worker");
+  report_reachability(*found, coordinators, report);
+  for (const DoctorLine& line : report.lines())
+    if (line.level != DoctorLine::Level::ok)
+      return fail(Errc::node_unreachable, line.text, Value{{"hint", line.repair}});
+  return {};
+}
+
+Error not_joined_yet(P2PClient& client) {
+  Error error(Errc::node_unreachable, "the worker is running, but has no contact with a coordinator");
+  const Value status = client.get("/cluster/status").value_or(Value());
+  const Value& checks = status["ready_checks"];
+  for (std::size_t i = 0; i < checks.size(); ++i)
+    if (checks[i]["ok"] == Value(false)) error.with("cause", cell_text(checks[i]["text"]));
+  return error.with("hint", "check --coord, the coordinator and the firewall; the worker keeps trying");
+}
+
+Result<StartedNode> check_joined(const PackagedUnit& unit, const std::string& state_dir, const Clock& clock) {
+  Loop loop(clock, nullptr);
+  const auto client = connect_to_unit(loop, unit, state_dir);
+  const Result<Value> health = client ? (*client)->get("/health") : fail(client.error());
+  if (!health) return fail(health.error());
+  const std::string id = string_or_empty((*health)["node_id"]);
+  const Result<Value> self = (*client)->get("/cluster/nodes?node=" + id),
+                      coordinators = (*client)->get("/cluster/nodes?role=coordinator&status=alive");
+  if (!self || !coordinators) return fail(self ? coordinators.error() : self.error());
+  if ((*self)["nodes"].size() == 0 || (*coordinators)["nodes"].size() == 0)
+    return fail(not_joined_yet(**client));
+  if (unit.role == "worker")
+    if (auto reached = check_both_directions(**client, *coordinators); !reached) return fail(reached.error());
+  return StartedNode{id, cell_text(Cell::address, (*self)["nodes"][0], {}),
+                     cell_text(Cell::address, (*coordinators)["nodes"][0], {})};
+}
+
+}  // namespace
+
+Result<void> start_packaged_node(const PackagedUnit& unit, bool has_changed, const Clock& clock) {
+  if (auto enabled = systemctl({"enable", unit.name}); !enabled) return fail(enabled.error());
+  (void)systemctl(
+      {"reset-failed", unit.name});  // lifts the limit on restarts; fails for a unit that never ran
+  const WallTime began = clock.wall();
+  const auto started = systemctl({has_changed || !unit.is_active() ? "restart" : "start", unit.name});
+  if (!started) return unit_failure(unit, "did not start", began, started.error().message(), clock);
+  return {};
+}
+
+Result<StartedNode> wait_until_joined(const PackagedUnit& unit, const std::string& state_dir,
+                                      std::chrono::milliseconds timeout, CliContext& cli) {
+  const Instant began = cli.clock.now();
+  const WallTime since = cli.clock.wall() - std::chrono::minutes(1);
+  for (;;) {
+    Result<StartedNode> node = check_joined(unit, state_dir, cli.clock);
+    if (node) return node;
+    if (!PackagedUnit::read(unit.role).is_active())
+      return unit_failure(unit, "started, but stopped again", since, node.error().message(), cli.clock);
+    if (cli.clock.now() - began >= timeout) return node;
+    Loop pause(cli.clock, nullptr);
+    pause.post_at(cli.clock.now() + join_poll_interval, [&pause] { pause.stop(); });
+    pause.run();
+  }
+}
+
+}  // namespace p2p

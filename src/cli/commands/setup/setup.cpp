@@ -1,0 +1,159 @@
+// setup coordinator | worker: makes a machine with the Debian package a node of a cluster.
+#include <array>
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "cli/command_line/invocation.hpp"
+#include "cli/commands/node/network_start.hpp"
+#include "cli/commands/setup/enrol.hpp"
+#include "cli/commands/setup/node_start.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::seconds default_setup_timeout{60};
+
+Result<void> check_can_set_up(const std::string& role) {
+  if (!is_packaged_program())
+    return fail(Errc::invalid_params, "setup: works only with the program from the Debian package p2p-admin",
+                Value{{"hint", "install the package, or start the node by hand: p2p_admin " + role}});
+  if (::geteuid() != 0)
+    return fail(Errc::forbidden, "setup: needs root", Value{{"hint", "run the same command with sudo"}});
+  if (::access("/run/systemd/system", F_OK) != 0)
+    return fail(Errc::unavailable, "setup: systemd is not running on this machine",
+                Value{{"hint", "start the node by hand: p2p_admin " + role}});
+  return {};
+}
+
+Result<EnrolOrder> read_enrol_order(const Invocation& args) {
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 4> keys{
+      {{"coord", "join.coordinators"},
+       {"address", "node.address"},
+       {"advertise", "node.advertise"},
+       {"node-id", "node.id"}}};
+  EnrolOrder order{.settings = {}, .token = {}, .timeout = default_setup_timeout};
+  for (const auto& [flag, key] : keys)
+    if (std::vector<std::string> texts = args.values_of(flag); !texts.empty())
+      order.settings.push_back({key, "--" + std::string(flag), std::move(texts)});
+  if (args.command->name != "worker") return order;
+  const auto timeout = args.duration("join-timeout", default_setup_timeout);
+  if (!timeout) return fail(timeout.error());
+  Result<Secret> token = read_join_token(args, Environment::capture());
+  if (!token) return fail(token.error());
+  order.timeout = *timeout;
+  order.token = *std::move(token);
+  return order;
+}
+
+/// Without tokens, because the output of provisioning tools ends up in logs.
+std::string next_steps(const StartedNode& node) {
+  return fmt::format(
+      "\nTo log in from your own machine, run this here, and then the command that it prints there:\n"
+      "  sudo p2p_admin user add NAME --role admin\n"
+      "To add machines, create a join token here, and run setup on each of them:\n"
+      "  sudo p2p_admin token join --uses 10\n"
+      "  sudo p2p_admin setup worker --coord {} --join-token TOKEN --allow-root\n",
+      node.address);
+}
+
+void print_set_up_node(const std::string& role, const StartedNode& node, CliContext& cli) {
+  const bool allows_root = is_root_socket_on();
+  if (is_machine_readable(cli.output))
+    return print_document(cli.terminal, cli.output,
+                          Value{{"node_id", node.id},
+                                {"role", role},
+                                {"address", node.address},
+                                {"coordinator", node.coordinator},
+                                {"root_socket", allows_root}});
+  cli.terminal.out(
+      fmt::format("{} is running at {}{}\n", node.id, node.address,
+                  role == "worker" ? " and connected to the coordinator at " + node.coordinator : ""));
+  cli.terminal.note(allows_root
+                        ? "the root socket is on: administrators of the cluster can act as root here\n"
+                        : "the root socket is off; to allow --as, run setup again with --allow-root\n");
+  if (role == "coordinator") cli.terminal.note(next_steps(node));
+}
+
+Result<int> set_up_node(const Invocation& args, CliContext& cli) {
+  const std::string role(args.command->name);
+  if (auto possible = check_can_set_up(role); !possible) return fail(possible.error());
+  Result<EnrolOrder> order = read_enrol_order(args);
+  if (!order) return fail(order.error());
+  const std::chrono::milliseconds timeout = order->timeout;
+  const PackagedUnit unit = PackagedUnit::read(role);
+  const Result<EnrolResult> enrolled = enrol_packaged_node(unit, *std::move(order), cli);
+  if (!enrolled) return fail(enrolled.error());
+  if (args.has("allow-root"))
+    if (auto enabled = systemctl({"enable", "--now", root_socket_unit}); !enabled)
+      return fail(enabled.error());
+  if (auto started = start_packaged_node(unit, enrolled->has_changed, cli.clock); !started)
+    return fail(started.error());
+  const Result<StartedNode> node = wait_until_joined(unit, enrolled->state_dir, timeout, cli);
+  if (!node) return fail(node.error());
+  print_set_up_node(role, *node, cli);
+  return 0;
+}
+
+std::vector<Option> with_setup_options(std::vector<Option> own, std::string_view default_id) {
+  own.insert(own.end(),
+             {{.names = "--allow-root",
+               .purpose = "enable the root socket, which lets the cluster's administrators and this "
+                          "machine's services act as root here"},
+              {"--node-id,--name", "NAME", "unique node id", default_id},
+              {"--address,--listen", "ADDR", "the address to listen on; use :: for IPv6", "0.0.0.0"},
+              {"--advertise", "HOST[:PORT]", "address that other nodes connect to", "detected"}});
+  return own;
+}
+
+}  // namespace
+
+Command setup_command() {
+  const Command coordinator{.name = "coordinator",
+                            .purpose = "make this machine the coordinator of a new cluster",
+                            .run = &set_up_node,
+                            .options = with_setup_options({}, "coordinator-8001"),
+                            .option_sets = message_options | output_options,
+                            .examples = {"sudo p2p_admin setup coordinator --allow-root"},
+                            .description =
+                                "Makes the node listen on the network, enables and starts "
+                                "p2p-admin@coordinator, and prints how to log in and "
+                                "add machines. Other settings in /etc/p2p_admin/config.toml are kept, and it "
+                                "is safe to run the command again."};
+  const Command worker{
+      .name = "worker",
+      .purpose = "join this machine to a cluster as a worker",
+      .run = &set_up_node,
+      .options = with_setup_options(
+          {{.names = "--coord,--coordinator",
+            .value = "HOST:PORT",
+            .purpose = "the coordinator's address",
+            .repeatable = true,
+            .list = true},
+           {"--join-token", "TOKEN",
+            "the token from `token join`; not needed once the machine has joined (env P2P_JOIN_TOKEN)"},
+           {.names = "--join-token-file",
+            .value = "FILE",
+            .purpose =
+                "read the join token from a file, or from standard input with - (env P2P_JOIN_TOKEN_FILE)",
+            .value_kind = ValueKind::file},
+           {"--join-timeout", "DUR",
+            "exit with status 3 if there is no contact with the coordinator within this time", "1m"}},
+          "the host name"),
+      .option_sets = message_options | output_options,
+      .examples = {"sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token p2pj1... --allow-root",
+                   "sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token-file - < join.token"},
+      .description =
+          "Joins the cluster, enables and starts p2p-admin@worker, and waits until the worker and the "
+          "coordinator reach "
+          "each other. The token is not stored. Other settings in /etc/p2p_admin/config.toml are kept, and "
+          "it is safe to "
+          "run the command again."};
+  return {.name = "setup",
+          .purpose = "start the packaged node as a system service (coordinator, worker)",
+          .examples = {"sudo p2p_admin setup coordinator",
+                       "sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token p2pj1..."},
+          .subcommands = {coordinator, worker}};
+}
+
+}  // namespace p2p
