@@ -50,7 +50,7 @@ class Runs(Fleet):
         with StubNode(answer) as stub:
             done = run(self.folders, "run", "--coord", stub.at, "--yes", "--detach", "--", "true")
             self.assertEqual(done.code, 7, done)
-            self.assertIn("warning: the job skips machines that are off, and the list of those machines could not be fetched", done.err)
+            self.assertIn("warning: the job skips machines that are off, and the list of those machines could not be", done.err)
             done = run(self.folders, "run", "--coord", stub.at, "--yes", "--env", "HOME", "--", "true")
             self.assertIn("an earlier release, which lacks this option; nothing was started", done.err)
 

@@ -17,8 +17,8 @@ struct SavedContext {
   Secret token;               ///< empty: none
   std::string token_file;     ///< empty: none
   std::string ca;             ///< root certificate, for network mode
-  std::string account;        ///< the default of --as; empty: none
   bool is_protected = false;  ///< changes need a confirmation
+  std::string account{};      ///< the default of --as; empty: none
 };
 
 struct Contexts {

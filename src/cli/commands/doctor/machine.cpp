@@ -43,7 +43,7 @@ fs::path nearest_existing(const std::string& path) {
 
 std::string hint_of(const Error& error) {
   const Value& hint = error.detail()["hint"];
-  return hint.is_string() ? hint.as_string() : "fix the cause that the message above names";
+  return hint.is_string() ? hint.as_string() : "correct the error shown above";
 }
 
 std::string free_space_text(std::uint64_t bytes) {
@@ -85,7 +85,8 @@ void report_space(const std::string& path, std::uint64_t bytes, std::uint64_t fi
   constexpr std::string_view name = "disk";
   const std::string text = fmt::format("{} free for the state directory ({})", free_space_text(bytes), path);
   const std::string repair = "free some space; see what uses it: du -xsh " + quoted_for_shell(path) + "/*";
-  if (bytes < least_space) return report.fail(name, text + ": builds and the audit log will fail", repair);
+  if (bytes < least_space)
+    return report.fail(name, text + ": compiling services and writing the audit log will fail", repair);
   if (files < least_files)
     return report.fail(name, fmt::format("only {} can be created in {}", quantity(files, "more file"), path),
                        repair);

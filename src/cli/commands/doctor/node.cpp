@@ -59,7 +59,7 @@ void report_health(const Value& health, const std::string& coord, DoctorReport& 
     return report.fail(name, text, "p2p_admin logs --level warn");
   if (version != product_version)
     return report.warn(name, fmt::format("{}; this program has version {}", text, product_version),
-                       "restart the node with this program, or use the version that it runs");
+                       "restart the node with this p2p_admin program, or use the same version as the node");
   report.ok(name, text);
 }
 
@@ -68,12 +68,12 @@ void report_clock(const Value& health, WallTime sent_at, std::chrono::nanosecond
   constexpr std::string_view name = "clock";
   const auto node_time = parse_wall_time(string_or_empty(health["timestamp"]));
   if (!node_time)
-    return report.warn(name, "the node does not report its time",
+    return report.warn(name, "the node does not report its time, so its clock cannot be checked",
                        "compare the output of p2p_admin version on both machines");
   const double apart = seconds(*node_time - sent_at) -
                        seconds(took) / 2;  // the node took its time about halfway through the request
   const std::string text =
-      fmt::format("{:.1f} s difference between this machine and the node", std::abs(apart));
+      fmt::format("the clocks of this machine and the node differ by {:.1f} s", std::abs(apart));
   if (std::abs(apart) > seconds(clock_limit))
     return report.fail(name, text + fmt::format(", at most {} s are allowed", clock_limit.count()),
                        "run timedatectl set-ntp true on both machines");

@@ -40,12 +40,12 @@ TEST_F(DoctorTest, clock_differences_up_to_two_seconds_are_ok_and_latency_is_sub
   report_clock(health("", "2026-11-22T05:52:38.000Z"), now, 4s,
                report);  // 1 s difference at the middle of the request
   EXPECT_EQ(output(),
-            "ok clock: 1.9 s difference between this machine and the node\n"
-            "FAIL clock: 2.1 s difference between this machine and the node, at most 2 s are allowed -> "
+            "ok clock: the clocks of this machine and the node differ by 1.9 s\n"
+            "FAIL clock: the clocks of this machine and the node differ by 2.1 s, at most 2 s are allowed -> "
             "run timedatectl set-ntp true on both machines\n"
-            "FAIL clock: 2.1 s difference between this machine and the node, at most 2 s are allowed -> "
+            "FAIL clock: the clocks of this machine and the node differ by 2.1 s, at most 2 s are allowed -> "
             "run timedatectl set-ntp true on both machines\n"
-            "ok clock: 1.0 s difference between this machine and the node\n");
+            "ok clock: the clocks of this machine and the node differ by 1.0 s\n");
 }
 
 TEST(ReadRfc3339, accepts_only_the_format_that_the_node_writes) {

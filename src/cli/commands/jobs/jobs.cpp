@@ -38,7 +38,8 @@ Result<std::vector<std::string>> attempts_of(P2PClient& client, const std::strin
   if (!list) return fail(list.error());
   if ((*list)["total"].get<std::size_t>() > (*list)["jobs"].size())
     return fail(Errc::conflict,
-                "jobs retry: there are too many jobs to find earlier retries; use run --node instead");
+                "jobs retry: there are too many jobs to find earlier retries; start the command again with "
+                "p2p_admin run --node NAME");
   std::vector<std::string> ids;
   for (const Value& job : std::views::reverse((*list)["jobs"].as_array()))
     if (job["job_id"] == Value(first) || job["retry_of"] == Value(first))
@@ -67,7 +68,7 @@ Result<std::string> find_job_id(P2PClient& client, const std::string& typed) {
     if (const std::string id = cell_text(job["job_id"]); id.starts_with(typed)) matches.push_back(id);
   if (matches.size() == 1) return matches.front();
   if (matches.empty()) return fail(Errc::not_found, "no job " + typed, Value{{"hint", "p2p_admin jobs"}});
-  return fail(Errc::invalid_params, fmt::format("{} jobs begin with {}", matches.size(), typed),
+  return fail(Errc::invalid_params, fmt::format("the ids of {} jobs begin with {}", matches.size(), typed),
               Value{{"cause", names_text(matches, 5)}, {"hint", "type more of the id"}});
 }
 
@@ -167,7 +168,8 @@ void note_missing_jobs(CliContext& cli, const Value& document) {
     if (node["outcome"] != Value("ok"))
       silent.push_back(fmt::format("{} ({})", cell_text(node["node_id"]), cell_text(node["outcome"])));
   if (!silent.empty())
-    cli.terminal.err(fmt::format("not included: the jobs stored on {}\n", names_text(silent, all_names)));
+    cli.terminal.err(fmt::format("not included: the jobs stored on {}, which could not be fetched\n",
+                                 names_text(silent, all_names)));
   const std::size_t shown = document["jobs"].size(), total = document["total"].get<std::size_t>();
   if (total > shown)
     cli.terminal.err(fmt::format("not shown: {}; use --limit {}\n", quantity(total - shown, "older job"),
@@ -219,7 +221,8 @@ Result<int> cancel_job(const Invocation& args, CliContext& cli) {
                          ? job->id + " is cancelled\n"
                          : fmt::format("{} has already ended: {}\n", job->id, cell_text((*after)["status"])));
   if (const Value& error = (*after)["write_error"]; error.is_string())
-    cli.terminal.err("warning: the cancellation cannot be saved yet: " + cell_text(error) + '\n');
+    cli.terminal.err("warning: the job's cancellation cannot be saved to disk yet: " + cell_text(error) +
+                     '\n');
   if (unconfirmed.empty()) return 0;
   cli.terminal.err(
       fmt::format("{}: the cancellation is not confirmed, and the command may still be running on {}; the "
@@ -270,9 +273,10 @@ Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& sess
   Result<JobRetry> retry = plan_retry(session.client(), args.text("ID"), args.has("unknown"));
   if (!retry) return fail(retry.error());
   if (!retry->unknown.empty())
-    cli.terminal.err(fmt::format(
-        "{}: not retried, because the command may have run there; check those nodes, then add --unknown\n",
-        names_text(retry->unknown, all_names)));
+    cli.terminal.err(
+        fmt::format("{}: not retried, because the command may have run there; check those nodes, then add "
+                    "--unknown to retry on them too\n",
+                    names_text(retry->unknown, all_names)));
   const int least_status = retry->unknown.empty() || args.has("dry-run") ? 0 : exit_partial;
   if (retry->nodes.empty()) {
     if (retry->unknown.empty())
