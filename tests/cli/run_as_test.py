@@ -47,6 +47,9 @@ class Tasks(Fleet):
         until(lambda: self.path(name).exists() and self.path(name).read_text().endswith("\n"), "the command runs", 30)
         return int(self.path(name).read_text())
 
+    def files_with(self, text):
+        return [file for file in self.folders.path.rglob("*") if file.is_file() and text in file.read_bytes()]
+
     def last_job(self):
         def newest():
             return self.coordinator.get("/jobs").json["jobs"][0]
@@ -81,7 +84,8 @@ class As(Tasks):
         job = self.last_job()["job_id"]
         self.assertRegex(self.works("jobs", "-o", "wide").out, f"{job} .* nobody ")
         records = self.works("audit", "-o", "json").json["audit"]
-        self.assertEqual([one["params"]["as"] for one in records if (one["action"], one["object"]) == ("job.start", job)], ["nobody"])
+        starts = [one for one in records if (one["action"], one["object"]) == ("job.start", job)]
+        self.assertEqual([one["params"]["as"] for one in starts], ["nobody"])
         self.assertIn("| nobody\n", self.cli("jobs", "retry", job).out)
 
     def test_a_command_outlives_its_node_and_the_node_that_stores_its_job(self):
@@ -114,7 +118,7 @@ class As(Tasks):
         process = start(self.folders, "run", "-q", "--raw", "--node", self.worker.id, "--as", "nobody", "--env", "SECRET", "--",
                         f"({search}) | tr a-z A-Z", env={**self.environment(), "SECRET": "hunter2"})
         self.assertEqual(process.communicate(timeout=60)[0], "HUNTER2\n0\n")
-        self.assertEqual([file for file in self.folders.path.rglob("*") if file.is_file() and b"hunter2" in file.read_bytes()], [])
+        self.assertEqual(self.files_with(b"hunter2"), [])
 
     def test_input_and_much_output_pass_under_another_account(self):
         text = "a line\n" * 3_000_000
@@ -151,7 +155,7 @@ class Input(Tasks):
 
     def test_input_is_not_stored_so_a_retry_needs_it_again(self):
         self.cli("run", "--stdin", "--node", self.worker.id, "--", "wc -c; false", stdin="confidential")
-        self.assertEqual([file for file in self.folders.path.rglob("*") if file.is_file() and b"confidential" in file.read_bytes()], [])
+        self.assertEqual(self.files_with(b"confidential"), [])
         job = self.last_job()["job_id"]
         self.assertIn("its input is never stored", self.cli("jobs", "retry", job).err)
         self.assertIn("| 5\n", self.cli("jobs", "retry", job, "--stdin", stdin="again").out)
@@ -173,7 +177,8 @@ class Input(Tasks):
             process.kill()
             self.assert_not_committed(reader)
             node = self.last_job()["nodes"][0]
-            self.assertEqual((node["outcome"], node["error"]), ("failed", "the input broke off after 6 bytes, so the command was killed"))
+            self.assertEqual((node["outcome"], node["error"]),
+                             ("failed", "the input broke off after 6 bytes, so the command was killed"))
 
     def test_nor_does_an_interrupt_that_also_ends_the_pipe(self):
         process, reader = self.commit_at_the_end("cat | sh -c")
@@ -198,7 +203,8 @@ class Input(Tasks):
 
 class Hints(Tasks):
     def test_only_a_failure_that_the_sandbox_may_have_caused_suggests_as(self):
-        for command, count in (("echo Read-only file system >&2; echo more; false", 1), ("false", 0), ("echo Permission denied >&2", 0)):
+        for command, count in (("echo Read-only file system >&2; echo more; false", 1), ("false", 0),
+                               ("echo Permission denied >&2", 0)):
             self.assertEqual(self.cli("run", "--yes", "--", command).err.count("add --as root"), count)
 
     def test_an_obvious_reboot_causes_a_warning(self):

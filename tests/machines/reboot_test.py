@@ -37,13 +37,15 @@ class Reboots(MachinesTest):
 
         first.returns = True
         first.boot()
-        wait_for("the late result", lambda: json.loads(self.ctl.run("p2p_admin jobs -o json").out)["jobs"][0]["success_count"] == 1)
+        wait_for("the late result",
+                 lambda: json.loads(self.ctl.run("p2p_admin jobs -o json").out)["jobs"][0]["success_count"] == 1)
         self.assertEqual(second.boot_id(), before)
 
     def test_only_machines_that_need_it_reboot_and_a_failed_check_leaves_the_node_drained(self):
         before = self.boot_ids()
         self.webs[1].run("touch /run/reboot-required")
-        done = self.ctl.run("p2p_admin reboot --role worker --if-needed --check 'echo no nginx; false' --timeout 25s --yes", code=7)
+        done = self.ctl.run("p2p_admin reboot --role worker --if-needed --check 'echo no nginx; false' --timeout 25s --yes",
+                            code=7)
         self.assertIn("web-1 | no reboot needed", done.out)
         self.assertRegex(done.err, r"web-2: rebooted, but the check did not pass .*no nginx")
         self.assertEqual([a == b for a, b in zip(before, self.boot_ids())], [True, False])

@@ -6,10 +6,10 @@ import unittest
 from machines import MachinesTest, wait_for
 
 SLOW_PACKAGE = """
-mkdir -p /root/slow/DEBIAN && cd /root/slow
-printf 'Package: slow\\nVersion: 1\\nArchitecture: all\\nMaintainer: test\\nDescription: waits\\n' > DEBIAN/control
-printf '#!/bin/sh\\ntouch /run/configuring\\nuntil test -e /run/continue; do sleep 0.1; done\\necho configured\\n' > DEBIAN/postinst
-chmod 755 DEBIAN/postinst && dpkg-deb --build . /root/slow.deb
+mkdir -p /root/slow/DEBIAN && cd /root/slow/DEBIAN
+printf 'Package: slow\\nVersion: 1\\nArchitecture: all\\nMaintainer: test\\nDescription: waits\\n' > control
+printf '#!/bin/sh\\ntouch /run/configuring\\nuntil test -e /run/continue; do sleep 0.1; done\\necho configured\\n' > postinst
+chmod 755 postinst && dpkg-deb --build .. /root/slow.deb
 """
 
 
@@ -69,7 +69,8 @@ class RunAs(MachinesTest):
     def test_a_job_upgrades_the_node_that_stores_it(self):
         pid = "systemctl show --property MainPID p2p-admin@coordinator"
         before = self.ctl.run(pid).out
-        upgrade = "dpkg --force-unsafe-io --install /var/cache/p2p-admin.deb && systemctl restart p2p-admin@coordinator && echo upgraded"
+        upgrade = ("dpkg --force-unsafe-io --install /var/cache/p2p-admin.deb"
+                   " && systemctl restart p2p-admin@coordinator && echo upgraded")
         self.assertIn("| upgraded\n", self.ctl.run(f"p2p_admin run --role coordinator --as root -- '{upgrade}'").out)
         self.assertNotEqual(self.ctl.run(pid).out, before)
         wait_for("all nodes to be alive", lambda: ": 2 alive" in self.ctl.run("p2p_admin nodes", code=None).out)
