@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "channel/channel_frame.hpp"
 #include "channel/websocket.hpp"
 #include "net/http_head.hpp"
 
@@ -46,6 +47,15 @@ std::optional<std::string> upgrade_headers(const HttpRequest& http) {
                      websocket_accept(key));
 }
 
+/// A browser hides the response to a refused WebSocket from its page, so that gets the error as a frame.
+RawConnectionHandler refuse_websocket(const Error& error) {
+  std::string frame;
+  append_channel_frame(frame, ChannelFrame::Type::error, channel_error_body(error));
+  return
+      [bytes = websocket_frame(WebSocketOpcode::binary, frame) + websocket_frame(WebSocketOpcode::close, {})](
+          RawConnection connection) { (void)connection.socket.write(bytes); };
+}
+
 void open_for_client(OpenChannels& channels, Random& random, ApiContext& api, const Request& request,
                      HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
@@ -70,9 +80,10 @@ void open_for_client(OpenChannels& channels, Random& random, ApiContext& api, co
                  .event = make_audit_event(request, {}, {}),
                  .from_node = {},
                  .is_websocket = wants_websocket(request.http)},
-                [&api, &exchange, headers = *std::move(headers),
+                [&api, &exchange, headers = *std::move(headers), is_websocket = wants_websocket(request.http),
                  copy = copy_request(request)](Result<RawConnectionHandler> take) {
                   const Request& opened = **copy;
+                  if (!take && is_websocket) take = refuse_websocket(take.error());
                   if (!take) return respond_error(api, opened, exchange, take.error());
                   record_response(api, opened.route, 101, opened.trace, opened.route->pattern,
                                   opened.started);
