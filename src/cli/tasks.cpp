@@ -10,9 +10,10 @@
 namespace p2p {
 
 std::span<const TaskKind> task_kinds() {
-  static constexpr std::array<TaskKind, 4> kinds{{{"command", &serve_command},
+  static constexpr std::array<TaskKind, 5> kinds{{{"command", &serve_command},
                                                   {"files", &serve_files},
                                                   {"shell", &serve_shell},
+                                                  {"recording", &serve_recording},
                                                   {"forward", &serve_forward}}};
   return kinds;
 }

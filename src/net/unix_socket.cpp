@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/process_limits.hpp"
+#include "net/try_connect_unix.hpp"
 
 namespace p2p {
 namespace {
@@ -43,6 +44,15 @@ Result<UnixAddress> address_of(const std::string& path) {
   return address;
 }
 
+Result<UniqueFd> connect_with_flags(const std::string& path, int flags) {
+  const Result<UnixAddress> address = address_of(path);
+  if (!address) return fail(address.error());
+  UniqueFd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | flags, 0));
+  if (!socket || ::connect(socket.get(), address->get(), sizeof address->name) != 0)
+    return socket_failed(path, errno);
+  return socket;
+}
+
 }  // namespace
 
 LocalPeer local_peer(const UniqueFd& connection) {
@@ -64,13 +74,8 @@ Result<UniqueFd> listen_on_path(const std::string& path, int backlog) {
   return socket;
 }
 
-Result<UniqueFd> connect_unix(const std::string& path) {
-  const Result<UnixAddress> address = address_of(path);
-  if (!address) return fail(address.error());
-  UniqueFd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  if (!socket || ::connect(socket.get(), address->get(), sizeof address->name) != 0)
-    return socket_failed(path, errno);
-  return socket;
-}
+Result<UniqueFd> connect_unix(const std::string& path) { return connect_with_flags(path, 0); }
+
+Result<UniqueFd> try_connect_unix(const std::string& path) { return connect_with_flags(path, SOCK_NONBLOCK); }
 
 }  // namespace p2p

@@ -1,7 +1,57 @@
 #include "shell/shell_task.hpp"
 
-namespace p2p {
+#include "shell/running_shell.hpp"
 
-int serve_shell(TaskContext& /*task*/) { return 1; }
+namespace p2p {
+namespace {
+
+constexpr std::chrono::seconds first_message_time{30};
+constexpr std::size_t max_term_size = 64;
+
+Result<std::string> read_term(const Value& term) {
+  const auto is_allowed = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("-_.+").contains(c);
+  };
+  if (term.is_null()) return std::string();
+  if (term.is_string() && term.as_string().size() <= max_term_size &&
+      std::ranges::all_of(term.as_string(), is_allowed))
+    return term.as_string();
+  return fail(Errc::invalid_params, "TERM: expected the name of a terminal, such as xterm-256color");
+}
+
+/// Nothing runs before the client's first message, so a client that never arrives leaves no shell behind.
+Result<ShellProcess> start_shell(TaskContext& task, Recorder& recorder) {
+  task.channel.set_timeout(first_message_time);
+  const Result<Value> hello = task.channel.receive_message();
+  if (!hello) return fail(hello.error());
+  const Result<std::string> term = read_term((*hello)["term"]);
+  if (!term) return fail(term.error());
+  const TerminalSize size = read_terminal_size(*hello).value_or(TerminalSize{});
+  if (auto started = recorder.start(size, *term); !started)
+    return fail(Errc::unavailable,
+                "no shell was started, because it cannot be recorded: " + started.error().message());
+  return ShellProcess::start(task.user, *term, size);
+}
+
+}  // namespace
+
+int serve_shell(TaskContext& task) {
+  if (task.descriptors.size() != 2) return 1;
+  const BlockedSignals signals({SIGCHLD, SIGTERM, SIGHUP, SIGINT});
+  Recorder recorder(std::move(task.descriptors[1]), task.clock);
+  Result<ShellProcess> process = start_shell(task, recorder);
+  if (!process) {
+    (void)task.channel.send_error(process.error());
+    return 1;
+  }
+  RunningShell shell({.id = task.params["id"].as_string(),
+                      .process = *process,
+                      .recorder = recorder,
+                      .listener = std::move(task.descriptors[0]),
+                      .signals = signals,
+                      .clock = task.clock});
+  shell.run(std::move(task.channel));
+  return 0;
+}
 
 }  // namespace p2p

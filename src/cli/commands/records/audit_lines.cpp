@@ -83,6 +83,16 @@ std::string text_of_call(const Value& record) {
   return "call " + method + parameter_text(parameters);
 }
 
+/// The command that replays the shell comes first, since long lines are cut at their end.
+std::string text_of_shell(const Value& record) {
+  const Value &parameters = record["params"], &attached = parameters["params"]["attach"];
+  std::string text = fmt::format("shell {} --replay {}", cell_text(record["object"]),
+                                 cell_text(attached.is_null() ? parameters["id"] : attached));
+  if (!attached.is_null()) text += " (attached again)";
+  if (parameters["as"].is_string()) text += " (as " + cell_text(parameters["as"]) + ')';
+  return parameters["reason"].is_string() ? text + " (ended: " + cell_text(parameters["reason"]) + ')' : text;
+}
+
 std::string text_of_outcome(const Value& record) {
   std::string text = cell_text(record["outcome"]);
   if (record["state"] == Value("unknown")) text += ", outcome unknown";
@@ -116,6 +126,11 @@ std::string text_of_act(const Value& record) {
   if (action == "job.read") return "read the output of job " + object;
   if (action == "token.issue" && record["jti"].is_string())
     return fmt::format("token.issue {}, id {}", object, cell_text(record["jti"]));
+  if (action == "channel.shell" || action == "shell.end") return text_of_shell(record);
+  if (action == "channel.recording")
+    return fmt::format("read the recording {} on {}", cell_text(record["params"]["params"]["id"]), object);
+  if (action == "recording.removed")
+    return fmt::format("removed the recording {}: {}", object, cell_text(record["params"]["reason"]));
   if (action == "rpc") return text_of_call(record);
   if (action == "job.start") return text_of_job(record["params"], object);
   if (action == "job.end") return text_of_job_end(record["params"]) + "job " + object;

@@ -1,0 +1,70 @@
+#include "cli/commands/shell/reconnection.hpp"
+
+#include <mutex>
+#include <thread>
+
+#include <sys/eventfd.h>
+
+#include "base/backoff.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr Backoff<std::chrono::milliseconds> reconnection_pauses{std::chrono::milliseconds(100),
+                                                                 std::chrono::seconds(2)};
+constexpr std::chrono::seconds reconnection_request_time{10};
+
+/// A node that has just restarted may not know the others yet, so node_not_found is not among them.
+bool is_refusal(const Error& error) {
+  const Errc code = error.code();
+  return code == Errc::forbidden || code == Errc::unauthenticated || code == Errc::not_found ||
+         code == Errc::invalid_params || code == Errc::invalid_request;
+}
+
+}  // namespace
+
+/// open_channel cannot be interrupted, so the thread is never joined. It uses the client only under the mutex.
+struct Reconnection::Shared {
+  std::mutex mutex;
+  P2PClient* client = nullptr;  // null: abandoned
+  Result<Channel> result = fail(Errc::cancelled, "interrupted");
+  const UniqueFd done{::eventfd(0, EFD_CLOEXEC)};
+
+  void run(const ChannelAddress& to) {
+    std::unique_lock lock(mutex);
+    for (std::uint64_t failures = 0; client != nullptr && client->wait(reconnection_pauses.pause(failures));
+         ++failures) {
+      client->set_timeout(reconnection_request_time);
+      const Result<ChannelAccess> access = client->channel_access(to.node);
+      lock.unlock();
+      Result<Channel> channel = access ? open_channel(*access, to) : fail(access.error());
+      lock.lock();
+      result = std::move(channel);
+      if (result || is_refusal(result.error())) break;
+    }
+    (void)::eventfd_write(done.get(), 1);
+  }
+};
+
+Reconnection::Reconnection(P2PClient& client, ChannelAddress to)
+    : client_(client), shared_(std::make_shared<Shared>()) {
+  shared_->client = &client;
+  std::thread([shared = shared_, to = std::move(to)] { shared->run(to); }).detach();
+}
+
+Reconnection::~Reconnection() {
+  if (!shared_) return;
+  client_.loop().post([&client = client_] { client.cancel(); });
+  const std::scoped_lock lock(shared_->mutex);
+  shared_->client = nullptr;
+}
+
+int Reconnection::fd() const { return shared_->done.get(); }
+
+Result<Channel> Reconnection::take() {
+  const std::shared_ptr<Shared> shared = std::move(shared_);
+  const std::scoped_lock lock(shared->mutex);
+  return std::move(shared->result);
+}
+
+}  // namespace p2p

@@ -1,0 +1,63 @@
+// RunningShell: the loop of a shell's task. It copies between the shell and its client, records the output, and lets a
+// client that has lost its connection attach again. The node has checked who may connect.
+//
+// Threads: one; `run` blocks until the shell has ended.
+#pragma once
+
+#include <deque>
+
+#include "channel/channel.hpp"
+#include "shell/blocked_signals.hpp"
+#include "shell/shell_process.hpp"
+#include "shell/shell_stream.hpp"
+
+namespace p2p {
+
+/// The members `columns` and `rows` of a message, if both are valid.
+[[nodiscard]] std::optional<TerminalSize> read_terminal_size(const Value& message);
+
+class RunningShell {
+ public:
+  struct Parts {
+    std::string id;
+    ShellProcess& process;
+    Recorder& recorder;
+    UniqueFd listener;
+    const BlockedSignals& signals;  ///< SIGCHLD, and those that end the task
+    const Clock& clock;
+  };
+  explicit RunningShell(Parts parts) : parts_(std::move(parts)), heard_at_(parts_.clock.now()) {}
+
+  /// `first`: the client that has opened the shell, after its first message.
+  void run(Channel first);
+
+ private:
+  enum class End { none, closed, abandoned, revoked, terminated };
+
+  void wait_and_read();
+  void take_signals();
+  void greet_newcomers();
+  [[nodiscard]] Result<void> attach(Channel& channel, const Value& hello);
+  void welcome(Channel channel);
+  void receive();
+  void obey(const Value& message);
+  void write_input();
+  [[nodiscard]] bool wants_output() const;
+  std::size_t read_output();
+  void send();
+  [[nodiscard]] std::string end_reason() const;
+  void end();
+
+  Parts parts_;
+  ShellStream stream_;
+  std::optional<Channel> client_;
+  std::deque<Channel> newcomers_;  // connections whose first message has not arrived
+  std::uint64_t attachment_ = 1;   // counts the clients, not their connections
+  Instant heard_at_;
+  std::optional<int> status_;
+  std::string told_problem_;  // of the recorder, on this connection
+  End end_ = End::none;
+  std::string buffer_ = std::string(std::size_t{64} << 10, '\0');
+};
+
+}  // namespace p2p

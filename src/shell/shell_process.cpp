@@ -1,0 +1,141 @@
+#include "shell/shell_process.hpp"
+
+#include <array>
+#include <cstdlib>
+#include <filesystem>
+
+#include <fcntl.h>
+#include <pty.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/file_io.hpp"
+
+namespace p2p {
+namespace {
+
+/// Accounts of services have a shell that refuses logins. An admin can run commands under them anyway.
+std::string interactive_shell(const LoginUser& user) {
+  if (!user.shell.ends_with("/nologin") && !user.shell.ends_with("/false")) return user.shell;
+  return ::access("/bin/bash", X_OK) == 0 ? "/bin/bash" : "/bin/sh";
+}
+
+void restore_default_signals() {
+  for (int number = 1; number < NSIG; ++number) (void)::signal(number, SIG_DFL);
+  sigset_t none;
+  sigemptyset(&none);
+  (void)::pthread_sigmask(SIG_SETMASK, &none, nullptr);
+}
+
+[[noreturn]] void become_shell(const LoginUser& user, const std::string& term, int input, int output) {
+  (void)::setsid();
+  if (!term.empty()) (void)::ioctl(input, TIOCSCTTY, 0);
+  (void)::dup2(input, STDIN_FILENO);
+  (void)::dup2(output, STDOUT_FILENO);
+  (void)::dup2(output, STDERR_FILENO);
+  restore_default_signals();
+  if (::chdir(user.home.c_str()) != 0 && !term.empty())
+    (void)write_all(STDERR_FILENO, "cannot enter the home directory " + user.home + "; starting in /\n", {});
+
+  const std::string shell = interactive_shell(user);
+  std::vector<std::string> environment = user.environment;
+  apply_assignments("SHELL=" + shell + (term.empty() ? "" : "\nTERM=" + term), environment);
+  std::vector<char*> variables;
+  variables.reserve(environment.size() + 1);
+  for (std::string& variable : environment) variables.push_back(variable.data());
+  variables.push_back(nullptr);
+  std::string name = '-' + shell.substr(shell.rfind('/') + 1);  // the dash makes it a login shell
+  const std::array<char*, 2> arguments{name.data(), nullptr};
+  ::execve(shell.c_str(), arguments.data(), variables.data());
+  (void)write_all(STDERR_FILENO, system_failure(shell, "starting").error().message() + '\n', {});
+  ::_exit(127);
+}
+
+Result<void> open_pipe(UniqueFd& reading, UniqueFd& writing) {
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return system_failure("shell", "creating a pipe");
+  reading.reset(ends[0]);
+  writing.reset(ends[1]);
+  return {};
+}
+
+/// False when none was left. Zombies count as well, so the caller limits the rounds.
+bool kill_members(pid_t session) {
+  bool has_found = false;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end;
+       at.increment(error)) {
+    const auto pid = static_cast<pid_t>(std::strtol(at->path().filename().c_str(), nullptr, 10));
+    if (pid > 0 && pid != session && ::getsid(pid) == session) has_found |= ::kill(pid, SIGKILL) == 0;
+  }
+  return has_found;
+}
+
+}  // namespace
+
+Result<ShellProcess> ShellProcess::start(const LoginUser& user, const std::string& term, TerminalSize size) {
+  ShellProcess shell;
+  UniqueFd its_input, its_output;
+  Result<void> opened = term.empty() ? open_pipe(its_input, shell.input_) : shell.open_terminal(size);
+  if (opened && term.empty()) opened = open_pipe(shell.output_, its_output);
+  if (!opened) return fail(opened.error());
+  for (const int fd : {shell.input(), shell.output()}) (void)::fcntl(fd, F_SETFL, O_NONBLOCK);
+  shell.pid_ = ::fork();
+  if (shell.pid_ < 0) return system_failure("shell", "fork");
+  if (shell.pid_ > 0) return shell;
+  if (term.empty()) become_shell(user, term, its_input.get(), its_output.get());
+  become_shell(user, term, shell.terminal_.get(), shell.terminal_.get());
+}
+
+Result<void> ShellProcess::open_terminal(TerminalSize size) {
+  int ours = -1, theirs = -1;
+  if (::openpty(&ours, &theirs, nullptr, nullptr, nullptr) != 0)
+    return system_failure("shell", "opening a terminal");
+  output_.reset(ours);
+  terminal_.reset(theirs);
+  input_.reset(::dup(ours));
+  if (!input_) return system_failure("shell", "opening a terminal");
+  for (const int fd : {input(), ours, theirs}) (void)::fcntl(fd, F_SETFD, FD_CLOEXEC);
+  termios modes{};
+  if (::tcgetattr(theirs, &modes) == 0) {
+    modes.c_iflag |= IUTF8;  // so that backspace erases a whole character
+    (void)::tcsetattr(theirs, TCSANOW, &modes);
+  }
+  resize(size);
+  return {};
+}
+
+void ShellProcess::close_input() {
+  if (!terminal_) input_.reset();
+}
+
+void ShellProcess::resize(TerminalSize size) const {
+  const winsize window{size.rows, size.columns, 0, 0};
+  if (terminal_) (void)::ioctl(output(), TIOCSWINSZ, &window);
+}
+
+std::optional<int> ShellProcess::exit_status() const {
+  siginfo_t ended{};
+  if (::waitid(P_PID, static_cast<id_t>(pid_), &ended, WEXITED | WNOHANG | WNOWAIT) != 0 || ended.si_pid == 0)
+    return std::nullopt;
+  return ended.si_code == CLD_EXITED ? ended.si_status : 128 + ended.si_status;
+}
+
+void ShellProcess::hang_up() {
+  if (!terminal_ && !exit_status()) (void)::kill(-pid_, SIGHUP);
+  input_.reset();
+  output_.reset();
+  terminal_.reset();
+}
+
+void ShellProcess::kill_shell() const { (void)::kill(pid_, SIGKILL); }
+
+void ShellProcess::kill_session() const {
+  constexpr int max_rounds = 20;  // processes may fork while they are listed
+  kill_shell();
+  for (int round = 0; round < max_rounds; ++round)
+    if (!kill_members(pid_)) break;
+}
+
+}  // namespace p2p
