@@ -7,11 +7,31 @@ import { build } from 'esbuild';
 
 const here = dirname(fileURLToPath(import.meta.url));
 const to = process.argv[2] ?? join(here, 'dist');
-const inside = ['preact', '@preact/signals-core', '@preact/signals', 'uplot'];
+const inside = ['preact', '@preact/signals-core', '@preact/signals', 'uplot', '@xterm/xterm', '@xterm/addon-fit'];
+
+// xterm.js writes inline styles, which the page's Content-Security-Policy forbids. These edits make it use the CSS object
+// model instead; src/xterm.ts defines the element.
+const xtermEdits = [
+  [/createElement\("style"\)/g, 'createElement("adopted-style")', 3],
+  [/\.setAttribute\("style",/g, '.style.cssText=(', 1],
+];
+const withoutInlineStyles = {
+  name: 'xterm.js without inline styles',
+  setup: (bundler) =>
+    bundler.onLoad({ filter: /xterm\.mjs$/ }, async ({ path }) => {
+      let contents = await readFile(path, 'utf8');
+      for (const [pattern, replacement, count] of xtermEdits) {
+        if (contents.match(pattern)?.length !== count) throw new Error(`xterm.js: expected ${pattern} ${count} times; update build.mjs`);
+        contents = contents.replace(pattern, replacement);
+      }
+      return { contents };
+    }),
+};
 
 await mkdir(to, { recursive: true });
 await build({
-  entryPoints: { app: join(here, 'src/main.tsx') },
+  entryPoints: { app: join(here, 'src/main.tsx'), xterm: join(here, 'src/xterm.ts') },
+  plugins: [withoutInlineStyles],
   outdir: to,
   bundle: true,
   minify: true,

@@ -1,4 +1,4 @@
-"""The page of a node in Chromium, with real nodes; dashboard.mjs and fleet.mjs have the steps."""
+"""The page of a node in Chromium, with real nodes; dashboard.mjs, fleet.mjs and shell.mjs have the steps."""
 
 import os
 import pathlib
@@ -77,6 +77,12 @@ class Dashboard(unittest.TestCase):
         names = {"P2P_NODE": coordinator.id, "P2P_WORKER": worker.id, "P2P_WORKER_PID": str(worker.pid)}
         names["P2P_SERVICES"] = str(self.folders.services)
         self.in_browser("dashboard.mjs", coordinator, **names)
+
+    def test_shells_and_their_recordings(self):
+        coordinator = self.node("coordinator")
+        worker = self.node("worker", "--coord", f"127.0.0.1:{coordinator.port}")
+        until(lambda: coordinator.get("/cluster/status").json["live_nodes"] == 2, "both nodes are there", 60)
+        self.in_browser("shell.mjs", coordinator, P2P_WORKER=worker.id)
 
     def test_work_on_many_nodes(self):
         """Each node has a services folder of its own, as on machines of their own."""

@@ -45,8 +45,24 @@ function textOfJob(params: NonNullable<AuditEntry['params']>, job: string): stri
   return typeof script === 'string' ? `run a script${given}: ${script}` : `run${given}, for job ${job}`;
 }
 
-export function textOfAct({ starts, action: recorded, object, params = {} }: AuditEntry): string {
+/** The id of the shell that a record is about. Its recording is on the node that is the record's object. */
+export function recordingOf({ starts, action: recorded, params = {} }: AuditEntry): string | undefined {
   const action = starts ?? recorded;
+  const given = params['params'] as { attach?: Json; id?: Json } | undefined;
+  const id = action === 'channel.recording' ? given?.id : action === 'channel.shell' || action === 'shell.end' ? (given?.attach ?? params['id']) : undefined;
+  return typeof id === 'string' ? id : undefined;
+}
+
+export function textOfAct(entry: AuditEntry): string {
+  const { starts, action: recorded, object, params = {} } = entry;
+  const action = starts ?? recorded;
+  const shell = recordingOf(entry);
+  if (shell && action === 'channel.recording') return `read the recording ${shell} on ${object}`;
+  if (shell) {
+    const notes = [shell !== params['id'] && 'attached again', params['as'] && `as ${params['as']}`, params['reason'] && `ended: ${params['reason']}`];
+    return [`shell ${object} --replay ${shell}`, ...notes.filter(Boolean).map((note) => `(${note})`)].join(' ');
+  }
+  if (action === 'recording.removed') return `removed the recording ${object}: ${String(params['reason'])}`;
   const at = object.lastIndexOf('@');
   const name = at < 0 ? object : object.slice(0, at); // system/ping@web-1, or of a broadcast system/ping@3
   const method = name.replace('/', '.');

@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import { get } from '../api.ts';
-import { type AuditEntry, type AuditList, textOfAct, whoDid } from '../audit.ts';
+import { type AuditEntry, type AuditList, recordingOf, textOfAct, whoDid } from '../audit.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { Missing } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
@@ -16,11 +16,11 @@ import { clockOrDate } from '../units.ts';
 const t = texts({
   en: {
     title: 'Audit log', role: 'Viewing the audit log requires the admin role.', user: 'User', action: 'Action', node: 'Node', since: 'Since', show: 'Show', when: 'Time', who: 'User', outcome: 'Outcome', what: 'Action',
-    none: 'No records match.', earlier: 'Show earlier records', denied: 'denied', unknown: 'outcome unknown', times: '{n} times', trace: 'trace', records: 'Records', hint: 'User, action and node accept wildcards, such as deploy*, system.* or web-*. Since accepts 2h, 7d or a date.', loading: 'Loading records from the nodes …',
+    none: 'No records match.', earlier: 'Show earlier records', denied: 'denied', unknown: 'outcome unknown', times: '{n} times', trace: 'trace', replay: 'replay', records: 'Records', hint: 'User, action and node accept wildcards, such as deploy*, system.* or web-*. Since accepts 2h, 7d or a date.', loading: 'Loading records from the nodes …',
   },
   ru: {
     title: 'Журнал аудита', role: 'Действия других видят только администраторы: нужна роль admin.', user: 'Пользователь', action: 'Действие', node: 'Узел', since: 'С', show: 'Показать', when: 'Время', who: 'Кто', outcome: 'Итог', what: 'Что',
-    none: 'Нет подходящих записей.', earlier: 'Показать более ранние', denied: 'отказано', unknown: 'итог неизвестен', times: 'раз: {n}', trace: 'трассировка', records: 'Записи', hint: 'В пользователе, действии и узле можно писать *: deploy*, system.*, web-*. С: 2h, 7d или дата.', loading: 'Загрузка записей с узлов …',
+    none: 'Нет подходящих записей.', earlier: 'Показать более ранние', denied: 'отказано', unknown: 'итог неизвестен', times: 'раз: {n}', trace: 'трассировка', replay: 'запись', records: 'Записи', hint: 'В пользователе, действии и узле можно писать *: deploy*, system.*, web-*. С: 2h, 7d или дата.', loading: 'Загрузка записей с узлов …',
   },
 });
 
@@ -36,6 +36,12 @@ export function Audit() {
       {may('admin') ? <Viewer /> : <p class="note warn">{t('role')}</p>}
     </>
   );
+}
+
+function Details({ entry }: { entry: AuditEntry }) {
+  const recording = recordingOf(entry);
+  if (recording) return <a href={link(['recordings', entry.object, recording])}>{t('replay')}</a>;
+  return entry.action === 'rpc' && entry.trace_id ? <a href={link(['traces', entry.trace_id])}>{t('trace')}</a> : null;
 }
 
 function Viewer() {
@@ -72,7 +78,7 @@ function Viewer() {
       id: 'what',
       title: t('what'),
       value: textOfAct,
-      cell: (entry) => <><code class="wrap">{textOfAct(entry)}</code> {entry.action === 'rpc' && entry.trace_id && <a href={link(['traces', entry.trace_id])}>{t('trace')}</a>}</>,
+      cell: (entry) => <><code class="wrap">{textOfAct(entry)}</code> <Details entry={entry} /></>,
     },
   ];
   const show = (event: Event) => {

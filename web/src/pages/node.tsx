@@ -22,13 +22,13 @@ const t = texts({
     all: 'All nodes', drain: 'Drain', resume: 'Resume', forget: 'Forget', drainEffect: 'The node will finish its running calls and reject new ones until you resume it.',
     resumeEffect: 'The node will accept calls again.', forgetEffect: 'The machine will be removed from the inventory, and its name can be reused. If it reconnects, it will be listed again.',
     usage: 'CPU and memory', cpu: 'CPU', memory: 'memory', traffic: 'Call rate and duration', calls: 'calls', errors: 'errors', slow: '95th percentile', services: 'Services',
-    address: 'Address', role: 'Role', version: 'Version', started: 'Started', seen: 'Last seen', tags: 'Tags', problem: 'Problem', logs: 'View log', reach: 'Check connectivity between nodes', about: 'About this node',
+    address: 'Address', role: 'Role', version: 'Version', started: 'Started', seen: 'Last seen', tags: 'Tags', problem: 'Problem', logs: 'View log', shell: 'Open shell', reach: 'Check connectivity between nodes', about: 'About this node',
   },
   ru: {
     all: 'Все узлы', drain: 'Вывести', resume: 'Вернуть', forget: 'Забыть', drainEffect: 'Узел закончит текущие вызовы и не примет новых, пока его не вернут.',
     resumeEffect: 'Узел снова принимает вызовы.', forgetEffect: 'Узел удаляется из списка машин, его имя освобождается. Если он вернётся, то появится снова.',
     usage: 'ЦП и память', cpu: 'ЦП', memory: 'память', traffic: 'Вызовы и их длительность', calls: 'вызовы', errors: 'ошибки', slow: '95-й процентиль', services: 'Сервисы',
-    address: 'Адрес', role: 'Роль', version: 'Версия', started: 'Запущен', seen: 'Последний ответ', tags: 'Теги', problem: 'Проблема', logs: 'Его лог', reach: 'Видят ли узлы друг друга?', about: 'Об этом узле',
+    address: 'Адрес', role: 'Роль', version: 'Версия', started: 'Запущен', seen: 'Последний ответ', tags: 'Теги', problem: 'Проблема', logs: 'Его лог', shell: 'Открыть терминал', reach: 'Видят ли узлы друг друга?', about: 'Об этом узле',
   },
 });
 
@@ -60,6 +60,7 @@ export function NodePage({ id }: { id: string }) {
             </ActButton>
             {gone && <ActButton needs="admin" onClick={() => order(node, 'forget')}>{t('forget')}</ActButton>}
             <a class="button" href={link(['logs'], { nodes: id })}>{t('logs')}</a>
+            {!gone && <a class="button" href={link(['shell', id])}>{t('shell')}</a>}
           </div>
           <Facts node={node} />
           {!gone && (
