@@ -96,7 +96,7 @@ Result<UniqueFd> OpenShells::attach(const std::string& id, const ChannelRequest&
   Owner& owner = found->second;
   if (owner.subject != request.caller->subject)
     return fail(Errc::forbidden, "only the user who opened a shell can attach to it");
-  if (is_revoked(owner)) return fail(Errc::forbidden, "the shell has ended: the user's access was revoked");
+  if (is_revoked(owner)) return fail(Errc::not_found, "the shell has ended: the user's access was revoked");
   if (!request.user.empty() && request.user != owner.account)
     return fail(Errc::invalid_params, "--as " + request.user + ": the shell runs under another account");
   owner.attached_with = request.caller->credential;

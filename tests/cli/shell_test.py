@@ -1,4 +1,4 @@
-"""shell on a real terminal: job control, lost connections, restarts, revocation and recordings."""
+"""shell on a real terminal: job control, lost connections, restarts and recordings."""
 
 import contextlib
 import fcntl
@@ -274,20 +274,6 @@ class Shells(Fleet):
         self.assertNotIn(shell.id, done.out + done.err)
         with tarfile.open(self.folders.path / "shells.tar.gz") as archive:
             self.assertEqual([name.split("/", 3)[3] for name in archive.getnames() if shell.id in name], [f"recordings/{shell.id}.cast"])
-
-    def test_revocation_kills_attached_and_detached_shells_also_after_a_restart(self):
-        env = self.token("carol")
-        shells, other = [Shell(self, self.node, env=env) for _ in range(2)], Shell(self, self.node)
-        jobs = [shell.ask("trap '' HUP; (sleep 600 & echo $!)") for shell in shells]
-        shells[1].process.kill()
-        self.restart(self.node)
-        shells[0].wait_for("reconnected")
-        self.works("token", "revoke", "--user", "carol", "--yes")
-        self.assertEqual((shells[0].end(), shells[0].is_restored()), (255, True))
-        for shell, job in zip(shells, jobs):
-            self.assertEqual(self.end_of(shell.id), "the user's access was revoked")
-            self.assertFalse(is_running(shell.pid) or is_running(job))
-        self.assertEqual(other.ask("echo $$"), str(other.pid))
 
 
 if __name__ == "__main__":

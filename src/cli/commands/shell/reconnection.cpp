@@ -14,11 +14,12 @@ constexpr Backoff<std::chrono::milliseconds> reconnection_pauses{std::chrono::mi
                                                                  std::chrono::seconds(2)};
 constexpr std::chrono::seconds reconnection_request_time{10};
 
-/// A node that has just restarted may not know the others yet, so node_not_found is not among them.
-bool is_refusal(const Error& error) {
+/// A node that has just restarted rejects other nodes until it knows them again. So `forbidden` and `unauthenticated` are
+/// final only from the first request, which checks the user.
+bool is_final_refusal(const Error& error, bool has_access) {
   const Errc code = error.code();
-  return code == Errc::forbidden || code == Errc::unauthenticated || code == Errc::not_found ||
-         code == Errc::invalid_params || code == Errc::invalid_request;
+  if (code == Errc::forbidden || code == Errc::unauthenticated) return !has_access;
+  return code == Errc::not_found || code == Errc::invalid_params;
 }
 
 }  // namespace
@@ -40,7 +41,7 @@ struct Reconnection::Shared {
       Result<Channel> channel = access ? open_channel(*access, to) : fail(access.error());
       lock.lock();
       result = std::move(channel);
-      if (result || is_refusal(result.error())) break;
+      if (result || is_final_refusal(result.error(), access.has_value())) break;
     }
     (void)::eventfd_write(done.get(), 1);
   }
