@@ -11,8 +11,8 @@ const heartbeat = 5_000;
 const maxSilence = 15_000;
 const gracePeriod = 600_000;
 const retryPause = 1_000;
-/** Retrying does not help after these. */
-const refusals = ['forbidden', 'not_found', 'conflict', 'invalid_params', 'invalid_request', 'parse_error'];
+/** Retrying does not help after these, nor after status 403. The code `forbidden` alone may come from a node that has just restarted. */
+const refusals = ['not_found', 'conflict', 'invalid_params', 'parse_error'];
 
 export type ShellState =
   | { is: 'connecting' | 'open' | 'reconnecting' | 'closing' | 'closed' | 'lost' | 'left' }
@@ -138,9 +138,9 @@ export class ShellSession {
   private lose(error?: unknown): void {
     this.channel?.close();
     this.channel = undefined;
-    const code = error instanceof ApiError ? (error.problem.code ?? '') : '';
+    const { code = '', status = 0 } = error instanceof ApiError ? error.problem : {};
     if (this.state.peek().is === 'closing') this.finish({ is: code === 'not_found' ? 'closed' : 'left' });
-    else if (refusals.includes(code) || (error && !this.attachment)) this.finish({ is: 'failed', error });
+    else if (refusals.includes(code) || status === 403 || (error && !this.attachment)) this.finish({ is: 'failed', error });
     else if (!this.attachment || Date.now() - this.heardAt > gracePeriod) this.finish({ is: 'lost' });
     else if (!this.isOver) {
       this.state.value = { is: 'reconnecting' };

@@ -78,7 +78,7 @@ function Viewer() {
       id: 'what',
       title: t('what'),
       value: textOfAct,
-      cell: (entry) => <><code class="wrap">{textOfAct(entry)}</code> <Details entry={entry} /></>,
+      cell: (entry) => <span class="wrap"><code>{textOfAct(entry)}</code> <Details entry={entry} /></span>,
     },
   ];
   const show = (event: Event) => {

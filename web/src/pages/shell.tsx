@@ -12,13 +12,13 @@ import { texts } from '../texts.ts';
 
 const t = texts({
   en: {
-    title: 'Shell on {node}', role: 'Opening a shell requires the admin role.', account: 'Account', start: 'Open shell', attach: 'Attach to the open shell', close: 'Close shell', replay: 'Replay', terminal: 'Terminal',
+    title: 'Shell on {node}', role: 'Opening a shell requires the admin role.', account: 'Account', own: "the node's user", start: 'Open shell', attach: 'Attach to the open shell', close: 'Close shell', replay: 'Replay', terminal: 'Terminal',
     hint: "The shell's output is recorded. Without an account, it runs as the node's user, inside the node's sandbox. Going to another page closes it.",
     connecting: 'Connecting …', open: 'Connected. The output is recorded. Ctrl+F6 moves the focus out of the terminal.', reconnecting: 'The connection was lost. Reconnecting for up to 10 minutes …', closing: 'Closing …', closed: 'The shell was closed.',
     left: 'The node cannot be reached. The shell ends within 10 minutes.', lost: 'The node cannot be reached. Your last keystrokes may not have arrived.', exited: 'The shell exited with status {status}.', failed: 'Not connected.',
   },
   ru: {
-    title: 'Терминал на {node}', role: 'Для терминала нужна роль admin.', account: 'Учётная запись', start: 'Открыть терминал', attach: 'Подключиться к открытому', close: 'Закрыть терминал', replay: 'Запись', terminal: 'Терминал',
+    title: 'Терминал на {node}', role: 'Для терминала нужна роль admin.', account: 'Учётная запись', own: 'как у узла', start: 'Открыть терминал', attach: 'Подключиться к открытому', close: 'Закрыть терминал', replay: 'Запись', terminal: 'Терминал',
     hint: 'Вывод записывается. Без учётной записи оболочка работает от имени узла, в его песочнице. Переход на другую страницу закрывает её.',
     connecting: 'Подключение …', open: 'Подключено. Вывод записывается. Ctrl+F6 выводит фокус из терминала.', reconnecting: 'Связь потеряна. Повторное подключение, до 10 минут …', closing: 'Закрытие …', closed: 'Терминал закрыт.',
     left: 'Узел недоступен. Оболочка завершится в течение 10 минут.', lost: 'Узел недоступен. Последние нажатия клавиш могли не дойти.', exited: 'Оболочка завершилась с кодом {status}.', failed: 'Нет подключения.',
@@ -69,7 +69,7 @@ function Shell({ node }: { node: string }) {
   return (
     <>
       <form class="row" onSubmit={submit}>
-        <label>{t('account')} <input class="word" value={account} placeholder="root" disabled={isActive} onInput={(event) => setParameters({ as: event.currentTarget.value.trim() })} /></label>
+        <label>{t('account')} <input class="word" value={account} placeholder={t('own')} disabled={isActive} onInput={(event) => setParameters({ as: event.currentTarget.value.trim() })} /></label>
         {!isActive && <button class="primary">{t('start')}</button>}
         {!isActive && parameter('id') && <button type="button" onClick={() => start(parameter('id'))}>{t('attach')}</button>}
         {isActive && <button type="button" onClick={() => session?.close()}>{t('close')}</button>}
