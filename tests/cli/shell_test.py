@@ -273,7 +273,8 @@ class Shells(Fleet):
         done = self.works("backup", "shells.tar.gz", "--state-dir", self.folders.state)
         self.assertNotIn(shell.id, done.out + done.err)
         with tarfile.open(self.folders.path / "shells.tar.gz") as archive:
-            self.assertEqual([name.split("/", 3)[3] for name in archive.getnames() if shell.id in name], [f"recordings/{shell.id}.cast"])
+            names = [name.split("/", 3)[3] for name in archive.getnames() if shell.id in name]
+        self.assertEqual(names, [f"recordings/{shell.id}.cast"])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 """shell under real systemd, in network mode: as root, across restarts of the nodes, and until its user is revoked."""
 
+import re
 import subprocess
 import unittest
 
@@ -39,8 +40,9 @@ class Shells(MachinesTest):
         shell.type("echo $kept > /etc/from-shell; exit 4")
         self.assertEqual(shell.process.wait(90), 4)
         self.assertEqual(self.web.read("/etc/from-shell"), "root:/root\n")
-        replay = self.ctl.run("p2p_admin audit --action channel.shell | grep -o 'shell web-1 --replay [0-9a-f]* (as root)' | tail -1").out
-        self.assertIn("set0", self.ctl.run("p2p_admin " + replay.split(" (")[0]).out)
+        listed = self.ctl.run("p2p_admin audit --action channel.shell").out
+        replay = re.findall(r"(shell web-1 --replay \w+) \(as root\)", listed)[-1]
+        self.assertIn("set0", self.ctl.run(f"p2p_admin {replay}").out)
 
     def test_a_shell_without_an_account_runs_in_the_sandbox_and_ends_with_its_node(self):
         shell = Shell(self, self.ctl, "p2p_admin shell web-1")
@@ -60,7 +62,7 @@ class Shells(MachinesTest):
         self.web.run("systemctl restart p2p-admin@worker && kill -0 $(cat /tmp/shell)")
         self.ctl.run("p2p_admin user rm eve --yes", code=None)
         wait_for("the shell to end", lambda: not self.web.succeeds("kill -0 $(cat /tmp/shell)"))
-        wait_for("its audit record", lambda: "access was revoked" in self.ctl.run("p2p_admin audit --action shell.end", code=None).out)
+        wait_for("its record", lambda: self.ctl.succeeds("p2p_admin audit --action shell.end | grep 'access was revoked'"))
 
 
 if __name__ == "__main__":
