@@ -14,6 +14,7 @@
 #include "base/log_line.hpp"
 #include "channel/sockets.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/connection/node_session.hpp"
 #include "cli/connection/one_node.hpp"
 #include "cli/output/errors.hpp"
 #include "gateway/forwarded_bytes.hpp"
