@@ -178,8 +178,8 @@ test('who did what is found by user, action, node and time', async () => {
   await page.getByLabel('Since').fill('1h');
   await button(page, 'Show').click();
   await page.getByText("p2p_admin audit --action 'job.*' --node control --since 1h").waitFor();
+  await row(page, 'unit restart').first().waitFor({ state: 'detached' });
   await row(page, 'job.cancel').waitFor();
-  assert.equal(await row(page, 'unit restart').count(), 0);
   await page.reload();
   await row(page, 'job.cancel').waitFor();
   await page.getByLabel('User').fill('nobody');
