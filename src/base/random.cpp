@@ -15,7 +15,8 @@ void SystemRandom::fill(std::span<std::byte> bytes) {
       bytes = bytes.subspan(static_cast<std::size_t>(count));
     } else if (errno != EINTR) {
       std::fputs(
-          "getrandom failed: the kernel gives no random bytes for generating keys, so the process aborts\n",
+          "getrandom failed: the kernel gives no random bytes for generating keys, so the process aborts; "
+          "allow the system call getrandom in the sandbox or container\n",
           stderr);
       std::abort();
     }

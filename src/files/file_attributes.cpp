@@ -79,14 +79,21 @@ Result<WantedAttributes> WantedAttributes::read(const std::string& owner, const 
   return wanted;
 }
 
+/// As chown(1) does: the old owner must not leave a program that runs with the rights of the new one.
+mode_t WantedAttributes::mode_for(const struct stat& facts) const {
+  const bool changes_owner =
+      user.value_or(facts.st_uid) != facts.st_uid || group.value_or(facts.st_gid) != facts.st_gid;
+  return mode.value_or(facts.st_mode & (changes_owner ? 01777 : 07777));
+}
+
 std::string WantedAttributes::changes_to(const struct stat& facts) const {
   std::vector<std::string> changes;
   const uid_t new_user = user.value_or(facts.st_uid);
   const gid_t new_group = group.value_or(facts.st_gid);
   if (new_user != facts.st_uid || new_group != facts.st_gid)
     changes.push_back(fmt::format("owner {}:{} -> {}:{}", facts.st_uid, facts.st_gid, new_user, new_group));
-  if (mode && S_ISREG(facts.st_mode) && *mode != (facts.st_mode & 07777))
-    changes.push_back(fmt::format("mode {:04o} -> {:04o}", facts.st_mode & 07777, *mode));
+  if (S_ISREG(facts.st_mode) && mode_for(facts) != (facts.st_mode & 07777))
+    changes.push_back(fmt::format("mode {:04o} -> {:04o}", facts.st_mode & 07777, mode_for(facts)));
   return fmt::format("{}", fmt::join(changes, ", "));
 }
 
@@ -98,9 +105,8 @@ Result<void> change_attributes(int folder, const std::string& name, const Wanted
   if ((wanted.user || wanted.group) && ::fchownat(entry.get(), "", wanted.user.value_or(facts.st_uid),
                                                   wanted.group.value_or(facts.st_gid), AT_EMPTY_PATH) != 0)
     return file_failure(shown, "setting the owner");
-  // Also without --mode, because a change of the owner clears the set-user-ID bit.
-  if (S_ISREG(facts.st_mode) &&
-      ::chmod(path_of_descriptor(entry.get()).c_str(), wanted.mode.value_or(facts.st_mode & 07777)) != 0)
+  // Also without --mode, because chown clears the set-user-ID bit even when the owner stays the same.
+  if (S_ISREG(facts.st_mode) && ::chmod(path_of_descriptor(entry.get()).c_str(), wanted.mode_for(facts)) != 0)
     return file_failure(shown, "setting the mode");
   return {};
 }
@@ -116,7 +122,7 @@ Result<void> inherit_attributes(int fd, int folder, const std::string& name, con
       ::fchown(fd, wanted.user.value_or(replaces ? old.st_uid : ~0U),
                wanted.group.value_or(replaces ? old.st_gid : ~0U)) != 0)
     return file_failure(shown, wanted.user || wanted.group ? "setting the owner" : "keeping its owner");
-  if (::fchmod(fd, wanted.mode.value_or(replaces ? old.st_mode & 07777 : new_mode)) != 0)
+  if (::fchmod(fd, replaces ? wanted.mode_for(old) : wanted.mode.value_or(new_mode)) != 0)
     return file_failure(shown, "setting the mode");
   return {};
 }

@@ -18,6 +18,8 @@ struct WantedAttributes {
 
   /// `owner`: USER, USER:GROUP or :GROUP, as names or numbers on this machine. `mode`: octal. Either may be empty.
   [[nodiscard]] static Result<WantedAttributes> read(const std::string& owner, const std::string& mode);
+  /// The mode that an existing file gets.
+  [[nodiscard]] mode_t mode_for(const struct stat& facts) const;
   /// What they would change: "owner 0:0 -> 0:33, mode 0644 -> 0640". Empty: nothing.
   [[nodiscard]] std::string changes_to(const struct stat& facts) const;
 };

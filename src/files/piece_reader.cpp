@@ -13,6 +13,16 @@ namespace {
 
 std::unexpected<Error> interrupted_reading() { return fail(Errc::cancelled, "interrupted"); }
 
+/// Ctrl-C also ends the program that writes into a pipe, and that end must not pass for the end of the data.
+Result<void> confirm_end_of_stream(int fd, int interrupt) {
+  constexpr int time_for_interrupt_ms = 250;
+  struct stat facts{};
+  if (interrupt < 0 || ::fstat(fd, &facts) != 0 || S_ISREG(facts.st_mode)) return {};
+  pollfd watched{interrupt, POLLIN, 0};
+  if (::poll(&watched, 1, time_for_interrupt_ms) == 0) return {};
+  return interrupted_reading();
+}
+
 }  // namespace
 
 FileVersion version_of_file(const struct stat& facts) {
@@ -48,7 +58,7 @@ Result<void> PieceReader::read_stream(int fd, int peer, std::string_view shown, 
     const ssize_t got = ::read(fd, buffer_.data(), buffer_.size());
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return file_failure(shown, "reading");
-    if (got == 0) return {};
+    if (got == 0) return confirm_end_of_stream(fd, interrupt_);
     if (auto taken = on_piece({buffer_.data(), static_cast<std::size_t>(got)}); !taken) return taken;
   }
 }

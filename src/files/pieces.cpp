@@ -12,7 +12,7 @@ Result<void> serve_file(Channel& channel, TargetFolder& folder, PieceReader& rea
                         const CopyMessage& request) {
   const Result<std::string> path = folder.place({.op = CopyMessage::Op::file, .path = request.path});
   if (!path) return fail(path.error());
-  const auto refusal =
+  auto refusal =
       fail(Errc::conflict, shown_bytes(folder.full_path(*path)) + ": no readable file with this SHA-256");
   const Result<OpenedFile> file = folder.open_file(*path);
   if (!file || request.size != size_of_file(file->facts)) return refusal;

@@ -84,6 +84,8 @@ std::optional<SourceEntry> SourceTree::next() {
       level.names.pop_back();
       entry = enter_name(path);
     }
+    if (entry && *entry)
+      if (auto unique = check_unique(**entry); !unique) entry = fail(unique.error());
     if (!entry) return SourceEntry{{.op = CopyMessage::Op::problem, .text = entry.error().message()}};
     if (*entry) return *std::move(entry);
   }
@@ -98,7 +100,7 @@ Result<std::optional<SourceEntry>> SourceTree::enter_source(const CopySource& so
     return entry;
   }
   if (::stat(source.path.c_str(), &facts) != 0) {
-    const auto missing = file_failure(source.path, "reading");
+    auto missing = file_failure(source.path, "reading");
     if (!has_wildcard(name_of_path(source.path)) || ::lstat(source.path.c_str(), &facts) == 0) return missing;
     if (auto expanded = expand_glob(source.path); !expanded) return fail(expanded.error());
     return std::nullopt;
@@ -112,6 +114,13 @@ Result<std::optional<SourceEntry>> SourceTree::enter_source(const CopySource& so
   root_ = std::make_shared<ConfinedFolder>(*std::move(root));
   if (auto entered = enter_folder(""); !entered) return fail(entered.error());
   return SourceEntry{*std::move(offer)};
+}
+
+Result<void> SourceTree::check_unique(const SourceEntry& entry) {
+  if (!may_collide_ || entry.offer.op == CopyMessage::Op::folder || offered_.insert(entry.offer.path).second)
+    return {};
+  return fail(Errc::conflict,
+              shown_bytes(entry.shown()) + ": not copied, because an earlier source has the same target");
 }
 
 Result<void> SourceTree::expand_glob(const std::string& path) {

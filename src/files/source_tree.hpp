@@ -2,11 +2,13 @@
 // and links inside a folder are not. `dir/` stands for the contents of `dir`. The last part of a source that does not
 // exist may be a glob.
 //
-// Threads: one at a time. Limits: it holds the names in the folders that lead to the current entry.
+// Threads: one at a time. Limits: it holds the names in the folders that lead to the current entry, and with
+// several sources the paths of all files.
 #pragma once
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,7 +35,8 @@ struct SourceEntry {
 
 class SourceTree {
  public:
-  explicit SourceTree(const std::vector<CopySource>& sources) : sources_(sources.rbegin(), sources.rend()) {}
+  explicit SourceTree(const std::vector<CopySource>& sources)
+      : sources_(sources.rbegin(), sources.rend()), may_collide_(sources.size() > 1) {}
 
   /// None at the end.
   [[nodiscard]] std::optional<SourceEntry> next();
@@ -46,6 +49,7 @@ class SourceTree {
   // These give none for a source that has no entry of its own.
   [[nodiscard]] Result<std::optional<SourceEntry>> enter_source(const CopySource& source);
   [[nodiscard]] Result<std::optional<SourceEntry>> enter_name(const std::string& path);
+  [[nodiscard]] Result<void> check_unique(const SourceEntry& entry);
   [[nodiscard]] Result<void> expand_glob(const std::string& path);
   [[nodiscard]] Result<void> enter_folder(const std::string& path);
 
@@ -53,6 +57,8 @@ class SourceTree {
   std::shared_ptr<ConfinedFolder> root_;
   std::string root_name_;  // in the copy; empty: only its contents are copied
   std::vector<Level> levels_;
+  const bool may_collide_;
+  std::set<std::string> offered_;  // files and links, if `may_collide_`
 };
 
 }  // namespace p2p

@@ -12,8 +12,9 @@ namespace p2p {
 namespace {
 
 /// An existing folder is fine.
-Result<void> make_target_folder(int parent, const std::string& name, std::string_view shown) {
-  if (::mkdirat(parent, name.c_str(), 0777) != 0)
+Result<void> make_target_folder(int parent, const std::string& name, std::string_view shown,
+                                mode_t mode = 0777) {
+  if (::mkdirat(parent, name.c_str(), mode) != 0)
     return errno == EEXIST ? Result<void>() : file_failure(shown, "creating the folder");
   const UniqueFd readable(::openat(parent, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   return readable && ::fsync(readable.get()) != 0 && errno != EINVAL ? file_failure(shown, "syncing")
@@ -55,7 +56,8 @@ Result<void> TargetFolder::open_root(const CopyMessage& first) {
     file_name_ = name_of_path(target_.path);
     root = ConfinedFolder::open(parent_of_path(target_.path));
   } else if (!root && root.error().code() == Errc::not_found) {
-    if (auto created = create_root(); !created || is_dry_run_) return created;
+    if (auto created = create_root(first.path.empty() ? first.mode | 0700 : 0777); !created || is_dry_run_)
+      return created;
     root = ConfinedFolder::open(target_.path);
   }
   if (!root) return fail(root.error());
@@ -64,12 +66,12 @@ Result<void> TargetFolder::open_root(const CopyMessage& first) {
   return make_target_folder(*opened.folder(""), target_.subfolder, full_path(target_.subfolder));
 }
 
-Result<void> TargetFolder::create_root() {
+Result<void> TargetFolder::create_root(mode_t mode) {
   is_new_ = true;
   const std::string path = target_.path.substr(0, target_.path.find_last_not_of('/') + 1);
   Result<ConfinedFolder> above = ConfinedFolder::open(parent_of_path(path));
   if (!above) return fail(above.error());
-  if (!is_dry_run_) return make_target_folder(*above->folder(""), name_of_path(path), path);
+  if (!is_dry_run_) return make_target_folder(*above->folder(""), name_of_path(path), path, mode);
   if (::faccessat(*above->folder(""), ".", W_OK, AT_EACCESS) != 0)
     return file_failure(path, "creating the folder");
   return {};

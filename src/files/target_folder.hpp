@@ -43,7 +43,7 @@ class TargetFolder {
  private:
   [[nodiscard]] bool was_requested(const CopyMessage& offer) const;
   [[nodiscard]] Result<void> open_root(const CopyMessage& first);
-  [[nodiscard]] Result<void> create_root();
+  [[nodiscard]] Result<void> create_root(mode_t mode);
 
   const CopyTarget target_;
   const bool is_dry_run_;

@@ -83,7 +83,13 @@ Result<void> TreeWriter::keep_entry(const std::string& path) {
 }
 
 Result<void> TreeWriter::add_folder(const CopyMessage& offer) {
-  if (offer.path.empty()) {  // the target itself, whose attributes stay
+  if (offer.path.empty()) {  // the target itself, whose attributes stay if it existed
+    if (target_.is_new() && !options_.is_dry_run) {
+      const Result<int> root = target_.parent("");
+      if (!root) return fail(root.error());
+      if (auto owned = change_attributes(*root, ".", options_.attributes, full_path("")); !owned)
+        return owned;
+    }
     const auto op = target_.is_new() ? CopyMessage::Op::changed : CopyMessage::Op::unchanged;
     listener_.on_result({.op = op, .path = full_path(""), .text = target_.is_new() ? "new folder" : ""}, {});
     return {};

@@ -257,7 +257,8 @@ TEST(OpenApi, each_route_for_users_is_described) {
   for (const Route& route : node_routes().all()) {
     SCOPED_TRACE(std::string(route.verb) + ' ' + std::string(route.pattern));
     const bool is_page = route.pattern.starts_with("/ui") || route.pattern == "/docs";
-    ASSERT_EQ(route.doc.id.empty(), route.policy.access == Access::peer || is_page);
+    const bool is_upgrade = route.pattern.starts_with("/channels/");  // OpenAPI cannot describe it
+    ASSERT_EQ(route.doc.id.empty(), route.policy.access == Access::peer || is_page || is_upgrade);
     if (route.doc.id.empty()) continue;
     const auto operation = describe_route(route, texts, true);
     ASSERT_TRUE(operation) << operation.error().message();

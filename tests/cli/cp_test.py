@@ -45,6 +45,39 @@ class Copying(Fleet):
     def push(self, *words, **more):
         return self.row(self.file, f":{self.there}/", *words, **more)
 
+    def test_two_sources_with_the_same_target_are_reported_and_the_first_one_is_kept(self):
+        other = self.place / "other"
+        other.mkdir()
+        (other / "app.conf").write_text("port 81\n")
+        self.assertEqual(self.row(f"{self.here}/", f"{other}/", f":{self.there}/", code=7)["status"], "failed")
+        self.assertEqual(self.copy.read_text(), "port 80\n")
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_a_new_target_folder_gets_the_mode_of_its_source_and_the_wanted_owner(self):
+        self.here.chmod(0o700)
+        self.row(f"{self.here}/", f":{self.there}/new/", "--owner", "nobody")
+        self.assertEqual((mode(self.there / "new"), (self.there / "new").owner()), (0o700, "nobody"))
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_a_file_loses_its_set_user_id_bit_with_its_owner(self):
+        for contents in "port 80\n", "port 81\n":
+            self.copy.write_text(contents)
+            os.chown(self.copy, pwd.getpwnam("nobody").pw_uid, -1)
+            self.copy.chmod(0o4755)
+            self.assertIn("mode 4755 -> 0755", self.push("--owner", "root")["files"][0]["detail"])
+            self.assertEqual((mode(self.copy), self.copy.owner()), (0o755, "root"))
+
+    def test_input_that_ends_with_an_interrupt_replaces_nothing(self):
+        self.copy.write_text("whole")
+        with start(self.folders, "cp", "-", f":{self.copy}", "--node", self.node, env=self.environment(),
+                   stdin=subprocess.PIPE) as process:
+            process.stdin.write("half" * 100_000)
+            process.stdin.flush()
+            process.send_signal(signal.SIGINT)
+            process.communicate(timeout=30)
+        self.assertNotEqual(process.returncode, 0)
+        self.assertEqual(self.copy.read_text(), "whole")
+
     def test_a_file_is_replaced_atomically_keeps_its_mode_and_is_then_skipped(self):
         self.copy.write_text("port 81\n")
         self.copy.chmod(0o640)

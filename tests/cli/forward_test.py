@@ -71,7 +71,8 @@ class Forwarding(Fleet):
                         if row.get("starts", row["action"]) == "channel.forward" and row["params"]["params"]["port"] == port]
 
             until(lambda: len(records()) == 2, "the start and the end are recorded")
-            self.assertEqual([(row["object"], row["outcome"]) for row in records()], [(worker.id, "started"), (worker.id, "closed")])
+            self.assertEqual([(row["object"], row["outcome"]) for row in records()],
+                             [(worker.id, "started"), (worker.id, "closed")])
 
     def test_a_port_on_which_nothing_listens_is_an_error(self):
         with socket.socket() as unused:

@@ -207,7 +207,8 @@ class Looking(CliCase):
         self.assertEqual(done.code, 2, done)
         self.assertRegex(done.err, r"(?m)^hint:  sort by one of node_id, .*\brtt_ms, ")
         self.block(self.cli("nodes", "--status", "ill"), 2,
-                   "--status: 'ill' is not one of alive, suspected, dead, left, draining, degraded", "use one of the listed values")
+                   "--status: 'ill' is not one of alive, suspected, dead, left, draining, degraded",
+                   "use one of the listed values")
 
     def test_selectors_without_a_match_exit_with_8(self):
         done = self.cli("nodes", "--role", "worker")

@@ -74,7 +74,7 @@ std::string option_entry(const Option& option) {
   text.pop_back();
   const std::size_t last = text.size() - (text.rfind('\n') == text.npos ? 0 : text.rfind('\n') + 1);
   const std::string standard = fmt::format("[{}]", option.default_value);
-  if (last + 1 + standard.size() > width)
+  if (std::max(last + 1, standard_column) + standard.size() > width)
     return text + '\n' + std::string(option_column, ' ') + standard + '\n';
   text.append(last < standard_column ? standard_column - last : 1, ' ');
   return text + standard + '\n';
@@ -120,7 +120,7 @@ std::string list_of_selectors() {
   if (users.empty()) return {};
   for (const auto& [share, option, top] : shared_options())
     if (share == selector_options && top != SharedOption::HelpStyle::unlisted) text += option_entry(option);
-  return fmt::format("Select nodes ({})\n{}\n", users, text);
+  return entry("Select nodes", '(' + users + ')', sizeof "Select nodes") + text + '\n';
 }
 
 std::string list_of_arguments(const Command& command) {

@@ -133,6 +133,11 @@ std::string text_of_act(const Value& record) {
   if (action == "channel.shell" || action == "shell.end") return text_of_shell(record);
   if (action == "channel.recording")
     return fmt::format("read the recording {} on {}", cell_text(record["params"]["params"]["id"]), object);
+  if (action.starts_with("channel.")) {
+    const Value& user = record["params"]["as"];
+    return action + ' ' + object + (user.is_string() ? " as " + cell_text(user) : "") +
+           parameter_text(record["params"]["params"]);
+  }
   if (action == "recording.removed")
     return fmt::format("removed the recording {}: {}", object, cell_text(record["params"]["reason"]));
   if (action == "rpc") return text_of_call(record);

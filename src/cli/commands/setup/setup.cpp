@@ -1,9 +1,12 @@
 // setup coordinator | worker: makes a machine with the Debian package a node of a cluster.
 #include <array>
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "base/file_io.hpp"
+#include "base/unique_fd.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/node/network_start.hpp"
 #include "cli/commands/setup/enrol.hpp"
@@ -84,11 +87,17 @@ Result<int> set_up_node(const Invocation& args, CliContext& cli) {
   const PackagedUnit unit = PackagedUnit::read(role);
   const Result<EnrolResult> enrolled = enrol_packaged_node(unit, *std::move(order), cli);
   if (!enrolled) return fail(enrolled.error());
+  // A run that ends before the restart leaves this file, so that the next one does not keep the old settings.
+  const std::string restart_mark = "/run/p2p-admin-" + role + ".needs-restart";
+  if (enrolled->has_changed && !UniqueFd(::open(restart_mark.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)))
+    return system_failure(restart_mark, "creating");
   if (args.has("allow-root"))
     if (auto enabled = systemctl({"enable", "--now", root_socket_unit}); !enabled)
       return fail(enabled.error());
-  if (auto started = start_packaged_node(unit, enrolled->has_changed, cli.clock); !started)
+  if (auto started = start_packaged_node(unit, ::access(restart_mark.c_str(), F_OK) == 0, cli.clock);
+      !started)
     return fail(started.error());
+  (void)::unlink(restart_mark.c_str());
   const Result<StartedNode> node = wait_until_joined(unit, enrolled->state_dir, timeout, cli);
   if (!node) return fail(node.error());
   print_set_up_node(role, *node, cli);
