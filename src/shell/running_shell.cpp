@@ -158,8 +158,9 @@ std::size_t RunningShell::read_output() {
   if (got == 0 || (got < 0 && errno != EAGAIN)) parts_.process.close_output();
   if (got <= 0) return 0;
   const std::string_view bytes(buffer_.data(), static_cast<std::size_t>(got));
-  parts_.recorder.add_output(bytes);
   stream_.write(bytes);
+  send();  // first, so that an echo does not wait for the disk
+  parts_.recorder.add_output(bytes);
   return bytes.size();
 }
 
