@@ -158,7 +158,7 @@ TEST_F(Lint, a_service_with_a_command_is_started_until_it_says_hello) {
 TEST_F(Lint, a_command_that_sends_no_hello_is_reported_with_its_output) {
   put("ends/service.toml", "command = [\"sh\", \"-c\", \"echo no disk; echo bye >&2; exit 3\"]\n");
   EXPECT_EQ(text_of("ends"),
-            "services/ends: error: the service exited with status 3; it printed: no disk\n"
+            "services/ends: error: it exited with status 3; it printed: no disk\n"
             "bye\n"
             "ends: 1 error, 0 warnings\n");
   put("silent/service.toml", "command = [\"sh\", \"-c\", \"tail -f /dev/null\"]\n");

@@ -312,7 +312,7 @@ class Reload(Case):
                 self.assertEqual(node.post(f"/admin/nodes/{node.id}/{command}", {}).status, 200)
         self.put('audit.max_size = "512KiB"\n')
         self.hangup(node)
-        node.wait_log("by audit.max_size = 512KiB")
+        node.wait_log("the limit audit.max_size = 512KiB")
         until(lambda: 0 < node.metric("p2p_audit_bytes") <= 512 * 1024, "the files that have gone are not counted")
 
     def test_a_limit_of_the_audit_log_without_its_unit_is_refused(self):
