@@ -67,7 +67,7 @@ void drain_for_peer(const NodeContext& node, NodeCommands& commands, const PeerC
   if (!is_valid)
     return reply(fail(Errc::invalid_request,
                       "malformed drain or resume request from another node: expected the fields draining, "
-                      "wait_ms and actor"));
+                      "wait_ms and actor; check that both nodes run the same release"));
   const NodeCommand command = draining.as_bool() ? NodeCommand::drain : NodeCommand::resume;
   const Result<AuditEvent> event = forwarded_event(call, node_action(command), node.facts.node_id);
   if (!event) return reply(fail(event.error()));

@@ -199,7 +199,8 @@ class Calling(CliCase):
 
     def test_bench_of_a_method_that_is_not_idempotent_needs_yes(self):
         self.block(self.cli("bench", "echo.say", "text=x", "-n", "2"), 2,
-                   "bench will call echo.say 2 times, which may have side effects", "add --yes")
+                   "bench will call echo.say 2 times, which may have side effects: the method is not declared idempotent",
+                   "add --yes")
         self.assertEqual(self.works("bench", "echo.say", "text=x", "-n", "2", "-y", "-o", "json").json["calls"], 2)
 
     def test_a_token_that_allows_only_calls_is_enough_for_a_call(self):
