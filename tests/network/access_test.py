@@ -86,7 +86,8 @@ class Access(NetworkCase):
         for at, options, is_coordinator in ((self.worker.at, coordinator, True), (self.first.at, worker, False)):
             for route, status in self.statuses(at, peers, options).items():
                 with self.subTest(coordinator=is_coordinator, route=route):
-                    if is_coordinator or route in OF_ALL_NODES:
+                    needs_ticket = route == ("POST", "/peer/pieces")
+                    if (is_coordinator or route in OF_ALL_NODES) and not needs_ticket:
                         self.assertNotIn(status, (0, 401, 403))
                     else:
                         self.assertEqual(status, 403)

@@ -123,7 +123,7 @@ class Hosts(NetworkCase):
                                  ("wiki", "does not respond"), ("*.internal", "not a valid DNS name")):
                 subprocess.run(["nsenter", "--uts", "-t", str(second.node.pid), "sh", "-c",
                                 'echo "$0" > /proc/sys/kernel/hostname', name], check=True)
-                until(lambda n=name, r=reason: re.search(f"refused {re.escape(n)}, .*{r}", second.text()), second.text)
+                until(lambda n=name, r=reason: re.search(f"refused to include {re.escape(n)}, .*{r}", second.text()), second.text)
                 self.assertEqual(hosts_of(second, "web2"), {second.address})
 
 
