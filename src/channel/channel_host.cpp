@@ -45,12 +45,12 @@ void ChannelHost::start_task(TaskRequest request, SocketDone done) {
 void ChannelHost::launch_next() {
   if (launching_ == max_launching || waiting_.empty()) return;
   ++launching_;
-  auto [request, done] = std::move(waiting_.front());
+  std::pair<TaskRequest, SocketDone> next = std::move(waiting_.front());
   waiting_.pop_front();
   run_on_pool(
       loop_, alive_,
-      [program = program_, request = std::move(request)] { return launch_task(program, request); },
-      [this, done = std::move(done)](Result<UniqueFd> socket) mutable {
+      [program = program_, request = std::move(next.first)] { return launch_task(program, request); },
+      [this, done = std::move(next.second)](Result<UniqueFd> socket) mutable {
         --launching_;
         launch_next();
         done(std::move(socket));
