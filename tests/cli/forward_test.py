@@ -68,7 +68,8 @@ class Forwarding(Fleet):
         for node in self.coordinator, worker:
             def records(node=node):
                 return [row for row in node.audit(starts=True)
-                        if row.get("starts", row["action"]) == "channel.forward" and row["params"].get("params") == {"port": port}]
+                        if row.get("starts", row["action"]) == "channel.forward"
+                        and row["params"].get("params") == {"port": port}]
 
             until(lambda: len(records()) == 2, "the start and the end are recorded")
             self.assertEqual([(row["object"], row["outcome"]) for row in records()],

@@ -271,7 +271,7 @@ TEST(Parser, words_of_other_tools_for_a_command_lead_to_run) {
     return text.substr(text.find("| ") + 2);
   };
   EXPECT_EQ(hint({"exec", "uptime"}), "p2p_admin run -- uptime");
-  EXPECT_EQ(hint({"shell", "--node", "web-1", "df", "/"}), "p2p_admin run --node web-1 -- df /");
+  EXPECT_EQ(hint({"exec", "--node", "web-1", "df", "/"}), "p2p_admin run --node web-1 -- df /");
   EXPECT_EQ(hint({"ssh", "root@web-1", "df", "-h"}), "p2p_admin run --node web-1 -- df -h");
   EXPECT_EQ(hint({"web-*", "cmd.run", "df -h; uptime"}), "p2p_admin run --node 'web-*' -- 'df -h; uptime'");
   EXPECT_EQ(hint({"*", "cmd.run", "uptime"}), "p2p_admin run -- uptime");

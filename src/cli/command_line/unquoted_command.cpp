@@ -152,7 +152,7 @@ void find_options_in_command(const CommandWords& words, ParsedCommandLine& line)
 }
 
 std::string line_with_run(const CommandWords& words) {
-  constexpr std::string_view names[] = {"exec", "cmd.run", "shell", "ssh", "cmd"};
+  constexpr std::string_view names[] = {"exec", "cmd.run", "ssh", "cmd"};
   const auto name = std::ranges::find_if(
       words, [&](const std::string& word) { return std::ranges::find(names, word) != std::end(names); });
   if (name == words.end()) return {};

@@ -143,7 +143,7 @@ TEST_F(DoctorTest, a_low_limit_of_open_files_is_reported) {
   EXPECT_NE(
       output().find("warn open files: the limit is 1024 for a node started here: about 918 connections"),
       std::string::npos);
-  EXPECT_NE(output().find("ok open files: 65536"), std::string::npos);
+  EXPECT_NE(output().find("ok open files: the limit is 65536"), std::string::npos);
   EXPECT_NE(output().find("ok open files: no limit\n"), std::string::npos);
 }
 
