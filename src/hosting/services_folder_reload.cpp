@@ -138,7 +138,7 @@ bool ServicesFolder::waits_for_missing(Folder& at, const FolderListing& listing)
   if (at.missing.empty() || !serves || at.request == Request::load || now >= end) return false;
   if (is_new)
     log_.info("Hosting",
-              "{}: its file {} is missing; the service keeps running for {:.0f} s in case the file is being "
+              "{}: its {} is missing; the service keeps running for {:.0f} s in case it is being "
               "replaced",
               at.name, at.missing, seconds(settings_.missing_grace));
   if (at.timer == 0)

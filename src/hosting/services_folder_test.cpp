@@ -71,7 +71,7 @@ TEST(ServicesFolder, a_service_runs_on_while_its_program_is_briefly_missing) {
   };
   move("/greeter/main.cpp", "/greeter/x");
   ASSERT_TRUE(node.until(
-      [&] { return node.log.has("greeter: its file main.cpp is missing; the service keeps running"); }));
+      [&] { return node.log.has("greeter: its main.cpp is missing; the service keeps running"); }));
   EXPECT_EQ(node.call("greeter", "say"), "one");
   auto before = node.generation("greeter");
   node.put("greeter/main.cpp", saying("two"));
