@@ -17,7 +17,6 @@ constexpr const char* reboot_command_line = "test -d /run/systemd/system && exec
 constexpr std::chrono::seconds shortest_drain{1};  // for the other nodes to learn of it
 /// A machine that returns late is still checked once.
 constexpr std::chrono::milliseconds shortest_step_limit{10'000};
-constexpr const char* stays_drained = "; the node stays drained until you run `p2p_admin resume`";
 
 std::string failure_of_step(const Value& ended) {
   std::string text = text_in(ended["error"]);
@@ -38,6 +37,7 @@ Value Reboot::Record::to_value() const {
                {"started_ms", started_ms},
                {"limit_ms", limit_ms},
                {"was_drained", was_drained},
+               {"unchecked", is_unchecked},
                {"output", output},
                {"ended", ended}};
 }
@@ -53,6 +53,7 @@ Reboot::Record Reboot::Record::of(const Value& saved) {
           .started_ms = static_cast<std::int64_t>(unsigned_in(saved["started_ms"])),
           .limit_ms = static_cast<std::int64_t>(unsigned_in(saved["limit_ms"])),
           .was_drained = saved["was_drained"] == Value(true),
+          .is_unchecked = saved["unchecked"] == Value(true),
           .output = text_in(saved["output"]),
           .ended = saved["ended"]};
 }
@@ -79,15 +80,23 @@ Result<void> Reboot::start(const std::string& job, const Value& options, std::ch
     return fail(Errc::conflict, "the machine's boot id cannot be read, so a reboot could not be verified");
   if (record_.phase != Phase::ended || is_busy_)
     return fail(Errc::conflict, "job " + record_.job + " is already rebooting this machine");
-  record_ = {
-      .job = job, .boot_id = machine_.boot_id, .check = text_in(options["check"]), .limit_ms = limit.count()};
+  record_ = {.job = job,
+             .boot_id = machine_.boot_id,
+             .check = text_in(options["check"]),
+             .limit_ms = limit.count(),
+             .was_drained = machine_.is_drained() && !holds_drain_,
+             .is_unchecked = record_.is_unchecked};
   record_.started_ms = elapsed_ms();
   reported_ = record_;
   is_cancelled_ = false;
-  if (options["if_needed"] == Value(true) && !machine_.needs_reboot())
-    end(Value{{"status", "done"}}, "no reboot needed: /run/reboot-required does not exist");
-  else
+  if (options["if_needed"] != Value(true) || machine_.needs_reboot()) {
     enter(Phase::preparing, {});
+  } else if (record_.is_unchecked) {
+    machine_.set_drained(true);
+    enter(Phase::checking, "no reboot needed, but the machine has not passed a check since its last reboot");
+  } else {
+    end(Value{{"status", "done"}}, "no reboot needed: /run/reboot-required does not exist");
+  }
   return {};
 }
 
@@ -106,7 +115,7 @@ void Reboot::step() {
     case Phase::draining: return drain();
     case Phase::rebooting: return await_boot();
     case Phase::checking: return check();
-    case Phase::ended: break;
+    case Phase::ended: holds_drain_ = holds_drain_ && machine_.is_drained();
   }
 }
 
@@ -115,7 +124,7 @@ void Reboot::prepare() {
   run("true", [this](const Value& ended) {
     if (is_cancelled_ || ended["status"] != Value("done"))
       return give_up("a reboot needs root: " + failure_of_step(ended));
-    record_.was_drained = machine_.is_drained();
+    record_.was_drained = machine_.is_drained() && !holds_drain_;
     machine_.set_drained(true);
     waiting_since_ = clock_.now();
     enter(Phase::draining, record_.was_drained ? "already drained" : "draining");
@@ -123,7 +132,8 @@ void Reboot::prepare() {
 }
 
 void Reboot::drain() {
-  if (is_cancelled_) return give_up({});
+  if (is_cancelled_ || elapsed_ms() >= record_.limit_ms)
+    return give_up("not rebooted: the time limit was reached while the node was draining; raise --timeout");
   const std::uint64_t calls = machine_.running_calls();
   if (clock_.now() - waiting_since_ < (calls > 0 ? longest_drain : shortest_drain)) return;
   const std::string line =
@@ -138,37 +148,37 @@ void Reboot::drain() {
 void Reboot::request_reboot() {
   run(reboot_command_line, [this](const Value& ended) {
     if (ended["started"] != Value(false) && ended["return_code"].get<std::int64_t>() <= 0) return;
-    restore_drain();
+    machine_.set_drained(record_.was_drained || holds_drain_);
     end(failed_reboot("systemctl reboot failed: " + failure_of_step(ended)));
   });
 }
 
 void Reboot::await_boot() {
-  if (!machine_.boot_id.empty() && machine_.boot_id != record_.boot_id)
+  if (!machine_.boot_id.empty() && machine_.boot_id != record_.boot_id) {
+    record_.is_unchecked = true;
     return enter(Phase::checking,
                  fmt::format("back after {} s, with the boot id {}", elapsed_ms() / 1000, machine_.boot_id));
+  }
   if (elapsed_ms() >= record_.limit_ms)
-    end(failed_reboot(std::string("the machine did not reboot within the time limit") + stays_drained));
+    end_drained("failed", "the machine did not reboot within the time limit");
 }
 
 void Reboot::check() {
   const auto succeed = [this](const std::string& prefix) {
-    restore_drain();
+    record_.is_unchecked = holds_drain_ = false;
+    machine_.set_drained(record_.was_drained);
     end(Value{{"status", "done"}}, prefix + (record_.was_drained ? "the node stays drained, as it was before"
                                                                  : "accepting calls again"));
   };
   if (record_.check.empty()) return succeed({});
-  if (is_cancelled_)
-    return end(
-        Value{{"status", "cancelled"},
-              {"error", std::string("cancelled after the reboot, before the check passed") + stays_drained}});
+  if (is_cancelled_) return end_drained("cancelled", "cancelled after the reboot, before the check passed");
   if (waiting_since_ != Instant() && clock_.now() - waiting_since_ < pause_between_checks) return;
   run(record_.check, [this, succeed](const Value& ended) {
     waiting_since_ = clock_.now();
     if (ended["status"] == Value("done")) return succeed("the check has passed; ");
     if (!is_cancelled_ && elapsed_ms() >= record_.limit_ms)
-      end(failed_reboot("rebooted, but the check did not pass within the time limit (" +
-                        failure_of_step(ended) + ')' + stays_drained));
+      end_drained("failed", "rebooted, but the check did not pass within the time limit (" +
+                                failure_of_step(ended) + ')');
   });
 }
 
@@ -205,11 +215,15 @@ void Reboot::end(Value ended, const std::string& line) {
 
 /// Before systemd was asked to reboot.
 void Reboot::give_up(const std::string& why) {
-  if (record_.phase != Phase::preparing) restore_drain();
+  if (record_.phase != Phase::preparing) machine_.set_drained(record_.was_drained || holds_drain_);
   end((is_cancelled_ ? Value{{"status", "cancelled"}} : failed_reboot(why)).set("started", false));
 }
 
-void Reboot::restore_drain() const { machine_.set_drained(record_.was_drained); }
+void Reboot::end_drained(std::string status, const std::string& why) {
+  holds_drain_ = !record_.was_drained;
+  end(Value{{"status", std::move(status)},
+            {"error", why + "; the node stays drained until you run `p2p_admin resume`"}});
+}
 
 Value Reboot::read(std::uint64_t after) const {
   system_service::OutputBuffer::Part part;

@@ -4,7 +4,8 @@
 //   preparing ─▶ draining ─▶ rebooting ─▶ checking ─▶ ended
 //
 // Each step is saved before it is taken or reported, so the node continues after its next start. The machine counts as
-// rebooted only when its boot id has changed. A node whose machine does not pass the check stays drained.
+// rebooted only when its boot id has changed. A node whose machine does not pass the check stays drained, and
+// the next job checks it even if it needs no reboot.
 //
 // Threads: one. It does no I/O. Limits: one reboot at a time; the next one replaces its record.
 #pragma once
@@ -62,7 +63,9 @@ class Reboot {
     std::string job{}, boot_id{}, check{};
     Phase phase = Phase::ended;
     std::int64_t started_ms = 0, limit_ms = 0;  // since 1970, and from then on
-    bool was_drained = false;
+    bool was_drained = false;                   ///< by an operator, and not by an earlier reboot
+    bool is_unchecked =
+        false;  ///< the machine has rebooted, in this job or an earlier one, and has not passed a check since
     std::string output{};
     Value ended{};
 
@@ -79,14 +82,15 @@ class Reboot {
   void enter(Phase phase, const std::string& line, std::function<void(const Result<void>&)> then = {});
   void end(Value ended, const std::string& line = {});
   void give_up(const std::string& why);
-  void restore_drain() const;
+  void end_drained(std::string status, const std::string& why);
   [[nodiscard]] std::int64_t elapsed_ms() const;
 
   const Clock& clock_;
   const Machine machine_;
   Record record_, reported_;  // readers see what has been saved
   bool is_busy_ = false, is_cancelled_ = false;
-  Instant waiting_since_{};  // for running calls, or for the next check
+  bool holds_drain_ = false;  // the last reboot has left the node drained, and nobody has resumed it
+  Instant waiting_since_{};   // for running calls, or for the next check
 };
 
 }  // namespace p2p

@@ -17,7 +17,9 @@ struct RebootWorld {
   Value saved;
   std::function<void(bool succeeds)> pending;
   int boots = 0, requests = 0;
-  bool is_drained = false, has_passed = false, is_going_down = false;
+  std::uint64_t running_calls = 0;
+  bool needs_reboot = true, is_drained = false, has_passed = false, is_going_down = false,
+       is_checking = false;
 
   void start_node(bool has_systemd = true) {
     pending = nullptr;
@@ -25,10 +27,10 @@ struct RebootWorld {
     reboot.emplace(clock,
                    Reboot::Machine{.boot_id = "boot-" + std::to_string(boots),
                                    .has_systemd = has_systemd,
-                                   .needs_reboot = [] { return true; },
+                                   .needs_reboot = [this] { return needs_reboot; },
                                    .is_drained = [this] { return is_drained; },
                                    .set_drained = [this](bool drained) { is_drained = drained; },
-                                   .running_calls = [] { return 0; },
+                                   .running_calls = [this] { return running_calls; },
                                    .run = std::bind_front(&RebootWorld::run, this),
                                    .stop_command = [] {},
                                    .save = std::bind_front(&RebootWorld::save, this),
@@ -38,6 +40,7 @@ struct RebootWorld {
   }
   void run(const std::string& command, std::chrono::milliseconds /*limit*/, std::function<void(Value)> done) {
     const bool is_reboot = command.contains("systemctl reboot");
+    is_checking = command == "check";
     if (is_reboot) {
       EXPECT_TRUE(is_drained);
       EXPECT_EQ(saved["phase"], Value("rebooting"));
@@ -64,6 +67,22 @@ struct RebootWorld {
     clock.advance(std::chrono::seconds(1));
     reboot->step();
   }
+  /// Runs a job to its end. Only the check can fail, once the machine is back.
+  Value finish(const std::string& job, bool passes, std::chrono::seconds limit = std::chrono::minutes(1)) {
+    EXPECT_TRUE(reboot->start(job, Value{{"check", "check"}, {"if_needed", true}}, limit));
+    while (reboot->read(0)["ended"].is_null()) {
+      if (pending) {
+        std::exchange(pending, nullptr)(passes || !std::exchange(is_checking, false));
+      } else if (std::exchange(is_going_down, false)) {
+        ++boots;
+        start_node();
+      } else {
+        clock.advance(std::chrono::seconds(1));
+        reboot->step();
+      }
+    }
+    return reboot->read(0)["ended"]["status"];
+  }
 };
 
 TEST(Reboot, a_machine_without_systemd_is_refused) {
@@ -72,6 +91,30 @@ TEST(Reboot, a_machine_without_systemd_is_refused) {
   EXPECT_EQ(world.reboot->start("job", Value::object(), std::chrono::minutes(1)).error().code(),
             Errc::conflict);
   EXPECT_FALSE(world.pending || world.is_drained);
+}
+
+TEST(Reboot, a_retry_checks_a_machine_that_failed_its_check_and_then_ends_the_drain) {
+  for (const bool needs_second_reboot : {false, true}) {
+    RebootWorld world;
+    world.start_node();
+    EXPECT_EQ(world.finish("first", false), Value("failed"));
+    world.needs_reboot = needs_second_reboot;
+    EXPECT_EQ(world.finish("still-broken", false), Value("failed"));
+    EXPECT_TRUE(world.is_drained);
+    EXPECT_EQ(world.finish("repaired", true), Value("done"));
+    EXPECT_TRUE(world.has_passed);
+    EXPECT_FALSE(world.is_drained);
+    EXPECT_EQ(world.boots, needs_second_reboot ? 3 : 1);
+  }
+}
+
+TEST(Reboot, it_does_not_begin_after_its_time_limit) {
+  RebootWorld world;
+  world.start_node();
+  world.running_calls = 1;
+  EXPECT_EQ(world.finish("job", true, Reboot::longest_drain / 2), Value("failed"));
+  EXPECT_EQ(world.requests, 0);
+  EXPECT_FALSE(world.is_drained);
 }
 
 TEST(Reboot, whatever_fails_it_reboots_at_most_once_and_succeeds_only_after_a_new_boot_and_the_check) {

@@ -50,7 +50,13 @@ class Reboots(MachinesTest):
         self.assertRegex(done.err, r"web-2: rebooted, but the check did not pass .*no nginx")
         self.assertEqual([a == b for a, b in zip(before, self.boot_ids())], [True, False])
         self.await_states(second="draining")
-        self.ctl.run("p2p_admin resume web-2")
+
+        again = "p2p_admin reboot --node web-2 --if-needed --timeout 5s --yes --check "
+        rebooted = self.boot_ids()
+        self.ctl.run(again + "false", code=7)
+        self.ctl.run(again + "true")
+        self.await_states()
+        self.assertEqual(self.boot_ids(), rebooted)
 
     def test_all_machines_reboot_in_turn_and_the_jobs_own_node_goes_last(self):
         first, second = self.webs
