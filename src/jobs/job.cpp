@@ -77,6 +77,7 @@ Value JobNode::to_value() const {
                  {"protocol_level", protocol_level}};
   if (certainty == Certainty::was_off) document.set("was_off", true);
   if (certainty == Certainty::lost) document.set("may_still_run", true);
+  if (is_beside_job) document.set("beside_job", true);
   if (has_dropped_output) document.set("output_dropped", true);
   if (accepts_input && !has_ended()) document.set("accepts_input", true);
   return document;
@@ -119,7 +120,7 @@ Value JobRecord::to_plan() const {
        request.nodes.max_failures ? Value(request.nodes.max_failures->limit(reachable_count())) : Value()},
       {"nodes", std::move(rows)}};
   request.add_mode(plan);
-  if (!nodes.empty() && goes_last(nodes.back())) plan.set("last", node_id);
+  if (request.is_reboot() && !nodes.empty() && nodes.back().id == node_id) plan.set("last", node_id);
   return plan;
 }
 
@@ -182,6 +183,7 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
     node.id = text_in(row["node_id"]);
     read_node(row, node);
     node.lines = unsigned_in(row["lines"]);
+    node.is_beside_job = row["beside_job"] == Value(true);
   }
   return job;
 }

@@ -38,6 +38,7 @@ struct JobNode {
   std::uint64_t lines = 0;          ///< the same in lines, for protocol level 1
   bool has_dropped_output = false;  ///< part of its output never reached the job's log
   bool accepts_input = false;       ///< its command can be reached by a channel of the kind `input`
+  bool is_beside_job = false;       ///< of a reboot: another node on the machine that stores the job
 
   [[nodiscard]] Value to_value() const;
   /// "ok", "failed", "not_run" or "unknown"; empty until it has ended.
@@ -88,7 +89,7 @@ struct JobRecord {
   [[nodiscard]] std::size_t batch_size() const;
   /// The job's own machine is rebooted last and alone, because the job stands still meanwhile.
   [[nodiscard]] bool goes_last(const JobNode& node) const {
-    return request.is_reboot() && node.id == node_id;
+    return request.is_reboot() && (node.id == node_id || node.is_beside_job);
   }
 };
 

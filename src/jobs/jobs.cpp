@@ -136,9 +136,7 @@ Result<JobRecord> Jobs::plan(JobStart& start) {
   }
   if (job.nodes.empty())
     return fail(Errc::node_not_found, "no node matches", Value{{"hint", "p2p_admin nodes"}});
-  if (const auto own = std::ranges::find(job.nodes, node_id_, &JobNode::id);
-      request->is_reboot() && own != job.nodes.end())
-    std::rotate(own, own + 1, job.nodes.end());
+  if (request->is_reboot()) order_for_reboot(job.nodes);
   job.id = new_id();
   job.node_id = node_id_;
   const WallTime now = parts_.loop.clock().wall();
@@ -153,6 +151,18 @@ Result<JobRecord> Jobs::plan(JobStart& start) {
                      {"rpc:system/follow_command"},
                      {"rpc:system/stop_command"}};
   return job;
+}
+
+/// The job stands still while its machine is down, so the nodes of that machine go last, and the job's own node last of all.
+void Jobs::order_for_reboot(std::vector<JobNode>& nodes) {
+  const std::string here = known(node_id_).address;
+  const auto is_elsewhere = [&](const JobNode& node) {
+    return here.empty() || known(node.id).address != here;
+  };
+  if (std::ranges::any_of(nodes, is_elsewhere))
+    for (JobNode& node : nodes) node.is_beside_job = node.id != node_id_ && !is_elsewhere(node);
+  std::ranges::stable_sort(
+      nodes, {}, [this](const JobNode& node) { return std::pair(node.id == node_id_, node.is_beside_job); });
 }
 
 void Jobs::start(JobStart start) {
@@ -258,7 +268,8 @@ void Jobs::remember_nodes(const Value& rows) {
   for (const Value& row : rows.as_array())
     nodes_[text_in(row["node_id"])] = {.is_up = !is_off(row),
                                        .off_status = is_off(row) ? text_in(row["status"]) : std::string(),
-                                       .protocol_level = protocol_level_of(row)};
+                                       .protocol_level = protocol_level_of(row),
+                                       .address = text_in(row["address"])};
 }
 
 /// Many commands ask in the same moment, and each would cost the rows of all nodes.

@@ -87,8 +87,10 @@ class Jobs final : public system_service::NodeJobs {
     bool is_up = false;
     std::string off_status;  // "dead" or "left"; empty when it is up or unknown
     std::int64_t protocol_level = 1;
+    std::string address{};
   };
 
+  void order_for_reboot(std::vector<JobNode>& nodes);
   [[nodiscard]] Result<void> check_room();
   [[nodiscard]] Result<JobRecord> plan(JobStart& start);
   void save_and_start(JobRecord job, std::function<void(Result<Value>)> done);

@@ -51,6 +51,8 @@ class Setup(MachinesTest):
         self.assertEqual(json.loads(self.ctl.run("p2p_admin setup coordinator -o json").out)["root_socket"], False)
         self.assertIn("worker-8002 is running", self.ctl.run("p2p_admin setup worker").out)
         self.assertEqual(main_pid(self.ctl, "coordinator"), before)
+        self.assertRegex(self.ctl.run("p2p_admin reboot --dry-run --batch 100%").out,
+                         r"batch 1 .*new.*\nalone +worker-8002, .*\nlast +coordinator-8001")
 
     def test_a_worker_joins_keeps_its_settings_stores_no_token_and_can_be_set_up_again(self):
         web, = self.site.add("web")
@@ -110,6 +112,16 @@ class Setup(MachinesTest):
 
         self.assertIn("is a worker", db.run("p2p_admin setup coordinator", code=None).err)
         self.assertIn("is the coordinator", self.ctl.run(self.joining(token), code=None).err)
+
+    def test_a_change_that_was_interrupted_before_the_restart_is_applied_by_the_next_run(self):
+        late, = self.site.add("late")
+        late.run(self.joining(self.token()))
+        before, change = main_pid(late, "worker"), f"p2p_admin setup worker --address {late.address} --allow-root"
+        late.run("systemctl mask p2p-admin-root.socket")
+        self.assertNotEqual(late.run(change, code=None).code, 0)
+        self.assertEqual(main_pid(late, "worker"), before)
+        late.run(f"systemctl unmask p2p-admin-root.socket && {change}")
+        late.run(f"ss -Hltn | grep -F {late.address}:8001")
 
     def test_a_clone_gets_its_own_name(self):
         original, clone = self.site.add("original", "clone")

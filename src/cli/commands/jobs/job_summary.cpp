@@ -103,8 +103,14 @@ std::string job_plan_text(const Value& plan) {
                                               quantity(allowed.get<std::size_t>(), "failure"));
   if (plan["as"].is_string()) text += ", as " + cell_text(plan["as"]);
   text += ": " + cut_to(job_line_text(first_line(plan["command"].get<std::string>())), max_shown_line) + '\n';
+  std::vector<std::string> beside_job;
+  for (const Value& node : plan["nodes"].as_array())
+    if (node["beside_job"] == Value(true) && std::erase(reachable, cell_text(node["node_id"])) > 0)
+      beside_job.push_back(cell_text(node["node_id"]));
   const bool has_last = plan["last"].is_string() && std::erase(reachable, cell_text(plan["last"])) > 0;
   text += batch_lines(reachable, std::max<std::size_t>(1, plan["batch_size"].get<std::size_t>()));
+  for (const std::string& node : beside_job)
+    text += fmt::format("alone    {}, on the machine that stores the job\n", node);
   if (has_last) text += fmt::format("last     {}, which stores the job\n", cell_text(plan["last"]));
   return text + job_failure_lines(plan);
 }
