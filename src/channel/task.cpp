@@ -24,12 +24,12 @@ Result<void> continue_in_background() {
   const UniqueFd nothing(::open("/dev/null", O_RDWR | O_CLOEXEC));
   for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd) (void)::dup2(nothing.get(), fd);
   (void)::prctl(PR_SET_NAME, "p2p_task");  // so that `pkill p2p_admin` ends only nodes
-  (void)::umask(022);
   return ::chdir("/") == 0 ? Result<void>() : system_failure("/", "chdir");
 }
 
 Result<void> prepare_task(TaskContext& task, const std::string& account) {
   if (auto detached = continue_in_background(); !detached) return detached;
+  if (const mode_t inherited = ::umask(022); account.empty()) task.command_umask = inherited;
   auto descriptors = receive_descriptors(task.channel.fd());
   if (!descriptors) return fail(descriptors.error());
   task.descriptors = *std::move(descriptors);

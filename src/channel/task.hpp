@@ -26,6 +26,7 @@ struct TaskContext {
   std::vector<UniqueFd> descriptors;  ///< likewise; they are closed on exec
   LoginUser user;
   const Clock& clock;
+  mode_t command_umask = 022;  ///< without an account the node's, which its other commands have too
 };
 
 struct TaskKind {

@@ -18,7 +18,8 @@ namespace p2p {
 namespace {
 
 constexpr const char* root_socket = "/run/p2p-admin-root.sock";
-constexpr int helper_is_off = 125;  // an exit status of p2p_as_root
+constexpr int no_helper =
+    125;  // the exit status of p2p_as_root when the helper is off, refuses it or is killed
 constexpr std::chrono::milliseconds launch_step_time{10'000};
 
 Error root_is_off(const std::string& user) {
@@ -79,8 +80,12 @@ Result<int> run_as_user(const std::string& program, const TaskRequest& request, 
     std::vector<std::string> through_helper = words;
     through_helper.insert(through_helper.begin(),
                           std::filesystem::path(program).replace_filename("p2p_as_root"));
-    if (Result<int> status = run_first_process(std::move(through_helper), input); status != helper_is_off)
+    if (Result<int> status = run_first_process(std::move(through_helper), input); status != no_helper)
       return status;
+    if (::geteuid() != 0)
+      return fail(Errc::unavailable, "--as " + request.user +
+                                         ": the root helper refused the request or was stopped; see "
+                                         "`journalctl -u 'p2p-admin-root*'` on the machine");
   }
   if (::geteuid() != 0) return fail(root_is_off(request.user));
   return run_first_process(std::move(words), input);

@@ -97,6 +97,7 @@ int serve_command(TaskContext& task) {
   if (task.descriptors.size() != 3) return 1;
   const Result<std::string> script = read_at(task.descriptors[2].get(), 0, max_task_script, "script");
   if (!script) return 1;
+  (void)::umask(task.command_umask);
   CommandServer(task, *script).run();
   return 0;
 }

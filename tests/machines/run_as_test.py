@@ -30,6 +30,17 @@ class RunAs(MachinesTest):
         self.web.run("useradd --create-home --groups adm shop")
         self.assertEqual(self.on_web("--as shop --raw --script -", stdin="id -Gn; echo $HOME").out, "shop adm\n/home/shop\n")
 
+    def test_input_does_not_change_the_umask(self):
+        self.assertEqual(self.on_web("--raw --stdin -- umask", stdin="").out, self.on_web("--raw -- umask").out)
+
+    def test_a_context_sets_the_default_account(self):
+        self.web.put("/root/token", self.ctl.run("p2p_admin token issue -q --role admin").out, 0o600)
+        self.web.put("/root/ca.pem", self.ctl.run("cat $(find /var/lib/p2p_admin -name ca.pem | head -1)").out)
+        self.web.run(f"p2p_admin context add ctl --coord {self.ctl.address}:8001 --ca /root/ca.pem --token-file /root/token")
+        self.web.run("p2p_admin context use ctl --as nobody")
+        for option, account in ("", "nobody"), ("--as root", "root"), ("--as ''", "p2p_admin"):
+            self.assertEqual(self.web.run(f"p2p_admin run --node web-1 --raw {option} -- id -un").out, account + "\n")
+
     def test_without_the_root_socket_the_error_says_how_to_enable_it(self):
         self.web.run("systemctl stop p2p-admin-root.socket")
         self.addCleanup(self.web.run, "systemctl start p2p-admin-root.socket")
