@@ -75,7 +75,8 @@ NodePhase NodeState::phase() const {
   if (facts_.role == "worker" && !cluster()->joined) now = NodePhase::starting;
   if (stopping_ || drained_) now = NodePhase::draining;
   const auto usage = MachineUsage::read(parts_.cells, clock_.now());
-  samples_are_old_.store(usage && usage->age > 3 * parts_.live.current().system.sample_interval,
+  // A node that stops has stopped measuring.
+  samples_are_old_.store(!stopping_ && usage && usage->age > 3 * parts_.live.current().system.sample_interval,
                          std::memory_order_relaxed);
   phase_seen_.store(now, std::memory_order_relaxed);
   return now;

@@ -153,6 +153,7 @@ void Watchdog::update_degraded(Instant at, DegradedReasons reasons) {
     why += fmt::format(", {:.1f} % of memory is free", 100 * room_.memory_free.value_or(0));
   if (announced.has(DegradedReason::fd))
     why += fmt::format(", {} of {} file descriptors are in use", room_.descriptors, room_.descriptor_limit);
+  if (announced.has(DegradedReason::sampler)) why += ", its measurements of CPU and memory are out of date";
   log_.warn("Watchdog", "this node is degraded: {}; other nodes will send it fewer calls", why);
 }
 
