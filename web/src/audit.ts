@@ -60,7 +60,7 @@ export function textOfAct(entry: AuditEntry): string {
   if (shell && action === 'channel.recording') return `read the recording ${shell} on ${object}`;
   if (shell) {
     const notes = [shell !== params['id'] && 'attached again', params['as'] && `as ${params['as']}`, params['reason'] && `ended: ${params['reason']}`];
-    return [`shell ${object} --replay ${shell}`, ...notes.filter(Boolean).map((note) => `(${note})`)].join(' ');
+    return [`used a shell, see: shell ${object} --replay ${shell}`, ...notes.filter(Boolean).map((note) => `(${note})`)].join(' ');
   }
   if (action === 'recording.removed') return `removed the recording ${object}: ${String(params['reason'])}`;
   const at = object.lastIndexOf('@');

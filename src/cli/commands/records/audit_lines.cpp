@@ -87,10 +87,10 @@ std::string text_of_call(const Value& record) {
   return "call " + method + parameter_text(parameters);
 }
 
-/// The command that replays the shell comes first, since long lines are cut at their end.
+/// The command that replays the shell comes before the remarks, since long lines are cut at their end.
 std::string text_of_shell(const Value& record) {
   const Value &parameters = record["params"], &attached = parameters["params"]["attach"];
-  std::string text = fmt::format("shell {} --replay {}", cell_text(record["object"]),
+  std::string text = fmt::format("used a shell, see: shell {} --replay {}", cell_text(record["object"]),
                                  cell_text(attached.is_null() ? parameters["id"] : attached));
   if (!attached.is_null()) text += " (attached again)";
   if (parameters["as"].is_string()) text += " (as " + cell_text(parameters["as"]) + ')';
