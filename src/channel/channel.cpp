@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <poll.h>
 
+#include "base/interrupted.hpp"
 #include "base/json.hpp"
 
 namespace p2p {
@@ -100,7 +101,7 @@ Result<void> Channel::wait_for(short events) const {
   const int limit = timeout_.count() > 0 ? static_cast<int>(timeout_.count()) : -1;
   if (::poll(watched.data(), watched.size(), limit) == 0)
     return fail(Errc::timeout, fmt::format("the other end did not respond within {} s", limit / 1000));
-  if (watched[1].revents != 0) return fail(Error(Errc::cancelled, "interrupted").with("interrupted", true));
+  if (watched[1].revents != 0) return fail(interrupted_error());
   return {};
 }
 

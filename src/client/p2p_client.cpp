@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/interrupted.hpp"
 #include "base/json.hpp"
 #include "client/connection_error.hpp"
 #include "client/query_builder.hpp"
@@ -109,7 +110,7 @@ struct P2PClient::Impl final : HttpResponseListener {
   /// Sends one request and waits for its response; `lines` gets the body if it has the type `media_type`.
   Result<ClientResponse> exchange(const ClientRequest& request, std::string_view media_type = {},
                                   std::optional<LineBuffer> lines = std::nullopt) {
-    if (cancelled) return fail(interrupted());
+    if (cancelled) return fail(interrupted_error());
     response = {};
     wanted_type = media_type;
     line_buffer = std::move(lines);
@@ -194,11 +195,10 @@ struct P2PClient::Impl final : HttpResponseListener {
     cancelled = true;
     if (coordinator != nullptr) coordinator->cancel();
     if (on_cancel != nullptr) return (*on_cancel)();
-    if (!waiting) return end(fail(interrupted()));
+    if (!waiting) return end(fail(interrupted_error()));
     loop.stop();
   }
 
-  static Error interrupted() { return Error(Errc::cancelled, "interrupted").with("interrupted", true); }
   Error timeout_error() const {
     return Error(Errc::timeout,
                  fmt::format("{} did not respond within {}", settings.address, timeout_text(limit)))

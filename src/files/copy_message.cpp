@@ -50,6 +50,7 @@ Value CopyMessage::to_value() const {
   if (size) value.set("size", *size);
   if (!sha256.empty()) value.set("sha256", sha256);
   if (!part_sha256.empty()) value.set("part_sha256", part_sha256);
+  if (lacks_bits) value.set("lacks_bits", true);
   return value;
 }
 
@@ -71,6 +72,7 @@ Result<CopyMessage> CopyMessage::parse(const ChannelFrame& frame) {
     return fail(Errc::parse_error, "the other end of the copy sent an invalid message");
   message.op = static_cast<Op>(name - copy_op_names.begin());
   message.mode = static_cast<std::uint32_t>(mode);
+  message.lacks_bits = value["lacks_bits"] == Value(true);
   return message;
 }
 

@@ -19,9 +19,9 @@ inline constexpr std::size_t copy_piece_size = std::size_t{256} << 10;
 struct CopyMessage {
   enum class Op {
     // from the sender
-    folder,   ///< path, mode
+    folder,   ///< path, mode, text (the bits of its mode that are not copied)
     link,     ///< path, text (its target)
-    file,     ///< id, path, mode, size (none: known only at its end)
+    file,     ///< id, path, mode, size (none: known only at its end), text (as for a folder)
     problem,  ///< text: why a source is missing from the copy
     same,     ///< id: the receiver's file has the same contents
     differs,  ///< id: it has not; the reply to `compare`
@@ -48,6 +48,8 @@ struct CopyMessage {
   std::uint64_t offset = 0;
   std::optional<std::uint64_t> size{};
   std::string sha256{}, part_sha256{};  ///< hexadecimal, or empty
+  bool lacks_bits =
+      false;  ///< of `changed`: the new entry lacks bits of its source's mode, which `text` names
 
   bool operator==(const CopyMessage&) const = default;
 

@@ -5,13 +5,12 @@
 
 #include <poll.h>
 
+#include "base/interrupted.hpp"
 #include "files/copy_message.hpp"
 #include "files/file_names.hpp"
 
 namespace p2p {
 namespace {
-
-std::unexpected<Error> interrupted_reading() { return fail(Errc::cancelled, "interrupted"); }
 
 /// Ctrl-C also ends the program that writes into a pipe, and that end must not pass for the end of the data.
 Result<void> confirm_end_of_stream(int fd, int interrupt) {
@@ -20,7 +19,7 @@ Result<void> confirm_end_of_stream(int fd, int interrupt) {
   if (interrupt < 0 || ::fstat(fd, &facts) != 0 || S_ISREG(facts.st_mode)) return {};
   pollfd watched{interrupt, POLLIN, 0};
   if (::poll(&watched, 1, time_for_interrupt_ms) == 0) return {};
-  return interrupted_reading();
+  return fail(interrupted_error());
 }
 
 }  // namespace
@@ -34,7 +33,7 @@ Result<void> PieceReader::read(int fd, std::uint64_t begin, std::uint64_t end, s
   buffer_.resize(copy_piece_size);
   for (std::uint64_t at = begin; at < end;) {
     if (pollfd watched{interrupt_, POLLIN, 0}; at > begin && ::poll(&watched, 1, 0) > 0)
-      return interrupted_reading();
+      return fail(interrupted_error());
     const ssize_t got = ::pread(fd, buffer_.data(), std::min<std::uint64_t>(buffer_.size(), end - at),
                                 static_cast<off_t>(at));
     if (got < 0 && errno == EINTR) continue;
@@ -52,7 +51,7 @@ Result<void> PieceReader::read_stream(int fd, int peer, std::string_view shown, 
   while (true) {
     std::array<pollfd, 3> watched{{{fd, POLLIN, 0}, {interrupt_, POLLIN, 0}, {peer, POLLRDHUP, 0}}};
     if (::poll(watched.data(), watched.size(), -1) < 0) continue;
-    if (watched[1].revents != 0) return interrupted_reading();
+    if (watched[1].revents != 0) return fail(interrupted_error());
     if (watched[0].revents == 0)
       return fail(Errc::node_unreachable, "the connection was closed by the other end");
     const ssize_t got = ::read(fd, buffer_.data(), buffer_.size());

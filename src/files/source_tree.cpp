@@ -5,6 +5,8 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <fnmatch.h>
 
 #include "files/file_names.hpp"
@@ -35,9 +37,23 @@ Result<std::vector<std::string>> names_in_folder(ConfinedFolder& root, const std
   return names;
 }
 
+/// As with cp(1), these are not copied: the copy may have another owner, whose rights they would give away.
+std::string special_bits_text(mode_t mode) {
+  std::vector<std::string_view> names;
+  if ((mode & S_ISUID) != 0) names.emplace_back("set-user-ID");
+  if ((mode & S_ISGID) != 0) names.emplace_back("set-group-ID");
+  if ((mode & S_ISVTX) != 0) names.emplace_back("sticky");
+  if (names.empty()) return {};
+  return fmt::format("without the {} {} of its source", fmt::join(names, " and "),
+                     names.size() == 1 ? "bit" : "bits");
+}
+
 /// The offer of a file or folder.
 Result<CopyMessage> offer_of_source(const struct stat& facts, std::string path, std::string_view shown) {
-  CopyMessage offer{.op = CopyMessage::Op::folder, .path = std::move(path), .mode = facts.st_mode & 0777};
+  CopyMessage offer{.op = CopyMessage::Op::folder,
+                    .path = std::move(path),
+                    .text = special_bits_text(facts.st_mode),
+                    .mode = facts.st_mode & 0777};
   if (S_ISDIR(facts.st_mode)) return offer;
   if (!S_ISREG(facts.st_mode))
     return fail(Errc::invalid_params, shown_bytes(shown) + ": not copied, because it is a " +

@@ -42,7 +42,7 @@ Result<std::string> TargetFolder::place(const CopyMessage& offer) {
   if (!std::exchange(has_begun_, true))
     if (auto opened = open_root(offer); !opened) return fail(opened.error());
   if (!file_name_.empty()) return file_name_;
-  return offer.path.empty() ? std::string() : joined_path(target_.subfolder, offer.path);
+  return joined_path(target_.subfolder, offer.path);
 }
 
 Result<void> TargetFolder::open_root(const CopyMessage& first) {
@@ -56,13 +56,16 @@ Result<void> TargetFolder::open_root(const CopyMessage& first) {
     file_name_ = name_of_path(target_.path);
     root = ConfinedFolder::open(parent_of_path(target_.path));
   } else if (!root && root.error().code() == Errc::not_found) {
-    if (auto created = create_root(first.path.empty() ? first.mode | 0700 : 0777); !created || is_dry_run_)
+    if (auto created =
+            create_root(first.path.empty() && target_.subfolder.empty() ? first.mode | 0700 : 0777);
+        !created || is_dry_run_)
       return created;
     root = ConfinedFolder::open(target_.path);
   }
   if (!root) return fail(root.error());
   ConfinedFolder& opened = root_.emplace(*std::move(root));
-  if (target_.subfolder.empty() || is_dry_run_) return {};
+  // An offer without a path stands for the subfolder, which is then created like any other folder.
+  if (target_.subfolder.empty() || first.path.empty() || is_dry_run_) return {};
   return make_target_folder(*opened.folder(""), target_.subfolder, full_path(target_.subfolder));
 }
 

@@ -4,6 +4,7 @@
 
 #include <poll.h>
 
+#include "base/interrupted.hpp"
 #include "files/file_names.hpp"
 #include "files/pieces.hpp"
 
@@ -62,7 +63,7 @@ class TreeReceiver {
   /// Replies are collected while more input is waiting, and must leave at once during a file, which they may stop.
   Result<ChannelFrame> next_frame() {
     if (pollfd watched{options_.interrupt, POLLIN, 0}; options_.interrupt >= 0 && ::poll(&watched, 1, 0) > 0)
-      return fail(Errc::cancelled, "interrupted");
+      return fail(interrupted_error());
     if (channel_.queued() < copy_piece_size / 32 && (!current_ || incoming_)) {
       const auto frame = channel_.try_receive();
       if (!frame) return fail(frame.error());
@@ -85,7 +86,7 @@ class TreeReceiver {
     if (message.op == Op::same)
       report(offer, writer_.keep_entry(offer.path));
     else if (message.op == Op::differs && options_.is_dry_run)
-      report(offer, writer_.would_replace(offer.path));
+      report(offer, writer_.would_replace(offer));
     else if (message.op == Op::abort)
       report(offer, fail(Errc::unavailable, message.text));
     else if (message.op == Op::begin && message.offset <= offer.size.value_or(0))

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <poll.h>
 
+#include "base/interrupted.hpp"
 #include "files/file_names.hpp"
 #include "files/text_diff.hpp"
 
@@ -181,7 +182,7 @@ class TreeSender {
     const auto events = static_cast<short>(channel_.queued() > 0 ? POLLIN | POLLOUT : POLLIN);
     std::array<pollfd, 2> watched{{{channel_.fd(), events, 0}, {options_.interrupt, POLLIN, 0}}};
     (void)::poll(watched.data(), watched.size(), is_idle ? -1 : 0);
-    if (watched[1].revents != 0) broken_ = Error(Errc::cancelled, "interrupted");
+    if (watched[1].revents != 0) broken_ = interrupted_error();
   }
 
   Result<bool> read_replies() {

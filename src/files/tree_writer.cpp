@@ -16,6 +16,11 @@ void add_remark(std::string& text, const std::string& remark) {
   if (!remark.empty()) text.append(", ").append(remark);
 }
 
+void note_lost_bits(CopyMessage& result, const CopyMessage& offer) {
+  add_remark(result.text, offer.text);
+  result.lacks_bits = !offer.text.empty();
+}
+
 }  // namespace
 
 Result<void> IncomingFile::add(std::string_view bytes) {
@@ -49,16 +54,18 @@ Result<void> TreeWriter::check_replaceable(const Existing& old) const {
   return {};
 }
 
-CommitBatch::Change TreeWriter::replacement(const std::string& path, const Existing& old,
-                                            std::string_view what) const {
-  CopyMessage result{.op = CopyMessage::Op::changed, .path = old.shown, .text = "new " + std::string(what)};
-  if (old.is(S_IFREG) && what == "file") {
+CommitBatch::Change TreeWriter::replacement(const CopyMessage& offer, const Existing& old) const {
+  const bool is_file = offer.op == CopyMessage::Op::file, is_link = offer.op == CopyMessage::Op::link;
+  CopyMessage result{.op = CopyMessage::Op::changed, .path = old.shown};
+  if (is_file && old.is(S_IFREG)) {
     result.text = "contents";
     add_remark(result.text, options_.attributes.changes_to(old.facts));
-  } else if (!old.is(0)) {
-    result.text += old.is(S_IFLNK) ? " in place of a link" : " in place of a file";
+    return {offer.path, std::move(result)};
   }
-  return {path, std::move(result)};
+  result.text = is_file ? "new file" : is_link ? "new link to " + offer.text : "new folder";
+  if (!old.is(0)) result.text += old.is(S_IFLNK) ? " in place of a link" : " in place of a file";
+  if (is_file ? !options_.attributes.mode : !is_link) note_lost_bits(result, offer);
+  return {offer.path, std::move(result)};
 }
 
 void TreeWriter::report(CommitBatch::Change change) {
@@ -90,8 +97,13 @@ Result<void> TreeWriter::add_folder(const CopyMessage& offer) {
       if (auto owned = change_attributes(*root, ".", options_.attributes, full_path("")); !owned)
         return owned;
     }
-    const auto op = target_.is_new() ? CopyMessage::Op::changed : CopyMessage::Op::unchanged;
-    listener_.on_result({.op = op, .path = full_path(""), .text = target_.is_new() ? "new folder" : ""}, {});
+    CopyMessage result{.op = CopyMessage::Op::unchanged, .path = full_path("")};
+    if (target_.is_new()) {
+      result.op = CopyMessage::Op::changed;
+      result.text = "new folder";
+      note_lost_bits(result, offer);
+    }
+    listener_.on_result(result, {});
     return {};
   }
   const Result<Existing> old = look_at(offer.path);
@@ -107,7 +119,7 @@ Result<void> TreeWriter::add_folder(const CopyMessage& offer) {
     if (auto owned = change_attributes(old->folder, old->name, options_.attributes, old->shown); !owned)
       return owned;
   }
-  report(replacement(offer.path, *old, "folder"));
+  report(replacement(offer, *old));
   return {};
 }
 
@@ -119,7 +131,7 @@ Result<void> TreeWriter::add_link(const CopyMessage& offer) {
       target.starts_with(offer.text))
     return keep_entry(offer.path);
   if (auto allowed = check_replaceable(*old); !allowed) return allowed;
-  CommitBatch::Change change = replacement(offer.path, *old, "link to " + offer.text);
+  CommitBatch::Change change = replacement(offer, *old);
   if (!options_.is_dry_run) {
     change.part = unique_part_name();
     if (::symlinkat(offer.text.c_str(), old->folder, change.part.c_str()) != 0)
@@ -151,7 +163,7 @@ Result<CopyMessage> TreeWriter::examine(const CopyMessage& offer) {
   if (options_.is_dry_run && (!options_.wants_diff || *offer.size > max_diffed_file)) {
     reply.op = reply.sha256.empty() ? CopyMessage::Op::settled : CopyMessage::Op::compare;
     if (reply.sha256.empty())
-      if (auto reported = would_replace(offer.path); !reported) return fail(reported.error());
+      if (auto reported = would_replace(offer); !reported) return fail(reported.error());
   } else if (const UniqueFd part =
                  *offer.size >= min_resumed_file ? PartFile::find(old->folder, old->name) : UniqueFd()) {
     reply.offset = std::min(static_cast<std::uint64_t>(::lseek(part.get(), 0, SEEK_END)), *offer.size);
@@ -160,12 +172,12 @@ Result<CopyMessage> TreeWriter::examine(const CopyMessage& offer) {
   return reply;
 }
 
-Result<void> TreeWriter::would_replace(const std::string& path) {
-  const Result<Existing> old = look_at(path);
+Result<void> TreeWriter::would_replace(const CopyMessage& offer) {
+  const Result<Existing> old = look_at(offer.path);
   if (!old) return fail(old.error());
   if (auto allowed = check_replaceable(*old); !allowed) return allowed;
-  CommitBatch::Change change = replacement(path, *old, "file");
-  change.diff = diff_to(path, *old, std::nullopt);
+  CommitBatch::Change change = replacement(offer, *old);
+  change.diff = diff_to(offer.path, *old, std::nullopt);
   report(std::move(change));
   return {};
 }
@@ -203,7 +215,7 @@ Result<void> TreeWriter::finish_file(IncomingFile& file, const CopyMessage& end)
   if (!old) return fail(old.error());
   if (!file.offer.size && digest_if_size(path, *old, file.size) == end.sha256) return keep_entry(path);
   if (auto allowed = check_replaceable(*old); !allowed) return allowed;
-  CommitBatch::Change change = replacement(path, *old, "file");
+  CommitBatch::Change change = replacement(file.offer, *old);
   change.result.sha256 = end.sha256;
   if (file.resumed_at > 0)
     add_remark(change.result.text, fmt::format("resumed after {} bytes", file.resumed_at));

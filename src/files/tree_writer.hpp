@@ -56,7 +56,7 @@ class TreeWriter {
   /// The contents are equal, but the attributes may differ.
   [[nodiscard]] Result<void> keep_entry(const std::string& path);
   /// In a dry run: the contents differ.
-  [[nodiscard]] Result<void> would_replace(const std::string& path);
+  [[nodiscard]] Result<void> would_replace(const CopyMessage& offer);
 
   [[nodiscard]] Result<std::unique_ptr<IncomingFile>> begin_file(const CopyMessage& offer,
                                                                  std::uint64_t offset);
@@ -79,8 +79,7 @@ class TreeWriter {
   [[nodiscard]] std::string digest_if_size(const std::string& path, const Existing& old, std::uint64_t size);
   [[nodiscard]] std::string diff_to(const std::string& path, const Existing& old,
                                     const std::optional<std::string>& text);
-  [[nodiscard]] CommitBatch::Change replacement(const std::string& path, const Existing& old,
-                                                std::string_view what) const;
+  [[nodiscard]] CommitBatch::Change replacement(const CopyMessage& offer, const Existing& old) const;
   void report(CommitBatch::Change change);
 
   const ReceiveOptions& options_;

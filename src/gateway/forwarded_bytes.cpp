@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/file_io.hpp"
+#include "base/interrupted.hpp"
 
 namespace p2p {
 namespace {
@@ -74,7 +75,7 @@ class Forwarder {
                                    {wants_input() ? streams_.in : -1, POLLIN, 0},
                                    {unwritten_.empty() ? -1 : streams_.out, POLLOUT, 0}}};
     (void)::poll(watched.data(), watched.size(), wants_frames && may_have_frames_ ? 0 : -1);
-    if (watched[0].revents != 0) return fail(Error(Errc::cancelled, "interrupted").with("interrupted", true));
+    if (watched[0].revents != 0) return fail(interrupted_error());
     return {};
   }
 

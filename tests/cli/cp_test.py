@@ -67,6 +67,25 @@ class Copying(Fleet):
             self.assertIn("mode 4755 -> 0755", self.push("--owner", "root")["files"][0]["detail"])
             self.assertEqual((mode(self.copy), self.copy.owner()), (0o755, "root"))
 
+    def test_the_contents_of_a_private_folder_are_fetched_into_a_private_folder(self):
+        self.here.chmod(0o700)
+        self.row(f":{self.here}/", f"{self.there}/")
+        self.assertEqual((mode(self.there / self.node), os.listdir(self.there / self.node)), (0o700, ["app.conf"]))
+
+    def test_special_bits_of_a_source_are_not_copied_and_the_user_is_told(self):
+        self.file.chmod(0o4755)
+        (self.here / "spool").mkdir()
+        (self.here / "spool").chmod(0o3755)
+        pushed = self.works("cp", f"{self.here}/", f"{self.node}:{self.there}").out
+        fetched = self.works("cp", f"{self.node}:{self.here}/", self.place).out
+        for said, folder in (pushed, self.there), (fetched, self.place):
+            self.assertIn("app.conf: new file, without the set-user-ID bit of its source", said)
+            self.assertIn("spool: new folder, without the set-group-ID and sticky bits of its source", said)
+            self.assertEqual((mode(folder / "app.conf"), mode(folder / "spool")), (0o755, 0o755))
+        self.copy.unlink()
+        self.assertEqual(self.push("--mode", "4755")["files"][0]["detail"], "new file")
+        self.assertEqual(mode(self.copy), 0o4755)
+
     def test_input_that_ends_with_an_interrupt_replaces_nothing(self):
         self.copy.write_text("whole")
         with start(self.folders, "cp", "-", f":{self.copy}", "--node", self.node, env=self.environment(),

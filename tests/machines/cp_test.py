@@ -65,6 +65,17 @@ class Copying(MachinesTest):
             self.assertEqual(web.run("ls -A /srv; cat /srv/image").out, "image\nold")
         self.assert_has_image("/srv/image", self.webs[1:3])
 
+    def test_a_revocation_ends_the_copy_and_leaves_the_old_file(self) -> None:
+        web, token = self.webs[0], self.ctl.run("p2p_admin token issue -q --role admin").out.strip()
+        web.put("/root/kept", "old")
+        copy = self.ctl.start(f"while echo more; do sleep 0.1; done | P2P_API_TOKEN={token} "
+                              "p2p_admin cp - web-1:/root/kept --as root")
+        wait_for("the copy to begin", lambda: web.succeeds("ls /root/.p2p-part-*"))
+        self.ctl.run(f"p2p_admin token revoke {token}")
+        self.assertEqual(copy.wait(60), 7)
+        wait_for("the hidden file to go", lambda: not web.succeeds("ls /root/.p2p-part-*"))
+        self.assertEqual(web.read("/root/kept"), "old")
+
     def test_a_machine_that_is_off_is_reported_and_the_others_get_the_file(self) -> None:
         def wait_until_alive(count: int) -> None:
             wait_for(f"{count} live nodes", lambda: f": {count} alive" in self.ctl.run("p2p_admin nodes", code=None).out)

@@ -439,6 +439,16 @@ class OldCoordinator(Mixed, NetworkCase):
 class NewCoordinator(Mixed, NetworkCase):
     coordinator_program, other_program = NEW, OLD
 
+    def test_an_old_worker_fails_what_it_does_not_have_and_runs_nothing(self):
+        mark = self.web.state / "mark"
+        for words in (("run", "--as", "root", "--", f"touch {mark}"), ("run", "--stdin", "--", f"touch {mark}"),
+                      ("cp", "/etc/hostname", f":{mark}")):
+            with self.subTest(words=words):
+                ran = self.hub.ran(words[0], "--node", "web", *words[1:])
+                self.assertNotEqual(ran.returncode, 0)
+                self.assertRegex(ran.stdout + ran.stderr, "(?i)upgrade")
+                self.assertFalse(mark.exists())
+
     def test_the_inventory_keeps_an_old_worker_that_is_off(self):
         self.web.stop()
         try:

@@ -67,6 +67,4 @@ int print_error(Terminal& terminal, OutputFormat output, const Error& error) {
   return exit_code_of(error);
 }
 
-Error interrupted_error() { return Error(Errc::cancelled, "interrupted").with("interrupted", true); }
-
 }  // namespace p2p

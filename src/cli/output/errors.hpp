@@ -5,6 +5,7 @@
 // `errors` (the invalid parameters one by one), `interrupted` (cancelled by Ctrl-C here).
 #pragma once
 
+#include "base/interrupted.hpp"
 #include "base/result.hpp"
 #include "cli/output/formats.hpp"
 
@@ -22,8 +23,5 @@ int print_error(Terminal& terminal, OutputFormat output, const Error& error);
 
 /// {"error": {...}} with the members of a problem document (RFC 9457).
 [[nodiscard]] Value error_document(const Error& error);
-
-/// The error of a command that Ctrl-C has stopped.
-[[nodiscard]] Error interrupted_error();
 
 }  // namespace p2p

@@ -56,6 +56,8 @@ CopyReport::CopyReport(CliContext& cli, const std::vector<std::string>& nodes, O
 
 bool CopyReport::prints_text() const { return !is_machine_readable(cli_.output) || options_.keeps_stdout; }
 
+std::string_view CopyReport::changed_word() const { return options_.is_dry_run ? "to change" : "changed"; }
+
 CopyListener CopyReport::listener(std::size_t node) {
   Row& row = rows_[node];
   return {.on_result = [this, &row](const CopyMessage& result,
@@ -92,8 +94,9 @@ void CopyReport::add_result(Row& row, const CopyMessage& result, const std::stri
   if (result.op == CopyMessage::Op::unchanged) return;
   if (prints_text() && has_failed) return print_failure(row, result.text);
   if (prints_text()) {
-    // A log that has grown is copied in part, which the user is always told.
-    if (cli_.output == OutputFormat::name || (!options_.lists_files && !result.size)) return;
+    // The user is always told when a copy is not all of its source: a log has grown, or bits of the mode are left out.
+    if (cli_.output == OutputFormat::name || (!options_.lists_files && !result.size && !result.lacks_bits))
+      return;
     clear_progress();
     cli_.terminal.out(printable_name(fmt::format("{}: {}: {}", row.node, result.path, result.text)) + '\n');
     return print_diff(diff);
@@ -148,11 +151,12 @@ CopyReport::Outcome CopyReport::finish_node(std::size_t node, const Result<void>
     const Colour colour = status == "failed"    ? Colour::red
                           : status == "changed" ? Colour::yellow
                                                 : Colour::green;
-    cli_.terminal.out(fmt::format("{:<{}}  {}  {} changed, {} unchanged, {} failed, {}{}\n",
-                                  escape_control(row.node), name_width_,
-                                  cli_.terminal.paint_out(colour, fmt::format("{:<9}", status)), row.changed,
-                                  row.unchanged, row.failed, copied_bytes_text(row.sent + row.passed_on),
-                                  row.passed_on > 0 ? " via " + escape_control(row.source) : ""));
+    const bool is_planned = options_.is_dry_run && status == "changed";
+    cli_.terminal.out(fmt::format(
+        "{:<{}}  {}  {} {}, {} unchanged, {} failed, {}{}\n", escape_control(row.node), name_width_,
+        cli_.terminal.paint_out(colour, fmt::format("{:<9}", is_planned ? "differs" : status)), row.changed,
+        changed_word(), row.unchanged, row.failed, copied_bytes_text(row.sent + row.passed_on),
+        row.passed_on > 0 ? " via " + escape_control(row.source) : ""));
   }
   return {status == "failed",
           (row.source.empty() ? row.sent : row.passed_on) > 0 || !row.source_error.empty()};
@@ -195,9 +199,9 @@ int CopyReport::finish() {
                            {"failed", count("failed")},
                            {"nodes", std::move(nodes)}});
   } else if (!options_.keeps_stdout) {
-    cli_.terminal.note(fmt::format(
-        "{}: {} changed, {} unchanged, {} failed{}\n", quantity(rows_.size(), "node"), count("changed"),
-        count("unchanged"), count("failed"), options_.is_dry_run ? " (dry run: nothing was written)" : ""));
+    cli_.terminal.note(fmt::format("{}: {} {}, {} unchanged, {} failed{}\n", quantity(rows_.size(), "node"),
+                                   count("changed"), changed_word(), count("unchanged"), count("failed"),
+                                   options_.is_dry_run ? " (dry run: nothing was written)" : ""));
   }
   if (was_denied_ && options_.is_sandboxed)
     cli_.terminal.err(

@@ -57,6 +57,7 @@ class CopyReport {
   void print_failure(const Row& row, const std::string& message);
   void clear_progress();
   [[nodiscard]] bool prints_text() const;
+  [[nodiscard]] std::string_view changed_word() const;
 
   CliContext& cli_;
   const Options options_;

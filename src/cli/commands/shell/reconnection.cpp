@@ -6,6 +6,7 @@
 #include <sys/eventfd.h>
 
 #include "base/backoff.hpp"
+#include "base/interrupted.hpp"
 
 namespace p2p {
 namespace {
@@ -28,7 +29,7 @@ bool is_final_refusal(const Error& error, bool has_access) {
 struct Reconnection::Shared {
   std::mutex mutex;
   P2PClient* client = nullptr;  // null: abandoned
-  Result<Channel> result = fail(Errc::cancelled, "interrupted");
+  Result<Channel> result = fail(interrupted_error());
   const UniqueFd done{::eventfd(0, EFD_CLOEXEC)};
 
   void run(const ChannelAddress& to) {
