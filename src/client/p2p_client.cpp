@@ -136,9 +136,9 @@ struct P2PClient::Impl final : HttpResponseListener {
     silence_timer = loop.post_at(heard_at + longest, [this, longest] {
       silence_timer = 0;
       if (loop.clock().now() < heard_at + longest) return watch_silence(longest);
-      end(fail(Errc::node_unreachable,
-               fmt::format("{} has sent nothing for {}, so the connection is considered lost",
-                           settings.address, timeout_text(longest))));
+      end(fail(Errc::node_unreachable, fmt::format("{} has sent nothing for {}, so the connection is "
+                                                   "considered lost; check the node and the network",
+                                                   settings.address, timeout_text(longest))));
     });
   }
 
@@ -227,7 +227,7 @@ struct P2PClient::Impl final : HttpResponseListener {
           .with("cause", why.message());
     return Error(Errc::node_unreachable, settings.address + " is not a p2p_admin node")
         .with("cause", why.message())
-        .with("hint", "check the port; a node responds to GET /health");
+        .with("hint", "check the address and the port; a p2p_admin node would respond to GET /health");
   }
 
   /// Sends a request with a token, if it needs one. It is repeated with a new token when the node refuses the old one, or
@@ -368,9 +368,10 @@ struct P2PClient::Impl final : HttpResponseListener {
   [[nodiscard]] Error not_encrypted() const {
     return Error(Errc::tls_required,
                  settings.address + " was not sent a token: its cluster's CA is not known on this machine")
-        .with("hint", fmt::format("log in: p2p_admin login {0} --claim TOKEN; or name the CA's certificate: "
-                                  "p2p_admin context add NAME --coord {0} --ca FILE --token-file FILE",
-                                  settings.address));
+        .with("hint",
+              fmt::format("log in: p2p_admin login {0} --claim TOKEN; or specify the cluster's CA "
+                          "certificate: p2p_admin context add NAME --coord {0} --ca FILE --token-file FILE",
+                          settings.address));
   }
 
   /// Whether the node gives tokens to this user without credentials.

@@ -169,7 +169,7 @@ class Deploy(ClusterCase):
         out, err = process.communicate(timeout=60)
         self.assertIn("pending: w2 (off; the service is removed when the node reconnects)", out)
         self.assertNotIn("it is updated when", out)
-        self.assertIn("drop --status", err)
+        self.assertIn("omit --status", err)
         out = self.program("deploy", self.folder(BROKEN), "--node", "w*", "--max-failures", 1, code=7)
         self.assertIn("failed on every node that was tried", out)
         self.assertEqual(self.deployment()["rollout"]["status"], "rolled_back")

@@ -41,7 +41,7 @@ class WhatWasTyped(RunCase):
         done = self.on_one("--exec", "--", "printf", r"[%s]\n", *words)
         self.assertEqual(self.texts(done), [f"[{word}]" for word in words])
         self.assertNotIn("warning", done.err)
-        self.assertIn("warning: 'shop old' loses its quotes", self.on_one("-q", "--", "echo", "shop old").err)
+        self.assertIn("argument 'shop old' loses its quotes", self.on_one("-q", "--", "echo", "shop old").err)
 
     def test_ignored_input_causes_a_warning(self):
         self.assertIn("warning: standard input is ignored", self.on_one("--", "cat", stdin="new\n").err)

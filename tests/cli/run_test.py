@@ -52,7 +52,7 @@ class Runs(Fleet):
             self.assertEqual(done.code, 7, done)
             self.assertIn("warning: the job skips machines that are off, and the list of those machines could not be", done.err)
             done = run(self.folders, "run", "--coord", stub.at, "--yes", "--env", "HOME", "--", "true")
-            self.assertIn("an earlier release, which lacks this option; nothing was started", done.err)
+            self.assertIn("lacks one of the options that you used; nothing was started", done.err)
 
     def test_equal_outputs_are_shown_once(self):
         done = self.works("run", "--yes", "--group", "--", "echo same")

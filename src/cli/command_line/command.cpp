@@ -13,7 +13,7 @@ constexpr SharedOption shared[] = {
     {connection_options,
      {.names = "--context",
       .value = "NAME",
-      .purpose = "use the address and token saved under this name (env P2P_CONTEXT)",
+      .purpose = "use the cluster address and token saved under this name (env P2P_CONTEXT)",
       .value_kind = ValueKind::context}},
     {connection_options,
      {"--token", "TOKEN", "access token; visible in ps, so prefer --token-file or env P2P_API_TOKEN"}},

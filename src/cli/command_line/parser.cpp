@@ -192,7 +192,7 @@ Error CommandLineParser::unknown_option(const CommandApp& at, const std::string&
   const bool can_be_parameter =
       word.starts_with("--") && (word.contains('=') || !name.substr(2).contains('-'));
   if (takes_parameters && name.starts_with("--all") && close_words(name, known).empty()) {
-    hint = "p2p_admin broadcast calls a method on all nodes";
+    hint = "to call a method on all nodes, use p2p_admin broadcast";
   } else if (takes_parameters && can_be_parameter) {
     const std::string parameter = "write " + word.substr(2) + (word.contains('=') ? "" : "=VALUE");
     hint = close_words(name, known).empty()

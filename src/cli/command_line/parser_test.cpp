@@ -166,7 +166,7 @@ TEST(Parser, parameters_of_a_method_are_never_read_as_options) {
   EXPECT_EQ(refused({"call", "system.ping", "--count=3"}), "unknown option --count | write count=3");
   EXPECT_EQ(refused({"call", "system.ping", "--count", "3"}), "unknown option --count | write count=VALUE");
   EXPECT_EQ(refused({"call", "system.ping", "--all-nodes"}),
-            "unknown option --all-nodes | p2p_admin broadcast calls a method on all nodes");
+            "unknown option --all-nodes | to call a method on all nodes, use p2p_admin broadcast");
   EXPECT_EQ(refused({"call", "system.ping", "--dry-run"}), "unknown option --dry-run | p2p_admin help call");
   EXPECT_EQ(refused({"call", "system.ping", "--nod=web"}),
             "unknown option --nod | did you mean --node?   (p2p_admin help call); to pass it as a parameter "

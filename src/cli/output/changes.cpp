@@ -20,8 +20,10 @@ std::string confirmation_text(const Value& response) {
   for (std::size_t i = 0; i < response["unsaved"].size(); ++i) {
     const Value& node = response["unsaved"][i];
     unsaved.insert(cell_text(node["node_id"]));
-    text += fmt::format("; {} enforces the change but could not save it, so do not restart it yet ({})",
-                        cell_text(node["node_id"]), cell_text(node["reason"]));
+    text += fmt::format(
+        "; {} enforces the change but could not save it ({}); fix that before you restart the node, or it "
+        "forgets the change until it reconnects",
+        cell_text(node["node_id"]), cell_text(node["reason"]));
   }
   std::size_t count = 0;
   for (std::size_t i = 0; i < unreachable.size(); ++i)

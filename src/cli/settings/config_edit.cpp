@@ -85,7 +85,8 @@ Result<std::string> with_setting(std::string_view text, std::string_view name, c
       return std::move(edited);
   return fail(
       Errc::invalid_params,
-      fmt::format("{}: cannot be changed automatically; set it to {} in the file", name, setting.value));
+      fmt::format("{}: cannot be changed automatically; set it to {} in the configuration file yourself",
+                  name, setting.value));
 }
 
 }  // namespace p2p

@@ -105,8 +105,9 @@ Error with_login_hint(Error error, const SavedContext& context, const Contexts& 
   if (contexts.current.empty() || !login || !*login) return error;
   return std::move(error.with(
       "hint",
-      fmt::format("{} is logged in with context '{}'; to use that login at this address: p2p_admin login {}",
-                  (*login)->user, contexts.current, context.coord)));
+      fmt::format(
+          "user {} is logged in with context '{}'; to use that login at this address: p2p_admin login {}",
+          (*login)->user, contexts.current, context.coord)));
 }
 
 Result<int> add_context(const Invocation& args, CliContext& cli) {

@@ -137,7 +137,7 @@ Result<ClaimedAccess> claim_access(const ClaimOrder& order, CliContext& cli) {
   if (is_worker)
     if (const std::string coordinator = claim.find_coordinator(address); !coordinator.empty()) {
       cli.terminal.note(
-          fmt::format("{} is a worker; logging in at the coordinator, {}\n", address, coordinator));
+          fmt::format("{} is a worker; logging in at the coordinator ({}) instead\n", address, coordinator));
       address = coordinator;
       response = claim.send(address, request, is_worker);
     }
@@ -390,21 +390,22 @@ Command login_command() {
       .purpose = "log in to a cluster from this machine",
       .run = &log_in,
       .arguments = {{.name = "HOST:PORT", .purpose = "the address of the coordinator"}},
-      .options = {{"--claim", "TOKEN",
-                   "the single-use login token from `user add`; visible in ps, so prefer --claim-file or env "
-                   "P2P_CLAIM"},
-                  {.names = "--claim-file",
-                   .value = "FILE",
-                   .purpose = "read the single-use login token from a file, or - for standard input",
-                   .value_kind = ValueKind::file},
-                  {"--name", "USER",
-                   "your user name, if you are the cluster's first administrator (env USER)"},
-                  {.names = "--context",
-                   .value = "NAME",
-                   .purpose = "save the cluster's address under this name, for use with --context",
-                   .default_value = "default",
-                   .value_kind = ValueKind::context},
-                  {"--timeout", "DUR", "time limit for the login", "30s"}},
+      .options =
+          {{"--claim", "TOKEN",
+            "the single-use login token from `user add`; visible in ps, so prefer --claim-file or env "
+            "P2P_CLAIM"},
+           {.names = "--claim-file",
+            .value = "FILE",
+            .purpose = "read the single-use login token from a file, or - for standard input",
+            .value_kind = ValueKind::file},
+           {"--name", "USER",
+            "the user name to create, when you log in as the cluster's first administrator (env USER)"},
+           {.names = "--context",
+            .value = "NAME",
+            .purpose = "save the cluster's address under this name, for use with --context",
+            .default_value = "default",
+            .value_kind = ValueKind::context},
+           {"--timeout", "DUR", "time limit for the login", "30s"}},
       .option_sets = message_options | output_options,
       .examples = {"p2p_admin login 10.0.0.5:8001 --claim-file claim.txt --context prod", "p2p_admin login"},
       .description =

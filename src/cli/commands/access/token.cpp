@@ -65,8 +65,8 @@ std::string doubt_about(const Invocation& args, const Value& revoked) {
   const std::string id = args.text("ID");
   if (args.has("user") || id == "-" || id.contains('.') || is_join_token_id(id)) return {};
   return fmt::format(
-      "nodes keep no list of access tokens, so the id {} could not be verified; compare it with 'p2p_admin "
-      "audit --action token.issue'",
+      "nodes keep no list of access tokens, so the id {} could not be verified, and a mistyped id revokes "
+      "nothing; compare it with 'p2p_admin audit --action token.issue'",
       escape_control(id));
 }
 
@@ -136,8 +136,10 @@ Result<Secret> selected_token(const Invocation& args, const ClientEnvironment& e
   Result<NodeTarget> target = resolve_node(args, environment);
   if (!target) return fail(target.error());
   if (!target->token.empty()) return std::move(target->token);
-  return fail(Errc::invalid_params, "no token is configured, so there is none to show",
-              Value{{"hint", "specify a file: p2p_admin token show FILE, or - for standard input"}});
+  return fail(
+      Errc::invalid_params,
+      "no token was given with --token, --token-file, P2P_API_TOKEN or a context, so there is none to show",
+      Value{{"hint", "specify a file: p2p_admin token show FILE, or - for standard input"}});
 }
 
 Result<int> issue_token(const Invocation& args, CliContext& cli) {
@@ -212,7 +214,7 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   }
   cli.terminal.out((*issued)["token"].as_string() + '\n');
   cli.terminal.note(fmt::format(
-      "for {}, valid for {}; to join, run: p2p_admin worker --coord {} --join-token TOKEN{}\n",
+      "join token for {}, valid for {}; to join, run: p2p_admin worker --coord {} --join-token TOKEN{}\n",
       quantity(static_cast<std::size_t>(*uses), "machine"), rounded_text(*ttl), coordinator_address(client),
       args.has("replace") ? " --node-id " + args.text("replace") : ""));
   return 0;

@@ -58,7 +58,8 @@ Result<int> add_user(const Invocation& args, CliContext& cli) {
     cli.terminal.err(cell_text((*issued)["name"]) + " was added" + confirmation_text(*issued) + '\n');
   if (args.has("api-key")) {
     cli.terminal.out(cell_text((*issued)["api_key"]) + '\n');
-    cli.terminal.note(fmt::format("API key of {}; {}; it is not shown again\n", who, validity_text(*issued)));
+    cli.terminal.note(fmt::format("API key of {}; {}; save it now, because it is not shown again\n", who,
+                                  validity_text(*issued)));
     return 0;
   }
   cli.terminal.out(fmt::format("p2p_admin login {} --claim {}\n", coordinator_address(client),

@@ -27,11 +27,10 @@ std::unexpected<Error> damaged_archive(std::string_view why) {
 }
 
 std::unexpected<Error> archive_too_large() {
-  return fail(
-      Errc::invalid_params,
-      fmt::format(
-          "the archive has more than {} entries or {} of unpacked data, which exceeds the limit for a backup",
-          max_entries, size_text(max_unpacked_bytes)));
+  return fail(Errc::invalid_params,
+              fmt::format("the archive has more than {} entries or {} of unpacked data, which exceeds the "
+                          "limit for a backup; check that it is the right file",
+                          max_entries, size_text(max_unpacked_bytes)));
 }
 
 /// The uncompressed bytes. libarchive has a gzip filter, but that ignores the checksum.
@@ -84,7 +83,7 @@ class GzipInput {
 Result<std::string> checked_entry_name(const char* text) {
   const std::string_view given = text == nullptr ? "" : text;
   if (given.empty() || given.size() > max_name_bytes)
-    return bad_entry(given, "has an empty or overlong name");
+    return bad_entry(given, "has a name that is empty or too long");
   if (given.starts_with('/')) return bad_entry(given, "has an absolute path");
   std::string name;
   for (const auto each : std::views::split(given, '/')) {
@@ -113,7 +112,7 @@ Result<Entry> entry_of(archive_entry* header) {
     entry.type = Entry::Type::symbolic_link;
     entry.target = target == nullptr ? "" : target;
     if (entry.target.size() > max_name_bytes)
-      return bad_entry(entry.name, "is a link with an overlong target");
+      return bad_entry(entry.name, "is a link whose target path is too long");
   } else if (::archive_entry_filetype(header) == AE_IFDIR) {
     entry.type = Entry::Type::folder;
   } else if (::archive_entry_filetype(header) == AE_IFREG) {

@@ -105,7 +105,8 @@ Result<BackupResult> write_backup_file(const std::filesystem::path& folder, cons
 
 Result<UniqueFd> open_archive(const std::string& path, const CliContext& cli) {
   if (path == "-" && cli.terminal.info().in_is_terminal)
-    return fail(Errc::invalid_params, "standard input is a terminal; specify a file, or use a pipe");
+    return fail(Errc::invalid_params,
+                "cannot read the archive: standard input is a terminal; specify a file, or use a pipe");
   UniqueFd file(path == "-" ? ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
                             : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return fail(Errc::invalid_params, system_failure(path, "open").error().message());
@@ -157,20 +158,21 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
     return fail(Errc::invalid_params, "FILE: is empty; specify a file, or - for standard output");
   const bool is_piped = path == "-";
   if (is_piped && cli.terminal.info().out_is_terminal)
-    return fail(Errc::invalid_params, "standard output is a terminal; specify a file, or use a pipe");
+    return fail(Errc::invalid_params,
+                "cannot write the archive: standard output is a terminal; specify a file, or use a pipe");
   const Result<BackupResult> result = is_piped
                                           ? write_as_owner(state->folder, STDOUT_FILENO, "standard output")
                                           : write_backup_file(state->folder, path, args.has("force"));
   if (!result) return fail(result.error());
   const backup::Written& written = result->written;
-  const Value document{
-      {"file", path},
-      {"state_dir", state->folder.native()},
-      {"files", written.files},
-      {"bytes", written.bytes},
-      {"skipped", warn_of_each(cli, result->skipped_files, skipped_file_text)},
-      {"changed", warn_of_each(cli, written.changed_files,
-                               "changed while it was copied; stop its service for an exact copy")}};
+  const Value document{{"file", path},
+                       {"state_dir", state->folder.native()},
+                       {"files", written.files},
+                       {"bytes", written.bytes},
+                       {"skipped", warn_of_each(cli, result->skipped_files, skipped_file_text)},
+                       {"changed", warn_of_each(cli, written.changed_files,
+                                                "changed while it was copied; for an exact copy, stop the "
+                                                "service that writes it and back up again")}};
   if (!state->audit_file.empty() && !state->audit_file.starts_with(state->folder.native() + '/'))
     cli.terminal.err(
         "warning: " + state->audit_file +

@@ -56,7 +56,7 @@ Result<void> add_entry(Contents& contents, const std::string& name, Entry entry)
     if (folder.first->second.type != Type::folder) return bad_entry(entry.name, "is inside a file or a link");
   }
   if (contents.entries.size() > max_entries)
-    return bad_entry(entry.name, "exceeds the limit on the number of entries");
+    return bad_entry(entry.name, "exceeds the limit on the number of files and folders in a backup");
   const auto [known, is_new] = contents.entries.try_emplace(name, entry);
   if (!is_new && (known->second.type != Type::folder || entry.type != Type::folder))
     return bad_entry(entry.name, "appears twice");
@@ -78,7 +78,7 @@ Result<void> take_entry(Contents& contents, Entry entry) {
     const auto original = contents.entries.find(entry.target);
     if (original == contents.entries.end() || original->second.type != Type::file ||
         part_of(entry.target) != Part::service_data)
-      return bad_entry(entry.name, "is a hard link to something other than a file of a service");
+      return bad_entry(entry.name, "is a hard link to something other than a service's data file");
   } else if (entry.type == Type::special || !is_link_within_service(name, entry.target)) {
     contents.skipped_files.insert(name);
     return {};
@@ -131,7 +131,7 @@ Result<Contents> read_contents(int archive) {
   }
   for (const std::string& name : contents.skipped_files)
     if (contents.entries.contains(name))
-      return bad_entry(name, "is a link or a special file with entries below it");
+      return bad_entry(name, "is a link or a special file, but the archive also uses it as a folder");
   return contents;
 }
 

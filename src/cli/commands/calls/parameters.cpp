@@ -133,9 +133,9 @@ Result<std::string> read_text_file(const std::string& path, const FileReader& re
 /// JSON is UTF-8. The file with this name in another encoding cannot be named in it.
 Error not_utf8(const std::string& name, const std::string& text) {
   const std::size_t at = valid_utf8_bytes(text);
-  return Error(Errc::invalid_params, fmt::format("{}: byte {} is 0x{:02X}, which is not UTF-8, and would "
-                                                 "reach the method as another character",
-                                                 name, at + 1, static_cast<unsigned char>(text[at])))
+  return Error(Errc::invalid_params,
+               fmt::format("{}: byte {} is 0x{:02X}, which is not UTF-8, so the method was not called", name,
+                           at + 1, static_cast<unsigned char>(text[at])))
       .with("hint", "set the terminal to UTF-8; if this is a file name in another encoding, rename the file");
 }
 

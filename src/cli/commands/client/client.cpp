@@ -185,7 +185,8 @@ class Tour {
                        milliseconds(first->took) / milliseconds(second->took));
   }
 
-  static constexpr const char* needs_second_node = "needs a second node: start one with p2p_admin worker";
+  static constexpr const char* needs_second_node =
+      "this step needs a second node: start one with p2p_admin worker";
   CliContext& cli_;
   P2PClient& client_;
   std::string coord_, command_, self_, other_, other_role_;

@@ -121,7 +121,7 @@ Result<int> forget_node(const Invocation& args, CliContext& cli) {
 }
 
 constexpr Argument acted_node{
-    .name = "NODE", .purpose = "the name or id of the node", .required = true, .value_kind = ValueKind::node};
+    .name = "NODE", .purpose = "the name of the node", .required = true, .value_kind = ValueKind::node};
 
 }  // namespace
 

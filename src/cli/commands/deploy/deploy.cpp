@@ -85,8 +85,9 @@ bool is_refused_as_unknown(P2PClient& client, const Error& error) {
 }
 
 Error too_old_for(std::string_view option) {
-  return Error(Errc::conflict,
-               fmt::format("{}: the coordinator runs an older p2p_admin; nothing was changed", option))
+  return Error(Errc::conflict, fmt::format("{}: the coordinator runs an older p2p_admin that does not "
+                                           "support this; nothing was changed",
+                                           option))
       .with("hint", "upgrade the coordinator first");
 }
 
@@ -265,10 +266,10 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
   show_contents(args, cli, package, *plan);
   DeploymentLines lines = show_plan(args, cli, *plan);
   if (const std::vector<std::string> off = pending_removals(*plan); !off.empty() && args.has("status"))
-    cli.terminal.err(fmt::format(
-        "warning: --status deselects machines that are off, which uninstalls the service from {}; "
-        "drop --status to update them when they return\n",
-        fmt::join(off, ", ")));
+    cli.terminal.err(
+        fmt::format("warning: --status deselects machines that are off, which uninstalls the service from "
+                    "{}; omit --status to update them when they return instead\n",
+                    fmt::join(off, ", ")));
   else if (!removed_nodes(*plan).empty())
     cli.terminal.note("to update only the selected nodes and leave the others alone, add --canary\n");
   const Result<std::string> risk = warn_of_lost_modes(cli, client, package, *plan);

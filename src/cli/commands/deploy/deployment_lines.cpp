@@ -155,7 +155,8 @@ std::string rolled_back_text(const Value& deployment) {
                       ? std::string("the previous state is restored")
                       : (is_one ? "it runs " : "they run ") + short_hash(deployment["package"]) + " again");
   if (const auto behind = not_rolled_back(deployment); !behind.empty())
-    text += fmt::format("not rolled back on {}; see p2p_admin deploy ls\n", counted_nodes(behind));
+    text += fmt::format("not rolled back on {}; to see which version runs there: p2p_admin deploy ls\n",
+                        counted_nodes(behind));
   return text;
 }
 

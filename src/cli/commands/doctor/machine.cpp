@@ -212,7 +212,7 @@ void report_open_files(std::uint64_t limit, DoctorReport& report) {
   const std::string text =
       limit == RLIM_INFINITY
           ? std::string("no limit")
-          : fmt::format("the limit is {} for a node started here: about {} connections", limit,
+          : fmt::format("the limit is {} for a node started here, which allows about {} connections", limit,
                         std::min(limit / 10 * 9, limit - std::min<std::uint64_t>(limit, reserve)));
   const std::string repair =
       "run ulimit -n 16384 before starting the node, or set LimitNOFILE=16384 in the systemd unit";

@@ -138,10 +138,12 @@ TEST_F(DoctorTest, a_low_limit_of_open_files_is_reported) {
   report_open_files(1024, report);
   report_open_files(65536, report);
   report_open_files(RLIM_INFINITY, report);
-  EXPECT_TRUE(output().starts_with(
-      "FAIL open files: the limit is 100 for a node started here: about 68 connections -> run ulimit"));
+  EXPECT_TRUE(
+      output().starts_with("FAIL open files: the limit is 100 for a node started here, which allows about 68 "
+                           "connections -> run ulimit"));
   EXPECT_NE(
-      output().find("warn open files: the limit is 1024 for a node started here: about 918 connections"),
+      output().find(
+          "warn open files: the limit is 1024 for a node started here, which allows about 918 connections"),
       std::string::npos);
   EXPECT_NE(output().find("ok open files: the limit is 65536"), std::string::npos);
   EXPECT_NE(output().find("ok open files: no limit\n"), std::string::npos);

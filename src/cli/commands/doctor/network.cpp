@@ -105,7 +105,8 @@ void report_reachability(const Value& found, const Value& nodes, DoctorReport& r
                   "check the clock on both machines: timedatectl");
     else if (!error.empty())
       report.warn(name,
-                  fmt::format("{} responds, but could not say whether it reaches {}: {}", id, self, error),
+                  fmt::format("{} responds, but the connection from it back to {} could not be tested: {}",
+                              id, self, error),
                   "p2p_admin nodes " + id);
     else if (!Closed(row["back"]).any())
       ++reached;
@@ -162,13 +163,13 @@ void report_certificates(const Value& found, WallTime now, DoctorReport& report)
         fmt::format("the certificate of {} expired on {}; other nodes refuse its calls", self, day(*own)),
         "check the node's clock; the node renews its certificate as soon as it reaches a coordinator");
   else if (now >= renewal_deadline(*own - certificate_lifetime, *own))
-    report.warn(name,
-                fmt::format("the certificate of {} expires on {} and could not be renewed", self, day(*own)),
-                "start the coordinator; the reason is in p2p_admin logs --level warn");
-  if (*ca - ca_warning_time <= now)
     report.warn(
-        name, fmt::format("the cluster's CA certificate expires on {}", day(*ca)),
-        "the coordinator renews it 30 days before it expires; then replace your copies: p2p_admin ca");
+        name, fmt::format("the certificate of {} expires on {} and could not be renewed", self, day(*own)),
+        "start the coordinator if it is down; otherwise, find the reason with p2p_admin logs --level warn");
+  if (*ca - ca_warning_time <= now)
+    report.warn(name, fmt::format("the cluster's CA certificate expires on {}", day(*ca)),
+                "the coordinator renews it 30 days before it expires; then replace any copies that you gave "
+                "to browsers or curl with the output of: p2p_admin ca");
   if (const std::string problem = string_or_empty(ends["public_problem"]); !problem.empty())
     report.fail(name, problem,
                 "correct the files named by tls.cert and tls.key; the node reads them again within a minute");

@@ -97,7 +97,8 @@ void report_ready(const std::string& lines, DoctorReport& report) {
   if (problems == 0 && passing > 0)
     report.ok(name, quantity(passing, "check") + (passing == 1 ? " passes" : " pass"));
   if (problems == 0 && passing == 0)
-    report.warn(name, "the node reports no readiness checks", "see GET /readyz?verbose=1");
+    report.warn(name, "the node reports no readiness checks, so it is unknown whether it can accept calls",
+                "see GET /readyz?verbose=1");
 }
 
 void report_services(const Value& services, DoctorReport& report) {

@@ -28,7 +28,7 @@ Result<void> check_operands(const std::vector<CopyOperand>& sources, const CopyO
   std::set<std::string> names;
   for (const CopyOperand& source : sources) {
     if (source.is_remote == target.is_remote)
-      return wrong_copy("either the sources or the target must be on the nodes",
+      return wrong_copy("either the sources or the target must be on the nodes, but not both",
                         "write a path on the nodes as :PATH, and a local name with a colon as ./NAME");
     if (source.node != sources[0].node)
       return wrong_copy("the sources name different nodes", "write :PATH, and select the nodes with --node");
@@ -52,8 +52,9 @@ Result<void> plan_upload(const Invocation& args, const std::vector<CopyOperand>&
   for (const CopyOperand& source : sources) {
     if (source.path == "-") {
       if (plan.request.kind == CopyTarget::Kind::folder)
-        return wrong_copy("standard input must be the only source, and needs a file name",
-                          "p2p_admin cp - :/etc/motd");
+        return wrong_copy(
+            "standard input (-) must be the only source, and the target must be a file name, not a folder",
+            "p2p_admin cp - :/etc/motd");
       plan.request.kind = CopyTarget::Kind::file;
       plan.sources.push_back({"stdin", STDIN_FILENO});
     } else if (struct stat facts{}; ::stat(source.path.c_str(), &facts) == 0) {
@@ -72,8 +73,10 @@ Result<void> plan_download(const Invocation& args, const std::vector<CopyOperand
   if (target.path == "-") {
     plan.direction = CopyPlan::Direction::to_stdout;
     if (sources.size() > 1 || plan.is_dry_run || args.has("diff") || args.has("owner") || args.has("mode"))
-      return wrong_copy("standard output takes one file, without --dry-run, --diff, --owner or --mode",
-                        "copy to a folder");
+      return wrong_copy(
+          "only one file can be copied to standard output (-), and not with --dry-run, --diff, --owner or "
+          "--mode",
+          "copy to a folder");
     return {};
   }
   const Result<WantedAttributes> attributes = WantedAttributes::read(args.text("owner"), args.text("mode"));
@@ -90,8 +93,10 @@ Result<void> plan_download(const Invocation& args, const std::vector<CopyOperand
       .wants_diff = args.has("diff")};
   (void)::umask(plan.local.umask);
   if (std::ranges::count(plan.request.from, "~") > 0)
-    return wrong_copy("the name of the home directory is not known here",
-                      "write :~/ for its contents, or its full path");
+    return wrong_copy(
+        ":~ cannot be a source, because the name of the home directory on the node is not known on this "
+        "machine",
+        "write :~/ to copy the contents of the home directory, or give its full path");
   return {};
 }
 

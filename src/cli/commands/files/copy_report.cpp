@@ -75,9 +75,9 @@ CopyListener CopyReport::listener(std::size_t node) {
                 row.source_error = shown_bytes(why);
                 clear_progress();
                 cli_.terminal.note(
-                    escape_control(fmt::format(
-                        "warning: {} gets the files from here, because {} did not provide them: {}", row.node,
-                        row.source, row.source_error)) +
+                    escape_control(fmt::format("warning: {} gets the files directly from this machine "
+                                               "instead, because node {} did not pass them on: {}",
+                                               row.node, row.source, row.source_error)) +
                     '\n');
               }};
 }
@@ -138,7 +138,9 @@ CopyReport::Outcome CopyReport::finish_node(std::size_t node, const Result<void>
   ++finished_;
   if (!copied) row.error = copied.error();
   if (copied && !options_.keeps_stdout && row.changed + row.unchanged + row.failed == 0)
-    row.error = Error(Errc::internal, "the copy ended without a result for any file");
+    row.error = Error(Errc::internal,
+                      "the copy ended without a result for any file, so it is unknown whether anything was "
+                      "copied; run the command again");
   if (row.error && prints_text()) {
     const Value& hint = row.error->detail()["hint"];
     print_failure(row, row.error->message() + (hint.is_string() ? "; " + hint.as_string() : ""));

@@ -164,7 +164,9 @@ class CopyRun {
     options.interrupt = interrupt_;
     if (plan_.has_node_folders) options.target.subfolder = node;
     if (node.contains('/') || !is_path_below(node))
-      return fail(Errc::forbidden, "its id cannot be the name of a folder");
+      return fail(
+          Errc::forbidden,
+          "not copied: the node's id is not a valid name for the folder that would receive its files");
     return receive_tree(channel, options, &listener);
   }
 

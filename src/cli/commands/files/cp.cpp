@@ -26,7 +26,7 @@ Result<std::vector<CopyNode>> select_copy_nodes(const Invocation& args, CliConte
   const bool has_selectors = add_selectors(args, query);
   if (!plan.node.empty()) {
     if (has_selectors)
-      return fail(Errc::invalid_params, "cp: NODE:PATH cannot be combined with selectors",
+      return fail(Errc::invalid_params, "cp: NODE:PATH cannot be combined with selectors such as --node",
                   Value{{"hint", "write :PATH for the selected nodes"}});
     const Result<std::string> node = one_live_node(session.client(), plan.node);
     if (!node) return fail(node.error());
@@ -70,10 +70,12 @@ Result<int> run_cp(const Invocation& args, CliContext& cli) {
     return exit_nothing_matched;
   }
   if (plan->direction != CopyPlan::Direction::to_nodes && !plan->has_node_folders && nodes->size() > 1)
-    return fail(Errc::invalid_params,
-                fmt::format("cp: {} are selected, but the target takes the file of only one",
-                            quantity(nodes->size(), "node")),
-                Value{{"hint", "select one node, or copy to a folder, such as logs/"}});
+    return fail(
+        Errc::invalid_params,
+        fmt::format(
+            "cp: {} are selected, but the target is a single file, which can be copied from only one node",
+            quantity(nodes->size(), "node")),
+        Value{{"hint", "select one node, or copy to a folder, such as logs/"}});
   if (auto allowed = session.client().channel_access(nodes->front().id); !allowed)
     return fail(allowed.error());
   if (auto agreed = confirm_copy(args, cli, session, *plan, *nodes); !agreed) return fail(agreed.error());
@@ -96,10 +98,11 @@ Command cp_command() {
                      .takes_rest = true,
                      .value_kind = ValueKind::file}},
       .options = {as_option,
-                  {"--owner", "USER:GROUP", "the owner of all that is copied; USER or :GROUP sets only one",
+                  {"--owner", "USER:GROUP",
+                   "the owner and group of the copies; USER or :GROUP alone sets only that part",
                    "that of the replaced file"},
                   {"--mode", "MODE", "the permissions of the files, such as 0640",
-                   "those of the replaced file, else of the source"},
+                   "those of the replaced file, or of the source if the file is new"},
                   {.names = "--dry-run", .purpose = "list what would change, and write nothing"},
                   {.names = "--diff", .purpose = "show the changed lines of text files"}},
       .option_sets = fleet_change_options,

@@ -204,8 +204,10 @@ Value leave_job(const Invocation& args, CliContext& cli, const std::string& id, 
 int finish_without_reader(CliContext& cli, const std::string& id, const Value& job) {
   if (job["status"] == Value("done")) return 0;
   if (job.is_null() || job["status"] == Value("running"))
-    cli.terminal.err(fmt::format(
-        "the output was closed before the job ended; to see its result: p2p_admin jobs attach {}\n", id));
+    cli.terminal.err(
+        fmt::format("standard output was closed before the job ended; to see the job's result: p2p_admin "
+                    "jobs attach {}\n",
+                    id));
   else
     cli.terminal.err(job_summary_text(job));
   return exit_partial;
@@ -227,7 +229,8 @@ Result<void> check_raw_view(const Invocation& args, const CliContext& cli, const
   const Value& node = job["nodes"][0];
   if (node["protocol_level"].get<int>(1) >= 2 || node["was_off"] == Value(true)) return {};
   return fail(Errc::invalid_params,
-              fmt::format("--raw: {} is unknown or runs an earlier release, which sends only lines of text",
+              fmt::format("--raw: {} is unknown or runs an earlier release, which sends only lines of text; "
+                          "check the node's name, upgrade it, or omit --raw",
                           cell_text(node["node_id"])));
 }
 

@@ -38,8 +38,8 @@ Result<std::vector<std::string>> attempts_of(P2PClient& client, const std::strin
   if (!list) return fail(list.error());
   if ((*list)["total"].get<std::size_t>() > (*list)["jobs"].size())
     return fail(Errc::conflict,
-                "jobs retry: there are too many jobs to find earlier retries; start the command again with "
-                "p2p_admin run --node NAME");
+                "jobs retry: nothing was started, because there are too many jobs to check where this one "
+                "was already retried; run its command on the failed nodes with p2p_admin run --node NAME");
   std::vector<std::string> ids;
   for (const Value& job : std::views::reverse((*list)["jobs"].as_array()))
     if (job["job_id"] == Value(first) || job["retry_of"] == Value(first))
@@ -168,7 +168,7 @@ void note_missing_jobs(CliContext& cli, const Value& document) {
     if (node["outcome"] != Value("ok"))
       silent.push_back(fmt::format("{} ({})", cell_text(node["node_id"]), cell_text(node["outcome"])));
   if (!silent.empty())
-    cli.terminal.err(fmt::format("not included: the jobs stored on {}, which could not be fetched\n",
+    cli.terminal.err(fmt::format("the list is incomplete: the jobs stored on {} could not be fetched\n",
                                  names_text(silent, all_names)));
   const std::size_t shown = document["jobs"].size(), total = document["total"].get<std::size_t>();
   if (total > shown)

@@ -120,7 +120,7 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
   const std::string line = command_line(words, args.has("exec"));
   if (const std::string* word = args.has("exec") ? nullptr : word_that_loses_quotes(words))
     cli.terminal.err(
-        fmt::format("warning: {} loses its quotes: the shell of each node gets: {}\n"
+        fmt::format("warning: the argument {} loses its quotes: the shell of each node gets: {}\n"
                     "hint:  add --exec to pass the arguments exactly, or quote the whole command\n",
                     escape_control(shell_quote(*word)), escape_control(line)));
   if (is_reboot_command(line))
@@ -160,7 +160,8 @@ Result<void> confirm_job(const Invocation& args, CliContext& cli, NodeSession& s
 Error with_start_hint(Error error, const Value& body) {
   if (error.code() == Errc::invalid_request && error.message().starts_with("unknown member"))
     return Error(error.code(),
-                 "the node runs an earlier release, which lacks this option; nothing was started")
+                 "the node runs an earlier release, which lacks one of the options that you used; nothing "
+                 "was started")
         .with("cause", error.message())
         .with("hint", "upgrade the node");
   const bool is_response_lost = error.code() == Errc::timeout || error.code() == Errc::cancelled ||
@@ -265,9 +266,10 @@ Result<Value> env_member(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     const std::string shown = escape_control(name.substr(0, name.find('=')));
     if (name.empty() || name.contains('='))
-      return fail(Errc::invalid_params,
-                  "--env: expected only a name, not NAME=VALUE, because other users can read command lines",
-                  Value{{"hint", "export NAME=VALUE; p2p_admin run --env NAME -- COMMAND"}});
+      return fail(
+          Errc::invalid_params,
+          "--env: expected only a name, not NAME=VALUE, because other users could see the value in ps",
+          Value{{"hint", "export NAME=VALUE; p2p_admin run --env NAME -- COMMAND"}});
     if (name.find_first_of(", ") != name.npos)
       return fail(Errc::invalid_params, fmt::format("--env {}: expected one name", shown),
                   Value{{"hint", "repeat the option: --env A --env B"}});
@@ -370,8 +372,9 @@ Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSessio
   InputSource source;
   const bool has_input = body["stdin"] == Value(true);
   if (has_input && args.has("detach"))
-    return fail(Errc::invalid_params,
-                "--stdin: cannot be combined with --detach, because this program sends the input");
+    return fail(
+        Errc::invalid_params,
+        "--stdin: cannot be combined with --detach, because p2p_admin must keep running to send the input");
   if (auto opened = has_input ? source.open(!body["batch"].is_null()) : Result<void>(); !opened)
     return fail(opened.error());
   const Result<Value> job = plan_or_start(args, cli, session.client(), body);

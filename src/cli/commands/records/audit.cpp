@@ -126,8 +126,8 @@ Result<int> follow_audit(const Invocation& args, CliContext& cli, P2PClient& cli
     if (!document) return fail(document.error());
     if ((*document)["truncated"] == Value(true))
       cli.terminal.err(
-          "--- records arrived faster than they were read: some may be missing here; list them with audit "
-          "--since ---\n");
+          "--- records arrived faster than this command could print them: some may be missing here; list "
+          "them with audit --since ---\n");
     printer.print_new((*document)["audit"]);
   }
   return client.cancelled() ? exit_interrupted : 0;
@@ -145,7 +145,7 @@ std::string verdict_text(const Value& result) {
   else if (!result["witnesses"].is_array())
     notes +=
         "; the end of the log is not confirmed: the node runs an older release that does not report its "
-        "latest record to other nodes";
+        "latest record to other nodes, so records removed from the end would go unnoticed";
   const bool is_complete = notes.empty();
   if (result["earlier_installation"] == Value(true))
     notes += "; an earlier installation with this node name had a different audit log";
@@ -251,7 +251,8 @@ Result<int> acknowledge_audit_gap(const Invocation& args, CliContext& cli) {
         "the end of the log is not confirmed: {}; records removed from its end would go unnoticed\n",
         cell_text(unchecked)));
   if (has_more)
-    cli.terminal.err("the audit log has more faults; run the command again to acknowledge them\n");
+    cli.terminal.err(
+        "the audit log has more missing or changed records; run the command again to acknowledge them\n");
   return has_more ? exit_partial : 0;
 }
 

@@ -82,7 +82,7 @@ class EventFollower {
         return fail(
             Errc::unauthenticated,
             end_ == "token_expired" ? "the token has expired" : "the token was revoked",
-            Value{{"hint", "run the command again; it requests a new token unless you supplied one"}});
+            Value{{"hint", "run the command again; if you supplied the token yourself, replace it first"}});
       if (!std::exchange(lost_, true))
         cli_.terminal.note("--- " + place() + (end_ == "node_stops" ? " is stopping" : " is not reachable") +
                            ", reconnecting ---\n");
@@ -130,11 +130,13 @@ class EventFollower {
     if (event.name == "end") {
       end_ = event.data["end"].is_string() ? event.data["end"].as_string() : "";
     } else if (event.name == "reset") {
-      cli_.terminal.note(event.data["reset"] == Value("too_old")
-                             ? "--- too many events occurred while disconnected; some are missing ---\n"
-                             : "--- the node was restarted: events may be missing ---\n");
+      cli_.terminal.note(
+          event.data["reset"] == Value("too_old")
+              ? "--- too many events occurred while this command was disconnected; some are missing ---\n"
+              : "--- the node was restarted: events may be missing ---\n");
     } else if (event.name == "dropped") {
-      cli_.terminal.note("--- events arrived faster than they were read: some are missing ---\n");
+      cli_.terminal.note(
+          "--- events arrived faster than this command could print them: some are missing ---\n");
     } else if (cli_.output == OutputFormat::yaml) {  // one document per event
       cli_.terminal.out("---\n" + yaml(event_document(event)));
     } else if (is_machine_readable(cli_.output)) {

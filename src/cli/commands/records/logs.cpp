@@ -241,8 +241,8 @@ class LogPrinter {
     const std::string node = cell_text(row["node"]), outcome = cell_text(row["outcome"]);
     if (!row["dropped"].is_null())
       return note(fmt::format(
-          "{} {}{} missing: the log was written faster than it was read", cell_text(row["dropped"]),
-          row["dropped"] == Value(1) ? "line" : "lines",
+          "{} {}{} missing from this output: the log was written faster than it was read",
+          cell_text(row["dropped"]), row["dropped"] == Value(1) ? "line" : "lines",
           (row["node"].is_null() ? "" : " of " + node) + (row["dropped"] == Value(1) ? " is" : " are")));
     if (row["outcome"].is_null()) return;
     if (outcome != "ok") {

@@ -53,7 +53,10 @@ Result<void> check_both_directions(P2PClient& client, const Value& coordinators)
                                   [](const Value& row) { return row["node_id"]; });
   if (tested == rows.end())  // a large cluster is sampled: another node stands in
     tested = std::ranges::find_if(rows, [](const Value& row) { return row["back"].is_object(); });
-  if (tested == rows.end()) return fail(Errc::node_unreachable, "no other node has responded to this worker");
+  if (tested == rows.end())
+    return fail(Errc::node_unreachable,
+                "no other node has responded to this worker; check the firewalls for TCP and UDP on the "
+                "nodes' ports, and run p2p_admin doctor");
   Value one = Value::array();
   one.push_back(*tested);
   found->set("nodes", std::move(one));

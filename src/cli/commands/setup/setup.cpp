@@ -52,7 +52,7 @@ Result<EnrolOrder> read_enrol_order(const Invocation& args) {
 /// Without tokens, because the output of provisioning tools ends up in logs.
 std::string next_steps(const StartedNode& node) {
   return fmt::format(
-      "\nTo log in from your own machine, run this here, and then the command that it prints there:\n"
+      "\nTo log in from your own machine, run this here, then run the printed command on your machine:\n"
       "  sudo p2p_admin user add NAME --role admin\n"
       "To add machines, create a join token here, and run setup on each of them:\n"
       "  sudo p2p_admin token join --uses 10\n"
@@ -74,7 +74,8 @@ void print_set_up_node(const std::string& role, const StartedNode& node, CliCont
                   role == "worker" ? " and connected to the coordinator at " + node.coordinator : ""));
   cli.terminal.note(allows_root
                         ? "the root socket is on: administrators of the cluster can act as root here\n"
-                        : "the root socket is off; to allow --as, run setup again with --allow-root\n");
+                        : "the root socket is off, so commands cannot run as root or another user here; to "
+                          "allow --as, run setup again with --allow-root\n");
   if (role == "coordinator") cli.terminal.note(next_steps(node));
 }
 

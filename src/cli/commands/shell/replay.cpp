@@ -108,7 +108,8 @@ bool report_recording(Terminal& terminal, const FetchedRecording& recording) {
     terminal.err("the shell is still open; this is its output so far\n");
   else
     faults.emplace_back(
-        "the recording has no end: the shell did not start, it was killed, or the disk was full");
+        "the recording has no end marker, so it may be incomplete: the shell did not start, it was killed, "
+        "or the disk was full");
   for (const std::string& fault : faults) terminal.err("warning: " + escape_control(fault) + '\n');
   return faults.empty();
 }

@@ -11,7 +11,8 @@ namespace {
 
 Result<void> check_shell_options(const Invocation& args) {
   if (args.has("replay") && (args.has("attach") || args.has("as")))
-    return fail(Errc::invalid_params, "--replay opens no shell: leave out --as and --attach");
+    return fail(Errc::invalid_params,
+                "--replay cannot be combined with --as or --attach, because it opens no shell");
   if (!args.has("replay") && (args.has("save") || args.has("speed")))
     return fail(Errc::invalid_params, "--save and --speed apply to a recording: add --replay ID");
   return {};

@@ -72,7 +72,9 @@ Result<void> ShellClient::take_welcome(const Value& welcome) {
   const std::optional<std::uint64_t> position = read_count(welcome["position"]),
                                      received = read_count(welcome["received"]);
   if (!position || !received || !welcome["id"].is_string() || !is_shell_id(welcome["id"].as_string()))
-    return fail(Errc::parse_error, "shell: the node's first message is not valid");
+    return fail(Errc::parse_error,
+                "shell: the node's first message is not valid, so the connection was closed; check that the "
+                "node runs the same version of p2p_admin");
   is_welcomed_ = true;
   if (!id_.empty()) {
     terminal_.say("reconnected");
@@ -83,7 +85,8 @@ Result<void> ShellClient::take_welcome(const Value& welcome) {
   to_.params = Value{{"attach", id_}};
   stream_ = ShellStream(*position, *received);
   if (terminal_.is_raw())
-    cli_.terminal.note(fmt::format("shell {}; its output is recorded; type Enter ~ . to close it\r\n", id_));
+    cli_.terminal.note(
+        fmt::format("shell {}; its output is recorded; to close it, press Enter and type ~.\r\n", id_));
   return {};
 }
 
