@@ -30,7 +30,9 @@ std::unexpected<Error> removed_meanwhile(const std::string& user) {
       Errc::conflict,
       "the user " + user +
           " was removed, either while this request ran or before the coordinator was restored from a backup",
-      Value{{"hint", "p2p_admin status shows what a restore changed; add the user again if needed"}});
+      Value{{"hint",
+             "add the user again if needed; after a restore, 'p2p_admin status' shows which users were "
+             "removed"}});
 }
 
 Value api_key_row(const ApiKey& key) {
@@ -268,7 +270,9 @@ void AccessControl::add_credential(const std::string& name, Role role, const Val
                                    Done done) {
   if (parts_.table.snapshot()->find_user(name) == nullptr) return done(removed_meanwhile(name));
   if (by.credential && parts_.table.snapshot()->is_revoked(*by.credential))
-    return done(fail(Errc::forbidden, "your own token was revoked while this request ran"));
+    return done(
+        fail(Errc::forbidden,
+             "your own token was revoked while this request ran, so no claim token or API key was created"));
   const Value& ttl = request["ttl_seconds"];
   const auto lifetime = ttl.is_null() ? default_claim_ttl : std::chrono::seconds(ttl.as_int());
   Value result{{"name", name}, {"role", role_name(role)}};
@@ -341,7 +345,8 @@ void AccessControl::revoke_tokens(const Value& request, Done done) {
     id = claims->jti;
   }
   if (subject.empty() == id.empty())
-    return done(fail(Errc::invalid_params, "expected one of: token, id, subject"));
+    return done(fail(Errc::invalid_params,
+                     "say what to revoke: send exactly one of the fields token, id and subject"));
   if (const std::string whole = id_that_begins_with(id); !whole.empty())
     return done(fail(Errc::invalid_params,
                      id + " is only a prefix of the id of an API key, join token or claim token",

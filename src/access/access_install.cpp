@@ -92,7 +92,8 @@ Result<void> AccessFeature::open_network() {
                          config.advertise};
   if (auto saved = write_saved_start(node_.state, facts.role, start); !saved)
     node_.log.warn("Main",
-                   "network.json: cannot be saved, so the next start needs the same options again: {}",
+                   "network.json: cannot be saved, so this node will not remember its start options: {}; "
+                   "pass the same options again at the next start",
                    saved.error().message());
   if (enrolment_) inventory_->seed(node_.audit.file());
   return {};

@@ -88,7 +88,8 @@ void rotate_key(AccessControl* control, ApiContext& api, const Request& request,
 }  // namespace
 
 Error no_users() {
-  return {Errc::unavailable, "this node has no users, because only this machine can reach it",
+  return {Errc::unavailable,
+          "this node has no users, because it is in local mode (only this machine can reach it)",
           Value{{"hint", "start the coordinator with --listen 0.0.0.0"}}};
 }
 

@@ -106,7 +106,8 @@ Result<AccessStore::Copy> AccessStore::signed_copy(const AccessTable& table) con
   Result<AccessTable> read = verify(document->reveal());
   if (!read || document->size() > AccessTable::max_bytes)
     return fail(Errc::too_large,
-                "the table of users and revoked tokens is full; remove users, or try again tomorrow");
+                "the table of users and revoked tokens is full; remove users, or try again tomorrow, when "
+                "old revocations have expired");
   return Copy{*std::move(document), *std::move(read)};
 }
 

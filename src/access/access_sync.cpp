@@ -14,8 +14,10 @@ constexpr FanOutRules survey_rules{.total_timeout = std::chrono::seconds(10)};
 constexpr std::chrono::seconds survey_timeout{2}, direct_timeout{5};
 
 std::string merge_report(const std::vector<std::string>& notes) {
-  return fmt::format("the access tables had diverged (for example after a restore) and were merged{}{}",
-                     notes.empty() ? "" : ": ", fmt::join(notes, "; "));
+  return fmt::format(
+      "the nodes' lists of users and revocations had diverged (for example after a restore) and were "
+      "merged{}{}",
+      notes.empty() ? "" : ": ", fmt::join(notes, "; "));
 }
 
 void survey(Peers& peers, std::vector<ServerAddress> machines,
@@ -63,8 +65,8 @@ void AccessSync::merge() {
     if (!notes) {
       merge_error_ = notes.error().message();
       return log_.error("Access",
-                        "the nodes have different users and revocations (diverged access tables), which "
-                        "could not be merged: {}",
+                        "the nodes have different lists of users and revocations, which could not be merged: "
+                        "{}; until you fix this cause, access that any of the lists revokes is refused",
                         merge_error_);
     }
     if (!has_recent_merge()) merge_notes_.clear();
@@ -90,7 +92,8 @@ std::vector<std::string> AccessSync::problems() const {
   if (store_.has_diverged())
     all.push_back(
         "the access tables have diverged between nodes, so access that any of them revokes is refused; " +
-        (merge_error_.empty() ? "the coordinator will merge them if it runs this release of p2p_admin"
+        (merge_error_.empty() ? "the coordinator merges them automatically; if this persists, check that it "
+                                "is running, and upgrade it to this node's release"
                               : "they could not be merged: " + merge_error_));
   if (has_recent_merge()) all.push_back(merge_report(merge_notes_));
   if (!store_.save_error().empty())
@@ -132,7 +135,8 @@ bool AccessSync::survey_before_start() {
     if (!accepted)
       return log_.warn(
           "Access",
-          "another machine's access table (users and revocations) could not be applied and is ignored: {}",
+          "another machine's access table (users and revocations) could not be applied and is ignored: {}; "
+          "the coordinator keeps its own, so act only if a user or a revocation is missing",
           accepted.error().message());
     has_answer = true;
     if (*accepted)
@@ -146,8 +150,8 @@ bool AccessSync::survey_before_start() {
   had_no_answer_ = !has_answer && !machines.empty();
   if (had_no_answer_)
     log_.warn("Access",
-              "no other machine has responded; the access table (users and revocations) will be merged when "
-              "one does");
+              "no other machine has responded to the coordinator yet; it will compare its users and "
+              "revocations with theirs when one does; if they should be running, check the network");
   merge();
   return has_answer;
 }
@@ -156,10 +160,10 @@ void AccessSync::ask_machines(std::vector<ServerAddress> machines) {
   if (machines.empty()) had_no_answer_ = false;  // they were forgotten meanwhile
   const auto take = [this](std::string_view document) {
     if (const Result<bool> accepted = table_.accept(document); !accepted)
-      log_.warn(
-          "Access",
-          "another machine's access table (users and revocations) could not be applied and is ignored: {}",
-          accepted.error().message());
+      log_.warn("Access",
+                "another machine's access table (users and revocations) could not be applied and is ignored: "
+                "{}; the coordinator keeps its own, so act only if a user or a revocation is missing",
+                accepted.error().message());
   };
   survey(peers_, std::move(machines), take, [this] { is_polling_ = false; });
 }
@@ -197,7 +201,8 @@ void AccessSync::take_coordinators_table(const ServerAddress& coordinator, std::
               accepted.error().message());
   else if (*accepted)
     log_.info("Access",
-              "applied the coordinator's access table (users, revocations and keys), which has new keys");
+              "received the cluster's new keys from the coordinator, with its users and revocations; no "
+              "action is needed");
   for (const std::string_view document : store_.missing_in(its_document))
     peers_.request_at(
         coordinator, access_spec.notice_route(), {.body = {{"document", document}}},

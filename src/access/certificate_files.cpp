@@ -59,7 +59,7 @@ void CertificateFiles::start(const Config& config) {
 
 void CertificateFiles::reload(const Config& config) {
   if (auto checked = check_certificate_paths(config); !checked)
-    return log_.error("Main", "certificate: {}; the previous setting stays in effect",
+    return log_.error("Main", "certificate: {}; the previous tls.cert and tls.key stay in effect",
                       checked.error().message());
   certificate_path_ = config.tls_cert;
   key_path_ = config.tls_key;

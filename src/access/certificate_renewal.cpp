@@ -13,7 +13,8 @@ constexpr std::size_t max_logged_refusal = 300;  // bytes
 Result<void> store_renewal(NodeTls& tls, const StateDir& state, const Value& response) {
   const Value &certificate = response["certificate"], &ca = response["ca_certificate"];
   if (!certificate.is_string())
-    return fail(Errc::unavailable, "the coordinator sent an invalid response, without a certificate");
+    return fail(Errc::unavailable,
+                "the coordinator's response to the renewal request contains no certificate");
   return tls.renewed(state, certificate.as_string(), ca.is_string() ? ca.as_string() : std::string());
 }
 
@@ -24,8 +25,8 @@ bool report_missing_hosts(const HostClaim& claim, const CertificateInfo& certifi
     if (std::ranges::binary_search(certificate.hosts, host)) continue;
     if (!refused.is_array()) {
       log.info("Main",
-               "certificate: does not include {}, because the coordinator runs an earlier release; upgrade "
-               "the coordinator",
+               "certificate: does not include {}, so browsers and curl cannot reach this node by that name; "
+               "the coordinator runs an earlier release, so upgrade it",
                host);
       continue;
     }

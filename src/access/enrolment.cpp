@@ -129,7 +129,9 @@ Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t us
     return fail(Errc::invalid_params, "ephemeral: expected true or false");
   JoinTerms terms{ephemeral == Value(true), text_value(replace)};
   if (replace.is_null()) return terms;
-  if (!is_node_id(terms.replaces)) return fail(Errc::invalid_params, "replace: expected the name of a node");
+  if (!is_node_id(terms.replaces))
+    return fail(Errc::invalid_params,
+                "replace: expected the name of the node that the joining machine replaces");
   if (uses != 1)
     return fail(Errc::invalid_params, "a token that replaces a machine can be used only once; omit --uses");
   const Machine* const owner = parts_.inventory->inventory().find(terms.replaces);
@@ -246,11 +248,11 @@ Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const E
         fmt::format("this join token replaces {}, but this machine is named {}", terms.replaces, node_id),
         Value{{"hint", "add --node-id " + terms.replaces + "; the join token is still valid"}});
   if (parts_.is_member(node_id))
-    return fail(
-        Errc::conflict, "a running node already has the id " + node_id,
-        Value{{"hint", terms.replaces.empty() ? "choose another with --node-id; the join token is still valid"
-                                              : "stop it, or wait until 'p2p_admin nodes' shows it as dead; "
-                                                "the join token is still valid"}});
+    return fail(Errc::conflict, "a running node already has the id " + node_id,
+                Value{{"hint", terms.replaces.empty()
+                                   ? "choose another name with --node-id; the join token is still valid"
+                                   : "stop that node, or wait until 'p2p_admin nodes' shows it as dead; the "
+                                     "join token is still valid"}});
   Machine machine{.name = node_id, .endpoint = from.unmapped(), .is_ephemeral = terms.is_ephemeral};
   if (std::string hostname = text_value(request["hostname"]); is_host_name(hostname))
     machine.hostname = std::move(hostname);

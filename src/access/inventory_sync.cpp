@@ -105,7 +105,7 @@ void InventorySync::seed(const std::filesystem::path& audit_file) {
   if (!page || page->next != 0)
     parts_.log.warn("Inventory",
                     "{}; machines that are off may not be listed in the inventory until they return",
-                    page ? "only the newest part of the audit log was searched for machines that have joined"
+                    page ? "the first inventory was built from only the newest part of the audit log"
                          : page.error().message());
   if (!page) return;
   for (const std::string& line : page->lines)  // the newest record of a name comes first, and decides
@@ -114,7 +114,10 @@ void InventorySync::seed(const std::filesystem::path& audit_file) {
   save();
   if (is_unsaved_) return;
   if (auto written = parts_.state.write(marker, "1\n"); !written)
-    parts_.log.warn("Inventory", "{}; the next start reads the audit log again", written.error().message());
+    parts_.log.warn("Inventory",
+                    "{}; this is harmless: the next start searches the audit log again for machines to add "
+                    "to the inventory",
+                    written.error().message());
 }
 
 Result<void> InventorySync::write(const Inventory& inventory) {
@@ -122,7 +125,9 @@ Result<void> InventorySync::write(const Inventory& inventory) {
   document.set("format", inventory_format).set("cluster_id", parts_.cluster_id);
   const std::string text = json::dump(document) + '\n';
   if (text.size() > StateDir::max_file_bytes)
-    return fail(Errc::too_large, "the inventory exceeds 16 MiB; forget machines that no longer exist");
+    return fail(Errc::too_large,
+                "the inventory exceeds 16 MiB and cannot be saved; remove machines that no longer exist: "
+                "p2p_admin forget NODE");
   if (auto written = parts_.state.write(parts_.file, text); !written) return written;
   is_unsaved_ = false;
   saved_at_ = parts_.clock.now();
@@ -153,7 +158,8 @@ void InventorySync::changed() {
 std::string InventorySync::problem() const {
   if (!save_error_.empty()) return "the inventory cannot be saved: " + save_error_;
   if (!parts_.is_coordinator || !inventory_.is_full()) return {};
-  return "the inventory is full, so new machines are not recorded; forget those that no longer exist";
+  return "the inventory is full, so new machines are not recorded; remove those that no longer exist: "
+         "p2p_admin forget NODE";
 }
 
 ClusterViewPtr InventorySync::view() const {
@@ -233,7 +239,8 @@ Result<Value> InventorySync::exchange(const std::string& worker, const Value& re
   if (since.kind() != Value::Kind::integer || since.as_int() < 0 || !hostname.is_string() ||
       !lost.is_array() || lost.size() > max_returned)
     return fail(Errc::invalid_request,
-                "malformed inventory request from a worker: expected the fields since, hostname and lost");
+                "refused a malformed inventory request from a worker: expected the fields since, hostname "
+                "and lost; check that both nodes run the same release");
   std::vector<Machine> returned;
   for (const Value& row : lost.as_array()) {
     Result<Machine> machine = Machine::read(row);
@@ -266,22 +273,24 @@ void InventorySync::request_when_due() {
                       {"lost", std::move(lost)}};
   is_requesting_ = true;
   poll_at_ = now + poll_interval + spacing();
-  parts_.peers.request(route, {.node = coordinator->id, .body = request},
-                       [this, instance = std::move(instance), returned](const Result<Value>& response) {
-                         is_requesting_ = false;
-                         if (response) lost_.resize(lost_.size() - returned);
-                         const Result<void> taken = take_response(response);
-                         if (taken) {
-                           synced_instance_ = instance;
-                           return;
-                         }
-                         parts_.log.debug("Inventory", "the coordinator's inventory was not received: {}",
-                                          taken.error().message());
-                         if (returned > 0)
-                           synced_instance_.clear();  // the next full copy shows again what is lost
-                         poll_at_ = {};
-                         not_before_ = parts_.clock.now() + retry_pause + spacing();
-                       });
+  parts_.peers.request(
+      route, {.node = coordinator->id, .body = request},
+      [this, instance = std::move(instance), returned](const Result<Value>& response) {
+        is_requesting_ = false;
+        if (response) lost_.resize(lost_.size() - returned);
+        const Result<void> taken = take_response(response);
+        if (taken) {
+          synced_instance_ = instance;
+          return;
+        }
+        parts_.log.debug(
+            "Inventory",
+            "cannot fetch the inventory from the coordinator, so this node keeps its own copy for now: {}",
+            taken.error().message());
+        if (returned > 0) synced_instance_.clear();  // the next full copy shows again what is lost
+        poll_at_ = {};
+        not_before_ = parts_.clock.now() + retry_pause + spacing();
+      });
 }
 
 /// Besides entries of the copy, members that went off before the coordinator was upgraded: it has never recorded them.

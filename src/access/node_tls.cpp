@@ -151,7 +151,8 @@ Result<CertificateIdentity> NodeTls::identify(const TlsPeer& peer) const {
                 Value{{"hint", "this URL path is only for requests from other nodes"}});
   Result<CertificateIdentity> identity = CertificateIdentity::parse(peer.uri);
   if (identity && identity->cluster_id != self_.cluster_id)
-    return fail(Errc::unauthenticated, "the client's certificate belongs to another cluster");
+    return fail(Errc::unauthenticated,
+                "request refused: the client's certificate belongs to another cluster");
   return identity;
 }
 
@@ -167,8 +168,8 @@ Result<void> NodeTls::renewed(const StateDir& state, const std::string& certific
   if (!ca_certificate.empty() && ca_certificate != ca_certificate_) {
     if (!is_same_ca(ca_certificate_, ca_certificate))
       return fail(Errc::invalid_params,
-                  "the coordinator sent the certificate of another CA than this cluster's, so the renewed "
-                  "certificate is not used");
+                  "the renewed certificate is not used, because the coordinator sent it with a CA "
+                  "certificate that is not this cluster's");
     if (auto written = write_ca(state, {ca_certificate, {}}); !written) return written;
     if (auto loaded = load_ca(state); !loaded) return loaded;
   }

@@ -13,7 +13,8 @@ PeerRequest proof_request(std::string_view token) { return {"101", "/peer", toke
 
 Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, bool accepts_returning) const {
   if (tls_ == nullptr)
-    return fail(Errc::unauthenticated, "this node does not use certificates, because it is in local mode");
+    return fail(Errc::unauthenticated,
+                "request refused: this node is in local mode, so it does not accept certificates");
   const Result<CertificateIdentity> identity = tls_->identify(peer);
   if (!identity) return fail(identity.error());
   if (is_removed(identity->node_id, peer))
@@ -47,13 +48,15 @@ Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, bool accepts_retur
 
 Result<void> PeerIdentity::check_member(const Caller& peer) const {
   if (peer.subject == node_.facts.node_id)
-    return fail(Errc::forbidden,
-                "the token was signed by this node itself, but this request must come from another node");
+    return fail(
+        Errc::forbidden,
+        "request refused: its token was signed by this node itself, but it must come from another node");
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* member = view->find(peer.subject);
   if (member == nullptr || member->status == MemberStatus::dead || member->status == MemberStatus::left)
     return fail(Errc::forbidden,
-                "the node that signed this request's token is not a live member of the cluster");
+                "request refused: the node that signed its token is not a live member of the cluster; try "
+                "again when 'p2p_admin nodes' shows that node as alive");
   return {};
 }
 
@@ -103,7 +106,9 @@ Result<std::string> PeerIdentity::make_proof(std::string_view peer, std::string_
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* member = view->find(peer);
   if (member == nullptr)
-    return fail(Errc::forbidden, "the calling node is not a member of the cluster as far as this node knows");
+    return fail(Errc::forbidden,
+                "request refused: the calling node is not a member of the cluster as far as this node knows; "
+                "if it has just joined, try again");
   return sign(proof_request(token), peer, member->tag("inst"));
 }
 

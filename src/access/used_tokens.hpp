@@ -34,7 +34,7 @@ class UsedTokens {
     if (used_.contains(jti))
       return fail(Errc::unauthenticated,
                   "the token has already been used; a token that a node or a login key signs is valid for "
-                  "one request");
+                  "one request, so sign a new one");
     if (used_.size() >= max_tokens)
       return fail(Errc::overloaded, "too many requests from other nodes; try again later");
     used_.insert(jti);

@@ -75,8 +75,9 @@ class ChainCheck {
       if (!is_accepted(one)) add_fault(one.fault);
     }
     if (breaks_.size() >= max_breaks)
-      add_fault(
-          {.file = {}, .reason = "the log has too many errors to be checked completely; move it elsewhere"});
+      add_fault({.file = {},
+                 .reason = "the log has too many errors to be checked completely; move its files elsewhere "
+                           "for inspection, so that the node starts a new audit log"});
     for (const WitnessedHead& head : heads_) judge(head);
     if (!acknowledgement_.empty()) verdict_.gaps.push_back(acknowledgement_);
     if (!verdict_.faults.empty()) verdict_.broken = verdict_.faults.front();

@@ -21,7 +21,8 @@ Result<AuditHead> read_head(const Value& head) {
       seq.kind() != Value::Kind::integer || seq.as_int() < 0 || !hash.is_string() ||
       !is_audit_hash(hash.as_string()))
     return fail(Errc::invalid_request,
-                "malformed audit hash from another node: expected the fields installation, seq and hash");
+                "the hash of another node's latest audit record is malformed and was not accepted: expected "
+                "the fields installation, seq and hash");
   return AuditHead{.installation = installation.as_string(),
                    .link = {.seq = static_cast<std::uint64_t>(seq.as_int()), .hash = hash.as_string()}};
 }
@@ -104,9 +105,9 @@ Result<AuditHeads> remember_audit_head(const StateDir& state, const std::string&
                                        const std::string& node, const AuditReport& report,
                                        const std::function<bool(std::string_view)>& is_member) {
   if (!is_node_id(node))
-    return fail(
-        Errc::invalid_request,
-        "only a node can store the hash of its latest audit record here, and the caller is not a node");
+    return fail(Errc::invalid_request,
+                "request refused: only nodes may report the hash of their latest audit record, and the "
+                "caller is not a node");
   const std::string file = folder + '/' + node + ".json";
   if (report.head.link.seq == 0) {
     const Result<Secret> text = state.read(file);

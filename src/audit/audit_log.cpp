@@ -52,8 +52,10 @@ AuditLog::AuditLog(AuditSettings settings, std::unique_ptr<AuditStore> store, Au
   if (start.time > rfc3339(clock_.wall() + tolerated_step)) writer_.end_file();
   for (const AuditRecord& note : start.notes) {
     if (note.action != audit_moved_action)
-      log_.warn(logger, "{}: the end of the audit log was incomplete or changed; see {}", note.action,
-                note.object);
+      log_.warn(logger,
+                "{}: the end of the audit log was incomplete or changed when the node started; logging "
+                "continues; inspect {} and run 'p2p_admin audit verify'",
+                note.action, note.object);
     queue_.push_back(make_item(note, Durability::now, {}));
   }
   thread_ = std::thread([this] { run(); });
@@ -189,7 +191,9 @@ void AuditLog::run() {
     for (const AuditRecord& record : folded) batch.push_back(make_item(record, Durability::soon, {}));
     const bool may_write = !batch.empty() || looks || are_limits_due();
     if ((reopen || (may_write && writer_.is_displaced())) && reopen_if_moved()) {
-      log_.info(logger, "the audit log continues in a new file");
+      log_.info(logger,
+                "the audit log file was moved or deleted (for example by logrotate); the audit log continues "
+                "in a new file");
       needs_moved_note_ = true;
     }
     process_by_file(std::move(batch), last);
@@ -267,8 +271,8 @@ bool AuditLog::remove_file(const AuditRemoval& old) {
     return false;
   }
   if (!is_recorded && !record_removal(old)) unrecorded_removal_ = old;
-  log_.info(logger, "removed {}, up to record {}, because of the limit {}", old.file.filename().native(),
-            old.last.seq, old.limit);
+  log_.info(logger, "removed the old audit log file {}, up to record {}, because of the limit {}",
+            old.file.filename().native(), old.last.seq, old.limit);
   return true;
 }
 
@@ -354,7 +358,8 @@ void AuditLog::fail_items(std::vector<Item> items, const Error& error) {
     problem_ = reason == text.npos ? text : text.substr(reason + 2);
   }
   if (writable_.exchange(false, std::memory_order_relaxed)) {
-    log_.error(logger, "{}; admin calls are refused until it can be written", error.message());
+    log_.error(logger, "{}; calls that require the admin role are refused until the audit log can be written",
+               error.message());
   }
   const auto has_callback = [](const Item& item) { return static_cast<bool>(item.on_done); };
   const auto notes = std::ranges::count_if(items, &Item::is_own_note);

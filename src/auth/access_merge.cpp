@@ -134,8 +134,8 @@ void add_users(MergedTable& merged, const std::vector<User>& others, WallTime no
     } else {
       table.removed_users.push_back({user.name, user.created});
       table.end_tokens_of(user.name, now);
-      merged.notes.push_back(
-          fmt::format("the user {} was added twice, and only the later keys are valid", user.name));
+      merged.notes.push_back(fmt::format(
+          "the user {} was added twice, and only the keys from the later addition are valid", user.name));
     }
   }
 }
@@ -150,15 +150,17 @@ void undo_uses_of_spent_tokens(MergedTable& merged, const AccessTable& own, cons
     if (user != nullptr) {
       const std::string name = user->name;
       table.end_user(name, now);
-      merged.notes.push_back(fmt::format(
-          "the user {} is removed, because it logged in with the claim token {}, which was already used up",
-          name, use.id));
+      merged.notes.push_back(
+          fmt::format("the user {} is removed, because it logged in with the claim token {}, which was "
+                      "already used up (add the user again if it should have access)",
+                      name, use.id));
     }
     if (!use.node_id.empty() && table.node_epoch(use.node_id) == use.epoch) {
       table.end_certificates_of(use.node_id, now);
-      merged.notes.push_back(fmt::format(
-          "the node {} is removed, because it joined with the token {}, which was already used up",
-          use.node_id, use.id));
+      merged.notes.push_back(
+          fmt::format("the node {} is removed, because it joined with the token {}, which was already used "
+                      "up (it needs a new join token to rejoin)",
+                      use.node_id, use.id));
     }
   }
 }

@@ -19,7 +19,8 @@ constexpr std::size_t min_revoked_id = 8, max_revoked_id = 64;  // logs show 8 c
 constexpr std::chrono::hours longest_token{24};
 
 std::unexpected<Error> full(std::string_view what, std::size_t most) {
-  return fail(Errc::conflict, fmt::format("the cluster has reached its limit of {} {}", most, what));
+  return fail(Errc::conflict,
+              fmt::format("the cluster has reached its limit of {} {}, so no more can be added", most, what));
 }
 
 std::unexpected<Error> no_user(std::string_view name) {
@@ -330,7 +331,7 @@ Result<ApiKeyText> ApiKeyText::parse(std::string_view text) {
                         text[secret_at - 1] == '.' && text[hash_at - 1] == '.' &&
                         is_kid(text.substr(secret_at, api_key_secret_length)) && is_kid(text.substr(hash_at));
   if (!has_form)
-    return fail(Errc::invalid_params, "API key: is incomplete or was changed; copy the whole key again");
+    return fail(Errc::invalid_params, "the API key is incomplete or was changed; copy the whole key again");
   return ApiKeyText{std::string(text.substr(api_key_prefix.size(), api_key_id_length)),
                     Secret(std::string(text.substr(secret_at, api_key_secret_length))),
                     std::string(text.substr(hash_at))};

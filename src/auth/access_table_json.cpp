@@ -224,8 +224,9 @@ Result<AccessTable> AccessTable::parse(std::string_view json) {
   if (!document) return fail(Errc::invalid_params, "access table: " + document.error().message());
   const Value& format = (*document)["format"];
   if (format.kind() == Value::Kind::integer && format != Value(table_format))
-    return fail(Errc::invalid_params,
-                "access table: a newer version of p2p_admin wrote it; update this node");
+    return fail(
+        Errc::invalid_params,
+        "access table (users and revocations): a newer version of p2p_admin wrote it; update this node");
   Reader reader;
   AccessTable table;
   const Value& version = (*document)["version"];
@@ -257,7 +258,8 @@ Result<AccessTable> AccessTable::parse(std::string_view json) {
   reader.expect(!table.gossip_keys.empty() && !table.token_keys.empty());
   if (!reader.ok())
     return fail(Errc::invalid_params,
-                "access table (users and revocations): a JSON field is missing or invalid");
+                "the access table (users and revocations) is damaged and cannot be used: a JSON field is "
+                "missing or invalid");
   return table;
 }
 

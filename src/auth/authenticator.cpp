@@ -107,9 +107,11 @@ Result<CallerPtr> Authenticator::authenticate_peer(std::string_view token, const
   auto claims = verify_token(token, keys_, peer_rules(audience), now);
   if (!claims) return fail(std::move(claims.error()));
   if (claims->role != Role::node)
-    return fail(Errc::unauthenticated, "not a node's token: this request must come from a node");
+    return fail(Errc::unauthenticated,
+                "not a node's token: only other nodes may send this request, not users or programs");
   if (claims->request != request.hash())
-    return fail(Errc::unauthenticated, "the node's token was signed for another request");
+    return fail(Errc::unauthenticated,
+                "request refused: the calling node's token was signed for another request");
   return std::make_shared<const Caller>(caller_of(std::move(*claims)));
 }
 

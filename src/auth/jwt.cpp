@@ -40,7 +40,9 @@ Result<void> check_times(const RawClaims& raw, const TokenRules& rules, WallTime
   }
   if (raw.nbf > today + leeway) return refuse("not valid yet");
   if (raw.iat > today + leeway) return refuse("issued in the future");
-  if (raw.exp <= raw.iat) return refuse("malformed token: exp is not after iat");
+  if (raw.exp <= raw.iat)
+    return refuse(
+        "malformed token: its expiry time (exp) is not after its issue time (iat); get a new token");
   if (raw.exp - raw.iat > seconds(rules.max_lifetime)) {
     return refuse("lifetime exceeds " + std::to_string(rules.max_lifetime.count()) + " s");
   }
@@ -124,7 +126,10 @@ Result<std::string> sign_token(const TokenClaims& claims, const KeyRing& keys, c
   std::string token(keys.signing().header());
   token.append(".").append(base64url(json::dump(body)));
   const std::string signature = keys.signing().sign(token);
-  if (signature.empty()) return fail(Errc::internal, "cannot issue the token: signing with the key failed");
+  if (signature.empty())
+    return fail(Errc::internal,
+                "cannot issue the token: OpenSSL could not sign it; check the OpenSSL installation on the "
+                "signing machine");
   token.append(".").append(base64url(signature));
   if (token.size() > max_token_bytes)
     return fail(Errc::too_large, "the token would exceed 8192 bytes; request fewer scopes");

@@ -64,7 +64,8 @@ TEST_P(Jwt, times_have_a_leeway_of_30_s) {
   EXPECT_EQ(at(0, 31, 100), "not valid yet");
   EXPECT_EQ(at(0, 0, 86400), "");
   EXPECT_EQ(at(0, 0, 86401), "lifetime exceeds 86400 s");
-  EXPECT_EQ(at(10, 10, 10), "malformed token: exp is not after iat");
+  EXPECT_EQ(at(10, 10, 10),
+            "malformed token: its expiry time (exp) is not after its issue time (iat); get a new token");
 }
 
 TEST_P(Jwt, times_may_have_fractions) {

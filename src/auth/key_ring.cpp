@@ -35,7 +35,9 @@ Result<std::string> public_part(const Pkey& pair) {
   std::size_t size = bytes.size();
   if (EVP_PKEY_get_raw_public_key(pair.get(), reinterpret_cast<unsigned char*>(bytes.data()), &size) != 1 ||
       size != key_bytes) {
-    return fail(Errc::internal, "cannot load the token signing key: OpenSSL did not return a public key");
+    return fail(Errc::internal,
+                "cannot load the token signing key: OpenSSL did not return its public key; check that this "
+                "machine's OpenSSL configuration allows Ed25519");
   }
   return bytes;
 }
@@ -119,7 +121,10 @@ Result<KeyRing> KeyRing::from_seed(const Secret& seed) {
                     std::to_string(seed.size()));
   }
   Pkey pair(EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr, bytes_of(seed.reveal()), seed.size()));
-  if (!pair) return fail(Errc::internal, "invalid token signing key: OpenSSL rejected the Ed25519 seed");
+  if (!pair)
+    return fail(Errc::internal,
+                "cannot load the token signing key: OpenSSL rejected it; check that this machine's OpenSSL "
+                "configuration allows Ed25519");
   auto public_key = public_part(pair);
   if (!public_key) return fail(std::move(public_key.error()));
   KeyRing ring;
@@ -147,13 +152,16 @@ Result<void> KeyRing::set_public_keys(const std::vector<std::string>& keys) {
                                           std::to_string(max_public_keys) + " are accepted");
   const auto has_length = [](const std::string& key) { return key.size() == key_bytes; };
   if (!std::ranges::all_of(keys, has_length))
-    return fail(Errc::invalid_params, "a public key for tokens is damaged: Ed25519 keys have 32 bytes");
+    return fail(Errc::invalid_params,
+                "cannot verify tokens: a public key in the cluster's list of users and keys is damaged "
+                "(Ed25519 keys have 32 bytes)");
   std::vector<std::unique_ptr<TokenKey>> added;
   for (const std::string& bytes : keys) {
     Pkey key(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, bytes_of(bytes), bytes.size()));
     if (!key)
       return fail(Errc::internal,
-                  "a public key for tokens is invalid: OpenSSL rejected the Ed25519 public key");
+                  "cannot verify tokens: OpenSSL rejected a public key; check that this machine's OpenSSL "
+                  "configuration allows Ed25519");
     added.push_back(std::make_unique<Ed25519PublicKey>(std::move(key), bytes));
   }
   keys_.resize(keys_.size() - public_keys_);
@@ -165,7 +173,8 @@ Result<void> KeyRing::set_public_keys(const std::vector<std::string>& keys) {
 Result<KeyRing> KeyRing::from_public_keys(const std::vector<std::string>& keys) {
   KeyRing ring;
   if (auto set = ring.set_public_keys(keys); !set) return fail(std::move(set.error()));
-  if (ring.keys_.empty()) return fail(Errc::invalid_params, "no public key to verify tokens with");
+  if (ring.keys_.empty())
+    return fail(Errc::invalid_params, "cannot verify the token: no public key is registered for its signer");
   return ring;
 }
 

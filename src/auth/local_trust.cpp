@@ -45,14 +45,15 @@ std::string header_problem(const LocalTrustFacts& facts) {
     return "header " + std::string(facts.repeated_header) + " is sent twice";
   if (!facts.unix_socket && !is_own_host(facts.host, facts.listen_address, facts.port)) {
     return is_host_allowed(facts.host, facts.listen_address)
-               ? "Host names another port, as behind a port forward or a proxy"
-               : "Host is not this node's address and port";
+               ? "the Host header names another port than this node's, as it does behind a port forward or a "
+                 "proxy"
+               : "the Host header is not this node's address and port";
   }
   if (!facts.origin.empty() && !is_own_origin(facts.origin, facts.listen_address, facts.port)) {
-    return "request comes from a foreign web page (Origin)";
+    return "request comes from a web page on another site (Origin header)";
   }
   if (!facts.fetch_site.empty() && facts.fetch_site != "none" && facts.fetch_site != "same-origin") {
-    return "request comes from a foreign web page (Sec-Fetch-Site)";
+    return "request comes from a web page on another site (Sec-Fetch-Site header)";
   }
   if (!facts.forwarding_header.empty())
     return "request comes through a proxy (" + std::string(facts.forwarding_header) + ")";

@@ -60,8 +60,8 @@ TEST(LocalTrust, each_missing_condition_is_named) {
        "the node cannot tell which Unix user sent the request"},
       {[](auto& f) { f.socket_owner = uid_t{1001}; },
        "request comes from another user (uid 1001, the node runs as 1000)"},
-      {[](auto& f) { f.host = {}; }, "Host is not this node's address and port"},
-      {[](auto& f) { f.host = "evil.example:8001"; }, "Host is not this node's address and port"},
+      {[](auto& f) { f.host = {}; }, "the Host header is not this node's address and port"},
+      {[](auto& f) { f.host = "evil.example:8001"; }, "the Host header is not this node's address and port"},
       {[](auto& f) { f.content_type = {}; }, "Content-Type is not application/json"},
       {[](auto& f) { f.content_type = "text/plain"; }, "Content-Type is not application/json"},
   };
@@ -90,13 +90,17 @@ TEST(LocalTrust, a_proxy_header_is_refused_and_named) {
 }
 
 TEST(LocalTrust, requests_from_pages_of_other_origins_are_refused) {
-  EXPECT_EQ(with("Origin", "http://evil.example"), "request comes from a foreign web page (Origin)");
-  EXPECT_EQ(with("Origin", "null"), "request comes from a foreign web page (Origin)");
-  EXPECT_EQ(with("Origin", ""), "request comes from a foreign web page (Origin)");
-  EXPECT_EQ(with("Origin", "http://127.0.0.1:9999"), "request comes from a foreign web page (Origin)");
+  EXPECT_EQ(with("Origin", "http://evil.example"),
+            "request comes from a web page on another site (Origin header)");
+  EXPECT_EQ(with("Origin", "null"), "request comes from a web page on another site (Origin header)");
+  EXPECT_EQ(with("Origin", ""), "request comes from a web page on another site (Origin header)");
+  EXPECT_EQ(with("Origin", "http://127.0.0.1:9999"),
+            "request comes from a web page on another site (Origin header)");
   EXPECT_EQ(with("Origin", "http://127.0.0.1:8001"), "trusted");
   for (const char* site : {"cross-site", "same-site", "", "Cross-Site", "unheard-of"}) {
-    EXPECT_EQ(with("Sec-Fetch-Site", site), "request comes from a foreign web page (Sec-Fetch-Site)") << site;
+    EXPECT_EQ(with("Sec-Fetch-Site", site),
+              "request comes from a web page on another site (Sec-Fetch-Site header)")
+        << site;
   }
   EXPECT_EQ(with("Sec-Fetch-Site", "same-origin"), "trusted");
   EXPECT_EQ(with("sec-fetch-site", "none"), "trusted");
@@ -158,9 +162,9 @@ TEST(LocalTrust, over_the_unix_socket_all_other_conditions_hold) {
       {[](auto& f) { f.add_header("X-Forwarded-For", "1.2.3.4"); },
        "request comes through a proxy (X-Forwarded-For)"},
       {[](auto& f) { f.add_header("Origin", "http://evil.example"); },
-       "request comes from a foreign web page (Origin)"},
+       "request comes from a web page on another site (Origin header)"},
       {[](auto& f) { f.add_header("Sec-Fetch-Site", "cross-site"); },
-       "request comes from a foreign web page (Sec-Fetch-Site)"},
+       "request comes from a web page on another site (Sec-Fetch-Site header)"},
       {[](auto& f) { f.content_type = "text/plain"; }, "Content-Type is not application/json"},
   };
   for (const Case& test_case : cases) {

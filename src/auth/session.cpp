@@ -47,9 +47,11 @@ Result<void> check_own_page(const PageHeaders& headers) {
                           ? headers.origin.empty() || is_page_of(headers.origin, headers.host)
                           : headers.fetch_site == "same-origin" || headers.fetch_site == "none";
   if (is_own) return {};
-  return fail(Errc::forbidden, "the request comes from a web page of another site",
+  return fail(Errc::forbidden, "the request was refused, because it comes from a web page on another site",
               Value{{"reason", "cross_site"},
-                    {"hint", "pages of other sites need a token: send it as Authorization: Bearer TOKEN"}});
+                    {"hint",
+                     "requests from a page on another site need an access token: send it as Authorization: "
+                     "Bearer TOKEN"}});
 }
 
 Result<void> check_session_use(std::string_view method, const PageHeaders& headers) {

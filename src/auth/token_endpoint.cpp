@@ -128,7 +128,9 @@ bool may_grant(Role held, Role wanted) {
 /// A token with at most the permissions of the caller's own, for the same subject.
 Result<TokenGrant> narrow_grant(TokenGrant grant, const TokenRequest& request, const Caller& caller,
                                 WallTime now) {
-  if (grant.subject != caller.subject) return forbidden("only an admin can get tokens for another subject");
+  if (grant.subject != caller.subject)
+    return forbidden(
+        "only an admin can get tokens for another subject (user name); request the token for your own name");
   if (!may_grant(caller.role, grant.role)) {
     return forbidden("role " + std::string(role_name(grant.role)) + " exceeds the token's role " +
                      std::string(role_name(caller.role)));

@@ -154,7 +154,8 @@ TEST(TokenEndpoint, other_callers_get_tokens_only_for_themselves_and_up_to_their
             Role::viewer);
   EXPECT_EQ(with_token(holder(Role::node), {{"node_id", "alice"}})->role, Role::node);
   EXPECT_EQ(problem(with_token(holder(Role::operator_), {{"node_id", "bob"}})),
-            "forbidden: only an admin can get tokens for another subject");
+            "forbidden: only an admin can get tokens for another subject (user name); request the token for "
+            "your own name");
   EXPECT_EQ(problem(with_token(holder(Role::viewer), {{"node_id", "alice"}, {"role", "operator"}})),
             "forbidden: role operator exceeds the token's role viewer");
   EXPECT_EQ(problem(with_token(holder(Role::operator_), {{"node_id", "alice"}, {"role", "node"}})),
@@ -172,7 +173,8 @@ TEST(TokenEndpoint, scopes_are_inherited_and_only_narrowed) {
   EXPECT_EQ(problem(with_token(scoped, {{"node_id", "alice"}, {"scopes", Value::array({"rpc:*"})}})),
             "forbidden: scope rpc:* is not covered by the token's scopes");
   EXPECT_EQ(problem(with_token(scoped, {{"node_id", "bob"}})),
-            "forbidden: only an admin can get tokens for another subject")
+            "forbidden: only an admin can get tokens for another subject (user name); request the token for "
+            "your own name")
       << "an admin with scopes is no full admin";
 }
 

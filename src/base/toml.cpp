@@ -76,7 +76,7 @@ const char* too_deep(std::string_view text, std::size_t max_dots, TomlPosition& 
       ++position.line;
       dots = 0;
     } else if (c == '.' && ++dots > max_dots) {
-      return "too many dots in one line";
+      return "too many dots in one line; split it into several lines";
     }
   }
   return nullptr;

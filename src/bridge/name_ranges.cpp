@@ -19,7 +19,9 @@ std::unexpected<Error> invalid_range(std::string_view why) {
   return fail(Errc::invalid_request, std::string(why));
 }
 
-std::unexpected<Error> too_many_names() { return invalid_range("its ranges expand to too many names"); }
+std::unexpected<Error> too_many_names() {
+  return invalid_range("its ranges expand to too many names; use a smaller range, or a glob such as 'web-*'");
+}
 
 /// Whether the text between brackets lists digits as someone would who writes a glob: in ascending order, each once.
 bool is_ordered_class(std::string_view text) {

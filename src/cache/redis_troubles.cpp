@@ -54,8 +54,12 @@ std::string_view effect_of(RedisUse use) noexcept {
     case RedisUse::connect: return "it cannot be used";
     case RedisUse::read: return "results cannot be read";
     case RedisUse::write: return "results cannot be stored";
-    case RedisUse::publish: return "cache invalidations cannot be sent to unreachable nodes";
-    case RedisUse::subscribe: return "cache invalidations from unreachable nodes cannot be received";
+    case RedisUse::publish:
+      return "cache invalidations cannot be sent through Redis, so nodes that this node cannot reach "
+             "directly may keep outdated results";
+    case RedisUse::subscribe:
+      return "cache invalidations cannot be received through Redis, so this node misses those from nodes "
+             "that cannot reach it directly";
   }
   return "";
 }

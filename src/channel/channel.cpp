@@ -100,7 +100,9 @@ Result<void> Channel::wait_for(short events) const {
   std::array<pollfd, 2> watched{{{socket_.fd(), events, 0}, {interrupt_, POLLIN, 0}}};
   const int limit = timeout_.count() > 0 ? static_cast<int>(timeout_.count()) : -1;
   if (::poll(watched.data(), watched.size(), limit) == 0)
-    return fail(Errc::timeout, fmt::format("the other end did not respond within {} s", limit / 1000));
+    return fail(
+        Errc::timeout,
+        fmt::format("the connection timed out: the other end did not respond within {} s", limit / 1000));
   if (watched[1].revents != 0) return fail(interrupted_error());
   return {};
 }

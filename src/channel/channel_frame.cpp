@@ -10,7 +10,9 @@ Error error_in_frame(const Value& document) {
   const Value &name = document["code"], &text = document["message"], &detail = document["detail"];
   const std::optional<Errc> code = name.is_string() ? errc_of_name(name.as_string()) : std::nullopt;
   return {code.value_or(Errc::method_failed),
-          text.is_string() ? text.as_string() : "the other end of the channel failed without giving a reason",
+          text.is_string()
+              ? text.as_string()
+              : "the shell, copy or forwarded connection failed on the other machine, which gave no reason",
           detail.is_object() ? detail : Value()};
 }
 
@@ -18,10 +20,14 @@ Error error_in_frame(const Value& document) {
 
 Result<Value> ChannelFrame::message() const {
   if (type != Type::message && type != Type::error)
-    return fail(Errc::parse_error, "channel: expected a message, but received data");
+    return fail(Errc::parse_error,
+                "the shell, copy or forwarded connection was interrupted by a protocol error (expected a "
+                "message, but received data); try again");
   Result<Value> document = json::parse(body);
   if (!document || !document->is_object())
-    return fail(Errc::parse_error, "channel: received a message that is not a JSON object");
+    return fail(Errc::parse_error,
+                "the shell, copy or forwarded connection was interrupted by a protocol error (received a "
+                "message that is not a JSON object); try again");
   if (type == Type::error) return fail(error_in_frame(*document));
   return document;
 }
@@ -45,11 +51,15 @@ std::string channel_error_body(const Error& error) {
 Result<std::optional<ChannelFrame>> parse_channel_frame(std::string_view bytes) {
   if (bytes.size() < ChannelFrame::head_size) return std::nullopt;
   if (!std::string_view("DEMX").contains(bytes[0]))
-    return fail(Errc::parse_error, "channel: received a frame of an unknown type");
+    return fail(Errc::parse_error,
+                "the shell, copy or forwarded connection was interrupted by a protocol error (received a "
+                "frame of an unknown type); try again");
   std::size_t length = 0;
   for (const char byte : bytes.substr(1, 4)) length = length << 8 | static_cast<unsigned char>(byte);
   if (length > ChannelFrame::max_body)
-    return fail(Errc::parse_error, "channel: received a frame of more than 1 MiB");
+    return fail(Errc::parse_error,
+                "the shell, copy or forwarded connection was interrupted by a protocol error (received a "
+                "frame of more than 1 MiB); try again");
   if (bytes.size() - ChannelFrame::head_size < length) return std::nullopt;
   return ChannelFrame{static_cast<ChannelFrame::Type>(bytes[0]),
                       bytes.substr(ChannelFrame::head_size, length)};

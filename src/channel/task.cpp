@@ -49,7 +49,9 @@ Result<void> prepare_task(TaskContext& task, const std::string& account) {
 int run_task(std::span<const std::string> words, std::span<const TaskKind> kinds, const Clock& clock) {
   struct stat input{};
   if (words.empty() || words.size() > 2 || ::fstat(STDIN_FILENO, &input) != 0 || !S_ISSOCK(input.st_mode)) {
-    std::fputs("error: --task is for processes that a node starts\n", stderr);
+    std::fputs(
+        "error: --task is for processes that a node starts; do not use it yourself (see p2p_admin --help)\n",
+        stderr);
     return 2;
   }
   TaskContext task{

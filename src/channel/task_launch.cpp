@@ -67,7 +67,10 @@ Result<int> run_first_process(std::vector<std::string> words, int input) {
   if (is_late) ::kill(*pid, SIGKILL);
   int status = 0;
   if (::waitpid(*pid, &status, 0) < 0) return system_failure("task", "waiting for its start");
-  if (is_late) return fail(Errc::unavailable, "the process for this request did not start within 10 s");
+  if (is_late)
+    return fail(Errc::unavailable,
+                "the node's process for this request did not start within 10 s and was killed; check the "
+                "load on that machine, and try again");
   return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
@@ -105,7 +108,7 @@ Result<void> hand_over(int socket, const TaskRequest& request) {
 
 Result<UniqueFd> launch_task(const std::string& program, const TaskRequest& request) {
   if (!request.user.empty() && !is_account_name(request.user))
-    return fail(Errc::invalid_params, "--as: expected the name of an account");
+    return fail(Errc::invalid_params, "--as: expected the name of a Unix account, such as root");
   auto ends = socket_pair();
   if (!ends) return fail(ends.error());
   const Result<int> status = run_as_user(program, request, ends->second.get());

@@ -33,10 +33,10 @@ void CatalogueFetcher::on_fetched(const CatalogueTracker::FetchRequest& request,
   if (!result && text)
     log_.warn("Cluster",
               "the list of methods from {} was rejected: {}; until this is fixed, no calls are routed to "
-              "that node's methods",
+              "that node's methods; check its services, and that it runs the same release as this node",
               request.node, result.error().message());
   else if (!result)
-    log_.debug("Cluster", "cannot fetch the list of methods from {}: {}", request.node,
+    log_.debug("Cluster", "cannot fetch the list of methods from {}: {}; this node will retry", request.node,
                result.error().message());
   fetch_due();
 }

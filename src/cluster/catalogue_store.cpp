@@ -119,7 +119,8 @@ Result<void> CatalogueStore::add(const std::string& hash, std::string_view text,
   }
   if (!has_room(document->weight))
     return fail(Errc::overloaded,
-                "the nodes have too many different services; run the same versions on more of them");
+                "this node has reached its memory limit for descriptions of other nodes' services; run fewer "
+                "different services, or versions of them, in the cluster");
   keep(entries_.find(hash)->second, std::move(document), std::move(names), now);
   return {};
 }

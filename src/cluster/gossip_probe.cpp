@@ -113,7 +113,9 @@ void GossipProbe::on_frame(gossip::StreamId id, std::string frame) {
   const auto* ack = message ? std::get_if<gossip::Ack>(&*message) : nullptr;
   member->tcp_ok = ack != nullptr && ack->seq == id;
   if (!member->tcp_ok)
-    member->tcp_error = "unexpected response: the other side is not a cluster member with this gossip key";
+    member->tcp_error =
+        "unexpected response: the program at that address is not a node of this cluster, or has a different "
+        "gossip key";
   end_when_done();
 }
 

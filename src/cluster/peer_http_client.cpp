@@ -140,7 +140,7 @@ void PeerHttpClient::start(PeerHttpRequest request, ResponseCallback done) {
     return fail_later(
         std::move(done),
         Error(Errc::overloaded, fmt::format("request refused: {} requests to other nodes are already running "
-                                            "({}), which is the limit; try again later",
+                                            "for the same purpose ({}), which is the limit; try again later",
                                             alike, key.second)));
   const ServerAddress server = address_of_ ? address_of_(*member) : ServerAddress(member->endpoint);
   Result<std::string> token;

@@ -14,9 +14,11 @@ Result<void> PersistentKeyring::install(std::string_view key) {
   const auto before = keyring_.keys();
   const bool is_new = std::ranges::find(before, key) == before.end();
   if (is_persistent_ && key.size() != key_bytes)
-    return fail(Errc::invalid_params, "invalid gossip key: the key must be 32 bytes long");
+    return fail(Errc::invalid_params, "the new gossip key was not installed: the key must be 32 bytes long");
   if (is_persistent_ && is_new && before.size() >= max_keys)
-    return fail(Errc::too_large, "there are already 3 gossip keys, which is the limit; remove one first");
+    return fail(Errc::too_large,
+                "the new gossip key was not installed: there are already 3 gossip keys, which is the limit; "
+                "remove one first");
   return notify_if_changed(keyring_.add(Secret(std::string(key))), is_new, "added");
 }
 

@@ -134,7 +134,7 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                 "machine needs a certificate, and each user must log in"),
     with_effect(text<AT(advertise)>("node.advertise", &is_advertised, "HOST or HOST:PORT"),
                 "the address that other nodes use to connect to this one",
-                "node.address, or for 0.0.0.0 the address of the route to the coordinator"),
+                "node.address; if that is 0.0.0.0, the local address from which the coordinator is reached"),
     reloadable(with_effect(
         tags(), "labels by which commands can select this node with --tag; they are sent to every node")),
     with_effect(integer<AT(threads)>("node.threads", 1, 64),

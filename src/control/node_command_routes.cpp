@@ -66,8 +66,8 @@ void drain_for_peer(const NodeContext& node, NodeCommands& commands, const PeerC
                         wait.as_int() <= std::chrono::milliseconds(longest_wait).count();
   if (!is_valid)
     return reply(fail(Errc::invalid_request,
-                      "malformed drain or resume request from another node: expected the fields draining, "
-                      "wait_ms and actor; check that both nodes run the same release"));
+                      "refused a malformed drain or resume request from another node: expected the fields "
+                      "draining, wait_ms and actor; check that both nodes run the same release"));
   const NodeCommand command = draining.as_bool() ? NodeCommand::drain : NodeCommand::resume;
   const Result<AuditEvent> event = forwarded_event(call, node_action(command), node.facts.node_id);
   if (!event) return reply(fail(event.error()));

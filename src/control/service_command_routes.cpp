@@ -82,9 +82,9 @@ void run_for_peer(NodeContext& node, const PeerCall& call, NodeDone reply) {
   const Value& service = call.body["service"];
   const std::optional<ServiceAction> action = action_of(call.body["act"].get<std::string>());
   if (!action || !service.is_string())
-    return reply(
-        fail(Errc::invalid_request,
-             "malformed service command from another node: expected the fields service, act and actor"));
+    return reply(fail(Errc::invalid_request,
+                      "refused a malformed service command from another node: expected the fields service, "
+                      "act and actor; check that both nodes run the same release"));
   const Result<AuditEvent> event =
       forwarded_event(call, audit_action_of(*action), service.as_string().substr(0, 128));
   if (!event) return reply(fail(event.error()));

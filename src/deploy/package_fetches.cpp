@@ -53,8 +53,10 @@ void PackageFetches::read_piece(const std::string& hash, std::uint64_t offset) {
 void PackageFetches::add_piece(const std::string& hash, std::uint64_t offset, std::string piece) {
   if (offset == 0 && piece.empty())
     return try_next_node(
-        hash, Error(Errc::not_found,
-                    "another node sent an empty copy of the service's package; trying the next node"));
+        hash,
+        Error(
+            Errc::not_found,
+            "another node sent an empty copy of the service's files for a deployment; trying the next node"));
   const bool is_last = piece.size() < package_piece;
   run_on_pool(
       loop_, alive_,

@@ -78,7 +78,9 @@ Result<PackageStore::Progress> PackageStore::add(std::string_view hash, std::uin
   };
   if (size > max_package_bytes || offset > max_package_bytes) return too_large();
   if (size > 0 && offset + piece.size() > size)
-    return fail(Errc::invalid_request, "the chunk extends beyond the size of the package");
+    return fail(Errc::invalid_request,
+                "upload refused: the chunk extends beyond the size of the package; check the offset and the "
+                "size in the request");
   const Result<UniqueFd> lock = lock_packages(directory_);
   if (!lock) return fail(lock.error());
   const Progress before = progress(hash);

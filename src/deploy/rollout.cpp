@@ -32,7 +32,8 @@ std::string final_failure(const Rollout& rollout, const RolloutWatch::Look& look
   if (rollout.nodes.empty() || rollout.count(Outcome::good) > 0) return {};
   const auto failed = std::ranges::find(rollout.nodes, Outcome::failed, &RolloutNode::outcome);
   if (failed != rollout.nodes.end())
-    return fmt::format("the version failed on every node that was tried; {}: {}", failed->id, failed->error);
+    return fmt::format("the version failed on every node that was tried; for example, on {}: {}", failed->id,
+                       failed->error);
   const auto is_live = [&](const std::string& id) { return look(id).presence == Presence::alive; };
   return rollout.is_canary || std::ranges::any_of(rollout.removes, is_live)
              ? "the version could not be tried on any of the selected nodes; check that they are alive and "
@@ -103,7 +104,8 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
     return end_node(node, Outcome::skipped, std::string(older_program));
   if (progress.presence == Presence::gone) {
     if (reported_.contains(node.id))
-      return end_node(node, Outcome::failed, "the node went down after it received the new version");
+      return end_node(node, Outcome::failed,
+                      "the node went down after it received the new version; see its log for the cause");
     return end_node(node, Outcome::skipped, std::string(not_reachable));
   }
   if (progress.presence == Presence::unknown && age > longest_silence)

@@ -99,7 +99,8 @@ void ServiceKeeper::restore(const std::string& name, Service& service) {
 
 void ServiceKeeper::remove(const std::string& name, Service& service) {
   service.work = Work::removing;
-  log_.info("Deploy", "{}: removing it because no deployment selects this node", name);
+  log_.info("Deploy", "{}: removing this service, because no deployment selects this node for it any more",
+            name);
   versions_.remove(name, [this, alive = alive_, name](const Result<void>& done) {
     if (!*alive) return;
     end_work(name, "remove", done);

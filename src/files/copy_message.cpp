@@ -69,7 +69,9 @@ Result<CopyMessage> CopyMessage::parse(const ChannelFrame& frame) {
       (!value["size"].is_null() && !read_copy_member(value["size"], message.size.emplace())) ||
       !read_copy_digest(value["sha256"], message.sha256) ||
       !read_copy_digest(value["part_sha256"], message.part_sha256))
-    return fail(Errc::parse_error, "the other end of the copy sent an invalid message");
+    return fail(Errc::parse_error,
+                "the copy stopped because the other machine sent an invalid message; check that both run the "
+                "same release of p2p_admin, and copy again");
   message.op = static_cast<Op>(name - copy_op_names.begin());
   message.mode = static_cast<std::uint32_t>(mode);
   message.lacks_bits = value["lacks_bits"] == Value(true);
@@ -77,7 +79,9 @@ Result<CopyMessage> CopyMessage::parse(const ChannelFrame& frame) {
 }
 
 std::unexpected<Error> unexpected_copy_message() {
-  return fail(Errc::parse_error, "the other end of the copy sent an unexpected message");
+  return fail(Errc::parse_error,
+              "the copy stopped because the other machine sent an unexpected message; check that both run "
+              "the same release of p2p_admin, and copy again");
 }
 
 }  // namespace p2p

@@ -55,7 +55,7 @@ Result<CopyRequest> CopyRequest::parse(const Value& params) {
       return fail(Errc::invalid_params,
                   "params: " + key.substr(0, 64) + " is unknown or has an invalid value");
   if (request.from.empty() == request.to.empty())
-    return fail(Errc::invalid_params, "params: expected either from or to");
+    return fail(Errc::invalid_params, "params: a copy request needs exactly one of the fields from and to");
   return request;
 }
 

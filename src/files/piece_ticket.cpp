@@ -47,14 +47,22 @@ Result<std::string> PieceTicket::issue(const TableSigner& signer, WallTime now) 
 Result<PieceTicket> TicketGate::admit(const TableSigner& signer, std::string_view document,
                                       std::string_view caller, WallTime now) {
   std::optional<PieceTicket> ticket = read_piece_ticket(signer, document);
-  if (!ticket) return fail(Errc::forbidden, "ticket: it is invalid, or was not signed by the coordinator");
+  if (!ticket)
+    return fail(Errc::forbidden,
+                "copy between nodes refused: its ticket (the coordinator's permission) is invalid, or was "
+                "not signed by the coordinator");
   if (ticket->source != self_ || ticket->receiver != caller)
-    return fail(Errc::forbidden, "ticket: it names other nodes");
+    return fail(Errc::forbidden,
+                "copy between nodes refused: its ticket (the coordinator's permission) names other nodes");
   if (ticket->expires < ticket_time(now))
-    return fail(Errc::forbidden, "ticket: it has expired; check the clock of " + self_);
+    return fail(Errc::forbidden,
+                "copy between nodes refused: its ticket (the coordinator's permission) has expired; check "
+                "the clock of " +
+                    self_);
   std::erase_if(used_, [&](const auto& used) { return used.second < ticket_time(now); });
   if (!used_.emplace(ticket->id, ticket->expires).second)
-    return fail(Errc::forbidden, "ticket: it has been used before");
+    return fail(Errc::forbidden,
+                "copy between nodes refused: its ticket (the coordinator's permission) has been used before");
   return *std::move(ticket);
 }
 

@@ -161,9 +161,10 @@ class TreeReceiver {
       told = channel_.send(CopyMessage{.op = Op::progress, .size = piece.size()}.to_value());
       return written ? told : written;
     };
-    Result<void> fetched = other_node_ != nullptr
-                               ? fetch_pieces(*other_node_, offer.sender_path, order, take_piece)
-                               : fail(Errc::unavailable, "the connection to it was closed");
+    Result<void> fetched =
+        other_node_ != nullptr
+            ? fetch_pieces(*other_node_, offer.sender_path, order, take_piece)
+            : fail(Errc::unavailable, "the connection to the node that has the file was closed");
     if (!told) return told;
     if (!fetched && written) incoming_->suspend();
     if (fetched) fetched = writer_.verify(*incoming_, order);

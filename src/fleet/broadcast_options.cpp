@@ -165,7 +165,8 @@ Result<BroadcastOptions> BroadcastOptions::read(Value body) {
     return fail(Errc::invalid_request, "method: missing",
                 Value{{"hint", "for example \"method\": \"system/ping\""}});
   if (options.first && options.quorum)
-    return fail(Errc::invalid_params, "first and quorum: use only one of them");
+    return fail(Errc::invalid_params,
+                "the broadcast options first and quorum cannot be combined; use only one of them");
   if (auto valid = options.select.check(); !valid)
     return fail(Errc::invalid_params, "select." + valid.error().message());
   return options;

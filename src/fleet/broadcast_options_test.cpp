@@ -70,7 +70,8 @@ TEST(BroadcastOptions, an_invalid_value_is_named_with_what_is_expected) {
   EXPECT_EQ(error_of(R"("dry_run":1)"), bad + "dry_run: expected true or false");
   EXPECT_EQ(error_of(R"("select":{"nodes":[1]})"), bad + "nodes: expected a list of strings");
   EXPECT_EQ(error_of(R"("select":{"role":"boss"})"), bad + "select.role: expected coordinator or worker");
-  EXPECT_EQ(error_of(R"("first":1,"quorum":1)"), bad + "first and quorum: use only one of them");
+  EXPECT_EQ(error_of(R"("first":1,"quorum":1)"),
+            bad + "the broadcast options first and quorum cannot be combined; use only one of them");
 }
 
 TEST(BroadcastOptions, an_unknown_member_is_refused_with_the_nearest_name) {

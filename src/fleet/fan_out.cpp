@@ -218,7 +218,7 @@ void FanOut::cancel_unstarted() {
   for (; next_ < nodes_.size(); ++next_) {
     if (states_[next_] != State::waiting) continue;
     const std::string_view why =
-        quorum_reached_ == false ? "its quorum can no longer be reached" : stopped_by_;
+        quorum_reached_ == false ? "too many nodes have failed for the quorum to be reached" : stopped_by_;
     finish_node(next_, FanOutRow::of(nodes_[next_], fail(not_begun(why))));
   }
 }

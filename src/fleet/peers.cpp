@@ -119,7 +119,8 @@ Result<AuditEvent> forwarded_event(const PeerCall& call, std::string action, std
   const Value &subject = call.body["actor"]["subject"], &role = call.body["actor"]["role"];
   if (!subject.is_string() || !role.is_string() || !is_subject(subject.as_string()))
     return fail(Errc::invalid_request,
-                "malformed request from another node: actor must be an object with subject and role");
+                "refused a malformed request from another node: actor must be an object with subject and "
+                "role; check that both nodes run the same release");
   auto by = std::make_shared<Caller>();
   by->subject = subject.as_string();
   by->role = role_of(role.as_string());

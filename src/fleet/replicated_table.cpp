@@ -151,8 +151,10 @@ void Replication::fetch(const std::string& node, Peers::TextDone done) {
         if (!*alive) return;
         const Result<bool> accepted = document ? accept(*document) : fail(document.error());
         if (accepted) return done(std::move(document));
-        log_.warn(spec_.logger, "the {} of node {} could not be applied on this node: {}", spec_.format.name,
-                  node, accepted.error().message());
+        log_.warn(
+            spec_.logger,
+            "the {} of node {} could not be applied on this node: {}; this node continues with its own copy",
+            spec_.format.name, node, accepted.error().message());
         done(fail(accepted.error()));
       });
 }
@@ -215,8 +217,10 @@ void Replication::notify(const std::shared_ptr<Notice>& notice, const std::strin
                 done = std::move(done)](const Result<Value>& answer) mutable {
     if (!*alive) return;
     if (!answer) {
-      log_.warn(spec_.logger, "{} has not confirmed version {} of the {}: {}", node,
-                notice->version["version"].as_int(), spec_.format.name, answer.error().message());
+      log_.warn(spec_.logger,
+                "{} has not confirmed version {} of the {}: {}; that node fetches the change itself as soon "
+                "as it can",
+                node, notice->version["version"].as_int(), spec_.format.name, answer.error().message());
       return done(answer);
     }
     const auto is_same = [&](const Value& own) {
@@ -229,7 +233,8 @@ void Replication::notify(const std::shared_ptr<Notice>& notice, const std::strin
       if (document && store_.includes(*document, notice->document.reveal())) return done(save_error);
       notice->has_learnt = notice->has_learnt || (document && own_version() != before);
       done(fail(Errc::conflict,
-                "that node's copy of the cluster's data still differs from this node's after the update"));
+                "that node has not applied the change: its copy of the cluster's data still differs from "
+                "this node's; see its log"));
     });
   };
   peers_.request(spec_.notice_route(), {.node = node, .body = notice->version, .timeout = confirm_timeout},
@@ -251,8 +256,9 @@ void Replication::on_notice(const PeerCall& call, NodeDone reply) {
   };
   if (document.is_string()) return respond(accept(document.as_string()));
   if (version.kind() != Value::Kind::integer || version.as_int() < 0)
-    return respond(Result<void>(
-        fail(Errc::invalid_request, "malformed update from another node: version must be a number")));
+    return respond(Result<void>(fail(Errc::invalid_request,
+                                     "ignored a malformed update from another node: version must be a "
+                                     "number; check that both nodes run the same release")));
   const bool has_it = hash.get<std::string>("").empty()
                           ? std::cmp_less_equal(version.as_int(), store_.version())
                           : hash.as_string() == store_.hash();

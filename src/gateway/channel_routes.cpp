@@ -65,7 +65,8 @@ void open_for_client(OpenChannels& channels, Random& random, ApiContext& api, co
     exchange.set_extra_headers("Upgrade: p2p-channel/1, websocket\r\nConnection: Upgrade\r\n");
     return respond_error(api, request, exchange,
                          Error(Errc::upgrade_required,
-                               "this path opens a channel: send Upgrade: p2p-channel/1, or use a WebSocket"));
+                               "this URL path opens a channel for a shell, copy or forwarded connection: "
+                               "send Upgrade: p2p-channel/1, or use a WebSocket"));
   }
   const std::string node(request.path_params[0]);
   if (auto allowed = check_may_open(api, node); !allowed)
@@ -104,7 +105,9 @@ Result<OpenChannels::Opening> read_opening(const PeerCall& call, const std::stri
   if (!kind.is_string() || !user.is_string() || !id.is_string() || id.as_string().empty() ||
       id.as_string().size() > max_channel_id || !std::ranges::all_of(id.as_string(), is_id_character) ||
       credential.is_null() == caller->credential.has_value())
-    return fail(Errc::invalid_request, "expected the members kind, id and as, and a valid credential");
+    return fail(Errc::invalid_request,
+                "cannot open the shell, copy or forwarded connection: the request needs the fields kind, id "
+                "and as, and a valid credential");
   return OpenChannels::Opening{
       .kind = kind.as_string(),
       .request = {id.as_string(), self, user.as_string(), call.body["params"], std::move(caller)},

@@ -11,7 +11,8 @@ namespace {
 
 Result<void> check_size(const Secret& key) {
   if (AesGcm::is_key_size(key.size())) return {};
-  return fail(Errc::invalid_params, "invalid gossip key: it must be 16, 24 or 32 bytes long");
+  return fail(Errc::invalid_params,
+              "the key was not accepted for encrypting gossip: it must be 16, 24 or 32 bytes long");
 }
 
 // The header of an encrypted stream message; it is authenticated together with the payload.
@@ -42,7 +43,8 @@ Result<void> Keyring::add(Secret key) {
   if (auto fine = check_size(key); !fine) return fine;
   if (find(key.reveal()) != keys_.end()) return {};
   if (keys_.size() >= keys_limit)
-    return fail(Errc::too_large, "the gossip keyring is full; remove a key first");
+    return fail(Errc::too_large,
+                "the gossip key was not added: this node's keyring is full; remove a key first");
   keys_.emplace_back(std::move(key));
   return {};
 }
@@ -50,14 +52,17 @@ Result<void> Keyring::add(Secret key) {
 Result<void> Keyring::use(std::string_view key) {
   const auto found = find(key);
   if (found == keys_.end())
-    return fail(Errc::not_found, "this key is not in the gossip keyring; add it first");
+    return fail(
+        Errc::not_found,
+        "cannot make this key the primary gossip key: it is not in this node's keyring; add it first");
   std::rotate(keys_.begin(), found, found + 1);
   return {};
 }
 
 Result<void> Keyring::remove(std::string_view key) {
   const auto found = find(key);
-  if (found == keys_.end()) return fail(Errc::not_found, "this key is not in the gossip keyring");
+  if (found == keys_.end())
+    return fail(Errc::not_found, "cannot remove this gossip key: it is not in this node's keyring");
   if (found == keys_.begin())
     return fail(Errc::conflict,
                 "the primary gossip key cannot be removed; make another key the primary first");

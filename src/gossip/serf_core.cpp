@@ -182,9 +182,9 @@ Result<LamportTime> SerfCore::user_event(TimePoint now, std::string name, Bytes 
   if (name.empty()) return fail(Errc::invalid_params, "a Serf user event needs a name");
   if (leaving_) return fail(Errc::draining, "this node is leaving the cluster");
   if (const std::size_t size = name.size() + payload.size(); size > config_.user_event_bytes)
-    return fail(Errc::too_large,
-                fmt::format("user event \"{}\" has {} bytes with its payload; at most {} are allowed",
-                            name.substr(0, 64), size, config_.user_event_bytes));
+    return fail(Errc::too_large, fmt::format("the event \"{}\" was not sent to the other nodes: it has {} "
+                                             "bytes with its payload; at most {} are allowed",
+                                             name.substr(0, 64), size, config_.user_event_bytes));
   const LamportTime ltime = event_clock_.tick();
   on_user_event(now, UserEvent{ltime, std::move(name), std::move(payload), coalesce}, event_clock_.horizon(),
                 Source::gossip);

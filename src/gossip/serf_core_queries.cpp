@@ -111,7 +111,8 @@ Bytes SerfCore::key_response(const Query& query) {
     response.message = std::move(why);
     return encode_serf(response);
   };
-  if (keys_ == nullptr) return refuse("No keyring to modify: keys cannot be changed by queries here");
+  if (keys_ == nullptr)
+    return refuse("No keyring to modify: this node does not let Serf queries change its gossip keys");
   if (query.name == "_serf_list-keys") {
     for (const std::string_view key : keys_->keys()) response.keys.push_back(base64(key));
     if (!response.keys.empty()) response.primary_key = response.keys.front();

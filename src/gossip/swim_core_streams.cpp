@@ -54,10 +54,10 @@ void SwimCore::on_response(TimePoint now, const OpenedStream& opened, const Mess
     return;
   }
   if (const auto* remote_state = std::get_if<PushPull>(&response))
-    return merge(now, *remote_state)
-               ? finish_join(now, opened, {}, {})
-               : finish_join(now, opened, Errc::conflict,
-                             "the two nodes use incompatible protocol versions for gossip");
+    return merge(now, *remote_state) ? finish_join(now, opened, {}, {})
+                                     : finish_join(now, opened, Errc::conflict,
+                                                   "the two nodes use incompatible protocol versions for "
+                                                   "gossip; run the same release on both");
   const auto* refusal = std::get_if<ErrorReply>(&response);
   finish_join(now, opened, Errc::node_unreachable,
               refusal != nullptr ? refusal->error : "no response to the request to join");

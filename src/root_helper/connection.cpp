@@ -123,7 +123,7 @@ Outcome<std::string> check_caller(int connection) {
   ucred caller{};
   socklen_t size = sizeof caller;
   if (::getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &caller, &size) != 0)
-    return errno_failure("--serve is for p2p-admin-root.socket; stdin");
+    return errno_failure("--serve is for p2p-admin-root.socket, and cannot be run by hand; stdin");
   std::string name = "uid " + std::to_string(caller.uid) + ", pid " + std::to_string(caller.pid);
   if (caller.uid == 0 || owns_socket_file(connection, caller)) return name;
   return std::unexpected(name + ": permission denied; only root and the socket's group may use the helper");
@@ -132,7 +132,9 @@ Outcome<std::string> check_caller(int connection) {
 Outcome<Request> receive_request(int connection, Descriptors& descriptors) {
   const std::optional<char> first = receive_first_byte(connection, descriptors);
   if (!first)
-    return std::unexpected("request: expected 4 descriptors; use the p2p_as_root of the installed package");
+    return std::unexpected(
+        "the command was not run: the request to the root helper must carry 4 descriptors; use the "
+        "p2p_as_root of the installed package");
   std::string header(1, *first), body;
   if (!receive_until(connection, header, header_bytes)) return std::unexpected("request: incomplete");
   const Outcome<std::size_t> size = parse_header(header);

@@ -79,8 +79,9 @@ Response run_as_root(std::vector<std::string> command) {
   warn_of_loader_variables(request.variables);
   send_request(connection->get(), request, folder.get());
   return receive_response(connection->get())
-      .value_or(
-          Response{no_helper, "the helper ended before the command; see: journalctl -u 'p2p-admin-root*'"});
+      .value_or(Response{no_helper,
+                         "the helper that runs commands as root ended without reporting the command's "
+                         "result; see: journalctl -u 'p2p-admin-root*'"});
 }
 
 }  // namespace

@@ -45,18 +45,22 @@ std::string encode_request(const Request& request) {
 
 Outcome<std::size_t> parse_header(std::string_view header) {
   if (header.size() != header_bytes || !header.starts_with(magic))
-    return std::unexpected("request: unknown format; use the p2p_as_root of the installed package");
+    return std::unexpected(
+        "the command was not run: the request to the root helper has an unknown format; use the p2p_as_root "
+        "of the installed package");
   std::size_t size = 0;
   for (std::size_t at = header_bytes; at > magic.size(); --at)
     size = size << 8 | static_cast<unsigned char>(header[at - 1]);
-  if (size > max_body_bytes) return std::unexpected("request: the command and its variables exceed 4 MiB");
+  if (size > max_body_bytes)
+    return std::unexpected("the command was not run: its arguments and environment variables exceed 4 MiB");
   return size;
 }
 
 Outcome<Request> parse_body(std::string_view body) {
   Request request;
   for (std::size_t fields = 0; !body.empty(); ++fields) {
-    if (fields == max_fields) return std::unexpected("request: too many arguments and variables");
+    if (fields == max_fields)
+      return std::unexpected("the command was not run: it has too many arguments and environment variables");
     const std::size_t end = body.find('\0');
     if (end == 0 || end == body.npos || !add_field(request, body[0], body.substr(1, end - 1)))
       return std::unexpected("request: field " + std::to_string(fields + 1) + " is invalid");

@@ -17,8 +17,8 @@ constexpr unsigned request_seconds = 30;
 constexpr std::string_view warning = "<4>", notice = "<5>", info = "<6>";
 
 constexpr const char* jobs_continue =
-    "background processes of the command are still running, and their further output may be lost; to avoid "
-    "this wait, start them with nohup or setsid";
+    "background processes of the command are still running, and their further output may be lost; start them "
+    "with nohup or setsid, so that p2p_as_root does not wait for them";
 
 bool record(std::string_view priority, const std::string& text) {
   const std::string line = std::string(priority) + text + '\n';
@@ -53,7 +53,8 @@ int serve(int connection) {
   if (!command) return refuse(connection, {cannot_run, command.error()});
   const std::optional<int> status = wait_for_command(*command, connection);
   if (!status) {
-    record(warning, "the caller has ended; stopping the command and all that it has started");
+    record(warning,
+           "the caller has ended; stopping its root command and all processes that the command started");
     stop_command(*command);
     return 0;
   }

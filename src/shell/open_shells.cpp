@@ -102,7 +102,10 @@ Result<UniqueFd> OpenShells::attach(const std::string& id, const ChannelRequest&
   owner.attached_with = request.caller->credential;
   // A full disk must not lock the user out. The credential that opened the shell is saved in any case.
   if (auto saved = save(id, owner); !saved)
-    node_.log.warn("Shell", "the latest token of shell {} was not saved: {}", id, saved.error().message());
+    node_.log.warn("Shell",
+                   "shell {}: cannot save which token last attached to it: {}; the shell continues, but once "
+                   "this node restarts, revoking that token will not end it",
+                   id, saved.error().message());
   return try_connect_unix(path(id, ".sock"));
 }
 

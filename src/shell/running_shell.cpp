@@ -20,7 +20,9 @@ void refuse(Channel& channel, const Error& error) {
   (void)channel.flush_some();
 }
 
-Error taken_over() { return {Errc::conflict, "another client has attached to this shell"}; }
+Error taken_over() {
+  return {Errc::conflict, "you were disconnected, because another client has attached to this shell"};
+}
 
 }  // namespace
 
@@ -186,7 +188,7 @@ void RunningShell::send() {
 std::string RunningShell::end_reason() const {
   if (status_) return "exit status " + std::to_string(*status_);
   if (end_ == End::revoked) return "the user's access was revoked";
-  if (end_ == End::abandoned) return "the client did not return within 10 minutes";
+  if (end_ == End::abandoned) return "the client was disconnected and did not reconnect within 10 minutes";
   return end_ == End::closed ? "closed by the client" : "stopped by a signal on the machine";
 }
 

@@ -32,7 +32,9 @@ Result<void> ShellStream::rewind_output(const Value& received_by_peer) {
 Result<void> ShellStream::confirm(const Value& position) {
   const std::optional<std::uint64_t> received = read_count(position);
   if (!received || *received < confirmed_ || *received - confirmed_ > sent_)
-    return fail(Errc::parse_error, "shell: the other end confirmed a position that it cannot have reached");
+    return fail(Errc::parse_error,
+                "shell: disconnected by a protocol error between the client and the node (data was confirmed "
+                "that was never sent); to resume, use --attach within 10 minutes");
   const std::size_t bytes = *received - std::exchange(confirmed_, *received);
   unconfirmed_.erase(0, bytes);
   sent_ -= bytes;
@@ -46,7 +48,9 @@ Result<Value> ShellStream::take(const ChannelFrame& frame) {
   }
   if (frame.type == ChannelFrame::Type::data) {
     if (input_.size() + frame.body.size() > window)
-      return fail(Errc::parse_error, "shell: the other end sent more than 256 KiB without a confirmation");
+      return fail(Errc::parse_error,
+                  "shell: disconnected by a protocol error between the client and the node (more than 256 "
+                  "KiB of unconfirmed data); to resume, use --attach within 10 minutes");
     input_ += frame.body;
     return Value();
   }

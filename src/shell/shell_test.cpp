@@ -122,7 +122,7 @@ TEST_F(ShellFiles, a_shell_ends_when_its_client_stays_away_for_ten_minutes) {
   RunningShell({"a", process, recorder, listen_on_path(folder + "/a.sock", 1).value(), signals, hurried})
       .run(Channel(socket_pair().value().first));
   EXPECT_GT(hurried.time, Instant(10min));
-  EXPECT_EQ(files.end_of("a"), "the client did not return within 10 minutes");
+  EXPECT_EQ(files.end_of("a"), "the client was disconnected and did not reconnect within 10 minutes");
   for (int tries = 0; !process.exit_status() && tries < 300; ++tries) (void)::poll(nullptr, 0, 100);
   EXPECT_TRUE(process.exit_status());
 }

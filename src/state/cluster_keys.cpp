@@ -83,7 +83,9 @@ Result<Secret> gossip_file_of(const std::vector<Secret>& keys) {
   std::string bytes;
   for (const Secret& key : keys) {
     if (key.size() != key_bytes)
-      return fail(Errc::invalid_params, "invalid gossip key: it must be 32 bytes long");
+      return fail(Errc::invalid_params,
+                  "a gossip key received from the cluster is not 32 bytes long, so the keys were not saved; "
+                  "check that all nodes run the same release");
     bytes += key.reveal();
   }
   Secret all(std::move(bytes));
@@ -126,7 +128,9 @@ Result<std::string> read_cluster_id(const StateDir& state) {
 
 Result<std::vector<FileChange>> files_of_keys(const ClusterKeys& keys) {
   if (!is_cluster_id(keys.cluster_id))
-    return fail(Errc::invalid_params, "invalid cluster id: it must be 32 hexadecimal digits");
+    return fail(Errc::invalid_params,
+                "cannot join: the cluster id that the coordinator sent is not 32 hexadecimal digits; check "
+                "that both machines run the same release");
   auto gossip = gossip_file_of(keys.gossip_keys);
   if (!gossip) return fail(std::move(gossip.error()));
   const std::pair<std::string_view, std::string> problems[] = {

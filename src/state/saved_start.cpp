@@ -25,7 +25,8 @@ Result<Value> parse_starts(const StateDir& state, std::string_view text) {
   auto document = json::parse(text, small_file);
   if (!document) return unusable_starts(state, "is damaged (" + document.error().message() + ")");
   const Value& version = (*document)["format"];
-  if (version.kind() != Value::Kind::integer) return unusable_starts(state, "is damaged (it has no format)");
+  if (version.kind() != Value::Kind::integer)
+    return unusable_starts(state, "is damaged (it has no format number)");
   if (version != Value(starts_format)) return unusable_starts(state, "was written by a newer p2p_admin");
   return document;
 }
@@ -79,7 +80,8 @@ Result<void> write_saved_start(const StateDir& state, std::string_view role, con
   if (!fits(start.address) || !fits(start.node_id) || !fits(start.advertise) ||
       !std::ranges::all_of(start.coordinators, fits) || start.coordinators.size() > max_coordinators)
     return fail(Errc::invalid_params,
-                "an address or node name in the start options is too long to be saved for the next start");
+                "an address or node name in the start options is too long, or there are too many coordinator "
+                "addresses");
   return state.update(starts_file, [&](std::string_view text) -> Result<Secret> {
     Result<Value> document = Value{{"format", starts_format}};
     if (!text.empty()) document = parse_starts(state, text);

@@ -329,7 +329,10 @@ class LocalTrust(NodeCase):
         for host in ("127.0.0.1", "localhost", f"localhost:{self.node.port + 1}"):
             self.assertEqual(self.node.request("GET", "/health", headers={"Host": host}).status, 200, host)
             self.assertEqual(self.node.get("/cluster/nodes", headers={"Host": host}).status, 200, host)
-            self.refused({"Host": host}, "Host names another port, as behind a port forward or a proxy")
+            self.refused(
+                {"Host": host},
+                "the Host header names another port than this node's, as it does behind a port forward or a proxy",
+            )
 
     def test_a_request_with_another_origin_is_refused(self):
         for origin in (

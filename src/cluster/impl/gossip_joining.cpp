@@ -72,7 +72,8 @@ void GossipLoop::join_seed(const std::string& seed) {
   });
   if (is_queued) return;
   resolving_.erase(seed);
-  joiner_.on_failed(seed, "cannot resolve its name now, because the node's background threads are busy");
+  joiner_.on_failed(seed,
+                    "cannot resolve its host name yet, because this node's background threads are busy");
 }
 
 /// Contacts all addresses of the seed, except those of the other IP version, which this node's UDP socket
@@ -153,9 +154,11 @@ void GossipLoop::save_members_when_due() {
 // ---------------------------------------------------------------- changed keys
 
 void GossipLoop::keys_changed(std::string_view what) {
-  dependencies_.log.warn(
-      "Gossip", "another member changed the cluster's keys for gossip: a key was {}; keys in use: {}{}", what,
-      keys_.keys().size(), settings_.save_keys ? "" : "; they are not saved for the next start");
+  dependencies_.log.warn("Gossip",
+                         "another member changed the cluster's keys for gossip (act only if you did not "
+                         "expect this): a key was {}; keys in use: {}{}",
+                         what, keys_.keys().size(),
+                         settings_.save_keys ? "" : "; they are not saved for the next start");
   save_keys_due_ = settings_.save_keys != nullptr;
   save_keys();
 }
@@ -246,7 +249,8 @@ void GossipLoop::clear_stale_endpoint_if_pinged(const std::vector<gossip::Messag
     return ping != nullptr && ping->node == settings_.node_id;
   });
   if (!has_ping) return;
-  dependencies_.log.info("Gossip", "the other members know the new address of {}; the old one was {}",
+  dependencies_.log.info("Gossip",
+                         "the other members know the new address of this node ({}); the old one was {}",
                          settings_.node_id, stale_endpoint_->text());
   stale_endpoint_.reset();
   publish_soon();

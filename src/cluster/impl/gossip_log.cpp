@@ -29,7 +29,8 @@ void GossipLog::event(const gossip::MemberEvent& event, gossip::TimePoint now) {
     case LogRateLimiter::Decision::write_last:
       write(event);
       return log_.warn("Gossip",
-                       "{}: this happens too often to log; further events are only counted for this minute",
+                       "the event '{}' happens too often to log; further events are only counted for this "
+                       "minute; 'p2p_admin nodes' shows the current status",
                        describe_event_kind(event.kind));
     case LogRateLimiter::Decision::suppress: return;
   }
@@ -38,7 +39,8 @@ void GossipLog::event(const gossip::MemberEvent& event, gossip::TimePoint now) {
 void GossipLog::summarise(gossip::TimePoint now) {
   for (std::size_t kind = 0; kind < LogRateLimiter::kinds; ++kind)
     if (const std::size_t more = events_.take_suppressed(kind, now); more != 0)
-      log_.warn("Gossip", "{}: further occurrences within a minute: {} (not logged individually)",
+      log_.warn("Gossip",
+                "the event '{}' had further occurrences within a minute: {} (not logged individually)",
                 describe_event_kind(static_cast<gossip::MemberEventKind>(kind)), more);
 }
 

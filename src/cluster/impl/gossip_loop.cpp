@@ -146,10 +146,11 @@ void GossipLoop::log_rejected_streams() {
   const std::uint64_t all = streams_.rejected();
   dependencies_.counters.rejected_streams += all - std::exchange(rejected_streams_counted_, all);
   if (const std::uint64_t more = rejected_streams_warning_.take(all, now()); more != 0)
-    dependencies_.log.warn("Gossip",
-                           "too many concurrent gossip connections: closed {} of them, most recently from "
-                           "{}; this may be an attempt to keep nodes from joining",
-                           more, streams_.last_rejected().text());
+    dependencies_.log.warn(
+        "Gossip",
+        "too many concurrent gossip connections: closed {} of them, most recently from {}; this may be an "
+        "attempt to keep nodes from joining, so block that address if it is not one of your machines",
+        more, streams_.last_rejected().text());
 }
 
 void GossipLoop::on_frame(gossip::StreamId id, std::string frame) {
@@ -295,7 +296,10 @@ void GossipLoop::user_event(std::string name, std::string payload) {
 void GossipLoop::set_keys(const std::vector<Secret>& keys) {
   for (const Secret& key : keys)
     if (auto added = keys_.add(key.clone()); !added)
-      dependencies_.log.error("Gossip", "keys: a new gossip key cannot be used: {}", added.error().message());
+      dependencies_.log.error("Gossip",
+                              "a new key for encrypting gossip cannot be used and is skipped: {}; this node "
+                              "continues with its other keys",
+                              added.error().message());
   if (keys.empty() || !keys_.use(keys.front().reveal())) return;
   std::vector<Secret> old;
   for (const std::string_view known : keys_.keys())
@@ -346,11 +350,11 @@ void GossipLoop::update_detached() {
 void GossipLoop::warn_of_forged_incarnations() {
   const gossip::Membership::ForgedIncarnations& forged = core_.swim().forged_incarnations();
   if (const std::uint64_t more = forged_incarnations_warning_.take(forged.count, now()); more != 0)
-    dependencies_.log.warn(
-        "Gossip",
-        "gossip messages with an impossibly high incarnation (the version number of a member's state): {}, "
-        "most recently about {}; a node with the cluster's key is faulty or hostile",
-        more, forged.last);
+    dependencies_.log.warn("Gossip",
+                           "received {} gossip messages with an impossibly high incarnation (the version "
+                           "number of a member's state), most recently about {}; a node with the cluster's "
+                           "key is faulty or hostile; if this continues, find that node and remove it",
+                           more, forged.last);
 }
 
 void GossipLoop::record_round_trip() {
@@ -372,7 +376,8 @@ void GossipLoop::broadcast_tags() {
   }
   if (phase_ != Phase::not_started) tags_sent_at_ = at;  // before the start nothing is sent
   if (auto result = core_.set_tags(at, with_node_tags(settings_.tags, degraded_reasons_, draining_)); !result)
-    dependencies_.log.error("Gossip", "cannot announce this node's tags to the other nodes: {}",
+    dependencies_.log.error("Gossip",
+                            "cannot announce this node's tags, so the other nodes still see the old ones: {}",
                             result.error().message());
   act();
   publish_soon();
