@@ -37,7 +37,9 @@ inline constexpr std::size_t max_environment_bytes = std::size_t{96} << 10;
       return "env: the value of " + name + " must be a string without NUL bytes";
     bytes += value.as_string().size();
   }
-  return bytes > max_environment_bytes ? "env: the values exceed 96 KiB in total" : "";
+  return bytes > max_environment_bytes ? "env: the values of the environment variables exceed 96 KiB in "
+                                         "total, which is the limit; pass less data in them"
+                                       : "";
 }
 
 /// Why a command cannot start with `values`, when its job has the variables `names`; empty when it can.

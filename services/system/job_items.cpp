@@ -47,7 +47,7 @@ std::string error_of(const CommandOutcome& outcome, bool is_cancelled) {
     case CommandOutcome::End::not_started: return "cannot be started: " + outcome.failure;
     case CommandOutcome::End::stopped: break;
   }
-  return is_cancelled ? "cancelled" : "terminated because the node was stopped";
+  return is_cancelled ? "cancelled" : "the command was terminated because the node was stopped";
 }
 
 }  // namespace

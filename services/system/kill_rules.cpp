@@ -51,8 +51,9 @@ std::optional<Error> signal_denial(const SignalTarget& target, const KillRules& 
   if (stat.pid == rules.node_pid)
     return not_allowed_error(process + " is this node itself", "stop it with its service manager");
   if (stat.ppid == rules.node_pid)
-    return not_allowed_error(process + " is a child of this node",
-                             "stop a service with `service disable`, or a command by cancelling its call");
+    return not_allowed_error(
+        process + " is a child of this node",
+        "to stop a service, use `p2p_admin service disable`; to stop a command, cancel its call");
   if (rules.scope == KillScope::own && target.real_uid != rules.own_uid)
     return not_allowed_error(process + " does not belong to the node's user",
                              "set system.processes_kill to \"any\" to allow it");

@@ -145,8 +145,8 @@ Task<> Run::cleanup() {
   try {
     while (commands_.running() + systemctl_.running() + job_pool_.running() > 0) co_await sleep(10_ms);
   } catch (const Error&) {
-    logger.warning(
-        "the system service stopped before all commands had finished; killing them");  // by the pools' destructors
+    // The pools' destructors kill them.
+    logger.warning("the system service is stopping and kills the commands that are still running");
   }
 }
 

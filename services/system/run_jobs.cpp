@@ -111,7 +111,10 @@ Run::~Run() {
 }
 
 NodeJobs& Run::jobs() const {
-  if (jobs_ == nullptr) throw Error(Errc::unavailable, "this node does not store jobs");
+  if (jobs_ == nullptr)
+    throw Error(Errc::unavailable,
+                "jobs are not available: the service `system` was started without the node's job store; this "
+                "is a bug, so please report it");
   return *jobs_;
 }
 
@@ -159,7 +162,9 @@ Task<> Run::start_detached(DetachedOrder order) {
   DetachedCommands* const detached = jobs().detached();
   const Context& call = co_await this_call();
   if (detached == nullptr || jobs().is_revocable(call))
-    throw Error(Errc::invalid_params, "user, input and reboot are only for jobs; use POST /jobs");
+    throw Error(Errc::invalid_params,
+                "the parameters user, input and reboot are only for jobs, not for direct calls; start a job "
+                "with POST /jobs");
   job_commands_.refuse_if_cancelled(order.job);
   if (order.user.empty())
     order.variables.insert(order.variables.begin(), job_pool_.environment().begin(),

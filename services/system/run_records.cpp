@@ -41,7 +41,9 @@ void set_node_records(BaseService& system, NodeRecords& records) {
 
 NodeRecords& Run::records() const {
   if (records_ == nullptr)
-    throw Error(Errc::unavailable, "this node does not store records (logs, audit log and call history)");
+    throw Error(Errc::unavailable,
+                "logs, the audit log and the call history are not available: the service `system` was "
+                "started without them; this is a bug, so please report it");
   return *records_;
 }
 

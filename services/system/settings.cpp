@@ -24,7 +24,8 @@ KillScope scope_of(const Value& value, std::vector<std::string>& warnings) {
   if (word == "own") return KillScope::own;
   if (word == "any") return KillScope::any;
   if (word != "none")
-    warnings.emplace_back("system.processes_kill must be \"own\", \"any\" or \"none\"; \"none\" is used");
+    warnings.emplace_back(
+        "system.processes_kill must be \"own\", \"any\" or \"none\"; \"none\" is used until you correct it");
   return KillScope::none;
 }
 

@@ -125,7 +125,7 @@ void LiveService::abort_start(Stop why, std::string message) {
   abort_reason_ = std::move(message);
   task_->stop(why);
   start_time_limit(times_.after_cancel, [this] {
-    leak("initialize() neither returned nor ended when it was cancelled");
+    leak("initialize() kept running after it was cancelled");
     finish_initialize(initialize_failure(abort_reason_));
   });
 }
@@ -199,8 +199,7 @@ void LiveService::run_cleanup() {
   if (!needs_cleanup_) return unload(executor_.clock().now() + times_.after_cancel);
   start_time_limit(times_.stop, [this] {
     task_->stop(Stop::timeout);
-    start_time_limit(times_.after_cancel,
-                     [this] { leak("cleanup() neither returned nor ended when it was cancelled"); });
+    start_time_limit(times_.after_cancel, [this] { leak("cleanup() kept running after it was cancelled"); });
   });
   task_ = std::make_unique<ServiceTask>(dependencies_.runner, runtime_.identity(), "cleanup");
   BaseService& object = instance_->object();
@@ -215,7 +214,7 @@ void LiveService::run_cleanup() {
 void LiveService::unload(Instant leave_at) {
   const Instant now = executor_.clock().now();
   if (runtime_.blocking_jobs() == 0) return quiesce_([this] { finish_unload(); });
-  if (now >= leave_at) return leak("its blocking work did not end");
+  if (now >= leave_at) return leak("work that it started with run_blocking did not finish in time");
   executor_.post_at(now + drain_poll_interval, [this, leave_at] { unload(leave_at); });
 }
 
@@ -237,7 +236,7 @@ void LiveService::wait_for_threads(Instant leave_at) {
     dependencies_.log.write(
         left.why == CodeLeft::Why::callable ? LogLevel::info : LogLevel::warn, "Hosting",
         fmt::format(
-            "{}: the old code from load number {} stays in memory ({} KiB) until the node exits: {}{}", name_,
+            "{}: the old code (generation {}) stays in memory ({} KiB) until the node exits: {}{}", name_,
             number_, (left.bytes + 1023) / 1024, left.reason,
             left.why == CodeLeft::Why::threads ? "; stop threads in cleanup()" : "; no action is needed"));
   leaked_ = left.why == CodeLeft::Why::threads;  // which may still use the object and its logger
@@ -250,10 +249,10 @@ void LiveService::wait_for_threads(Instant leave_at) {
 void LiveService::leak(const std::string& why) {
   leaked_ = true;
   limit_timer_ = 0;
-  dependencies_.log.warn("Hosting",
-                         "{}: the old version from load number {} stays in memory: {}; its memory is freed "
-                         "when the node restarts",
-                         name_, number_, why);
+  dependencies_.log.warn(
+      "Hosting",
+      "{}: the old version (generation {}) stays in memory: {}; its memory is freed when the node restarts",
+      name_, number_, why);
   if (on_retired_) {
     auto gone = std::move(on_retired_);
     gone(End::leaked);

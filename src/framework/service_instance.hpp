@@ -22,7 +22,7 @@ struct CodeLeft {
     loader     ///< the dynamic loader keeps it, as it may still have to destroy variables of threads
   };
   Why why = Why::nothing;
-  std::string reason;     ///< "2 threads that it has started still run"
+  std::string reason;     ///< "2 threads that the service started are still running"
   std::size_t bytes = 0;  ///< of memory
 };
 

@@ -156,7 +156,8 @@ void ServiceRegistry::mark_pending(const std::string& folder) {
   const auto found = slots_.find(folder);
   if (found == slots_.end() || std::exchange(found->second->pending, true)) return;
   log_.info("Registry",
-            "{}: its folder has changed; the new version waits for a reload (reload = \"manual\")",
+            "{}: its folder has changed, but reload = \"manual\" is set; load the new version with "
+            "`p2p_admin service reload`",
             found->second->service);
   notify_changed(*found->second);
 }

@@ -48,7 +48,7 @@ void ServiceRegistry::start_after_calls(const std::string& folder, std::uint64_t
                         [this, folder, candidate, since] { start_after_calls(folder, candidate, since); });
       return;
     }
-    log_.info("Registry", "{}: starting the new version; {} {} in the old one", at.service,
+    log_.info("Registry", "{}: starting the new version while {} {} to run in the old version", at.service,
               std::to_string(calls) + (only_streams ? " stream" : " call") + (calls == 1 ? "" : "s"),
               calls == 1 ? "continues" : "continue");
   }

@@ -260,8 +260,10 @@ std::optional<FailureReason> ServiceRegistry::hand_over_state(Slot& at, LiveServ
     at.handed_over_state = from.instance().object().hand_over();
   } catch (...) {
     at.handed_over_state = Value();
-    log_.error("Service." + at.service, "hand_over() failed: {}; the new version starts without its state",
-               exception_text(std::current_exception()));
+    log_.error(
+        "Service." + at.service,
+        "hand_over() failed: {}; the new version of the service starts without the old version's state",
+        exception_text(std::current_exception()));
   }
   auto failure = restore_state(at, to);
   if (const auto took = executor_.clock().now() - before; took > slow_hand_over)

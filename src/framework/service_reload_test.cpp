@@ -160,8 +160,8 @@ TEST_F(ServiceReload, a_call_that_never_ends_keeps_the_code_loaded_but_stops_bac
   EXPECT_EQ(node.services.leaked(), 1u);
   EXPECT_EQ(node.count("cleanup a1"), 0);
   EXPECT_EQ(node.count("destroy a1"), 0);
-  EXPECT_TRUE(node.log.has(
-      "WARN | Hosting | a: the old version from load number 1 stays in memory: 1 call did not end"))
+  EXPECT_TRUE(
+      node.log.has("WARN | Hosting | a: the old version (generation 1) stays in memory: 1 call did not end"))
       << node.log.text();
   const int before = ticks;
   node.executor.advance(10s);
@@ -218,7 +218,8 @@ TEST_F(ServiceReload, blocking_work_that_never_ends_keeps_the_code_loaded) {
   node.offer("a", "a2");
   node.executor.advance(15s);
   EXPECT_EQ(node.services.leaked(), 1u);
-  EXPECT_TRUE(node.log.has("its blocking work did not end")) << node.log.text();
+  EXPECT_TRUE(node.log.has("work that it started with run_blocking did not finish in time"))
+      << node.log.text();
   node.executor.run_pool();
 }
 

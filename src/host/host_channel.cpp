@@ -156,7 +156,9 @@ HostChannel::HostChannel(Loop& loop, UniqueFd socket, HostListener& listener)
 HostChannel::~HostChannel() { *alive_ = false; }
 
 Result<std::int64_t> HostChannel::send_request(std::string_view method, const Value& params) {
-  if (stream_ == nullptr) return fail(Errc::unavailable, "the connection to the service is closed");
+  if (stream_ == nullptr)
+    return fail(Errc::unavailable,
+                "the node's connection to the service's process is closed, so the request was not sent");
   stream_->flush_soon();
   if (!Frame(stream_->output()).id(++last_id_).method(method).member("params", params).close())
     return fail(
@@ -251,8 +253,8 @@ std::string HostChannel::fail_message(std::string_view frame, Error why) {
                       Value{{"id", stream}, {"reason", "caller"}});  // a gap must not go unnoticed
     listener_.on_response(stream, fail(result_without_memory(why)));
   } else if (!has_method) {
-    return "it has sent a message that does not fit in the node's memory and does not begin with the id of a "
-           "call";
+    return "the service sent a message that is too large for the node's free memory and does not begin with "
+           "the id of a call";
   }
   return {};
 }
@@ -275,7 +277,7 @@ std::string HostChannel::handle_frame(std::string_view frame) {
     return {};
   }
   if (!numbered || message.has_result == message.has_error)
-    return "it has sent a message that is neither a request, a response nor a notification";
+    return "the service sent a message that is not a JSON-RPC request, response or notification";
   if (message.has_error)
     listener_.on_response(message.id.as_int(), fail(parse_host_error(message.error)));
   else

@@ -130,8 +130,8 @@ TEST_F(HostChannelTest, an_invalid_message_ends_the_connection) {
   };
   EXPECT_EQ(end_after("{", {}), "end: it has sent an invalid message: lin");
   EXPECT_EQ(end_after("[1]"), "end: it has sent an invalid message: exp");
-  EXPECT_EQ(end_after(R"({"id":1})"), "end: it has sent a message that is neith");
-  EXPECT_EQ(end_after(R"({"id":"a","result":1})"), "end: it has sent a message that is neith");
+  EXPECT_EQ(end_after(R"({"id":1})"), "end: the service sent a message that is ");
+  EXPECT_EQ(end_after(R"({"id":"a","result":1})"), "end: the service sent a message that is ");
   EXPECT_EQ(end_after("x", 0xffffffff), "end: it has sent a frame of 4294967295 b");
 }
 

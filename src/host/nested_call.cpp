@@ -148,7 +148,10 @@ void NestedCall::on_complete(detail::Completion* completion) noexcept {
   if (self.pending_.record != nullptr)
     self.runtime_.drop_call(self.pending_);  // a stream not read to its end
   Ended ended = std::move(self.ended_);
-  if (self.too_large_) return ended(fail(Errc::too_large, "an item of the stream is over 16 MiB"));
+  if (self.too_large_)
+    return ended(fail(Errc::too_large,
+                      "an item of the stream is over 16 MiB, the limit for a service's process; make the "
+                      "method send smaller items"));
   const bool failed = self.pending_.error.has_value();
   Result<Value> result =
       failed ? Result<Value>(fail(*std::move(self.pending_.error)))

@@ -113,8 +113,9 @@ void ServiceHost::on_hello(std::int64_t id, const Value& params) {
     return refuse({Errc::unauthenticated,
                    "the handshake message hello has the wrong token; send the value of P2P_TOKEN"});
   if (params["protocol"] != Value(1))
-    return refuse(
-        {Errc::invalid_request, "its protocol version is not supported: this node supports version 1"});
+    return refuse({Errc::invalid_request,
+                   "its protocol version is not supported: this node supports version 1; the service must "
+                   "send protocol 1 in its hello message"});
   Result<DeclaredService> declared = parse_declared_service(params["service"]);
   if (!declared) return refuse(std::move(declared.error()));
   loop_.cancel(std::exchange(timer_, 0));
@@ -228,7 +229,7 @@ void ServiceHost::on_request(std::int64_t id, std::string_view method, Value par
     return channel_->send_response(id,
                                    fail(Errc::method_not_found, "unknown request " + std::string(method)));
   if (channel_->queued() > 4 * max_queued_bytes)
-    return channel_->close("it does not read the responses to its calls");
+    return channel_->close("the service does not read the responses to the calls that it makes");
   if (channel_->queued() > max_queued_bytes)
     return channel_->send_response(
         id,
@@ -244,7 +245,7 @@ void ServiceHost::on_request(std::int64_t id, std::string_view method, Value par
 
 void ServiceHost::start_nested_call(std::int64_t id, bool is_broadcast, Value params) {
   const auto most = static_cast<std::size_t>(launch_.limits.in_flight);
-  if (nested_.contains(id)) return channel_->close("it reused the id of a running call");
+  if (nested_.contains(id)) return channel_->close("the service reused the id of a running call");
   if (launch_.limits.in_flight > 0 && nested_.size() >= 2 * most)
     return channel_->send_response(
         id, fail(Errc::overloaded,
@@ -255,8 +256,9 @@ void ServiceHost::start_nested_call(std::int64_t id, bool is_broadcast, Value pa
   if (const Value& parent = params["parent"]; !parent.is_null()) {
     const auto call = parent.kind() == Value::Kind::integer ? calls_.find(parent.as_int()) : calls_.end();
     if (call == calls_.end() || call->second->context().owner == nullptr)
-      return channel_->send_response(
-          id, fail(Errc::cancelled, "the calling method has already ended, so its call was not run"));
+      return channel_->send_response(id, fail(Errc::cancelled,
+                                              "the call was not run, because the method that made it had "
+                                              "already ended; await calls before the method returns"));
     inside = &call->second->context();
   }
   auto items = [this, id](const Value& batch) { return channel_->send_items(id, batch.as_array()); };
@@ -275,7 +277,7 @@ void ServiceHost::finish_nested_call(std::int64_t id, Result<Value> result) {
   nested_.erase(found);
   channel_->send_response(id, result);
   if (channel_->queued() > 4 * max_queued_bytes)
-    channel_->close("it does not read the responses to its calls");
+    channel_->close("the service does not read the responses to the calls that it makes");
   loop_.post([call] {});
 }
 
@@ -308,7 +310,7 @@ void ServiceHost::on_notification(std::string_view method, Value params, std::si
     for (Member& member : params.make_object())
       if (member.first == "items") items = std::move(member.second);
     if (!call->second->on_items(std::move(items), size))
-      channel_->close("it has sent more stream items than the node had requested");
+      channel_->close("the service sent more stream items than the node had requested");
   } else if (method == "$/progress" && call != calls_.end()) {
     const Value &value = params["value"], &text = params["text"];
     const bool is_number = value.kind() == Value::Kind::real || value.kind() == Value::Kind::integer;

@@ -40,7 +40,9 @@ HostingResult<Digest> digest_of_file(const std::string& path, std::size_t& total
     total += static_cast<std::size_t>(got);
     if (size > max_dependency_size) return failure("is larger than 64 MiB; a service cannot include it");
     if (total > max_dependencies_size)
-      return failure("makes the included files larger than 512 MiB in total");
+      return failure(
+          "makes the included files larger than 512 MiB in total, the limit for a service; include fewer or "
+          "smaller files");
     sum.add({piece.data(), static_cast<std::size_t>(got)});
   }
 }

@@ -66,7 +66,9 @@ class Lister {
     listing_.folders.push_back(inside);
     for (const std::string& name : names_in(folder, FolderListing::max_files)) {
       if (listing_.files.size() >= FolderListing::max_files || level > FolderListing::max_levels)
-        return add_problem(path, "too many files or levels: the limit is 1000 files and 8 levels of folders");
+        return add_problem(path,
+                           "the service's folder has too many files or levels: the limit is 1000 files and 8 "
+                           "levels of folders; move some elsewhere");
       struct stat facts{};
       if (::fstatat(folder.get(), name.c_str(), &facts, AT_SYMLINK_NOFOLLOW) != 0)
         continue;  // gone meanwhile

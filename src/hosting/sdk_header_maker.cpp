@@ -91,7 +91,10 @@ void SdkHeaderMaker::on_made(const std::string& key, std::shared_ptr<const SdkHe
     return log_.debug("Hosting", "precompiled the SDK header, so services compile faster");
   }
   if (!names_transient_error(why)) failed_ = key;  // else the next builds try again
-  log_.warn("Hosting", "the SDK's header cannot be precompiled, so services take longer to compile: {}", why);
+  log_.warn(
+      "Hosting",
+      "the SDK's header cannot be precompiled, so C++ services take longer to compile, but still work: {}",
+      why);
 }
 
 }  // namespace p2p

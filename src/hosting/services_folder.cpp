@@ -124,7 +124,9 @@ void ServicesFolder::read_disabled() {
   if (!settings_.read_disabled) return;
   const Result<std::string> text = settings_.read_disabled();
   if (!text && text.error().code() != Errc::not_found)
-    log_.error("Hosting", "the list of disabled services cannot be read, so all services are enabled: {}",
+    log_.error("Hosting",
+               "the list of disabled services in the state directory cannot be read, so all services are "
+               "enabled: {}; disable them again with `p2p_admin service disable`",
                text.error().message());
   if (!text) return;
   for (std::string_view rest = without_byte_order_mark(*text); !rest.empty();) {

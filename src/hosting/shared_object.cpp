@@ -40,8 +40,8 @@ bool is_mapped(const std::string& path) {
 }
 
 std::string threads_text(std::size_t count) {
-  if (count == 1) return "a thread that it started is still running";
-  return fmt::format("{} threads that it started are still running", count);
+  if (count == 1) return "a thread that the service started is still running";
+  return fmt::format("{} threads that the service started are still running", count);
 }
 
 /// The loader recognises a file by its path and inode, so a copy is a new library to it.

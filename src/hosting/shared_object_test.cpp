@@ -137,10 +137,10 @@ TEST_F(CodeOfAnOldVersion, stays_while_its_threads_run_and_goes_otherwise) {
   const auto before = thread_count();
   const std::string folder = node.call("mine", "start_and_leave");
   ASSERT_TRUE(reload(node, "mine"));
-  const auto told = "mine: the old code from load number " + std::to_string(node.generation("mine") - 1) +
-                    " stays in memory (";
+  const auto told =
+      "mine: the old code (generation " + std::to_string(node.generation("mine") - 1) + ") stays in memory (";
   ASSERT_TRUE(node.until([&] { return node.log.has(told); })) << node.log.text();
-  EXPECT_TRUE(node.log.has("2 threads that it started are still running; stop threads in cleanup()"))
+  EXPECT_TRUE(node.log.has("2 threads that the service started are still running; stop threads in cleanup()"))
       << node.log.text();
   EXPECT_EQ(node.log.count("stays in memory"), 1u) << node.log.text();
   EXPECT_EQ(node.registry.leaked(), 1u);

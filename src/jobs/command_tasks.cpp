@@ -50,7 +50,9 @@ Result<Value> exchange_with_task(const std::string& path, const Value& request, 
     if (response) detail::attach(*response, std::move(bytes));
     return response;
   }
-  return fail(Errc::too_large, "the process that runs the command has sent too much output at once");
+  return fail(Errc::too_large,
+              "the command's output could not be read: the process that runs the command sent more than 4 "
+              "MiB in one response");
 }
 
 Result<UniqueFd> connect_for_input(const std::string& path) {
@@ -138,7 +140,9 @@ void CommandTasks::start(const system_service::DetachedOrder& order, Reply done)
 
 void CommandTasks::ask(const std::string& job, Value request, Reply done) {
   if (requests_.size() >= max_task_requests)
-    return done(fail(Errc::overloaded, "too many commands are being read on this node; try again later"));
+    return done(fail(Errc::overloaded,
+                     "this node is already handling 256 requests for the output or status of commands, which "
+                     "is the limit; try again later"));
   const auto thread = requests_.emplace(requests_.end());
   const auto finish = [this, thread, alive = std::weak_ptr(alive_),
                        done = std::move(done)](Result<Value> response) {

@@ -121,7 +121,9 @@ std::vector<JobFiles::Loaded> JobFiles::load(Log& log) const {
   Result<void> settled = is_restored() ? stop_restored_jobs(all, log) : Result<void>();
   if (settled) settled = record_origin();
   if (!settled)
-    log.warn("Jobs", "{}/origin, which lets the node detect jobs restored from a backup, cannot be saved: {}",
+    log.warn("Jobs",
+             "the file {}/origin, with which the node detects jobs restored from a backup, cannot be saved: "
+             "{}; check that the state directory is writable and has free space",
              folder_, settled.error().message());
   return all;
 }
@@ -136,7 +138,10 @@ Result<void> JobFiles::stop_restored_jobs(std::vector<Loaded>& all, Log& log) co
   Result<void> result;
   for (Loaded& each : all) {
     if (!give_up_waiting_nodes(each.job)) continue;
-    log.warn("Jobs", "job {} was restored from a backup, so it starts no further commands", each.job.id);
+    log.warn("Jobs",
+             "job {} was restored from a backup, so it does not start on its remaining nodes; check whether "
+             "the command has already run there before you use `jobs retry`",
+             each.job.id);
     if (auto saved = save(each.job.id, json::dump(each.job.to_saved()) + '\n'); !saved) result = saved;
   }
   return result;

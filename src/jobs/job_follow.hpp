@@ -12,7 +12,8 @@
 namespace p2p {
 
 /// Each costs a call.
-inline constexpr StreamKind job_streams{128, "{} jobs are already being followed on this node"};
+inline constexpr StreamKind job_streams{
+    128, "{} clients are already following the output of jobs on this node, which is the limit"};
 
 struct FollowedJob {
   std::string job, keeper;  ///< the job, and the node that keeps it

@@ -16,7 +16,8 @@ using system_service::JobFormat;
 constexpr std::size_t max_rows_at_once = 4096;
 /// Bytes in one item. A stream buffers up to 64 items, so this bounds the memory for a slow reader.
 constexpr std::size_t max_slice = std::size_t{128} << 10;
-constexpr std::string_view damaged = "output is missing here: the job's log is damaged";
+constexpr std::string_view damaged =
+    "output is missing here: the file that stores the job's output is damaged";
 constexpr json::Limits row_limits{.string = JobLog::max_row_bytes};
 
 Value with_position(std::uint64_t position, Value row) {

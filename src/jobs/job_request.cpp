@@ -25,7 +25,7 @@ constexpr std::size_t max_job_id = 255;
 std::unexpected<Error> invalid(std::string message) { return fail(Errc::invalid_params, std::move(message)); }
 
 Result<void> check_members(const Value& body) {
-  if (!body.is_object()) return fail(Errc::invalid_request, "the body must be an object");
+  if (!body.is_object()) return fail(Errc::invalid_request, "the request body must be a JSON object");
   for (const Member& member : body.as_object()) {
     if (std::ranges::find(request_members, member.first) != request_members.end()) continue;
     Error error(Errc::invalid_request, "unknown member " + member.first.substr(0, 64));
@@ -74,7 +74,7 @@ Result<void> check_what_runs(const Value& body) {
     return invalid("stdin: expected true or false");
   const Value &command = body["command"], &script = body["script"], &exact = body["script_base64"];
   if (std::ranges::count(std::array{command.is_null(), script.is_null(), exact.is_null()}, false) != 1)
-    return invalid("command: expected either command or script");
+    return invalid("command: expected either command or script, but not both");
   if (!script.is_null()) return check_text(script, "script");
   if (!exact.is_null()) {
     std::string bytes;

@@ -223,7 +223,7 @@ void JobRun::on_end(std::size_t index, CommandEnd end) {
   node.return_code = end.return_code;
   node.duration_ms = end.duration_ms;
   if (end.certainty == Certainty::lost && job_.request.is_reboot() && !job_.is_cancelled)
-    end.error = "the machine did not return within the time limit";
+    end.error = "the machine did not return within the time limit after its reboot; check it on its console";
   node.error = shortened(std::move(end.error), max_error);
   if (!job_.request.user().empty() || job_.request.has_input()) unreleased_.push_back(index);
   if (!end.note.empty()) add_notice_row(node.id, shortened(std::move(end.note), max_error), pending_);
@@ -250,9 +250,9 @@ void JobRun::on_started(std::size_t index) {
 
 void JobRun::on_away(std::size_t index) {
   add_notice_row(job_.nodes[index].id,
-                 job_.request.is_reboot()
-                     ? "waiting for the machine to return"
-                     : "the node does not respond; waiting for it, since the command outlives it",
+                 job_.request.is_reboot() ? "waiting for the machine to return from its reboot"
+                                          : "the node does not respond; the job waits for it, because the "
+                                            "command keeps running even if the node has stopped",
                  pending_);
   flush();
 }

@@ -50,8 +50,8 @@ JobRun& Jobs::add(JobRecord job, std::shared_ptr<JobLog> log) {
     parts_.log.error("Jobs", "job {} cannot be saved: {}", id, error.message());
   };
   hooks.on_revoked = [this](const JobRecord& revoked) {
-    parts_.log.warn("Jobs", "job {} is cancelled: the access of {} was revoked", revoked.id,
-                    revoked.by.subject);
+    parts_.log.warn("Jobs", "job {} is cancelled: the access of user {}, who started it, was revoked",
+                    revoked.id, revoked.by.subject);
   };
   return runs_.emplace_front(calls_, *files_, std::move(job), std::move(log), std::move(hooks));
 }

@@ -47,7 +47,10 @@ Value NodeDetached::saved_reboot() const {
   const Result<Secret> text = node_.state.read(reboot_file_);
   const Result<Value> record = text ? json::parse(text->reveal()) : fail(text.error());
   if (!record && record.error().code() != Errc::not_found)
-    node_.log.error("Jobs", "the record of the last reboot cannot be read: {}", record.error().message());
+    node_.log.error("Jobs",
+                    "the record of the last reboot (reboot.json) cannot be read: {}; if a reboot job was "
+                    "running, check this machine yourself",
+                    record.error().message());
   return record.value_or(Value());
 }
 

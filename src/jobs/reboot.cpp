@@ -63,7 +63,10 @@ Reboot::Reboot(const Clock& clock, Machine machine, const Value& saved)
 
 void Reboot::resume() {
   if (record_.phase == Phase::ended) return;
-  if (record_.phase < Phase::rebooting) return give_up("the node was restarted before the reboot began");
+  if (record_.phase < Phase::rebooting)
+    return give_up(
+        "the machine was not rebooted, because its node was restarted before the reboot began; use `jobs "
+        "retry`");
   machine_.set_drained(true);
   step();
 }
@@ -77,7 +80,9 @@ Result<void> Reboot::start(const std::string& job, const Value& options, std::ch
   if (!machine_.has_systemd)
     return fail(Errc::conflict, "the machine was not booted with systemd, which `reboot` requires");
   if (machine_.boot_id.empty())
-    return fail(Errc::conflict, "the machine's boot id cannot be read, so a reboot could not be verified");
+    return fail(Errc::conflict,
+                "the machine was not rebooted: its boot id cannot be read from /proc, so a reboot could not "
+                "be verified");
   if (record_.phase != Phase::ended || is_busy_)
     return fail(Errc::conflict, "job " + record_.job + " is already rebooting this machine");
   record_ = {.job = job,
@@ -167,11 +172,16 @@ void Reboot::check() {
   const auto succeed = [this](const std::string& prefix) {
     record_.is_unchecked = holds_drain_ = false;
     machine_.set_drained(record_.was_drained);
-    end(Value{{"status", "done"}}, prefix + (record_.was_drained ? "the node stays drained, as it was before"
-                                                                 : "accepting calls again"));
+    end(Value{{"status", "done"}},
+        prefix + (record_.was_drained
+                      ? "the node stays drained, because it was already drained before the reboot"
+                      : "accepting calls again"));
   };
   if (record_.check.empty()) return succeed({});
-  if (is_cancelled_) return end_drained("cancelled", "cancelled after the reboot, before the check passed");
+  if (is_cancelled_)
+    return end_drained(
+        "cancelled",
+        "the job was cancelled after the machine had rebooted, but before the --check command passed");
   if (waiting_since_ != Instant() && clock_.now() - waiting_since_ < pause_between_checks) return;
   run(record_.check, [this, succeed](const Value& ended) {
     waiting_since_ = clock_.now();

@@ -250,7 +250,8 @@ void RemoteCommand::on_not_found(const Error& error) {
   const std::chrono::milliseconds uptime(unsigned_in(error.detail()["uptime_ms"]));
   if (!may_start_again_ || uptime <= now() - first_start_)
     return end({.certainty = Certainty::unknown,
-                .error = "outcome unknown: a node was restarted before the command's result was recorded"});
+                .error = "outcome unknown: a node was restarted before the command's result was recorded; "
+                         "check the machine before you retry"});
   unreachable_since_.reset();
   if (!is_lost_ && !wants_stop_ && starts_ < max_starts)
     return schedule(State::starting, pause_between_tries, &RemoteCommand::send_start);

@@ -168,7 +168,9 @@ bool TaskCommand::cancel() {
 }
 
 void TaskCommand::feed(Channel& channel) {
-  if (!input_) return (void)channel.send_error({Errc::conflict, "the job was started without `stdin`"});
+  if (!input_)
+    return (void)channel.send_error(
+        {Errc::conflict, "the command accepts no input, because its job was started without `stdin`"});
   input_->feed(channel, [this] { command_->kill(); });
 }
 

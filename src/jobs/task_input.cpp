@@ -59,8 +59,12 @@ Result<void> TaskInput::await_client() {
   std::unique_lock lock(mutex_);
   if (!changed_.wait_for(lock, time_to_connect, [this] { return state_ != State::awaited; }))
     state_ = State::given_up;
-  if (state_ == State::given_up) return fail(Errc::timeout, "the client did not send the input for --stdin");
-  if (state_ == State::broken) return fail(Errc::cancelled, "the input broke off before the command started");
+  if (state_ == State::given_up)
+    return fail(Errc::timeout,
+                "the command was not started: the client did not send the input for --stdin in time");
+  if (state_ == State::broken)
+    return fail(Errc::cancelled,
+                "the command was not started, because the client's input for --stdin was interrupted");
   return {};
 }
 
@@ -96,9 +100,11 @@ void TaskInput::close_pipe() {
 void TaskInput::feed(Channel& channel, const std::function<void()>& kill) {
   {
     const std::lock_guard lock(mutex_);
-    const Result<void> opened = state_ == State::awaited
-                                    ? open_pipe()
-                                    : fail(Errc::conflict, "the command no longer waits for input");
+    const Result<void> opened =
+        state_ == State::awaited
+            ? open_pipe()
+            : fail(Errc::conflict,
+                   "the input was refused: the command already has its input, or has stopped waiting for it");
     if (!opened) return (void)channel.send_error(opened.error());
     state_ = State::feeding;
     changed_.notify_all();
@@ -148,8 +154,11 @@ std::string TaskInput::finish() {
   const bool had_readers = pipe_ && kill_readers_of(pipe_.get());
   close_pipe();
   if (state_ == State::broken)
-    return fmt::format("the input broke off after {} bytes, so the command was killed", bytes_);
-  return had_readers ? "a background process was killed, because the command ended before its input did" : "";
+    return fmt::format("the input for --stdin was interrupted after {} bytes, so the command was killed",
+                       bytes_);
+  return had_readers ? "the command ended before its --stdin input did, so a background process that was "
+                       "still reading that input was killed"
+                     : "";
 }
 
 }  // namespace p2p

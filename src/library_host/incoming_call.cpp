@@ -36,7 +36,10 @@ void IncomingCall::call_ended(Result<Value> result) {
   record_ = nullptr;
   if (std::exchange(progress_pending_, false)) channel_.send_notification("$/progress", progress_);
   send_items();
-  if (too_large_) result = fail(Errc::too_large, "an item of the stream is over 16 MiB");
+  if (too_large_)
+    result = fail(Errc::too_large,
+                  "an item of the stream is over 16 MiB, the limit for a service's process; make the method "
+                  "send smaller items");
   channel_.send_response(id_, wants_items && result ? Result<Value>(Value()) : result);
   std::exchange(done_, {})(id_);
 }

@@ -154,7 +154,8 @@ void LibraryHost::on_response(std::int64_t id, Result<Value> result) {
 void LibraryHost::on_request(std::int64_t id, std::string_view method, Value params) {
   if (method == "ping") return channel_->send_response(id, Value::object());
   if (parts_ == nullptr || !parts_->live)
-    return channel_->send_response(id, fail(Errc::unavailable, "the service has not started yet"));
+    return channel_->send_response(
+        id, fail(Errc::unavailable, "the service has not started yet; try again later"));
   if (method == "invoke") return invoke(id, std::move(params));
   if (method == "config") return apply_config(id, params);
   if (method == "shutdown") return shut_down(id);

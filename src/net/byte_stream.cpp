@@ -72,7 +72,7 @@ struct ByteStream::Impl : std::enable_shared_from_this<Impl> {
         self->to_skip > 0 ? self->skip() : self->receive();
       } catch (const std::bad_alloc&) {
         MemoryBudget::process().count_refusal();
-        return self->end("there was not enough memory to continue");
+        return self->end("the connection was closed because there was not enough memory to read from it");
       }
       if (self->listener != nullptr) self->wait_for_input();
     });

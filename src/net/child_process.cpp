@@ -36,7 +36,9 @@ struct ChildProcess::Impl {
     const std::weak_ptr<const void> wanted = start;
     auto work = [wanted, plan = std::move(plan)]() mutable -> Result<StartedChild> {
       const ChildPlanPtr once = std::move(plan);  // closes its descriptors here
-      if (wanted.expired()) return fail(Errc::cancelled, "the result is no longer needed");
+      if (wanted.expired())
+        return fail(Errc::cancelled,
+                    "the program was not started, because the operation that needed it was cancelled");
       return run_child_plan(*once);
     };
     run_on_pool(loop, wanted, std::move(work), [this](Result<StartedChild> started) {

@@ -118,16 +118,17 @@ std::optional<HttpRefusal> check_target(HttpRequestHead& head, const Framing& fr
   if (local.front() != '/' && local != "*") {
     constexpr std::string_view scheme = "http://";
     if (!same_ignoring_case(local.substr(0, scheme.size()), scheme))
-      return unusable_head("the request's target must begin with /");
+      return unusable_head("the URL in the HTTP request line must begin with /");
     local.remove_prefix(scheme.size());
     const auto slash = std::min(local.find_first_of("/?"), local.size());
     if (!same_ignoring_case(local.substr(0, slash), framing.host))
-      return unusable_head("the request's target names another host");
+      return unusable_head("the URL in the HTTP request line names a different host than the Host header");
     local.remove_prefix(slash);
-    if (local.empty() || local.front() != '/') return unusable_head("the request's target has no path");
+    if (local.empty() || local.front() != '/')
+      return unusable_head("the URL in the HTTP request line has no path; add at least /");
   }
   if (local == "*" && head.method != "OPTIONS")
-    return unusable_head("the request's target * is allowed only with OPTIONS");
+    return unusable_head("the URL * in the HTTP request line is allowed only with OPTIONS");
   const auto mark = std::min(local.find('?'), local.size());
   head.path = local.substr(0, mark);
   head.query = local.substr(std::min(mark + 1, local.size()));

@@ -51,8 +51,8 @@ struct HttpServer::Impl {
     if (peer.uid == 0 || peer.uid == ::geteuid()) return accept_connection(std::move(fd), unix_client, peer);
     ++context->counters.rejected_user;
     context->log_limit_hit(Errc::forbidden, {unix_client, peer},
-                           fmt::format("process {} was disconnected: the Unix socket is for root and uid {}; "
-                                       "other users must use the TCP port",
+                           fmt::format("process {} was disconnected: the node's Unix socket is only for root "
+                                       "and uid {}; other users must use the TCP port",
                                        peer.pid, ::geteuid()));
   }
 

@@ -18,7 +18,8 @@ namespace p2p {
 namespace {
 
 std::unexpected<Error> owner_not_found(const Endpoint& client) {
-  return fail(Errc::not_found, fmt::format("no local process has the connection {}", client.text()));
+  return fail(Errc::not_found,
+              fmt::format("no process on this machine owns the connection from {}", client.text()));
 }
 
 struct DiagRequest {

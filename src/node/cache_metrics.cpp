@@ -76,7 +76,7 @@ Value cache_status(const CacheStats& cache) {
 
 ReadyCheck redis_check(const CacheStats& cache) {
   if (!cache.has_redis) return {"redis", true, "turned off"};
-  if (!cache.link.up) return {"redis", true, "not reachable, results are cached in memory only"};
+  if (!cache.link.up) return {"redis", true, "Redis is not reachable, so results are cached in memory only"};
   const Value trouble = trouble_text(cache);
   return {"redis", true, cache.redis_address + (trouble.is_null() ? "" : ", but " + trouble.as_string())};
 }

@@ -209,7 +209,9 @@ void NodeCluster::start() {
     });
   if (find_address_) follow_address();
   if (find_address_ && advertised_.is_loopback())
-    parts_.log.warn("Cluster", "this machine has no address that others can reach; waiting for one");
+    parts_.log.warn("Cluster",
+                    "this machine has no network address that other nodes can reach; the node will announce "
+                    "one as soon as the machine has one");
   start_timer_ = parts_.loop.post_at(parts_.clock.now() + first_services_wait, [this] {
     start_timer_ = 0;
     driver_->start();
@@ -255,8 +257,10 @@ void NodeCluster::announce_tags() {
   tags["svc"] = services_tag(services_, room);
   if (tags == announced_tags_) return;
   if (auto announced = driver_->set_tags(tags); !announced)
-    parts_.log.error("Cluster", "node tags: the new ones were not announced to the other nodes: {}",
-                     announced.error().message());
+    parts_.log.error(
+        "Cluster",
+        "node tags: the new ones were not announced to the other nodes, which still see the old ones: {}",
+        announced.error().message());
   announced_tags_ = std::move(tags);
 }
 

@@ -217,7 +217,8 @@ void add_http_limits(MetricsText& text, const HttpCounters& http,
   if (layers.empty()) return;
   const Broadcasts& broadcasts = layers.front()->broadcasts();
   for (const auto& [end, count] : broadcasts.counts_by_stop_reason())
-    text.counter("p2p_broadcasts_total", "Completed broadcasts, by the reason for stopping early",
+    text.counter("p2p_broadcasts_total",
+                 "Completed broadcasts, by the reason why they stopped early, if they did",
                  static_cast<double>(count), {{"stopped_by", end}});
   for (const auto& [outcome, count] : broadcasts.counts_by_outcome())
     text.counter("p2p_broadcast_rows_total", "Nodes called by broadcasts, by outcome",

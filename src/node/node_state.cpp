@@ -49,14 +49,17 @@ void add_degraded_checks(std::vector<ReadyCheck>& checks, DegradedReasons reason
   if (reasons.has(DegradedReason::loop))
     checks.push_back({"loops", false,
                       stalled_for <= LoopStall::degraded_after
-                          ? "an event loop was blocked and is running again"
+                          ? "an event loop was blocked and is running again; this check passes again shortly"
                           : "an event loop has been blocked for " +
                                 std::to_string(static_cast<int>(seconds(stalled_for))) + " s"});
   if (reasons.has(DegradedReason::mem)) checks.push_back({"memory", false, "almost no memory is free"});
   if (reasons.has(DegradedReason::fd))
-    checks.push_back({"descriptors", false, "almost all file descriptors are in use"});
+    checks.push_back({"descriptors", false,
+                      "almost all file descriptors are in use; raise LimitNOFILE (systemd) or ulimit -n"});
   if (reasons.has(DegradedReason::sampler))
-    checks.push_back({"figures", true, "the measurements of CPU and memory usage are out of date"});
+    checks.push_back(
+        {"figures", true,
+         "the measurements of CPU and memory usage are out of date; the machine may be overloaded"});
 }
 
 }  // namespace

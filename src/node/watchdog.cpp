@@ -154,7 +154,8 @@ void Watchdog::update_degraded(Instant at, DegradedReasons reasons) {
   if (announced.has(DegradedReason::fd))
     why += fmt::format(", {} of {} file descriptors are in use", room_.descriptors, room_.descriptor_limit);
   if (announced.has(DegradedReason::sampler)) why += ", its measurements of CPU and memory are out of date";
-  log_.warn("Watchdog", "this node is degraded: {}; other nodes will send it fewer calls", why);
+  log_.warn("Watchdog", "this node is degraded: {}; other nodes will send it fewer calls until it recovers",
+            why);
 }
 
 void Watchdog::exit_if_stalled(Instant at) {
@@ -170,8 +171,10 @@ void Watchdog::exit_if_stalled(Instant at) {
 
 void Watchdog::exit_without(const Watched& loop) {
   exiting_ = true;
-  log_.error("Watchdog", "{} has been blocked for {:.1f} s ({}): exiting without waiting for it", loop.name,
-             seconds(loop.pulse.time_since_beat()), describe_work(loop.work));
+  log_.error(
+      "Watchdog",
+      "the node is stopping, but {} has been blocked for {:.1f} s ({}): exiting without waiting for it",
+      loop.name, seconds(loop.pulse.time_since_beat()), describe_work(loop.work));
   hooks_.leave();
   wait_until_left(now() + leave_timeout);
 }

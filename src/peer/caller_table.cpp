@@ -56,7 +56,9 @@ std::uint16_t CallerEncoder::encode(const CallerPtr& caller, std::string& out) {
 
 Result<void> CallerDecoder::define(std::uint32_t number, std::string_view json) {
   if (number >= caller_table_size)
-    return fail(Errc::parse_error, "malformed caller identity from another node: its number is above 255");
+    return fail(
+        Errc::parse_error,
+        "calls of one user from another node are refused: the caller's identity has a number above 255");
   callers_[number] = nullptr;
   const Result<Value> document = json::parse(json, caller_limits);
   if (!document) return fail(document.error());
@@ -65,8 +67,8 @@ Result<void> CallerDecoder::define(std::uint32_t number, std::string_view json) 
   const Role role = role_of(text_of((*document)["role"]));
   if (caller->subject.empty() || !covers(role, Role::viewer))
     return fail(Errc::forbidden,
-                "malformed caller identity from another node: it needs a subject and the role viewer, "
-                "operator or admin");
+                "calls of one user from another node are refused: the caller's identity needs a subject and "
+                "the role viewer, operator or admin");
   caller->role = role_on_other_node(caller->subject, role);
   if (covers(caller->role, max_role_) && caller->role != max_role_) {
     caller->role = max_role_;
@@ -82,20 +84,24 @@ Result<void> CallerDecoder::define(std::uint32_t number, std::string_view json) 
   if (const Value* ends = document->find("expires")) {
     if (ends->kind() != Value::Kind::integer || ends->as_int() <= 0)
       return fail(Errc::forbidden,
-                  "malformed caller identity from another node: expires is not a positive number of seconds");
+                  "calls of one user from another node are refused: `expires` in the caller's identity is "
+                  "not a positive number of seconds");
     caller->expires = WallTime(std::chrono::seconds(std::min<std::int64_t>(ends->as_int(), 9'000'000'000)));
   }
   if (const Value* scopes = document->find("scopes")) {
     if (!scopes->is_array() || scopes->size() == 0 || scopes->size() > max_scopes ||
         !std::ranges::all_of(scopes->as_array(), [](const Value& item) { return item.is_string(); }))
       return fail(Errc::forbidden,
-                  "malformed caller identity from another node: scopes is not a list of 1 to 256 strings");
+                  "calls of one user from another node are refused: `scopes` in the caller's identity is not "
+                  "a list of 1 to 256 strings");
     for (const Value& scope : scopes->as_array()) caller->scopes.push_back({scope.as_string()});
   }
   if (const Value* credential = document->find("credential")) {
     caller->credential = TokenOrigin::read(*credential);
     if (!caller->credential)
-      return fail(Errc::forbidden, "malformed caller identity from another node: credential is invalid");
+      return fail(Errc::forbidden,
+                  "calls of one user from another node are refused: `credential` in the caller's identity is "
+                  "invalid");
   } else if (max_role_ != Role::admin && !caller->jti.empty()) {
     // A worker of an earlier release, whose table may be old. Only the token's id and its user can be checked.
     caller->credential = TokenOrigin{caller->subject, caller->jti, WallTime::max()};

@@ -187,7 +187,9 @@ Result<void> IncomingCalls::start_call(const Frame& frame) {
     return {};
   }
   if (call->options.timeout_ns == 0)
-    return refuse(Errc::timeout, "the deadline of the call has passed, so the method was not run");
+    return refuse(
+        Errc::timeout,
+        "the deadline of the call has passed, so the method was not run; try again with a longer timeout");
   if (running_.size() >= max_running)
     return refuse(Errc::overloaded,
                   "too many calls are already running on this connection between two nodes; try again later");

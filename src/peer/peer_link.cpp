@@ -17,7 +17,9 @@ constexpr std::size_t early_output = 4096;
 Error read_error(std::string_view json) {
   const Result<Value> document = json::parse(json, result_limits);
   if (!document || !document->is_object())
-    return {Errc::internal, "the call failed on the other node, which sent an error that cannot be read"};
+    return {
+        Errc::internal,
+        "the call failed on the other node, which sent an error that cannot be read; see that node's log"};
   const Value &code = (*document)["code"], &message = (*document)["message"];
   const auto known = code.is_string() ? errc_of_name(code.as_string()) : std::nullopt;
   return {known.value_or(Errc::internal), message.is_string() ? message.as_string() : std::string(),

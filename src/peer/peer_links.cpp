@@ -252,7 +252,8 @@ void PeerLinks::add_incoming(const std::string& node, PeerConnection connection)
   if (peer.incoming != nullptr)
     close_link(node, peer.incoming,
                unreachable_error(node, "connection_lost", true,
-                                 "the other node has opened a new connection, which replaces this one"));
+                                 "the call was interrupted because the other node replaced its connection "
+                                 "with a new one; the method may have run"));
   peer.is_draining = false;
   peer.incoming = std::make_unique<PeerLink>(loop_, local_node_, node, std::move(connection), rpc_,
                                              static_cast<PeerLinkListener&>(*this));

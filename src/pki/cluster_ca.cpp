@@ -168,8 +168,9 @@ Result<void> verify_ca_signature(std::string_view certificate_pem, std::string_v
       EVP_DigestVerify(context.get(), bytes_of(signature), signature.size(), bytes_of(whole), whole.size()) ==
           1)
     return {};
-  return fail(Errc::unauthenticated,
-              "signature: was not made by the cluster's CA, so the signed data is rejected");
+  return fail(
+      Errc::unauthenticated,
+      "the data received from another node is ignored, because it was not signed by this cluster's CA");
 }
 
 }  // namespace p2p

@@ -157,7 +157,7 @@ TEST(ClusterCa, refuses_invalid_identities_and_hosts) {
               "certificate: '" + host + "' is neither an IP address nor a DNS name; correct it");
   }
   EXPECT_EQ(problem(ca.issue(request, worker(), std::vector<std::string>(65, "web2"), now())),
-            "certificate: 65 host names and addresses; specify at most 64");
+            "certificate: 65 host names and addresses are too many; specify at most 64");
 }
 
 TEST(ClusterCa, is_loaded_from_its_certificate_and_key) {

@@ -100,7 +100,8 @@ Result<EnrolmentRegister> EnrolmentRegister::parse(std::string_view json) {
   if ((*document)["format"] != Value(register_format)) return damaged_register("has an unknown format");
   const Value& rows = (*document)["tokens"];
   if (!rows.is_array() || rows.size() > max_tokens)
-    return damaged_register(fmt::format("has no list of at most {} tokens", max_tokens));
+    return damaged_register(
+        fmt::format("is damaged: it must contain a list of at most {} tokens", max_tokens));
   EnrolmentRegister made;
   for (const Value& row : rows.as_array()) {
     auto token = token_of(row);
@@ -122,16 +123,20 @@ Result<EnrolmentToken> EnrolmentRegister::issue(Purpose purpose, int uses, std::
   const std::string_view name = purpose_name(purpose);
   if (uses < 1 || uses > max_uses)
     return fail(Errc::invalid_params,
-                fmt::format("{} token: cannot have {} uses; specify 1 to {}", name, uses, max_uses));
+                fmt::format("the {} token was not created: it cannot have {} uses; specify 1 to {}", name,
+                            uses, max_uses));
   if (lifetime < std::chrono::seconds(1) || lifetime > max_lifetime) {
-    return fail(Errc::invalid_params,
-                fmt::format("{} token: cannot be valid for {} s; specify 1 s to {} days", name,
-                            lifetime.count(), max_lifetime.count()));
+    return fail(
+        Errc::invalid_params,
+        fmt::format("the {} token was not created: it cannot be valid for {} s; specify 1 s to {} days", name,
+                    lifetime.count(), max_lifetime.count()));
   }
   make_room(now);
   if (tokens_.size() >= max_tokens) {
-    return fail(Errc::conflict, fmt::format("{} token: {} others are still valid; revoke some of them first",
-                                            name, tokens_.size()));
+    return fail(Errc::conflict,
+                fmt::format("the {} token was not created: {} join and claim tokens are still valid, which "
+                            "is the limit; list them with `p2p_admin token ls` and revoke some",
+                            name, tokens_.size()));
   }
   auto token = EnrolmentToken::make(purpose, std::move(ca_key_hash), random);
   tokens_.push_back({.id = token.id,

@@ -119,7 +119,9 @@ TEST_F(EnrolmentRegisterTest, holds_a_thousand_tokens_and_makes_room_from_those_
   const auto issue_one = [&] {
     return problem(enrolments.issue(Purpose::claim, 1, hour, std::string(43, 'h'), random, now()));
   };
-  EXPECT_EQ(issue_one(), "claim token: 1000 others are still valid; revoke some of them first");
+  EXPECT_EQ(issue_one(),
+            "the claim token was not created: 1000 join and claim tokens are still valid, which is the "
+            "limit; list them with `p2p_admin token ls` and revoke some");
   EXPECT_EQ(use(first), "ok");
   EXPECT_EQ(issue_one(), "ok");
   EXPECT_NE(issue_one(), "ok");
@@ -130,10 +132,11 @@ TEST_F(EnrolmentRegisterTest, refuses_tokens_without_a_use_or_an_end) {
   const auto attempt = [&](int uses, std::chrono::seconds lifetime) {
     return problem(enrolments.issue(Purpose::join, uses, lifetime, std::string(43, 'h'), random, now()));
   };
-  EXPECT_EQ(attempt(0, hour), "join token: cannot have 0 uses; specify 1 to 10000");
-  EXPECT_EQ(attempt(10'001, hour), "join token: cannot have 10001 uses; specify 1 to 10000");
+  EXPECT_EQ(attempt(0, hour), "the join token was not created: it cannot have 0 uses; specify 1 to 10000");
+  EXPECT_EQ(attempt(10'001, hour),
+            "the join token was not created: it cannot have 10001 uses; specify 1 to 10000");
   EXPECT_EQ(attempt(1, std::chrono::seconds(0)),
-            "join token: cannot be valid for 0 s; specify 1 s to 366 days");
+            "the join token was not created: it cannot be valid for 0 s; specify 1 s to 366 days");
   EXPECT_NE(attempt(1, std::chrono::seconds::max()), "ok");
   EXPECT_EQ(attempt(10'000, std::chrono::days(366)), "ok");
 }

@@ -18,8 +18,8 @@ Error audit_pool_is_busy() {
 std::string unchecked_text(const AuditTestimony& testimony) {
   if (!testimony.unreachable.empty())
     return fmt::format(
-        "no response from witness {} (a node that keeps the hash of this log's latest record), so records "
-        "deleted from its end could go unnoticed",
+        "no response from witness {} (a node that keeps the hash of this audit log's latest record), so "
+        "records deleted from the end of the log could go unnoticed; verify again when it responds",
         fmt::join(testimony.unreachable, ", "));
   if (!testimony.witnesses.empty()) return {};
   return testimony.has_other_nodes ? "no live node with this release keeps the hash of this log's latest "

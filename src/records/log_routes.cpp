@@ -52,7 +52,7 @@ Result<std::uint64_t> parse_cursor_position(const ApiContext& api, const LogQuer
     return fail(bad_cursor("expired, because the node was restarted"));
   const std::uint64_t number = std::strtoull(query.cursor.c_str() + dot + 1, nullptr, 10);
   if (number < api.log.ring().oldest())
-    return fail(bad_cursor("expired, because the log no longer has these lines"));
+    return fail(bad_cursor("expired, because the node no longer keeps the log lines that it points to"));
   return number;
 }
 
@@ -131,9 +131,10 @@ std::optional<FollowedStream::Format> begin_log_stream(ApiContext& api, const Re
 void follow(ApiContext& api, const Request& request, HttpExchange& exchange, LogQuery query,
             bool includes_self) {
   if (!includes_self)
-    return respond_error(
-        api, request, exchange,
-        Error(Errc::node_not_found, "no node matches these filters; a node streams only its own log"));
+    return respond_error(api, request, exchange,
+                         Error(Errc::node_not_found,
+                               "the filters exclude this node, and /logs streams only this node's log; use "
+                               "/cluster/logs for other nodes"));
   const auto format = begin_log_stream(api, request, exchange, log_streams);
   if (!format) return;
   api.streams.feed<LogFeed>(log_streams, api.log.ring(), api.settings.self.node_id)

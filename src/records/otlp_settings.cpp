@@ -99,7 +99,7 @@ class Reader {
       if (key && !key->empty() && value)
         pairs.emplace_back(*key, *value);
       else  // the text may be a secret
-        warn(name, "an entry that is not key=value is ignored");
+        warn(name, "an entry is ignored because it does not have the form key=value");
     }
     return pairs;
   }
@@ -112,7 +112,9 @@ class Reader {
       if (is_token(key) && is_printable)
         lines += key + ": " + value + "\r\n";
       else
-        warn(name, "a header with characters that HTTP does not allow is not sent");
+        warn(name,
+             "a header is not sent to the trace collector, because it has characters that HTTP does not "
+             "allow");
     }
     return lines;
   }

@@ -55,7 +55,8 @@ Result<Invalidation> Invalidation::parse(const Value& request) {
     }
     ++selector_count;
   }
-  if (selector_count != 1) return refuse("give exactly one of method, service, tag and all");
+  if (selector_count != 1)
+    return refuse("to select the cached results, give exactly one of method, service, tag and all");
   if (invalidation.params && invalidation.method.empty())
     return refuse("params can only be given with method");
   return invalidation;

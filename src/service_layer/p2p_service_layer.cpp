@@ -239,9 +239,10 @@ bool P2PServiceLayer::authorize(Request& request, HttpExchange& exchange) {
     // The signature is right, so a clock is wrong: this one, or that of the node that issued the token.
     if (const std::string& why = caller.error().message();
         why == "not valid yet" || why == "issued in the future")
-      api_.log.warn(
-          "Auth", "a token from {} is {}: compare the clocks of this machine and of the node that issued it",
-          request.http.client->address_text(), why);
+      api_.log.warn("Auth",
+                    "a token from {} was rejected as {}: compare the clocks of this machine and of the node "
+                    "that issued it",
+                    request.http.client->address_text(), why);
     respond_error(api_, request, exchange, caller.error());
   }
   return false;

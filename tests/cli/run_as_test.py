@@ -178,7 +178,8 @@ class Input(Tasks):
             self.assert_not_committed(reader)
             node = self.last_job()["nodes"][0]
             self.assertEqual((node["outcome"], node["error"]),
-                             ("failed", "the input broke off after 6 bytes, so the command was killed"))
+                             ("failed",
+                              "the input for --stdin was interrupted after 6 bytes, so the command was killed"))
 
     def test_nor_does_an_interrupt_that_also_ends_the_pipe(self):
         process, reader = self.commit_at_the_end("cat | sh -c")

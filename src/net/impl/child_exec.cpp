@@ -170,9 +170,9 @@ std::unexpected<Error> describe_failure(const ChildFailure& failure, const Child
       return fail(code, fmt::format("cannot run in {}: {}", plan.spec.directory, reason));
     case ChildFailure::Step::exec: return fail(code, fmt::format("cannot run {}: {}", plan.program, reason));
     case ChildFailure::Step::descriptors:
-      return exec_failed("child process: cannot set up its descriptors", failure.number);
+      return exec_failed("cannot start a child process: cannot set up its file descriptors", failure.number);
     case ChildFailure::Step::limits:
-      return exec_failed("child process: cannot set its limits", failure.number);
+      return exec_failed("cannot start a child process: cannot set its resource limits", failure.number);
   }
   return exec_failed("cannot start a child process", failure.number);
 }
@@ -219,7 +219,8 @@ Result<void> open_output_file(ChildPlan& plan) {
   if (!opened) return exec_failed(("cannot write " + file).c_str(), errno);
   plan.output = duplicate_above_stderr(opened.get());
   plan.errors = duplicate_above_stderr(opened.get());
-  if (!plan.output || !plan.errors) return exec_failed("child process: cannot set up its descriptors", errno);
+  if (!plan.output || !plan.errors)
+    return exec_failed("cannot start a child process: cannot set up its file descriptors", errno);
   return {};
 }
 
@@ -248,12 +249,13 @@ Result<ChildPlanPtr> plan_child(ChildSpec spec, int output) {
   ChildPlanPtr plan(new ChildPlan(std::move(spec), std::move(*program)));
   const UniqueFd null(::open("/dev/null", O_RDWR | O_CLOEXEC));
   plan->null = duplicate_above_stderr(null.get());
-  if (!plan->null) return exec_failed("child process: cannot set up its descriptors", errno);
+  if (!plan->null)
+    return exec_failed("cannot start a child process: cannot set up its file descriptors", errno);
   if (plan->spec.output < 0 && !plan->spec.output_file.empty()) return plan;
   plan->output = duplicate_above_stderr(plan->spec.output >= 0 ? plan->spec.output : output);
   plan->errors = duplicate_above_stderr(plan->spec.errors >= 0 ? plan->spec.errors : plan->output.get());
   if (!plan->output || !plan->errors)
-    return exec_failed("child process: cannot set up its descriptors", errno);
+    return exec_failed("cannot start a child process: cannot set up its file descriptors", errno);
   return plan;
 }
 
@@ -266,7 +268,8 @@ Result<StartedChild> run_child_plan(ChildPlan& plan) {
   UniqueFd report(ends[1]);
   plan.report = duplicate_above_stderr(report.get());
   report.reset();
-  if (!plan.report) return exec_failed("child process: cannot set up its descriptors", errno);
+  if (!plan.report)
+    return exec_failed("cannot start a child process: cannot set up its file descriptors", errno);
   plan.parent = ::getpid();
   return fork_and_exec(plan, report_reader);
 }

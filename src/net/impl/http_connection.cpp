@@ -273,10 +273,14 @@ std::optional<HttpRefusal> HttpConnection::timeout_refusal(Instant now) const {
   const auto age = now - since_;
   if (phase_ == HttpRequestReader::Phase::head) {
     if (age >= limits.header_timeout)
-      return HttpRefusal{Errc::request_timeout, "the request's headers took too long to arrive"};
+      return HttpRefusal{
+          Errc::request_timeout,
+          "the request's headers took too long to arrive; check the network, and send the request again"};
   } else if (phase_ == HttpRequestReader::Phase::body) {
     if (now - last_read_ >= limits.body_timeout)
-      return HttpRefusal{Errc::request_timeout, "the rest of the body did not arrive in time"};
+      return HttpRefusal{Errc::request_timeout,
+                         "the rest of the request's body did not arrive in time; check the network, and send "
+                         "the request again"};
     const auto least = static_cast<double>(limits.body_rate) * seconds(age);
     if (age >= std::chrono::seconds(5) && static_cast<double>(reader_.body_received()) < least) {
       return HttpRefusal{Errc::request_timeout, "the body arrived too slowly"};

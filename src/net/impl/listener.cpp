@@ -30,7 +30,11 @@ std::unexpected<Error> listen_error(const Endpoint& at, int number) {
       return fail(Errc::conflict,
                   fmt::format("port {} is already in use: cannot listen on {}", at.port, where));
     case EADDRNOTAVAIL:
-      return fail(Errc::invalid_params, fmt::format("not an address of this machine: {}", at.address_text()));
+      return fail(
+          Errc::invalid_params,
+          fmt::format(
+              "cannot listen on {}: it is not an address of this machine; choose one that `ip address` shows",
+              at.address_text()));
     case EACCES: return fail(Errc::forbidden, fmt::format("cannot listen on {}: permission denied", where));
     default:
       return fail(Errc::unavailable,

@@ -46,7 +46,9 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, const Clu
     Value list = Value::array();
     for (const std::string& address : addresses) list.push_back(address);
     if (auto saved = state->write(peers_file, json::dump(Value{{"peers", std::move(list)}}) + '\n'); !saved)
-      log.warn("Cluster", "peers.json: the list of cluster members could not be saved for the next start: {}",
+      log.warn("Cluster",
+               "peers.json: the addresses of the other nodes could not be saved: {}; after a restart, this "
+               "node may need the coordinator to rejoin the cluster",
                saved.error().message());
   };
   if (!is_networked)  // else the access table has them
@@ -54,8 +56,8 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, const Clu
       const Result<void> saved = write_gossip_keys(*state, newest);
       if (!std::exchange(is_logged, !saved) && !saved)
         log.error("Cluster",
-                  "gossip.keys: the keys in use could not be saved, so nodes that start now cannot join: {}; "
-                  "retrying every second",
+                  "gossip.keys: the keys that encrypt gossip could not be saved, so nodes that start now "
+                  "cannot join: {}; retrying every second",
                   saved.error().message());
       return saved.has_value();
     };

@@ -76,20 +76,23 @@ void P2PAdminSystem::Parts::log_startup(const Config& config) {
            is_networked ? "network" : "local");
   log.info("Config", "{} (GET /config lists all settings)", config_origin_text(config));
   for (const std::string& note : config.warnings) log.warn("Config", "{}", note);
-  log.info("Main", "tokens are signed with {}; state directory {}", authenticator->keys().signing().alg(),
-           state->path().string());
+  log.info("Main", "access tokens are signed with the algorithm {}; state directory {}",
+           authenticator->keys().signing().alg(), state->path().string());
   if (is_networked && facts.role == "worker" && config.jwt_secret)
     log.warn("Auth",
              "JWT_SECRET_KEY has no effect on this worker: in network mode, only the coordinator accepts "
              "tokens signed with it; unset it here");
   report_data_at_other_port();
   if (!sides.empty())
-    log.info("Main", "{} event loops: threadsafe methods run on the loop where the call arrives",
+    log.info("Main",
+             "this node runs {} event loops; a method that is declared threadsafe runs on the loop that "
+             "receives the call",
              calls.loops());
-  log.info("Gossip",
-           "{} on {}, encrypted, probe interval {}, full state exchange every {}, failure timeout {}",
-           facts.node_id, listen.text(), duration_text(config.gossip.probe_interval),
-           duration_text(config.gossip.interval), duration_text(config.gossip.failure_timeout));
+  log.info(
+      "Gossip",
+      "node {} gossips on {}, encrypted, probe interval {}, full state exchange every {}, failure timeout {}",
+      facts.node_id, listen.text(), duration_text(config.gossip.probe_interval),
+      duration_text(config.gossip.interval), duration_text(config.gossip.failure_timeout));
   log.info("Http", "{}://{}   metrics /metrics   services {}", is_networked ? "https" : "http", listen.text(),
            config.services_dir);
   if (is_networked)

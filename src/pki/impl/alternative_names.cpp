@@ -39,9 +39,9 @@ bool add_address(GENERAL_NAMES* names, const Endpoint& endpoint) {
 Result<Owned<GENERAL_NAMES>> alternative_names(const CertificateIdentity& identity,
                                                const std::vector<std::string>& hosts) {
   if (hosts.size() > max_hosts) {
-    return fail(
-        Errc::invalid_params,
-        fmt::format("certificate: {} host names and addresses; specify at most {}", hosts.size(), max_hosts));
+    return fail(Errc::invalid_params,
+                fmt::format("certificate: {} host names and addresses are too many; specify at most {}",
+                            hosts.size(), max_hosts));
   }
   Owned<GENERAL_NAMES> names(GENERAL_NAMES_new());
   bool is_complete = names && add_name(names.get(), GEN_URI, V_ASN1_IA5STRING, identity.uri());

@@ -255,8 +255,8 @@ void peer_catalogue(ApiContext& api, const Request& request, HttpExchange& excha
   if (text == nullptr)
     return respond_error(api, request, exchange,
                          Error(Errc::not_found,
-                               "no list of services with this hash: this node's services may have changed "
-                               "since the hash was announced"));
+                               "the requested version of this node's list of services no longer exists; its "
+                               "services may have changed since that version was announced"));
   respond_with_etag(api, request, exchange, *text, '"' + std::string(request.path_params[0]) + '"');
 }
 

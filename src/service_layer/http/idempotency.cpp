@@ -165,7 +165,9 @@ void Idempotency::forget_old() {
 Error Idempotency::limit_reached(const std::list<Entry*>& oldest) const {
   const auto left = oldest.empty() ? std::chrono::nanoseconds(kept_for)
                                    : oldest.front()->completed_at + kept_for - clock_.now();
-  return {Errc::overloaded, "Idempotency-Key: too many keys in the last 10 minutes; try again later",
+  return {Errc::overloaded,
+          "Idempotency-Key: the request was refused because the node has reached its limit of keys for the "
+          "last 10 minutes; try again later",
           Value{{"retry_after", std::chrono::ceil<std::chrono::seconds>(left).count()}}};
 }
 

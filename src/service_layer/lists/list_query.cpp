@@ -111,7 +111,8 @@ Result<std::size_t> ListQuery::first_row(const Array& rows) const {
   if (after_.empty()) return 0;
   const auto last =
       std::ranges::find_if(rows, [&](const Value& row) { return row[shape_->key].as_string() == after_; });
-  if (last == rows.end()) return fail(bad_cursor("expired, because its row no longer exists"));
+  if (last == rows.end())
+    return fail(bad_cursor("expired, because the last row of the previous page no longer exists"));
   return static_cast<std::size_t>(last - rows.begin()) + 1;
 }
 
@@ -150,7 +151,8 @@ Result<Value> ListQuery::page(const Keys& keys, const std::function<Value(const 
   auto next = keys.begin();
   if (!after_.empty()) {
     next = keys.find(after_);
-    if (next == keys.end()) return fail(bad_cursor("expired, because its row no longer exists"));
+    if (next == keys.end())
+      return fail(bad_cursor("expired, because the last row of the previous page no longer exists"));
     ++next;
   }
   Keys chosen;

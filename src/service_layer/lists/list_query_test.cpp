@@ -79,7 +79,7 @@ TEST(ListQuery, an_invalid_cursor_is_refused_with_a_hint_to_start_again) {
   Value fewer = rows();
   std::erase_if(fewer.make_array(), [](const Value& row) { return row["name"] == "b"; });
   EXPECT_EQ(page("cursor=" + cursor, fewer).error().message(),
-            "cursor: expired, because its row no longer exists");
+            "cursor: expired, because the last row of the previous page no longer exists");
 }
 
 TEST(ListQuery, builds_only_the_rows_of_the_page_unless_it_searches_or_sorts) {

@@ -265,8 +265,10 @@ std::shared_ptr<const std::string> Broadcasts::find(std::string_view id) {
 Result<void> Broadcasts::check_access(std::string_view id, const Caller& caller) const {
   const auto run = runs_.find(id);
   if (run == runs_.end() || run->second->is_open_to(caller)) return {};
-  return fail(Errc::forbidden, "this broadcast was started with a role or scope that the token lacks",
-              Value{{"hint", "use the token that started it"}});
+  return fail(
+      Errc::forbidden,
+      "the token cannot read this broadcast, which was started with a role or scope that the token lacks",
+      Value{{"hint", "use the token that started it"}});
 }
 
 bool Broadcasts::cancel(std::string_view id) {
