@@ -1,4 +1,4 @@
-"""shell under real systemd, in network mode: as root, across restarts of the nodes, and until its user is revoked."""
+"""shell and forward under real systemd, in network mode: as root, across restarts of the nodes, and until its user is revoked."""
 
 import re
 import subprocess
@@ -51,6 +51,18 @@ class Shells(MachinesTest):
         self.web.run("systemctl restart p2p-admin@worker")
         shell.wait_for("the shell has ended")
         self.assertEqual(shell.process.wait(90), 255)
+
+    def test_forward_reaches_another_address_only_after_the_nodes_settings_allow_it(self):
+        target = f"{self.web.address}:4000"
+        self.web.run(f"systemd-run systemd-socket-activate --accept --inetd --listen {target} echo hello")
+        wait_for("the server", lambda: self.web.succeeds(f"ss -Hltn | grep -F {target}"))
+        forward = f"p2p_admin forward web-1 {target} --stdio </dev/null"
+        refused = self.ctl.run(forward, code=None)
+        self.assertEqual(refused.out, "")
+        self.assertIn("forward.allow", refused.err)
+        self.web.run("cat >>/etc/p2p_admin/config.toml && systemctl reload p2p-admin@worker",
+                     stdin=f'[forward]\nallow = ["{target}"]\n')
+        self.assertEqual(self.ctl.run(forward).out, "hello\n")
 
     def test_removing_a_user_kills_a_shell_that_has_no_client(self):
         claim = self.ctl.run("p2p_admin user add eve --role admin -q").out.split()[-1]
