@@ -53,9 +53,10 @@ const CommandOutcome& CommandPool::Ticket::outcome() const {
 
 CommandPool::Ticket CommandPool::start(CommandRequest request, std::function<void()> on_end) {
   if (running() >= max_commands)
-    throw p2p::Error(p2p::Errc::overloaded,
-                     "8 commands are already running on this node, which is the limit; retry later",
-                     p2p::Value{{"retry_after", 1}});
+    throw p2p::Error(
+        p2p::Errc::overloaded,
+        "8 commands are already running on this node, which is the limit; try again when one has finished",
+        p2p::Value{{"retry_after", 1}});
   auto job = std::make_shared<Job>(std::move(request), environment_, guard_, limits_);
   job->on_end = std::move(on_end);
   try {

@@ -49,11 +49,12 @@ std::optional<Error> signal_denial(const SignalTarget& target, const KillRules& 
   if (stat.pid == 1) return not_allowed_error(process + " is the init process");
   if (stat.kernel_thread) return not_allowed_error(process + " is a kernel thread");
   if (stat.pid == rules.node_pid)
-    return not_allowed_error(process + " is this node itself", "stop it with its service manager");
+    return not_allowed_error(process + " is this node itself",
+                             "to stop the node, use the service manager that started it, such as systemd");
   if (stat.ppid == rules.node_pid)
-    return not_allowed_error(
-        process + " is a child of this node",
-        "to stop a service, use `p2p_admin service disable`; to stop a command, cancel its call");
+    return not_allowed_error(process + " is a child of this node",
+                             "to stop a service, use `p2p_admin service disable`; to stop a command, cancel "
+                             "the job or call that started it");
   if (rules.scope == KillScope::own && target.real_uid != rules.own_uid)
     return not_allowed_error(process + " does not belong to the node's user",
                              "set system.processes_kill to \"any\" to allow it");

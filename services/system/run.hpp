@@ -114,16 +114,18 @@ class Run : public p2p::BaseService {
 
   SERVICE_METHOD(read_command, (job, after = 0, max_bytes = 65536, attach = false, release = false),
                  description =
-                     "Returns the output of a job's command on this node from byte offset `after`, and its "
-                     "result. Waits up to 5 s for new output or the result",
+                     "Returns the output of a job's command on this node from byte offset `after`, and how "
+                     "the command ended. Waits up to 5 s for new output or the end",
                  public = true, role = "admin", idempotent = true, timeout = 60, broadcastable = false);
   Task<Value> read_command(std::string job, std::int64_t after, std::int64_t max_bytes, bool attach,
                            bool release);
 
-  SERVICE_METHOD(
-      follow_command, (job, after = 0),
-      description = "Returns the output of a job's command on this node after line `after`, and its result",
-      public = true, role = "admin", idempotent = true, stream = true, timeout = 600, broadcastable = false);
+  SERVICE_METHOD(follow_command, (job, after = 0),
+                 description =
+                     "Streams the output lines of a job's command on this node, skipping the first `after` "
+                     "lines, and then how the command ended",
+                 public = true, role = "admin", idempotent = true, stream = true, timeout = 600,
+                 broadcastable = false);
   p2p::Stream<Value> follow_command(std::string job, std::int64_t after);
 
   SERVICE_METHOD(stop_command, (job), description = "Terminates a job's command on this node", public = true,
@@ -142,8 +144,8 @@ class Run : public p2p::BaseService {
 
   SERVICE_METHOD(read_job, (job, after = 0, node = "", follow = false, format = "lines", reader = ""),
                  description =
-                     "Returns a job's output after the position `after`, as lines or chunks; with `follow`, "
-                     "until the job finishes",
+                     "Returns a job's output as lines or chunks, from the position `after` (0 is the start); "
+                     "with `follow`, keeps streaming until the job finishes",
                  public = true, role = "admin", idempotent = true, stream = true, timeout = 600);
   p2p::Stream<Value> read_job(std::string job, std::int64_t after, std::string node, bool follow,
                               std::string format, std::string reader);
@@ -164,11 +166,12 @@ class Run : public p2p::BaseService {
                  role = "operator", idempotent = true);
   Task<ProcessInfo> get_process_info(std::int64_t pid);
 
-  SERVICE_METHOD(terminate_process, (pid, force = false, create_time = null, grace = 5),
-                 description =
-                     "Sends SIGTERM to a process (SIGKILL with force) and waits up to `grace` seconds; "
-                     "create_time guards against a reused pid",
-                 public = true, role = "admin", timeout = 45, broadcastable = false, failed_if = "!success");
+  SERVICE_METHOD(
+      terminate_process, (pid, force = false, create_time = null, grace = 5),
+      description =
+          "Sends SIGTERM to a process (SIGKILL with force) and waits up to `grace` seconds for it to exit; "
+          "with create_time (from list_processes), refuses if the pid now belongs to another process",
+      public = true, role = "admin", timeout = 45, broadcastable = false, failed_if = "!success");
   Task<Termination> terminate_process(std::int64_t pid, bool force, std::optional<double> create_time,
                                       std::int64_t grace);
 
@@ -221,12 +224,11 @@ class Run : public p2p::BaseService {
   // ---- cached results
 
   // Called by other nodes. Services use `cache.invalidate(...)`, operators `p2p_admin cache invalidate`.
-  SERVICE_METHOD(
-      invalidate_results, (results),
-      description =
-          "Invalidates cached results on this node; results: {\"method\", \"params\"}, {\"service\"}, "
-          "{\"tag\"} or {\"all\": true}, or a list of these",
-      public = true, role = "operator", idempotent = true);
+  SERVICE_METHOD(invalidate_results, (results),
+                 description =
+                     "Invalidates cached results on this node; `results` selects them: {\"method\", "
+                     "\"params\"}, {\"service\"}, {\"tag\"} or {\"all\": true}, or a list of these",
+                 public = true, role = "operator", idempotent = true);
   InvalidatedResults invalidate_results(Value results) {
     return {runtime().invalidate_results(results, false).get<std::vector<std::string>>()};
   }

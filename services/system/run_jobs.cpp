@@ -114,7 +114,7 @@ NodeJobs& Run::jobs() const {
   if (jobs_ == nullptr)
     throw Error(Errc::unavailable,
                 "jobs are not available: the service `system` was started without the node's job store; this "
-                "is a bug, so please report it");
+                "is a bug, so please report it to the maintainers of p2p_admin");
   return *jobs_;
 }
 

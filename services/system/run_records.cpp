@@ -43,7 +43,7 @@ NodeRecords& Run::records() const {
   if (records_ == nullptr)
     throw Error(Errc::unavailable,
                 "logs, the audit log and the call history are not available: the service `system` was "
-                "started without them; this is a bug, so please report it");
+                "started without them; this is a bug, so please report it to the maintainers of p2p_admin");
   return *records_;
 }
 

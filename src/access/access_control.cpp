@@ -215,9 +215,9 @@ void AccessControl::log_in(const Value& request, Done done) {
       [this, name, role, key = use->key,
        done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
         if (!confirmations)
-          return (*done)(
-              fail(partly_done(confirmations.error(),
-                               "you are not logged in, and the claim token is used up; ask for a new one")));
+          return (*done)(fail(partly_done(
+              confirmations.error(),
+              "you are not logged in, and the claim token is used up; ask an administrator for a new one")));
         if (parts_.table.snapshot()->find_user_of_key(key) == nullptr)
           return (*done)(removed_meanwhile(name));
         (*done)(with_confirmations({{"user", name},
@@ -312,9 +312,10 @@ void AccessControl::remove_user(std::string_view name, bool also_last_admin, Don
   const User* const known = table->find_user(user);
   if (!also_last_admin && known != nullptr && known->role == Role::admin &&
       std::ranges::none_of(table->users, is_other_admin))
-    return done(fail(
-        Errc::conflict, user + " is the last administrator",
-        Value{{"hint", "add another administrator first, or remove this one on the coordinator's machine"}}));
+    return done(
+        fail(Errc::conflict, user + " is the last administrator",
+             Value{{"hint",
+                    "add another administrator first, or run this command on the coordinator's machine"}}));
   revoke([&](AccessTable& next) { return next.remove_user(user, parts_.clock.wall()); }, {{"name", user}},
          std::move(done));
 }

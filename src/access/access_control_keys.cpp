@@ -170,8 +170,8 @@ void AccessControl::rotate_token_key(Done done) {
       [key = ring->public_key(), now = parts_.clock.wall()](AccessTable& table) -> Result<void> {
         if (table.token_keys.size() >= KeyRing::max_public_keys / 2)
           return fail(Errc::conflict,
-                      "the token signing key was rotated too often today; the earlier keys are still in use, "
-                      "so try again later");
+                      "the token signing key was rotated too often: each earlier key stays valid for 25 "
+                      "hours after it was replaced; try again when the oldest has expired");
         make_signing_key(table, key, now);
         return {};
       },

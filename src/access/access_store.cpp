@@ -106,13 +106,16 @@ Result<AccessStore::Copy> AccessStore::signed_copy(const AccessTable& table) con
   Result<AccessTable> read = verify(document->reveal());
   if (!read || document->size() > AccessTable::max_bytes)
     return fail(Errc::too_large,
-                "the table of users and revoked tokens is full; remove users, or try again tomorrow, when "
+                "the access table (users and revocations) is full; remove users, or try again tomorrow, when "
                 "old revocations have expired");
   return Copy{*std::move(document), *std::move(read)};
 }
 
 Result<void> AccessStore::change(const Edit& edit, std::span<const std::uint64_t>) {
-  if (ca_ == nullptr) return fail(Errc::unavailable, "only the coordinator can change who has access");
+  if (ca_ == nullptr)
+    return fail(
+        Errc::unavailable,
+        "only the coordinator can change users, keys and revocations; send the request to the coordinator");
   AccessTable next = *table();
   next.begin_version(writer_);
   next.drop_expired(clock_.wall());
@@ -136,8 +139,8 @@ Result<bool> AccessStore::accept(std::string_view document) {
   };
   if (copies_.size() > max_other_access_files && std::ranges::none_of(copies_, is_related))
     return fail(Errc::conflict,
-                fmt::format("this copy of the users and revocations was refused: {} conflicting access "
-                            "tables are already waiting for the coordinator to merge them",
+                fmt::format("this copy of the access table (users and revocations) was refused: {} "
+                            "conflicting copies are already waiting for the coordinator to merge them",
                             max_other_access_files));
   if (!add({Secret(std::string(document)), *std::move(table)})) return false;
   publish();

@@ -88,12 +88,13 @@ std::vector<std::string> AccessSync::problems() const {
     all.emplace_back(
         "no other machine has responded since the coordinator started, so it has not compared its users and "
         "revocations with theirs; if it was restored from a backup, access that was revoked after the backup "
-        "is accepted until another machine returns");
+        "is accepted until another machine responds; if other machines should be running, check them and the "
+        "network");
   if (store_.has_diverged())
     all.push_back(
         "the access tables have diverged between nodes, so access that any of them revokes is refused; " +
-        (merge_error_.empty() ? "the coordinator merges them automatically; if this persists, check that it "
-                                "is running, and upgrade it to this node's release"
+        (merge_error_.empty() ? "the coordinator merges them automatically; if this persists, check that the "
+                                "coordinator is running, and that its release is not older than this node's"
                               : "they could not be merged: " + merge_error_));
   if (has_recent_merge()) all.push_back(merge_report(merge_notes_));
   if (!store_.save_error().empty())
@@ -149,9 +150,10 @@ bool AccessSync::survey_before_start() {
                      [&](Peers& peers, Job done) { survey(peers, machines, take, std::move(done)); });
   had_no_answer_ = !has_answer && !machines.empty();
   if (had_no_answer_)
-    log_.warn("Access",
-              "no other machine has responded to the coordinator yet; it will compare its users and "
-              "revocations with theirs when one does; if they should be running, check the network");
+    log_.warn(
+        "Access",
+        "no other machine has responded to the coordinator yet; it will compare its users and "
+        "revocations with theirs when one does; if other machines should be running, check the network");
   merge();
   return has_answer;
 }

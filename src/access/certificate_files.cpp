@@ -112,8 +112,8 @@ void CertificateFiles::report(const Found& found, Reporting reporting) {
   reported_ = found.digest;
   problem_ = found.certificate.error().message();
   log_.error("Main", "certificate: {} ({})", problem_,
-             used_.empty() ? "until then browsers get the cluster's certificate"
-                           : "until then the previous certificate stays in use");
+             used_.empty() ? "until you fix this, browsers get the cluster's certificate"
+                           : "until you fix this, the previous certificate stays in use");
 }
 
 void CertificateFiles::warn_before_end() {

@@ -97,8 +97,8 @@ TEST_F(CertificateFilesTest, a_problem_is_reported_once_and_the_previous_certifi
 
 TEST_F(CertificateFilesTest, a_node_starts_without_them_and_takes_them_when_they_appear) {
   files.start(config);
-  EXPECT_TRUE(
-      log.has("cert.pem: the file does not exist (until then browsers get the cluster's certificate)"))
+  EXPECT_TRUE(log.has(
+      "cert.pem: the file does not exist (until you fix this, browsers get the cluster's certificate)"))
       << log.text();
   issue("one");
   link("cert.pem", "one.pem");

@@ -105,7 +105,8 @@ void InventorySync::seed(const std::filesystem::path& audit_file) {
   if (!page || page->next != 0)
     parts_.log.warn("Inventory",
                     "{}; machines that are off may not be listed in the inventory until they return",
-                    page ? "the first inventory was built from only the newest part of the audit log"
+                    page ? "the inventory was created from the machines named in the audit log, but only the "
+                           "newest part of that log was searched"
                          : page.error().message());
   if (!page) return;
   for (const std::string& line : page->lines)  // the newest record of a name comes first, and decides

@@ -36,7 +36,9 @@ class UsedTokens {
                   "the token has already been used; a token that a node or a login key signs is valid for "
                   "one request, so sign a new one");
     if (used_.size() >= max_tokens)
-      return fail(Errc::overloaded, "too many requests from other nodes; try again later");
+      return fail(Errc::overloaded,
+                  "this node has received too many signed requests from other nodes or logins; try again in "
+                  "a few minutes");
     used_.insert(jti);
     order_.emplace_back(now + memory_, jti);
     return {};

@@ -144,7 +144,8 @@ class ChainCheck {
   [[nodiscard]] std::string text_of_rotated(const ChainBreak& one) const {
     return "records " + std::to_string(one.after + 1) + " to " + std::to_string(one.until.seq) +
            " were not checked: another program rotated them, and " +
-           (has_unreadable_ ? "only gzip files can be read" : "their files are gone");
+           (has_unreadable_ ? "compressed them in a format that p2p_admin cannot read (it reads only gzip)"
+                            : "their files are gone");
   }
 
   void judge(const WitnessedHead& head) {

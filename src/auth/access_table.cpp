@@ -294,9 +294,10 @@ Result<void> AccessTable::spend_token(SpentToken spent) {
   if (std::ranges::find(spent_tokens, spent) != spent_tokens.end()) return {};
   // Revocations are limited by the number of tokens, and must remain possible.
   if (!spent.is_revoked && spent_tokens.size() >= max_spent / 2)
-    return fail(Errc::conflict, fmt::format("unexpired join and claim tokens have reached the limit of {} "
-                                            "uses; try again when some have expired",
-                                            max_spent / 2));
+    return fail(Errc::conflict,
+                fmt::format("the cluster can record only {} uses of join and claim tokens that have not "
+                            "expired yet; try again when some of the used tokens have expired",
+                            max_spent / 2));
   for (RemovedNode& node : removed_nodes)
     if (node.node_id == spent.node_id) node.is_forgotten = false;
   spent_tokens.push_back(std::move(spent));

@@ -153,7 +153,7 @@ Result<void> KeyRing::set_public_keys(const std::vector<std::string>& keys) {
   const auto has_length = [](const std::string& key) { return key.size() == key_bytes; };
   if (!std::ranges::all_of(keys, has_length))
     return fail(Errc::invalid_params,
-                "cannot verify tokens: a public key in the cluster's list of users and keys is damaged "
+                "cannot verify tokens: a public key in the access table (users and revocations) is damaged "
                 "(Ed25519 keys have 32 bytes)");
   std::vector<std::unique_ptr<TokenKey>> added;
   for (const std::string& bytes : keys) {

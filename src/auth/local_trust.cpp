@@ -81,7 +81,11 @@ Result<void> check_local_trust(const LocalTrustFacts& facts) {
   std::string reason = sender_problem(facts);
   if (reason.empty()) reason = header_problem(facts);
   if (reason.empty()) return {};
-  return fail(Errc::unauthenticated, "a token is needed: " + reason, {{"hint", reason}});
+  return fail(Errc::unauthenticated,
+              "a token is needed (create one with 'p2p_admin token issue', and send it as Authorization: "
+              "Bearer TOKEN): " +
+                  reason,
+              {{"hint", reason}});
 }
 
 }  // namespace p2p

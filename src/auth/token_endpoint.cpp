@@ -149,7 +149,9 @@ Result<TokenGrant> narrow_grant(TokenGrant grant, const TokenRequest& request, c
                                    " s, or omit ttl_seconds to get the longest possible lifetime"}});
   grant.lifetime = std::min(grant.lifetime, remaining);
   if (grant.lifetime.count() < 1)
-    return fail(Errc::unauthenticated, "the token of this request is about to expire; use a new one");
+    return fail(
+        Errc::unauthenticated,
+        "the token that authorizes this request is about to expire; repeat the request with a newer token");
   return grant;
 }
 

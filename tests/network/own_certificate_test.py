@@ -78,7 +78,7 @@ class OwnCertificate(unittest.TestCase):
 
         (self.company.folder / "cert.pem").unlink()
         self.reload()
-        until(lambda: "cert.pem: the file does not exist (until then the previous certificate" in self.first.text(),
+        until(lambda: "cert.pem: the file does not exist (until you fix this, the previous" in self.first.text(),
               self.first.text, 20)
         self.assertIn('"status":"healthy"', self.browse("admin.example", self.company.ca))
 
