@@ -187,8 +187,9 @@ void RedisCache::reject(std::string_view key) {
   ++stats_.rejected;
   if (!std::exchange(logged_rejected_, true))
     log_.warn("Cache",
-              "Redis at {}: the entry {} was not written with the keys of this cluster and is ignored. This "
-              "is normal after a key rotation; otherwise give each cluster its own Redis database. Further "
+              "Redis at {}: the entry {} was not written with this cluster's secret keys and is ignored. "
+              "This is normal after a key rotation; otherwise another cluster may be using the same Redis "
+              "database, so give each cluster its own. Further "
               "such entries are counted but not logged",
               servers_.first().address().text(), key);
 }

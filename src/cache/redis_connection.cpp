@@ -113,7 +113,8 @@ void RedisConnection::connect() {
   };
   if (!loop_.run_blocking(resolve))
     loop_.post([this, current] {
-      if (current()) disconnect("too many DNS lookups are already running");
+      if (current())
+        disconnect("its host name could not be looked up, because too many DNS lookups are already running");
     });
 }
 
@@ -186,7 +187,8 @@ void RedisConnection::on_handshake_reply(const redisReply* reply) {
     const bool needs_none = address_.password.empty() || error.contains("without any password configured");
     if (step != Step::authenticate || !needs_none)
       return disconnect(explain_redis_error("it responded", error));
-    log_.debug("Cache", "{} did not accept the user name and password, and is used without them: {}",
+    log_.debug("Cache",
+               "{} did not accept the user name and password, so the node uses it without logging in: {}",
                address_.text(), error);
   }
   if (!handshake_.empty()) return;

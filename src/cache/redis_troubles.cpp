@@ -20,18 +20,19 @@ constexpr Remedy remedies[] = {
     {"NOAUTH", "set REDIS_URL=redis://:PASSWORD@HOST"},
     {"WRONGPASS", "correct the user name and password in REDIS_URL; write a % in them as %25"},
     {"NOPERM",
-     "allow it on the server: ACL SETUSER NAME ~p2p:* &p2p:* +ping +select +get +mget +set +del +pexpire "
+     "give the Redis user the permissions it needs: ACL SETUSER NAME ~p2p:* &p2p:* +ping +select +get +mget "
+     "+set +del +pexpire "
      "+publish "
      "+subscribe +asking"},
     {"OOM", "raise maxmemory of Redis, or set its maxmemory-policy to volatile-lru"},
     {"MISCONF", "Redis cannot write to its disk; see the Redis log for the reason"},
     {"READONLY",
-     "this server is a replica: put the address of the master into REDIS_URL, or a name that always resolves "
-     "to the master"},
+     "this server is a replica: put the address of the master into REDIS_URL, or a host name that always "
+     "resolves to the master"},
     {"LOADING", "the node uses Redis again as soon as Redis has loaded its data"},
     {"MASTERDOWN", "this server is a replica without a master: put the address of the master into REDIS_URL"},
     {"NOREPLICAS", "start the replicas of Redis, or lower its min-replicas-to-write"},
-    {"CLUSTERDOWN", "repair the Redis Cluster: redis-cli --cluster check HOST:PORT"},
+    {"CLUSTERDOWN", "repair the Redis Cluster; to find the fault, run: redis-cli --cluster check HOST:PORT"},
     {"MOVED",
      "the Redis Cluster names a server without a usable address: set its cluster-announce-ip or "
      "cluster-announce-hostname"},
@@ -40,13 +41,12 @@ constexpr Remedy remedies[] = {
      "finished"},
     {"DENIED", "set a password on the server and in REDIS_URL, or set its protected-mode to no"},
     {"ERR max number of clients", "raise maxclients of Redis"},
-    {"ERR DB index", "name a database in REDIS_URL that the server has"},
+    {"ERR DB index", "change the database number in REDIS_URL to one that the server has"},
     {"ERR SELECT is not allowed in cluster mode",
-     "a Redis Cluster has only database 0; omit the number from REDIS_URL"},
+     "a Redis Cluster has only database 0; omit the database number from REDIS_URL"},
     {"ERR unknown command",
      "this server does not store data; if it is a Sentinel, set REDIS_URL to the master's address, or to "
-     "a name that "
-     "follows it"},
+     "a host name that always resolves to the master"},
 };
 
 std::string_view effect_of(RedisUse use) noexcept {

@@ -20,10 +20,10 @@ TwoLevelCache::TwoLevelCache(Loop& loop, Random& random, Log& log, const CacheSe
     if (!settings.redis_ca.empty()) address->ca_file = settings.redis_ca;
     address->timeout = settings.redis_timeout;
     if (!address->ignored.empty())
-      log.info(
-          "Cache",
-          "the Redis URL has options without effect here: {}; see the settings that begin with cache.redis_",
-          fmt::join(address->ignored, ", "));
+      log.info("Cache",
+               "the Redis URL has options without effect here: {}; to tune the "
+               "connection, use the cache.redis_* settings",
+               fmt::join(address->ignored, ", "));
     redis_.emplace(loop, *address, secret.reveal(), cluster, node_, random, log);
     levels_.shared = &*redis_;
   }

@@ -10,9 +10,9 @@ Error error_in_frame(const Value& document) {
   const Value &name = document["code"], &text = document["message"], &detail = document["detail"];
   const std::optional<Errc> code = name.is_string() ? errc_of_name(name.as_string()) : std::nullopt;
   return {code.value_or(Errc::method_failed),
-          text.is_string()
-              ? text.as_string()
-              : "the shell, copy or forwarded connection failed on the other machine, which gave no reason",
+          text.is_string() ? text.as_string()
+                           : "the shell, copy or forwarded connection failed on the other machine, which "
+                             "gave no reason; check the log of that machine's node",
           detail.is_object() ? detail : Value()};
 }
 

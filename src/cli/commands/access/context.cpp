@@ -164,12 +164,13 @@ Result<int> remove_context(const Invocation& args, CliContext& cli) {
   if (!context) return fail(context.error());
   const std::string name = (*context)->name;
   if (const auto login = read_login(cli.environment.config_dir, name); login && *login)
-    return fail(Errc::conflict,
-                fmt::format("{} is logged in with context '{}', and removing the context would delete that "
-                            "user's private key",
-                            (*login)->user, name),
-                Value{{"hint", "log out to remove both the context and the key: p2p_admin logout --context " +
-                                   name}});
+    return fail(
+        Errc::conflict,
+        fmt::format("user {} is logged in with context '{}', and removing the context would delete that "
+                    "user's private key",
+                    (*login)->user, name),
+        Value{
+            {"hint", "log out to remove both the context and the key: p2p_admin logout --context " + name}});
   contexts->remove(name);
   if (auto written = write_contexts(cli.environment.config_dir, *contexts); !written)
     return fail(written.error());

@@ -357,11 +357,11 @@ Result<int> log_out(const Invocation& args, CliContext& cli) {
     std::error_code ignored;
     std::filesystem::remove(certificate, ignored);
   }
-  cli.terminal.note(*removed
-                        ? fmt::format("logged out of '{}': the key was deleted; to log in again you need a "
-                                      "new claim token\n",
-                                      name)
-                        : fmt::format("nobody is logged in with context '{}'\n", name));
+  cli.terminal.note(*removed ? fmt::format("logged out of '{}': your login key was deleted from this "
+                                           "machine; to log in again you need a "
+                                           "new claim token\n",
+                                           name)
+                             : fmt::format("nobody is logged in with context '{}'\n", name));
   if (was_made_by_login && !local_authority(cli.environment).empty())
     cli.terminal.note("commands now connect to the node on this machine again\n");
   else if (was_made_by_login && !contexts->all.empty())
@@ -392,11 +392,11 @@ Command login_command() {
       .arguments = {{.name = "HOST:PORT", .purpose = "the address of the coordinator"}},
       .options =
           {{"--claim", "TOKEN",
-            "the single-use login token from `user add`; visible in ps, so prefer --claim-file or env "
+            "the single-use claim token from `user add`; visible in ps, so prefer --claim-file or env "
             "P2P_CLAIM"},
            {.names = "--claim-file",
             .value = "FILE",
-            .purpose = "read the single-use login token from a file, or - for standard input",
+            .purpose = "read the claim token from a file, or - for standard input",
             .value_kind = ValueKind::file},
            {"--name", "USER",
             "the user name to create, when you log in as the cluster's first administrator (env USER)"},

@@ -42,7 +42,8 @@ Result<std::string> id_of(std::string_view text) {
 /// What to revoke: --user NAME, a whole token or API key (from stdin for "-"), or the id of one.
 Result<Value> revocation(const Invocation& args) {
   if (args.has("user") == args.has("ID"))
-    return fail(Errc::invalid_params, "token revoke: needs either an ID, a TOKEN or --user NAME",
+    return fail(Errc::invalid_params,
+                "token revoke: specify exactly one of: a token, a token's id, or --user NAME",
                 Value{{"hint",
                        "'p2p_admin token ls' shows the ids of join tokens; the audit log has the ids of "
                        "access tokens"}});
@@ -66,7 +67,7 @@ std::string doubt_about(const Invocation& args, const Value& revoked) {
   if (args.has("user") || id == "-" || id.contains('.') || is_join_token_id(id)) return {};
   return fmt::format(
       "nodes keep no list of access tokens, so the id {} could not be verified, and a mistyped id revokes "
-      "nothing; compare it with 'p2p_admin audit --action token.issue'",
+      "nothing; check the id against the output of 'p2p_admin audit --action token.issue'",
       escape_control(id));
 }
 
@@ -123,7 +124,8 @@ Result<void> check_subject(const std::string& wanted, const Value& response) {
   if (claims->sub == wanted) return {};
   return fail(
       Errc::forbidden,
-      fmt::format("--subject {}: the node issues tokens for you only under the name {}", wanted, claims->sub),
+      fmt::format("--subject {}: you can issue tokens only under the name {} (your user name)", wanted,
+                  claims->sub),
       Value{{"hint",
              fmt::format("omit --subject, or create an API key for {0}: p2p_admin user add {0} --api-key",
                          wanted)}});
@@ -269,7 +271,7 @@ Command token_command() {
                                  {.names = "--replace",
                                   .value = "NODE",
                                   .purpose = "let the joining machine take over the name of this existing "
-                                             "node, whose certificate is revoked",
+                                             "node; the old node's certificate is then revoked",
                                   .value_kind = ValueKind::node}},
                      .option_sets = request_options,
                      .examples = {"p2p_admin token join", "p2p_admin token join --uses 40 --ttl 24h",

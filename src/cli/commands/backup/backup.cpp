@@ -33,7 +33,8 @@ Result<LocalState> find_local_state(const Invocation& args, const CliContext& cl
   const Result<Config> config = local_config();
   if (!config && !args.has("state-dir")) return fail(config.error());
   const std::string named = args.has("state-dir") ? args.text("state-dir") : config->state_dir;
-  if (named.empty()) return fail(Errc::invalid_params, "--state-dir: is empty; specify the state directory");
+  if (named.empty())
+    return fail(Errc::invalid_params, "--state-dir: the path is empty; specify the state directory");
   const bool is_default = !args.has("state-dir") && !config->origins.contains("node.state_dir");
   return LocalState{
       backup::find_state_dir(written_path(named, cli.environment.home).value_or(named), is_default),
@@ -118,7 +119,8 @@ Value report_contents(CliContext& cli, const backup::Contents& contents) {
           {"bytes", contents.bytes},
           {"skipped", warn_of_each(cli, contents.skipped_files, skipped_file_text)},
           {"outside", warn_of_each(cli, contents.outside,
-                                   "not restored: it is outside the state directory; unpack it with tar")}};
+                                   "not restored: it is outside the state directory; if you need it, extract "
+                                   "it from the archive with tar")}};
 }
 
 std::string steps_after_restore(const backup::Restored& restored, const std::filesystem::path& folder,
@@ -155,7 +157,7 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
   if (!state) return fail(state.error());
   const std::string path = args.text("FILE");
   if (path.empty())
-    return fail(Errc::invalid_params, "FILE: is empty; specify a file, or - for standard output");
+    return fail(Errc::invalid_params, "FILE: the path is empty; specify a file, or - for standard output");
   const bool is_piped = path == "-";
   if (is_piped && cli.terminal.info().out_is_terminal)
     return fail(Errc::invalid_params,
@@ -184,11 +186,12 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
   cli.terminal.note(fmt::format(
       "backed up {} to {}: {} ({}), {}\n"
       "left out: compiled services, virtual environments, sockets and locks, which are recreated, and the "
-      "folder 'replaced'\n"
+      "folder 'replaced' (the state from before a restore)\n"
       "The archive contains all keys. Copy the services folder and the configuration file separately.\n",
       state->folder.native(), is_piped ? "standard output" : path, quantity(written.files, "file"),
       text_of_bytes(static_cast<double>(written.bytes)),
-      is_piped ? "check the copy with 'restore --dry-run'" : "verified"));
+      is_piped ? "not verified; check the saved archive with 'p2p_admin restore --dry-run FILE'"
+               : "verified"));
   return 0;
 }
 

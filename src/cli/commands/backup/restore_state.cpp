@@ -223,8 +223,8 @@ Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, 
     return fail(Errc::conflict,
                 folder.native() + ": belongs to a coordinator, but the archive is not a coordinator's",
                 Value{{"hint",
-                       "check the archive's name; to replace the coordinator anyway, move its state "
-                       "directory away first"}});
+                       "check that you chose the right archive; to replace the coordinator anyway, first "
+                       "move its state directory elsewhere"}});
   if (auto marked = mark_jobs_as_restored(*state, restored.contents); !marked) return marked;
   const Value old_id =
       json::parse(read_text(folder / "cluster.json", max_pem_bytes)).value_or(Value())["cluster_id"];

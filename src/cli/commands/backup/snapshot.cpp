@@ -148,10 +148,10 @@ void allow_many_open_files() {
 Result<Snapshot> take_snapshot(const fs::path& folder) {
   if (struct stat facts{}; ::stat((folder / "cluster.json").c_str(), &facts) != 0) {
     if (errno != ENOENT) return system_failure(folder.native(), "open");
-    return fail(
-        Errc::not_found, folder.native() + ": no node has run with this state directory",
-        Value{{"hint",
-               "specify it with --state-dir; for a node installed from the package, run this as root"}});
+    return fail(Errc::not_found, folder.native() + ": no node has run with this state directory",
+                Value{{"hint",
+                       "specify the node's state directory with --state-dir; for a node installed from the "
+                       "package, run this command as root"}});
   }
   allow_many_open_files();
   for (int tries = 0; tries < max_snapshot_tries; ++tries) {
