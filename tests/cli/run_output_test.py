@@ -52,7 +52,7 @@ class WhatWasTyped(RunCase):
         with start(self.folders, *words, env=self.environment(), stdin=subprocess.PIPE) as process:
             said = process.stderr.read()
         self.assertIn("standard input is ignored", said)
-        self.assertIn("/bin/sh runs it instead", said)
+        self.assertIn("/bin/sh runs the script", said)
 
     def test_a_script_arrives_byte_for_byte_and_can_execute_itself(self):
         content = b'#!/bin/sh\n[ "$1" ] || exec "$0" again\nexec cat "$0" > "$PWD/copy"\n\xfc\0\r\n\xff'

@@ -71,9 +71,10 @@ Result<Value> guess_value(const std::string& name, const std::string& text) {
     return read->is_string() || json::dump(*read) == text ? read : text;
   const std::string changed = changed_number(text);
   if (changed.empty()) return read;
-  return fail(
-      Errc::invalid_params, name + ": " + changed,
-      Value{{"hint", fmt::format("put quotes around strings; if it is a number, write {}:=JSON", name)}});
+  return fail(Errc::invalid_params, name + ": " + changed,
+              Value{{"hint", fmt::format("to keep the number as typed, put it in double quotes, which makes "
+                                         "it a string; to accept the change, write := instead of = after {}",
+                                         name)}});
 }
 
 /// What a number counts, by its name and description: "seconds", "milliseconds", or nothing.

@@ -140,7 +140,7 @@ Result<int> show_services(const Invocation& args, CliContext& cli) {
 }
 
 constexpr Option sort_option{"--sort", "COL",
-                             "sort by this field of the JSON output; use -COL for descending order"};
+                             "sort by this field of the JSON output; a leading - reverses the order"};
 
 }  // namespace
 

@@ -165,7 +165,7 @@ void name_off_machines(CliContext& cli, const BroadcastResults& results) {
       off.push_back(cell_text(row["node_id"]));
   if (!off.empty())
     cli.terminal.err(
-        fmt::format("not reached: {}: off, so the action did not run there; use --status alive to skip "
+        fmt::format("not reached: {} (off), so the action did not run there; use --status alive to skip "
                     "machines that are off\n",
                     fmt::join(off, ", ")));
 }

@@ -86,7 +86,7 @@ bool is_refused_as_unknown(P2PClient& client, const Error& error) {
 
 Error too_old_for(std::string_view option) {
   return Error(Errc::conflict, fmt::format("{}: the coordinator runs an older p2p_admin that does not "
-                                           "support this; nothing was changed",
+                                           "support this option; nothing was changed",
                                            option))
       .with("hint", "upgrade the coordinator first");
 }
@@ -267,8 +267,8 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
   DeploymentLines lines = show_plan(args, cli, *plan);
   if (const std::vector<std::string> off = pending_removals(*plan); !off.empty() && args.has("status"))
     cli.terminal.err(
-        fmt::format("warning: --status deselects machines that are off, which uninstalls the service from "
-                    "{}; omit --status to update them when they return instead\n",
+        fmt::format("warning: --status deselects machines that are off, so the service will be removed from "
+                    "{} when they return; to update them instead, omit --status\n",
                     fmt::join(off, ", ")));
   else if (!removed_nodes(*plan).empty())
     cli.terminal.note("to update only the selected nodes and leave the others alone, add --canary\n");

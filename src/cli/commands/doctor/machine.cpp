@@ -76,7 +76,7 @@ void check_state_dir(const std::string& path, DoctorReport& report) {
   if (::access(path.c_str(), W_OK) != 0)
     return report.fail(name,
                        fmt::format("{} cannot be written: {}", path, std::generic_category().message(errno)),
-                       "mount it read-write, or choose another directory: --state-dir DIR");
+                       "mount its file system read-write, or choose another directory: --state-dir DIR");
   report.ok(name, path + ", private to " +
                       (report.packaged_role().empty() ? "this user" : user_in_words(::geteuid())));
 }
@@ -183,10 +183,12 @@ void check_ports(const std::string& address, std::span<const std::uint16_t> port
     if (is_node)
       report.ok(name, holder->text());
     else
-      report.warn(name, fmt::format("in use by {}", holder->text()),
-                  holder->processes.empty()
-                      ? fmt::format("find the program, as root: ss -ltnp 'sport = :{}'", port)
-                      : "a node cannot use this port: stop that program, or choose another --port");
+      report.warn(
+          name, fmt::format("in use by {}", holder->text()),
+          holder->processes.empty()
+              ? fmt::format("to find the program that uses the port, run as root: ss -ltnp 'sport = :{}'",
+                            port)
+              : "a node cannot use this port: stop that program, or choose another --port");
   }
 }
 

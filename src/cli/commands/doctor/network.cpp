@@ -78,10 +78,11 @@ void report_own_port(const Value& found, const std::string& self, DoctorReport& 
   if (from.empty()) return;
   const std::string address = string_or_empty(found["address"]);
   const Closed closed(missing);
-  report.fail("network",
-              fmt::format("{} at {} does not respond to {} {}", self, address, from, closed.text()),
-              open_port_on(self, address, closed) +
-                  (closed.tcp && closed.udp ? "; if the address is wrong, set --advertise ADDRESS" : ""));
+  report.fail(
+      "network", fmt::format("{} at {} does not respond to {} {}", self, address, from, closed.text()),
+      open_port_on(self, address, closed) +
+          (closed.tcp && closed.udp ? "; if the address is wrong, restart that node with --advertise ADDRESS"
+                                    : ""));
 }
 
 struct ClockOf {

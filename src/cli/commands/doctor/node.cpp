@@ -27,7 +27,8 @@ std::string request_failure(const Error& error) {
 std::string repair_for(const std::string& check) {
   if (check == "services") return "p2p_admin services";
   if (check == "gossip")
-    return "start the coordinator, or choose another with worker --coord; see p2p_admin logs --logger Gossip";
+    return "start the coordinator, or restart this worker with the correct --coord address; see p2p_admin "
+           "logs --logger Gossip";
   return "p2p_admin logs --level warn";
 }
 
@@ -51,15 +52,17 @@ void report_health(const Value& health, const std::string& coord, DoctorReport& 
   constexpr std::string_view name = "node";
   const std::string id = string_or_empty(health["node_id"]), version = string_or_empty(health["version"]);
   if (id.empty())
-    return report.fail(name, coord + " responds, but is not a p2p_admin node",
-                       "another program uses this port; see the line about the port above");
+    return report.fail(
+        name, coord + " responds, but is not a p2p_admin node",
+        "another program uses this port; stop it, or give the node's address with --coord HOST:PORT");
   const std::string text =
       fmt::format("{} at {} is {}, version {}", id, coord, string_or_empty(health["status"]), version);
   if (string_or_empty(health["status"]) != "healthy")
     return report.fail(name, text, "p2p_admin logs --level warn");
   if (version != product_version)
-    return report.warn(name, fmt::format("{}; this program has version {}", text, product_version),
-                       "restart the node with this p2p_admin program, or use the same version as the node");
+    return report.warn(
+        name, fmt::format("{}; this program has version {}", text, product_version),
+        "if you have upgraded p2p_admin, restart the node; otherwise, install the same version for both");
   report.ok(name, text);
 }
 
@@ -132,7 +135,7 @@ void report_services(const Value& services, DoctorReport& report) {
                                : " runs its old version because the new one fails") +
             ": " + text_of_reason(reason),
         names_transient_error(text_of_reason(reason))
-            ? "fix this cause; the node then loads the service automatically"
+            ? "fix the reported error; the node then loads the service automatically"
             : "fix the service's files, which the node reloads immediately; p2p_admin lint lists all errors");
   }
   const Value& of_folder = services["problems"];

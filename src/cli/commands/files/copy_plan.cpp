@@ -31,7 +31,8 @@ Result<void> check_operands(const std::vector<CopyOperand>& sources, const CopyO
       return wrong_copy("either the sources or the target must be on the nodes, but not both",
                         "write a path on the nodes as :PATH, and a local name with a colon as ./NAME");
     if (source.node != sources[0].node)
-      return wrong_copy("the sources name different nodes", "write :PATH, and select the nodes with --node");
+      return wrong_copy("the sources name different nodes",
+                        "write each source as :PATH, and select the nodes with --node");
     if (source.path.empty() || target.path.empty())
       return wrong_copy("a path is empty", "write . for the current folder");
     if (!means_contents(source.path) && !names.insert(name_of_path(source.path)).second)

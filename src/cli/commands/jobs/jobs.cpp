@@ -37,9 +37,10 @@ Result<std::vector<std::string>> attempts_of(P2PClient& client, const std::strin
   const Result<Value> list = all_jobs(client);
   if (!list) return fail(list.error());
   if ((*list)["total"].get<std::size_t>() > (*list)["jobs"].size())
-    return fail(Errc::conflict,
-                "jobs retry: nothing was started, because there are too many jobs to check where this one "
-                "was already retried; run its command on the failed nodes with p2p_admin run --node NAME");
+    return fail(
+        Errc::conflict,
+        "jobs retry: nothing was started, because the list of jobs is too long to search for earlier retries "
+        "of this job; run the job's command on the failed nodes with p2p_admin run --node NAME");
   std::vector<std::string> ids;
   for (const Value& job : std::views::reverse((*list)["jobs"].as_array()))
     if (job["job_id"] == Value(first) || job["retry_of"] == Value(first))
@@ -262,7 +263,8 @@ Result<void> confirm_retry(const Invocation& args, CliContext& cli, NodeSession&
                 Value{{"hint", "p2p_admin jobs retry " + args.text("ID") + " --stdin < FILE"}});
   if (!has_input && args.has("stdin"))
     return fail(Errc::invalid_params,
-                "--stdin: the job was started without --stdin; use run to start a new one");
+                "--stdin: the job was started without --stdin; omit --stdin, or start a new job with "
+                "p2p_admin run --stdin");
   if (!retry.request["reboot"].is_null()) return confirm_nodes(args, cli, session, "reboot", retry.nodes);
   return confirm(args, cli, session,
                  fmt::format("jobs retry {} on {}", args.text("ID"), names_text(retry.nodes, 5)));

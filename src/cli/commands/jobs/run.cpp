@@ -71,14 +71,15 @@ Result<void> check_line_endings(const LineEndings& counts) {
                     "add --line-endings lf to convert all line endings to LF, or --line-endings keep to send "
                     "the exact bytes"}};
   if (counts.lf > 0 && counts.crlf > 0)
-    return fail(Errc::invalid_params,
-                fmt::format("--script: it has mixed line endings, {} CRLF and {} LF, and the shell treats a "
-                            "CR as part of a word",
-                            counts.crlf, counts.lf),
-                hint);
+    return fail(
+        Errc::invalid_params,
+        fmt::format("--script: the file has mixed line endings, {} CRLF and {} LF, and the shell treats a "
+                    "CR as part of a word",
+                    counts.crlf, counts.lf),
+        hint);
   if (counts.cr > 0 && counts.lf + counts.crlf == 0)
     return fail(Errc::invalid_params,
-                "--script: its line endings are CR, so the shell would read it as one line", hint);
+                "--script: the file's line endings are CR, so the shell would read it as one line", hint);
   return {};
 }
 
@@ -109,7 +110,8 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
     Result<std::string> script = read_file_or_stdin(args.text("script"), max_script_bytes);
     if (script && has_misplaced_interpreter(*script))
       cli.terminal.err(
-          "warning: the script's #! line is not at the very start of the file, so /bin/sh runs it instead\n");
+          "warning: the script's #! line is not at the very start of the file, so the line is ignored and "
+          "/bin/sh runs the script\n");
     Result<Value> members =
         script ? script_members(*std::move(script), args.text("line-endings", "auto")) : fail(script.error());
     if (members) members->set("arguments", Value(Array(words.begin(), words.end())));
@@ -299,9 +301,9 @@ const std::string* word_that_loses_quotes(const std::vector<std::string>& words)
 Result<Value> script_members(std::string script, std::string_view line_endings) {
   if (is_utf16(script)) return fail(Errc::invalid_params, "--script: the file " + encoding_error(script));
   if (script.find('\0') < script.find('\n'))
-    return fail(
-        Errc::invalid_params,
-        "--script: its first line has zero bytes, as in UTF-16 or a compiled program; save it as UTF-8");
+    return fail(Errc::invalid_params,
+                "--script: the file's first line contains NUL bytes, as in UTF-16 or a compiled program; use "
+                "a script that is saved as UTF-8");
   // What follows the text of a self-extracting script is an archive, in which nothing may change.
   const bool is_exact = line_endings == "keep" || (line_endings == "auto" && script.contains('\0'));
   if (!is_exact) {
