@@ -139,9 +139,10 @@ void PeerHttpClient::start(PeerHttpRequest request, ResponseCallback done) {
   if (!is_link && static_cast<std::size_t>(alike) >= max_per_purpose)
     return fail_later(
         std::move(done),
-        Error(Errc::overloaded, fmt::format("request refused: {} requests to other nodes are already running "
-                                            "for the same purpose ({}), which is the limit; try again later",
-                                            alike, key.second)));
+        Error(Errc::overloaded,
+              fmt::format("request refused: this node is already waiting for {} requests of this kind ({}) "
+                          "to other nodes, which is the limit; try again in a few seconds",
+                          alike, key.second)));
   const ServerAddress server = address_of_ ? address_of_(*member) : ServerAddress(member->endpoint);
   Result<std::string> token;
   if (server.tls == nullptr)

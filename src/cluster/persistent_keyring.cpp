@@ -18,7 +18,7 @@ Result<void> PersistentKeyring::install(std::string_view key) {
   if (is_persistent_ && is_new && before.size() >= max_keys)
     return fail(Errc::too_large,
                 "the new gossip key was not installed: there are already 3 gossip keys, which is the limit; "
-                "remove one first");
+                "remove one first with `serf keys -remove KEY`");
   return notify_if_changed(keyring_.add(Secret(std::string(key))), is_new, "added");
 }
 

@@ -28,8 +28,8 @@ Error unreachable(const Endpoint& to, const boost::system::error_code& why) {
             to.text() +
                 " closed the connection: it has a different gossip key, is not a node, or is at its "
                 "connection limit" +
-                (to.is_loopback() ? "; nodes of one machine have the same key when they run as the same user "
-                                    "with the same node.state_dir"
+                (to.is_loopback() ? "; to give nodes on one machine the same gossip key, run them as the "
+                                    "same user with the same node.state_dir"
                                   : "")};
   return {Errc::node_unreachable, to.text() + ": " + why.message()};
 }

@@ -128,7 +128,7 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                 "the node's unique name; if you change it, the cluster sees a new node", "<role>-<port>"),
     with_effect(integer<AT(port)>("node.port", 0, 65535),
                 "the port to listen on, which the firewall must allow; 0 uses any free port",
-                "8001; for a worker, the first free port from 8002 to 8101"),
+                "8001; for a worker, the first free port from 8001 (in local mode, 8002) to 8101"),
     with_effect(text<AT(address)>("node.address", &is_ip_address, "an IP address"),
                 "the address to listen on; a non-loopback address lets other machines connect over TLS; each "
                 "machine needs a certificate, and each user must log in"),
@@ -201,9 +201,9 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                 "none; Ed25519 keys from the state directory are used"),
     with_effect(duration<AT(token_ttl)>("auth.token_ttl", 1s, 24h),
                 "lifetime of access tokens; a stolen token can be used for this long"),
-    with_effect(
-        boolean<AT(local_trust)>("auth.local_trust"),
-        "if false, even clients on the node's own machine need an existing token to get an access token"),
+    with_effect(boolean<AT(local_trust)>("auth.local_trust"),
+                "if true, root and the node's user get an access token on the node's machine without "
+                "credentials; if false, they must present a token that was issued earlier"),
 
     reloadable(with_effect(text<AT(tls_cert)>("tls.cert", &is_optional_path, "a path"),
                            "PEM file with a certificate that browsers trust, followed by its issuers; "
@@ -252,7 +252,7 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                                           "origins such as https://admin.example"),
                 "the origins whose web pages may call the HTTP API with an access token (CORS)"),
     with_effect(text<AT(ui_dir)>("ui.dir", &is_optional_path, "a path"),
-                "serves the dashboard at /ui/ from this folder, for dashboard development",
+                "the folder from which the dashboard at /ui/ is served; only needed to develop the dashboard",
                 "the built-in files"),
 
     reloadable(with_effect(duration<AT(call_timeout)>("call.timeout", 1ms, 10min),
@@ -286,9 +286,9 @@ constexpr std::array keys = std::to_array<ConfigKey>({
     reloadable(with_effect(
         boolean<AT(system.execute)>("system.execute"),
         "if false, the methods system.execute_command and system.execute_simple_test are removed")),
-    reloadable(with_effect(
-        duration<AT(system.execute_timeout_max)>("system.execute_timeout_max", 1s, 590s),
-        "the longest timeout that a caller may request for a shell command; 8 commands can run at once")),
+    reloadable(with_effect(duration<AT(system.execute_timeout_max)>("system.execute_timeout_max", 1s, 590s),
+                           "the longest timeout that a caller may request for a shell command; only 8 "
+                           "commands can run at once, so long ones can keep others from running")),
     reloadable(with_effect(size<AT(system.output_max)>("system.output_max", KiB, 16 * MiB),
                            "how much of a shell command's stdout, and of its stderr, is kept in memory; "
                            "further output is counted and dropped")),
@@ -308,7 +308,7 @@ constexpr std::array keys = std::to_array<ConfigKey>({
     with_effect(text<AT(audit_file)>("audit.file", &is_optional_path, "a path"),
                 "the audit log; each call of a method that requires the admin role waits until its record "
                 "has been written to this file",
-                "audit.jsonl in the node's folder of the state directory"),
+                "nodes/PORT/audit.jsonl in the state directory, where PORT is the node's port"),
     reloadable(
         with_effect(or_zero(duration<AT(audit_max_age)>("audit.max_age", 24h, 3660 * 24h)),
                     "audit log files whose newest record is older than this are deleted; 0 keeps all files")),

@@ -98,8 +98,8 @@ Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSessio
   if (rows->is_null()) {
     if (has_exclusion)
       cli.terminal.err(
-          "warning: the names of the excluded nodes were not checked, because your access token is not "
-          "allowed to list the nodes\n");
+          "warning: cannot check that the nodes you excluded exist, because your access token is not allowed "
+          "to list the nodes; a misspelled name excludes nothing\n");
     return {};
   }
   if (auto understood = check_older_node(*select, *rows, session.client()); !understood) return understood;

@@ -21,8 +21,8 @@ std::string confirmation_text(const Value& response) {
     const Value& node = response["unsaved"][i];
     unsaved.insert(cell_text(node["node_id"]));
     text += fmt::format(
-        "; {} enforces the change but could not save it ({}); fix that before you restart the node, or it "
-        "forgets the change until it reconnects",
+        "; {} enforces the change but could not save it ({}); fix the cause before you restart that node, or "
+        "it will run without the change until it reconnects to the cluster",
         cell_text(node["node_id"]), cell_text(node["reason"]));
   }
   std::size_t count = 0;

@@ -63,7 +63,8 @@ void GossipLoop::join_seed(const std::string& seed) {
   if (!host_port) return on_seed_resolved(seed, fail(host_port.error()));
   if (const auto at = Endpoint::parse(host_port->host, host_port->port))
     return on_seed_resolved(seed, std::vector{*at});
-  if (!resolving_.insert(seed).second) return joiner_.on_failed(seed, "its name is still being resolved");
+  if (!resolving_.insert(seed).second)
+    return joiner_.on_failed(seed, "its host name is still being resolved");
   const bool is_queued = loop_.run_blocking([this, seed, host_port = *host_port] {
     loop_.post([this, seed, at = resolve_all(host_port)]() mutable {
       resolving_.erase(seed);
@@ -154,11 +155,11 @@ void GossipLoop::save_members_when_due() {
 // ---------------------------------------------------------------- changed keys
 
 void GossipLoop::keys_changed(std::string_view what) {
-  dependencies_.log.warn("Gossip",
-                         "another member changed the cluster's keys for gossip (act only if you did not "
-                         "expect this): a key was {}; keys in use: {}{}",
-                         what, keys_.keys().size(),
-                         settings_.save_keys ? "" : "; they are not saved for the next start");
+  dependencies_.log.warn(
+      "Gossip",
+      "another member changed the cluster's keys for gossip: a key was {}; keys in use: {}{}; this is "
+      "expected after `serf keys`; otherwise, find out who else has the gossip key",
+      what, keys_.keys().size(), settings_.save_keys ? "" : "; the change is lost when this node restarts");
   save_keys_due_ = settings_.save_keys != nullptr;
   save_keys();
 }

@@ -29,8 +29,8 @@ void GossipLog::event(const gossip::MemberEvent& event, gossip::TimePoint now) {
     case LogRateLimiter::Decision::write_last:
       write(event);
       return log_.warn("Gossip",
-                       "the event '{}' happens too often to log; further events are only counted for this "
-                       "minute; 'p2p_admin nodes' shows the current status",
+                       "the event '{}' happens too often to log; further events are only counted for the "
+                       "rest of this minute; 'p2p_admin nodes' shows the current status",
                        describe_event_kind(event.kind));
     case LogRateLimiter::Decision::suppress: return;
   }
@@ -39,9 +39,10 @@ void GossipLog::event(const gossip::MemberEvent& event, gossip::TimePoint now) {
 void GossipLog::summarise(gossip::TimePoint now) {
   for (std::size_t kind = 0; kind < LogRateLimiter::kinds; ++kind)
     if (const std::size_t more = events_.take_suppressed(kind, now); more != 0)
-      log_.warn("Gossip",
-                "the event '{}' had further occurrences within a minute: {} (not logged individually)",
-                describe_event_kind(static_cast<gossip::MemberEventKind>(kind)), more);
+      log_.warn(
+          "Gossip",
+          "the event '{}' happened too often to log each time; occurrences not logged in the last minute: {}",
+          describe_event_kind(static_cast<gossip::MemberEventKind>(kind)), more);
 }
 
 void GossipLog::rejected(const Endpoint& from, std::string_view what, gossip::TimePoint now) {

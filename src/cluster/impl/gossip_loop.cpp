@@ -32,7 +32,7 @@ constexpr TimePoint min_publish_interval = 50 * milliseconds_us;  // when there 
 constexpr TimePoint min_tags_interval = 1 * seconds_us;           // each change is sent to every node
 constexpr TimePoint late_timer = 50 * milliseconds_us;  // from here on a timer reads the socket first
 constexpr std::string_view undecryptable_stream =
-    "a TCP message not encrypted with a key of this cluster (gossip.keys)";
+    "a TCP message not encrypted with a key of this cluster (the file gossip.keys in the state directory)";
 
 MemberStatus view_status_of(const gossip::Member& member) {
   if (member.status == gossip::MemberStatus::left) return MemberStatus::left;
@@ -120,8 +120,10 @@ void GossipLoop::on_datagram(const Endpoint& from, std::string_view sealed) {
     if (plain.error().code() == Errc::conflict)  // a copy of an earlier datagram
       ++dependencies_.counters.replayed;
     else
-      log_rejected(from, "a datagram not encrypted with a key of this cluster (gossip.keys)",
-                   dependencies_.counters.decrypt_failed);
+      log_rejected(
+          from,
+          "a datagram not encrypted with a key of this cluster (the file gossip.keys in the state directory)",
+          dependencies_.counters.decrypt_failed);
     return;
   }
   const Result<std::vector<gossip::Message>> parts = gossip::decode_packet(*plain);
@@ -296,10 +298,11 @@ void GossipLoop::user_event(std::string name, std::string payload) {
 void GossipLoop::set_keys(const std::vector<Secret>& keys) {
   for (const Secret& key : keys)
     if (auto added = keys_.add(key.clone()); !added)
-      dependencies_.log.error("Gossip",
-                              "a new key for encrypting gossip cannot be used and is skipped: {}; this node "
-                              "continues with its other keys",
-                              added.error().message());
+      dependencies_.log.error(
+          "Gossip",
+          "a new key for encrypting gossip cannot be used and is skipped: {}; this node continues with its "
+          "other keys; restart this node to reload the cluster's keys (you need not rotate the key again)",
+          added.error().message());
   if (keys.empty() || !keys_.use(keys.front().reveal())) return;
   std::vector<Secret> old;
   for (const std::string_view known : keys_.keys())
@@ -352,8 +355,9 @@ void GossipLoop::warn_of_forged_incarnations() {
   if (const std::uint64_t more = forged_incarnations_warning_.take(forged.count, now()); more != 0)
     dependencies_.log.warn("Gossip",
                            "received {} gossip messages with an impossibly high incarnation (the version "
-                           "number of a member's state), most recently about {}; a node with the cluster's "
-                           "key is faulty or hostile; if this continues, find that node and remove it",
+                           "number of a member's state), most recently about {}; their sender, which can be "
+                           "a different node, has the gossip key and is faulty or hostile; if this "
+                           "continues, find the sender and remove it from the cluster",
                            more, forged.last);
 }
 

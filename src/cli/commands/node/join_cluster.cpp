@@ -190,7 +190,7 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
   if (!token) return fail(token.error());
   if (token->purpose != EnrolmentToken::Purpose::join)
     return fail(Errc::invalid_params, "this is a claim token for p2p_admin login, not a join token",
-                Value{{"hint", "create one on the coordinator: p2p_admin token join"}});
+                Value{{"hint", "create a join token on the coordinator: p2p_admin token join"}});
   if (!order.is_copy && is_member(state, *token, order.node_id) && !was_removed(order, state, cli.clock))
     return std::optional<Endpoint>();
   if (!is_cluster_of(state, *token))  // else other nodes may run here

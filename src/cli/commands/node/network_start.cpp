@@ -82,7 +82,7 @@ Result<void> check_other_workers(const Config& config) {
   if (running.empty() || (has_joined && !own_runs)) return {};
   return fail(Errc::conflict, "a worker is already running on this machine: " + running,
               Value{{"hint",
-                     "stop it before starting it with other options; a second worker needs a join token: "
+                     "stop it before starting it with other options; to run a second worker, add "
                      "--join-token TOKEN --node-id NAME"}});
 }
 

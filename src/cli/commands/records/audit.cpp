@@ -148,7 +148,9 @@ std::string verdict_text(const Value& result) {
         "latest record to other nodes, so records removed from the end would go unnoticed";
   const bool is_complete = notes.empty();
   if (result["earlier_installation"] == Value(true))
-    notes += "; an earlier installation with this node name had a different audit log";
+    notes +=
+        "; an earlier installation of p2p_admin used this node name and had its own audit log, which was not "
+        "checked (expected if the machine was reinstalled or replaced)";
   return fmt::format("{}, {}unchanged{}", quantity(result["records"].get<std::size_t>(), "record"),
                      is_complete ? "complete and " : "", notes);
 }
@@ -252,7 +254,8 @@ Result<int> acknowledge_audit_gap(const Invocation& args, CliContext& cli) {
         cell_text(unchecked)));
   if (has_more)
     cli.terminal.err(
-        "the audit log has more missing or changed records; run the command again to acknowledge them\n");
+        "the audit log has more missing or changed records than were acknowledged; run the command again to "
+        "acknowledge the rest\n");
   return has_more ? exit_partial : 0;
 }
 
@@ -308,7 +311,7 @@ Command audit_command() {
               "Prints one line for each action that requires the operator or admin role, such as running a "
               "command or restarting a unit. The newest record is last. -o wide adds the role, address and "
               "trace id.\n"
-              "Exits with status 7 if the records of a node are missing."};
+              "Exits with status 7 if the records of a selected node could not be fetched."};
 }
 
 }  // namespace p2p

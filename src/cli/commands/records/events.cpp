@@ -79,10 +79,11 @@ class EventFollower {
         return fail(Errc::timeout, "stopped after --timeout");
       if (!response && !may_come_back(response.error())) return fail(response.error());
       if (end_ == "token_expired" || end_ == "token_revoked")
-        return fail(
-            Errc::unauthenticated,
-            end_ == "token_expired" ? "the token has expired" : "the token was revoked",
-            Value{{"hint", "run the command again; if you supplied the token yourself, replace it first"}});
+        return fail(Errc::unauthenticated,
+                    end_ == "token_expired" ? "the token has expired" : "the token was revoked",
+                    Value{{"hint",
+                           "run the command again; if you set --token, --token-file or P2P_API_TOKEN, supply "
+                           "a new access token"}});
       if (!std::exchange(lost_, true))
         cli_.terminal.note("--- " + place() + (end_ == "node_stops" ? " is stopping" : " is not reachable") +
                            ", reconnecting ---\n");

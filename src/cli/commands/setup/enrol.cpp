@@ -57,7 +57,8 @@ Result<void> check_not_overridden(const PackagedUnit& unit, const std::vector<Fl
 Result<void> plan_coordinator(const StateDir& state, const Config& config, EnrolPlan& plan) {
   if (membership_of(state) == Membership::worker)
     return fail(
-        Errc::conflict, "setup coordinator: this machine is a worker of another cluster",
+        Errc::conflict,
+        "setup coordinator: this machine is already a worker in a cluster, so it cannot become a coordinator",
         Value{{"hint", "to start a new cluster here, stop the worker and delete " + config.state_dir}});
   if (config.origins.contains("node.address")) {
     if (const Result<Endpoint> at = Endpoint::parse(config.address, 0); !at || !at->is_loopback()) return {};

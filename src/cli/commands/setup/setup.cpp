@@ -73,7 +73,8 @@ void print_set_up_node(const std::string& role, const StartedNode& node, CliCont
       fmt::format("{} is running at {}{}\n", node.id, node.address,
                   role == "worker" ? " and connected to the coordinator at " + node.coordinator : ""));
   cli.terminal.note(allows_root
-                        ? "the root socket is on: administrators of the cluster can act as root here\n"
+                        ? "the root socket is on (--allow-root): administrators of the cluster can act as "
+                          "root on this machine\n"
                         : "the root socket is off, so commands cannot run as root or another user here; to "
                           "allow --as, run setup again with --allow-root\n");
   if (role == "coordinator") cli.terminal.note(next_steps(node));
@@ -108,8 +109,8 @@ Result<int> set_up_node(const Invocation& args, CliContext& cli) {
 std::vector<Option> with_setup_options(std::vector<Option> own, std::string_view default_id) {
   own.insert(own.end(),
              {{.names = "--allow-root",
-               .purpose = "enable the root socket, which lets the cluster's administrators and this "
-                          "machine's services act as root here"},
+               .purpose = "let the cluster's administrators and this node's services act as root on this "
+                          "machine (enables the root socket)"},
               {"--node-id,--name", "NAME", "unique node id", default_id},
               {"--address,--listen", "ADDR", "the address to listen on; use :: for IPv6", "0.0.0.0"},
               {"--advertise", "HOST[:PORT]", "address that other nodes connect to", "detected"}});

@@ -204,7 +204,9 @@ void ShellClient::explain_end(const Error& why) {
                                 "run: p2p_admin shell {} --attach {}",
                                 to_.node, to_.node, id_);
   else if (!is_welcomed_)
-    text += "; your last keystrokes may not have arrived, and the last output is only in the recording";
+    text +=
+        "; your last keystrokes may not have arrived, and the last output is only in the shell's recording "
+        "(see `shell --replay`)";
   if (terminal_.is_raw()) terminal_.reset_screen();
   terminal_.say(text);
 }
