@@ -33,7 +33,8 @@ void LiveConfig::on_checked(const Result<Config>& checked) {
   reading_ = false;
   refusal_ = checked ? std::string() : place_of_mistake(checked.error());
   if (reload_pending_) return reload();
-  if (checked) log_.info("Config", "the configuration has been corrected; send SIGHUP to apply it");
+  if (checked)
+    log_.info("Config", "the configuration no longer has errors; send SIGHUP to the node to apply it");
 }
 
 void LiveConfig::on_read(Result<Config> reloaded) {

@@ -48,11 +48,13 @@ void NodeCommands::run(const std::string& id, const NodeCommandRequest& request,
   if (stopped_ && is_self) return done(fail(Errc::conflict, id + " is stopping"));
   if (stopped_)
     return done(fail(Errc::unavailable, peers_.self() + " is stopping",
-                     Value{{"hint", "send the command to another node (--coord)"}}));
+                     Value{{"hint", "repeat the command with --coord HOST:PORT of another node"}}));
   if (request.command == NodeCommand::forget) {
     if (!is_self) return forget(*member, std::move(done));
-    return done(fail(Errc::conflict, "a node cannot forget itself: " + id,
-                     Value{{"hint", "stop it (SIGTERM), then send the command to another node (--coord)"}}));
+    return done(fail(
+        Errc::conflict, "a node cannot forget itself: " + id,
+        Value{{"hint",
+               "stop the node (SIGTERM), then repeat the command with --coord HOST:PORT of another node"}}));
   }
   is_self ? run_here(request, std::move(done)) : forward(id, request, std::move(done));
 }

@@ -4,9 +4,10 @@ namespace p2p {
 
 void PageFetches::fetch(std::string_view service, std::string_view path, Done done) {
   const auto refuse = [&done] {
-    done(fail(Errc::overloaded,
-              "too many service page files are being fetched from other nodes; try again later",
-              Value{{"retry_after", 1}}));
+    done(fail(
+        Errc::overloaded,
+        "this node is fetching too many files of services' web pages from other nodes; try again in a second",
+        Value{{"retry_after", 1}}));
   };
   if (waiting_count_ >= max_waiting) return refuse();
   const std::string target = std::string(service) + '/' + std::string(path);

@@ -12,7 +12,8 @@
 
 namespace p2p {
 
-inline constexpr StreamKind deployment_streams{32, "too many clients are watching deployments on this node"};
+inline constexpr StreamKind deployment_streams{
+    32, "{} clients are already watching deployments on this node, which is the limit"};
 
 /// `exchange` has begun its response; the stream ends it.
 void follow_deployment(Deployments& deployments, ApiContext& api, HttpExchange& exchange, std::string service,

@@ -93,10 +93,11 @@ Result<void> check_canary(const Deployment& current, const Chosen& chosen) {
                       current.service));
   const auto older = ids_of(chosen, [](const FleetNode& node) { return protocol_level_of(node.row) < 2; });
   if (older.empty()) return {};
-  return fail(Error(Errc::conflict,
-                    fmt::format("canary: p2p_admin on {} is too old for canaries; nothing was changed",
-                                fmt::join(older, ", ")))
-                  .with("hint", "upgrade p2p_admin on those nodes, or select other nodes"));
+  return fail(
+      Error(Errc::conflict,
+            fmt::format("canary: p2p_admin on {} is too old for canary deployments; nothing was changed",
+                        fmt::join(older, ", ")))
+          .with("hint", "upgrade p2p_admin on those nodes, or select other nodes"));
 }
 
 /// The canaries that run now: a rollout that stopped has not brought its own to all of its nodes.

@@ -318,7 +318,7 @@ Result<void> Deployments::check_canaries_survive(const FleetNodes& nodes) const 
       nodes, [](const FleetNode& node) { return !node.is_off && protocol_level_of(node.row) < 2; });
   if (node_.leadership.is_networked() || older == nodes.end()) return {};
   return fail(Error(Errc::conflict, "canary: " + older->id + " runs an older p2p_admin; nothing was changed")
-                  .with("hint", "restart all nodes of this machine with the new version"));
+                  .with("hint", "restart all nodes of this machine with the new release of p2p_admin"));
 }
 
 void Deployments::deploy(const Value& body, const Caller& by, Done done) {

@@ -28,7 +28,8 @@ void PackageAccess::describe(std::string_view hash, Done done) {
 
 Result<void> PackageAccess::begin_piece() {
   if (pieces_ >= max_pieces)
-    return fail(Errc::overloaded, "too many packages are being sent; try again later",
+    return fail(Errc::overloaded,
+                "this node is transferring too many service packages at once; try again in a second",
                 Value{{"retry_after", 1}});
   ++pieces_;
   return {};

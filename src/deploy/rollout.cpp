@@ -109,14 +109,15 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
     return end_node(node, Outcome::skipped, std::string(not_reachable));
   }
   if (progress.presence == Presence::unknown && age > longest_silence)
-    return end_node(node, Outcome::skipped,
-                    "the node is not known to the cluster; it gets the new version when it reconnects");
+    return end_node(
+        node, Outcome::skipped,
+        "the node is not in the cluster's current list of nodes; it gets the new version when it reconnects");
   if (!progress.has_report) {
     const auto last = reported_.find(node.id);
     if (progress.presence == Presence::alive &&
         now - (last == reported_.end() ? since_ : last->second) > longest_silence)
       end_node(node, Outcome::failed,
-               fmt::format("the node has not responded for {} s", longest_silence.count()));
+               fmt::format("the node has not responded for {} s; see its log", longest_silence.count()));
     return;
   }
   const ServiceReport& report = progress.report;

@@ -233,8 +233,9 @@ Result<void> receive_stream(Channel& channel, const PieceReader::OnPiece& on_pie
     } else if (message->op == Op::end) {
       is_verified = message->sha256 == finish_as_hex(sum);
       if (!is_verified)
-        return fail(Errc::conflict,
-                    "the data that arrived has another SHA-256 than its source; copy it again");
+        return fail(
+            Errc::conflict,
+            "the SHA-256 of the received data differs from that of the source file; copy the file again");
     } else if (message->op != Op::begin) {
       return fail(Errc::invalid_params, "only a single file can be copied to standard output");
     }

@@ -130,7 +130,7 @@ class TreeSender {
     if (was_touched && reader_.digest(file.fd.get(), size, shown) != end.sha256)
       return fail(Errc::conflict, shown_bytes(shown) + ": it was changed while it was read; copy it again");
     if (size_of_file(now) > size)
-      end.text = fmt::format("it grew while it was read; copied its first {} bytes", size);
+      end.text = fmt::format("the file grew while it was read; only its first {} bytes were copied", size);
     remember(file, end.sha256);
     return end;
   }

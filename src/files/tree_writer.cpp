@@ -204,9 +204,10 @@ Result<std::unique_ptr<IncomingFile>> TreeWriter::begin_file(const CopyMessage& 
 
 Result<void> TreeWriter::verify(IncomingFile& file, const CopyMessage& end) const {
   if (end.size == file.size && end.sha256 == finish_as_hex(file.sum)) return {};
-  return fail(Errc::conflict,
-              shown_bytes(full_path(file.offer.path)) +
-                  ": the data that arrived has another SHA-256 than its source; copy it again");
+  return fail(
+      Errc::conflict,
+      shown_bytes(full_path(file.offer.path)) +
+          ": the SHA-256 of the received data differs from that of the source file; copy the file again");
 }
 
 Result<void> TreeWriter::finish_file(IncomingFile& file, const CopyMessage& end) {

@@ -234,7 +234,7 @@ void Replication::notify(const std::shared_ptr<Notice>& notice, const std::strin
       notice->has_learnt = notice->has_learnt || (document && own_version() != before);
       done(fail(Errc::conflict,
                 "that node has not applied the change: its copy of the cluster's data still differs from "
-                "this node's; see its log"));
+                "this node's; see that node's log"));
     });
   };
   peers_.request(spec_.notice_route(), {.node = node, .body = notice->version, .timeout = confirm_timeout},

@@ -120,18 +120,18 @@ void ServiceRegistry::try_start(Slot& at) {
       log_.info("Registry", "service {} waits for {}, which is not running", at.service, waits_for.front());
     }
     if (at.running == nullptr) publish(at, ServiceStatus::starting);
-    executor_.post_at(at.waiting_since + long_dependency_wait, [this, folder = at.folder,
-                                                                number = at.candidate->number()] {
-      const auto found = slots_.find(folder);
-      if (found == slots_.end()) return;
-      Slot& late = *found->second;
-      if (late.activity != Activity::waiting || late.candidate->number() != number) return;
-      if (std::exchange(late.has_waited_long, true)) return;
-      log_.warn(
-          "Registry",
-          "{} has not started after 30 s: {}, which is not running; it starts as soon as that service runs",
-          late.service, late.step);
-    });
+    executor_.post_at(at.waiting_since + long_dependency_wait,
+                      [this, folder = at.folder, number = at.candidate->number()] {
+                        const auto found = slots_.find(folder);
+                        if (found == slots_.end()) return;
+                        Slot& late = *found->second;
+                        if (late.activity != Activity::waiting || late.candidate->number() != number) return;
+                        if (std::exchange(late.has_waited_long, true)) return;
+                        log_.warn("Registry",
+                                  "{} has not started after 30 s: it must {}, which is not running; it "
+                                  "starts as soon as that service runs",
+                                  late.service, late.step);
+                      });
     return;
   }
   if (at.running != nullptr && at.candidate->settings().reload == ReloadMode::stop_first)

@@ -94,8 +94,9 @@ TEST_F(ServiceRegistryTest, a_long_wait_for_a_dependency_is_logged_once_and_does
   EXPECT_TRUE(node.services.is_settled());
   EXPECT_EQ(node.services.describe("b")["waits_long"], Value(true));
   node.executor.advance(60s);
-  EXPECT_EQ(
-      node.log.count("WARN | Registry | b has not started after 30 s: wait for a, which is not running"), 1u)
+  EXPECT_EQ(node.log.count(
+                "WARN | Registry | b has not started after 30 s: it must wait for a, which is not running"),
+            1u)
       << node.log.text();
   node.offer("a", "a1");
   EXPECT_EQ(node.status("b"), "running");

@@ -46,7 +46,8 @@ Result<StreamSocket> connect_allowed(const TaskContext& task) {
   return fail(
       Error(Errc::forbidden,
             target + " is not a loopback address of the node, and its setting forward.allow does not list it")
-          .with("hint", "add it to forward.allow in the node's config.toml, and reload the node"));
+          .with("hint",
+                "add the address to forward.allow in the node's config.toml, and send the node SIGHUP"));
 }
 
 }  // namespace

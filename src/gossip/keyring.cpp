@@ -44,7 +44,8 @@ Result<void> Keyring::add(Secret key) {
   if (find(key.reveal()) != keys_.end()) return {};
   if (keys_.size() >= keys_limit)
     return fail(Errc::too_large,
-                "the gossip key was not added: this node's keyring is full; remove a key first");
+                "the gossip key was not added: this node's keyring is full; remove an unused key first "
+                "(in local mode, with `serf keys -remove KEY`)");
   keys_.emplace_back(std::move(key));
   return {};
 }
@@ -52,9 +53,9 @@ Result<void> Keyring::add(Secret key) {
 Result<void> Keyring::use(std::string_view key) {
   const auto found = find(key);
   if (found == keys_.end())
-    return fail(
-        Errc::not_found,
-        "cannot make this key the primary gossip key: it is not in this node's keyring; add it first");
+    return fail(Errc::not_found,
+                "cannot make this key the primary gossip key: it is not in this node's keyring; add it "
+                "first, with `serf keys -install KEY`");
   std::rotate(keys_.begin(), found, found + 1);
   return {};
 }
@@ -65,7 +66,8 @@ Result<void> Keyring::remove(std::string_view key) {
     return fail(Errc::not_found, "cannot remove this gossip key: it is not in this node's keyring");
   if (found == keys_.begin())
     return fail(Errc::conflict,
-                "the primary gossip key cannot be removed; make another key the primary first");
+                "the primary gossip key cannot be removed; make another key the primary first, with "
+                "`serf keys -use KEY`");
   keys_.erase(found);
   return {};
 }
@@ -85,10 +87,12 @@ Bytes Keyring::seal(std::string_view datagram) {
 
 Result<Bytes> Keyring::open_with_any(std::string_view payload, std::string_view additional_data) {
   if (payload.size() < sealed_overhead)
-    return fail(Errc::parse_error, "the gossip message is too short to be encrypted");
+    return fail(Errc::parse_error, "the gossip message is too short to be a valid encrypted message");
   for (AesGcm& key : keys_)
     if (auto plain = key.open(payload, additional_data)) return std::move(*plain);
-  return fail(Errc::unauthenticated, "the gossip message cannot be decrypted with any key of this node");
+  return fail(Errc::unauthenticated,
+              "the gossip message cannot be decrypted with any key of this node; its sender may belong to "
+              "another cluster or have an outdated gossip key");
 }
 
 Result<Bytes> Keyring::open(std::string_view datagram) {

@@ -254,7 +254,7 @@ std::string HostChannel::fail_message(std::string_view frame, Error why) {
     listener_.on_response(stream, fail(result_without_memory(why)));
   } else if (!has_method) {
     return "the service sent a message that is too large for the node's free memory and does not begin with "
-           "the id of a call";
+           "the id of a call, so the node cannot fail just that call; make the service send smaller messages";
   }
   return {};
 }

@@ -55,7 +55,9 @@ ServiceInstance::Recreated HostInstance::recreate() {
   object_ = std::make_unique<HostedService>(declared_, *host_);
   host_->start([this](const Result<DeclaredService>& declared) {
     if (declared && !same_methods(*declared, declared_))
-      host_->kill("has different methods than before because its files have changed; reload it");
+      host_->kill(
+          "has different methods than before because the service's files have changed; load the new version "
+          "with `p2p_admin service reload`");
   });
   return {};
 }

@@ -177,9 +177,10 @@ Result<std::int64_t> ServiceHost::send_request(HostCall& call, std::string_view 
     return fail(
         Errc::overloaded,
         full ? fmt::format("{} calls are already running in {}, the most that limits.in_flight in its "
-                           "service.toml allows; try again later",
+                           "service.toml allows; try again when some have finished, or raise the limit",
                            calls_.size() + abandoned_calls_.size(), service_)
-             : service_ + " does not read its requests fast enough, so the call was refused; try again later",
+             : service_ +
+                   " does not read its requests fast enough, so the call was refused; try again in a second",
         Value{{"retry_after", 1}, {"sent", false}});
   Result<std::int64_t> id = channel_->send_request(method, params);
   if (id) calls_.emplace(*id, &call);
@@ -231,11 +232,9 @@ void ServiceHost::on_request(std::int64_t id, std::string_view method, Value par
   if (channel_->queued() > 4 * max_queued_bytes)
     return channel_->close("the service does not read the responses to the calls that it makes");
   if (channel_->queued() > max_queued_bytes)
-    return channel_->send_response(
-        id,
-        fail(
-            Errc::overloaded,
-            "the service does not read its responses fast enough, so its call was refused; try again later"));
+    return channel_->send_response(id, fail(Errc::overloaded,
+                                            "the call was refused: this service has too many unread "
+                                            "responses to its earlier calls; read them, then call again"));
   if (!hello_response_sent_)
     return channel_->send_response(id, fail(Errc::unavailable,
                                             "the service cannot make calls before it has started; call other "
@@ -245,12 +244,15 @@ void ServiceHost::on_request(std::int64_t id, std::string_view method, Value par
 
 void ServiceHost::start_nested_call(std::int64_t id, bool is_broadcast, Value params) {
   const auto most = static_cast<std::size_t>(launch_.limits.in_flight);
-  if (nested_.contains(id)) return channel_->close("the service reused the id of a running call");
+  if (nested_.contains(id))
+    return channel_->close(
+        "the service reused the id of a running call; each of its running calls needs its own JSON-RPC id");
   if (launch_.limits.in_flight > 0 && nested_.size() >= 2 * most)
     return channel_->send_response(
         id, fail(Errc::overloaded,
                  fmt::format("the call was refused: this service already has {} outgoing calls running, the "
-                             "most that limits.in_flight in its service.toml allows; try again later",
+                             "most that limits.in_flight in its service.toml allows; wait for some to "
+                             "finish, or raise the limit",
                              nested_.size())));
   const Context* inside = nullptr;
   if (const Value& parent = params["parent"]; !parent.is_null()) {
@@ -310,7 +312,9 @@ void ServiceHost::on_notification(std::string_view method, Value params, std::si
     for (Member& member : params.make_object())
       if (member.first == "items") items = std::move(member.second);
     if (!call->second->on_items(std::move(items), size))
-      channel_->close("the service sent more stream items than the node had requested");
+      channel_->close(
+          "the service sent more stream items than the node had requested; it must wait for $/credit before "
+          "it sends more");
   } else if (method == "$/progress" && call != calls_.end()) {
     const Value &value = params["value"], &text = params["text"];
     const bool is_number = value.kind() == Value::Kind::real || value.kind() == Value::Kind::integer;
