@@ -65,13 +65,14 @@ HostingResult<ChildResult> DescribingChild::run(ChildSpec spec) {
 
 HostingResult<Value> DescribingChild::parse_result(const ChildResult& end, const std::string& output,
                                                    const std::string& printed) const {
-  const std::string when = " while it was loaded and its object created and destroyed",
+  const std::string when = " during a trial load, which creates and destroys the service's object",
                     last_lines = last_output(printed);
   if (end.timed_out)
     return failed_step(
         "load",
-        fmt::format("the service took longer than {} s{}; wait in initialize(), not in the constructor{}",
-                    limit_.count() / 1000, when, last_lines));
+        fmt::format(
+            "the service took longer than {} s{}; move slow work from the constructor to initialize(){}",
+            limit_.count() / 1000, when, last_lines));
   if (end.signal != 0)
     return failed_step(
         "load",
@@ -79,8 +80,9 @@ HostingResult<Value> DescribingChild::parse_result(const ChildResult& end, const
                     end.signal, ::sigabbrev_np(end.signal), when, last_lines));
   Result<Value> description = json::parse(output);
   if (end.exit_code != 0 || !description || !description->is_object())
-    return failed_step("load", fmt::format("the service exited the process with status {}{}{}", end.exit_code,
-                                           when, last_lines));
+    return failed_step("load", fmt::format("the service exited with status {}{}; look for an exit in its "
+                                           "constructor, destructor or global code{}",
+                                           end.exit_code, when, last_lines));
   const Value* error = description->find("error");
   if (error == nullptr) return *std::move(description);
   FailureReason reason{"load", error->as_string(), {}, 0, 0, {}};

@@ -278,14 +278,13 @@ ExaminationResult examine_all(const ExaminationRequest& request) {
     return examine_script(request, source->kind, std::move(settings), std::move(files_so_far));
   const bool in_node = !settings.process.own_process;
   if (in_node && settings.process != ProcessSettings())  // do not silently ignore a limit
-    return failed(
-        {"settings",
-         "limits, env, start and python need a separate process; add `isolation = \"process\"` or remove "
-         "them",
-         settings.file,
-         0,
-         0,
-         {}});
+    return failed({"settings",
+                   "the keys `limits`, `env`, `start` and `python` need a separate process; add `isolation = "
+                   "\"process\"` or remove them",
+                   settings.file,
+                   0,
+                   0,
+                   {}});
   const std::string misnamed = misnamed_files_text(listing.files);
   const std::string too_deep = folder_too_deep(listing.name, listing.files);
   if (source->kind == ServiceSource::Kind::none && !too_deep.empty())

@@ -63,7 +63,7 @@ class LibraryInstance final : public ServiceInstance {
     Recreated again{.left = library_.reopen(name_, std::exchange(abandoned_, {}))};
     entry_ = library_.loaded() ? library_.entry() : nullptr;
     if (entry_ == nullptr) {
-      again.problem = "the service's library could not be loaded again to restart the service";
+      again.problem = "the service was not restarted, because its shared library could not be loaded again";
     } else if (auto object = create_object(*entry_)) {
       object_ = *object;
     } else {

@@ -203,7 +203,12 @@ class Linter {
                                       .environments = request_.hosts.environments});
     if (done.outcome == ExaminationResult::Outcome::changed_meanwhile)
       return refused(
-          {"folder", "the service's files are being written; run lint again afterwards", {}, 0, 0, {}});
+          {"folder",
+           "the service's files changed while lint was reading them; run lint again when they are complete",
+           {},
+           0,
+           0,
+           {}});
     return done.outcome == ExaminationResult::Outcome::compile ? build(done.build) : done;
   }
 

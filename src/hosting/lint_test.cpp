@@ -186,8 +186,9 @@ TEST_F(Lint, a_crashing_library_does_not_affect_lint) {
                                           "std::abort(); }\n"));
   const std::string output = text_of("prices");
   EXPECT_NE(
-      output.find("error: the service crashed with signal 6 (SIGABRT) while it was loaded and its object "
-                  "created and destroyed; it would crash a node in the same way; it printed: last words\n"),
+      output.find(
+          "error: the service crashed with signal 6 (SIGABRT) during a trial load, which creates and "
+          "destroys the service's object; it would crash a node in the same way; it printed: last words\n"),
       output.npos)
       << output;
 }
@@ -200,8 +201,7 @@ TEST_F(Lint, a_hanging_constructor_times_out) {
 
 TEST_F(Lint, a_constructor_that_exits_or_throws_is_reported) {
   put("ends/main.cpp", "#include <cstdlib>\n" + service_with("  Run() { std::_Exit(0); }\n"));
-  EXPECT_NE(text_of("ends").find("error: the service exited the process with status 0 while"),
-            std::string::npos);
+  EXPECT_NE(text_of("ends").find("error: the service exited with status 0 during"), std::string::npos);
   put("throws/main.cpp", service_with("  Run() { throw Error(Errc::unavailable, \"no disk\"); }\n"));
   EXPECT_EQ(text_of("throws"),
             "services/throws: error: the constructor threw: no disk\nthrows: 1 error, 0 warnings\n");

@@ -126,7 +126,7 @@ void ServicesFolder::read_disabled() {
   if (!text && text.error().code() != Errc::not_found)
     log_.error("Hosting",
                "the list of disabled services in the state directory cannot be read, so all services are "
-               "enabled: {}; disable them again with `p2p_admin service disable`",
+               "enabled: {}; use `p2p_admin service disable` again for those that should not run",
                text.error().message());
   if (!text) return;
   for (std::string_view rest = without_byte_order_mark(*text); !rest.empty();) {

@@ -142,7 +142,7 @@ void CommandTasks::ask(const std::string& job, Value request, Reply done) {
   if (requests_.size() >= max_task_requests)
     return done(fail(Errc::overloaded,
                      "this node is already handling 256 requests for the output or status of commands, which "
-                     "is the limit; try again later"));
+                     "is the limit; try again in a few seconds"));
   const auto thread = requests_.emplace(requests_.end());
   const auto finish = [this, thread, alive = std::weak_ptr(alive_),
                        done = std::move(done)](Result<Value> response) {

@@ -12,8 +12,9 @@
 namespace p2p {
 
 /// Each costs a call.
-inline constexpr StreamKind job_streams{
-    128, "{} clients are already following the output of jobs on this node, which is the limit"};
+inline constexpr StreamKind job_streams{128,
+                                        "{} clients are already following the output of jobs on this node, "
+                                        "which is the limit; try again when one has disconnected"};
 
 struct FollowedJob {
   std::string job, keeper;  ///< the job, and the node that keeps it

@@ -27,7 +27,8 @@ void skip_to(std::uint64_t offset, JobNode& node, std::string& rows) {
   if (offset <= node.output_bytes) return;
   const std::uint64_t count = offset - std::exchange(node.output_bytes, offset);
   add_dropped_row(node, count,
-                  fmt::format("{} {} missing here: the node could not buffer the output until it was read",
+                  fmt::format("{} {} missing here: the output was not collected in time, and the buffer on "
+                              "the command's node overflowed",
                               count, count == 1 ? "byte of output is" : "bytes of output are"),
                   rows);
 }
@@ -71,7 +72,8 @@ void add_chunks(const Value& item, JobNode& node, bool has_room, std::string& ro
 void add_lines(const Value& item, JobNode& node, bool has_room, std::string& rows) {
   if (const std::uint64_t dropped = unsigned_in(item["dropped"]); dropped > 0)
     add_dropped_row(node, dropped,
-                    fmt::format("{} {} missing here: the node could not buffer the output until it was read",
+                    fmt::format("{} {} missing here: the output was not collected in time, and the buffer on "
+                                "the command's node overflowed",
                                 dropped, dropped == 1 ? "line is" : "lines are"),
                     rows);
   const Value& lines = item["lines"];

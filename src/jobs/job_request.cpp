@@ -128,7 +128,7 @@ Result<JobRequest> JobRequest::read(Value body) {
   const Value &timeout = body["timeout_ms"], &folder = body["working_dir"];
   if (!timeout.is_null() &&
       (timeout.kind() != Value::Kind::integer || timeout.as_int() < 0 || timeout.as_int() > max_timeout_ms))
-    return invalid("timeout_ms: expected milliseconds, at most a year; 0: no limit");
+    return invalid("timeout_ms: expected milliseconds, at most a year, or 0 for no limit");
   if (!folder.is_null() && !text_in(folder).starts_with('/'))
     return invalid("working_dir: expected a path that starts with /");
   Value selection{{"method", "system/start_command"}};

@@ -100,7 +100,7 @@ void JobRun::fail_nodes_without_env() {
     job_.nodes[i].leave_out(
         JobNodeStatus::failed,
         "not run: the node that stores the job was restarted, and the values of --env are never stored; "
-        "set the variables and use jobs retry");
+        "set the variables in your shell, then use `jobs retry`");
     changed(i);
   }
 }

@@ -230,7 +230,10 @@ std::shared_ptr<system_service::JobRows> Jobs::read(const std::string& job, syst
 
 Value Jobs::cancel(const std::string& job) {
   JobRun& run = run_of(job);
-  if (is_stopping_) throw Error(Errc::draining, "the job was not cancelled: its node is stopping; try again");
+  if (is_stopping_)
+    throw Error(Errc::draining,
+                "the job was not cancelled: the node that stores it is stopping; try again when that node "
+                "has restarted");
   run.cancel();
   return run.document(true);
 }

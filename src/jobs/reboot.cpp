@@ -98,7 +98,8 @@ Result<void> Reboot::start(const std::string& job, const Value& options, std::ch
     enter(Phase::preparing, {});
   } else if (record_.is_unchecked) {
     machine_.set_drained(true);
-    enter(Phase::checking, "no reboot needed, but the machine has not passed a check since its last reboot");
+    enter(Phase::checking,
+          "no reboot needed, but the machine has not passed a --check command since its last reboot");
   } else {
     end(Value{{"status", "done"}}, "no reboot needed: /run/reboot-required does not exist");
   }

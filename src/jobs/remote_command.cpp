@@ -135,12 +135,13 @@ void RemoteCommand::send_start() {
   // An earlier release would refuse the call too, but write the values into its audit log.
   if (!params_["env"].is_null() && calls_.protocol_level(node_) < env_level)
     return end({.certainty = Certainty::not_run,
-                .error = "the node is unknown or runs an earlier release, which lacks --env; upgrade it"});
+                .error = "the node is unknown or runs an earlier release, which lacks --env; look for it in "
+                         "`p2p_admin nodes`, and upgrade it if it is listed"});
   for (const auto& [member, option] : {std::pair{"user", "--as"}, {"input", "--stdin"}, {"reboot", "reboot"}})
     if (!params_[member].is_null() && calls_.protocol_level(node_) < detached_level)
       return end({.certainty = Certainty::not_run,
                   .error = std::string("the node is unknown or runs an earlier release, which lacks ") +
-                           option + "; upgrade it"});
+                           option + "; look for it in `p2p_admin nodes`, and upgrade it if it is listed"});
   ++starts_;
   wants_items = false;
   call("start_command", params_, start_time);

@@ -12,13 +12,14 @@ constexpr std::array table{
     ErrorEntry{Errc::parse_error, "parse_error", "Parse error", -32700, 400, 2, false,
                "The body is not JSON, or it exceeds a limit on depth, size or number range.",
                "Correct the JSON at the line and column that the message names."},
-    ErrorEntry{Errc::invalid_request, "invalid_request", "Invalid request", -32600, 400, 2, false,
-               "The request is valid JSON, but a field is missing, misspelt or of the wrong type; or its "
-               "HTTP framing is ambiguous.",
-               "Correct the field that the error message names; for a misspelt field, the message suggests "
-               "the most similar name."},
+    ErrorEntry{
+        Errc::invalid_request, "invalid_request", "Invalid request", -32600, 400, 2, false,
+        "The request is valid JSON, but a field is missing, misspelt or of the wrong type; or the request is "
+        "not valid HTTP, for example because it has both Content-Length and Transfer-Encoding.",
+        "Correct the field or header that the error message names; for a misspelt field, the message "
+        "suggests the most similar name."},
     ErrorEntry{Errc::method_not_found, "method_not_found", "Method not found", -32601, 404, 5, false,
-               "The service has no method of this name that may be called from outside.",
+               "The service has no method of this name that clients and other nodes may call.",
                "GET /methods lists what can be called; a method is listed only if it is declared with "
                "`public = true`."},
     ErrorEntry{Errc::service_not_found, "service_not_found", "Service not found", -32601, 404, 5, false,
@@ -31,11 +32,12 @@ constexpr std::array table{
         "Correct every parameter listed in `errors`; GET /methods/{service}/{method} shows the schema."},
     ErrorEntry{Errc::internal, "internal", "Internal error", -32603, 500, 1, false,
                "The node itself failed. This is a bug in the node, not in the request or the service.",
-               "Search the node's log for the trace id of this response and report both."},
+               "Search the node's log for the trace id of this response. Send the response and those log "
+               "lines to the maintainers of p2p_admin."},
     ErrorEntry{Errc::method_failed, "method_failed", "Method failed", -32000, 500, 1, false,
                "The method ran and returned an error.",
                "Read the error message. For details, search the log of the node that ran the method for the "
-               "trace id; the service logs as Service.<name>."},
+               "trace id; the service's own lines are marked Service.<name>."},
     ErrorEntry{
         Errc::unauthenticated, "unauthenticated", "Not authenticated", -32001, 401, 4, false,
         "There is no token, or it is expired, revoked, forged or from another cluster; WWW-Authenticate says "
@@ -50,8 +52,8 @@ constexpr std::array table{
                "GET /cluster/nodes lists the nodes; a node that was removed has to join again."},
     ErrorEntry{
         Errc::node_unreachable, "node_unreachable", "Node unreachable", -32004, 502, 3, true,
-        "The node is known but could not be reached, or the connection broke during the call. `sent` says "
-        "whether the method may have run.",
+        "The node is known but could not be reached, or the connection broke during the call. If `sent` is "
+        "true in the response, the method may have run.",
         "Check that the node is running, that its port is open, and that the network between the nodes "
         "works."},
     ErrorEntry{Errc::timeout, "timeout", "Timeout", -32005, 504, 6, false,
@@ -60,20 +62,22 @@ constexpr std::array table{
                "call a longer timeout; if it hangs, look at the service in /local/services."},
     ErrorEntry{Errc::overloaded, "overloaded", "Overloaded", -32006, 503, 3, true,
                "The node or the method has reached a limit on calls, connections or memory.",
-               "Retry after the time in Retry-After; retry a write only if `sent` is false, because "
-               "otherwise it may have run. If the error persists, look at p2p_rpc_inflight and "
-               "p2p_http_rejected_total in /metrics, and spread the load."},
+               "Retry after the time in Retry-After; retry a call that changes something only if `sent` is "
+               "false in the response, because otherwise it may have run. If the error persists, look at "
+               "p2p_rpc_inflight and p2p_http_rejected_total in /metrics, and spread the load."},
     ErrorEntry{Errc::draining, "draining", "Draining", -32007, 503, 3, true,
                "The node is shutting down or was drained. It finishes running calls but accepts no new ones.",
                "Send the request to another node. If an operator drained the node, undo that with POST "
                "/admin/nodes/{id}/resume."},
     ErrorEntry{Errc::conflict, "conflict", "Conflict", -32008, 409, 1, false,
-               "The request conflicts with the current state, or another request with the same idempotency "
-               "key is running.",
-               "Read the current state, and repeat the request if it still applies."},
+               "The request conflicts with the current state of what it acts on, such as a job or a service, "
+               "or another request with the same idempotency key is running.",
+               "The error message names the conflict. Resolve it or wait until it ends, then repeat the "
+               "request if it is still needed."},
     ErrorEntry{Errc::too_large, "too_large", "Too large", -32009, 413, 2, false,
                "The request body or the method's result exceeds its size limit.",
-               "Send or request less at a time; a method may declare a higher limit for its body."},
+               "Send or request less at a time; for the body, raise http.max_body, or the method's own limit "
+               "if it declares one."},
     ErrorEntry{
         Errc::cancelled, "cancelled", "Cancelled", -32010, 499, 1, false,
         "The caller disconnected or cancelled before the method returned. The method may still have taken "
@@ -87,7 +91,8 @@ constexpr std::array table{
                "restarting, or waits for a service it depends on; or this node does not know yet which "
                "services the other nodes offer.",
                "GET /local/services shows the service's state and last error, and the path of its build log "
-               "if it did not compile. Retry a write only if `sent` is false."},
+               "if it did not compile. Retry a call that changes something only if `sent` is false in the "
+               "response."},
     ErrorEntry{
         Errc::audit_unavailable, "audit_unavailable", "Audit log unavailable", -32013, 503, 3, false,
         "The call must be recorded in the audit log, which cannot be written. The call was not run, unless "
@@ -95,7 +100,7 @@ constexpr std::array table{
         "Free disk space for the state directory or make it writable again; calls that are not audited "
         "still work."},
     ErrorEntry{Errc::not_found, "not_found", "Not found", 0, 404, 5, false,
-               "There is no route or object with this name.",
+               "The path does not exist, or what the request names, such as a job or a user, does not exist.",
                "GET /methods lists what can be called; the guide to the HTTP API lists the routes."},
     ErrorEntry{Errc::method_not_allowed, "method_not_allowed", "Method not allowed", 0, 405, 2, false,
                "The route exists, but not for this HTTP method.",
@@ -115,11 +120,11 @@ constexpr std::array table{
         Errc::headers_too_large, "headers_too_large", "Headers too large", 0, 431, 2, false,
         "A header exceeds 8 KiB, the headers together exceed 16 KiB, or there are more than 100 headers.",
         "Send fewer or smaller headers; cookies meant for another server are the usual cause."},
-    ErrorEntry{
-        Errc::wrong_host, "wrong_host", "Wrong host", 0, 421, 4, false,
-        "The Host header does not name this node. A forged web page or a misconfigured proxy sends such "
-        "requests.",
-        "Call the node by an address it listens on, or add the name to its configuration."},
+    ErrorEntry{Errc::wrong_host, "wrong_host", "Wrong host", 0, 421, 4, false,
+               "The Host header does not name this node. Such requests come from a misconfigured proxy or a "
+               "malicious web page (DNS rebinding).",
+               "Call the node by the address it listens on, such as 127.0.0.1. A proxy must send that "
+               "address in the Host header."},
     ErrorEntry{Errc::upgrade_required, "upgrade_required", "Upgrade required", 0, 426, 2, false,
                "This route uses a protocol other than HTTP.",
                "Send the Upgrade header that the response names."},

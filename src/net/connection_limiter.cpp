@@ -24,7 +24,7 @@ std::size_t ConnectionLimiter::connections() const {
 std::string_view ConnectionLimiter::limit_reached(const Endpoint& client, const HttpLimits& limits) const {
   const std::lock_guard lock(mutex_);
   if (connections_ >= limits.connections)
-    return "too many connections to this node (http.max_connections); try again later";
+    return "too many connections to this node (http.max_connections); try again in a few seconds";
   if (client.is_loopback()) return {};
   const auto found = by_ip_.find(client.address);
   if (found == by_ip_.end() || found->second < limits.connections_per_ip) return {};

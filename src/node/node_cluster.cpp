@@ -188,7 +188,7 @@ void NodeCluster::use_operator_tags(const std::map<std::string, std::string>& ta
   own_tags_ = {tags.begin(), tags.end()};
   if (own_tags_.erase("proto_level") > 0)
     parts_.log.warn("Config",
-                    "node.tags: 'proto_level' is reserved for the node and is not announced; rename it");
+                    "node.tags: 'proto_level' is a reserved name, so your tag is ignored; rename it");
 }
 
 void NodeCluster::set_tags(const std::map<std::string, std::string>& tags) {

@@ -75,11 +75,13 @@ void add_http(MetricsText& text, const HttpCounters& http) {
 }
 
 void add_memory(MetricsText& text, const MemoryBudget& budget) {
-  text.gauge("p2p_waiting_bytes", "Bytes of large or unread requests and results that wait in memory",
+  text.gauge("p2p_waiting_bytes",
+             "Bytes of memory that buffer large requests and results, and those that their recipient has not "
+             "read yet",
              static_cast<double>(budget.waiting()));
   text.gauge(
       "p2p_waiting_limit_bytes",
-      "Value of p2p_waiting_bytes above which large messages are refused; a quarter of the free memory",
+      "Value of p2p_waiting_bytes above which large messages are refused; it is a quarter of the free memory",
       static_cast<double>(budget.limit()));
   text.counter("p2p_memory_refusals_total", "Messages and calls refused for lack of memory",
                static_cast<double>(budget.refused()));
@@ -269,8 +271,7 @@ std::string NodeState::metrics(MetricsFormat format) const {
     layers.push_back(loop.layer);
   }
   text.gauge("p2p_loops", "Number of event loops that the node runs", static_cast<double>(loops_.size()));
-  text.gauge("p2p_loop_silence_seconds",
-             "Time since the last iteration of the event loop that has been blocked longest",
+  text.gauge("p2p_loop_silence_seconds", "Longest time for which any event loop is currently blocked",
              seconds(longest_stall()));
   for (const DegradedReason reason : DegradedReasons::all)
     text.gauge("p2p_node_degraded", "Whether this node announces that it is degraded, by reason",

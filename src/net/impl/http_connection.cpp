@@ -109,7 +109,8 @@ void HttpConnection::receive() {
     if (!no_more_requests_) room = reader_.prepare();
   } catch (const std::bad_alloc&) {
     return refuse(
-        {Errc::overloaded, "not enough memory for the body of the request at the moment; try again later"});
+        {Errc::overloaded,
+         "the node does not have enough memory for the body of the request; try again in a few seconds"});
   }
   const auto count = socket_.read(room);
   if (count < 0 && errno == EPROTO) return tls_failed();

@@ -48,7 +48,7 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, const Clu
     if (auto saved = state->write(peers_file, json::dump(Value{{"peers", std::move(list)}}) + '\n'); !saved)
       log.warn("Cluster",
                "peers.json: the addresses of the other nodes could not be saved: {}; after a restart, this "
-               "node may need the coordinator to rejoin the cluster",
+               "node may be unable to rejoin the cluster while the coordinator is down",
                saved.error().message());
   };
   if (!is_networked)  // else the access table has them

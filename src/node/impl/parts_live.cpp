@@ -114,10 +114,11 @@ void P2PAdminSystem::Parts::report_data_at_other_port() {
   if (is_running && !other->has_same_id) return;
   const std::string choice =
       is_running
-          ? fmt::format("another node '{}' is running there; start this one with a different --node-id", id)
+          ? fmt::format(
+                "another node '{}' is running on the old port; start this one with a different --node-id", id)
           : fmt::format(
                 "to use the existing data, start the node with --port {}, or stop the node and move the "
-                "files",
+                "files to the empty folder",
                 other->port);
   log.warn("Main",
            "data_dir: node '{}' has service data in {}, written when it ran on port {}; on port {} it uses "
