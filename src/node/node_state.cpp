@@ -49,7 +49,8 @@ void add_degraded_checks(std::vector<ReadyCheck>& checks, DegradedReasons reason
   if (reasons.has(DegradedReason::loop))
     checks.push_back({"loops", false,
                       stalled_for <= LoopStall::degraded_after
-                          ? "an event loop was blocked and is running again; this check passes again shortly"
+                          ? "an event loop was blocked and is running again; this check will pass again "
+                            "shortly, without any action"
                           : "an event loop has been blocked for " +
                                 std::to_string(static_cast<int>(seconds(stalled_for))) + " s"});
   if (reasons.has(DegradedReason::mem)) checks.push_back({"memory", false, "almost no memory is free"});

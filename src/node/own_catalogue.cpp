@@ -86,10 +86,9 @@ void OwnCatalogue::update() {
     index->failed_services = std::move(read->failed_services);
     index->starting_services = std::move(read->starting_services);
   } else {
-    log_.error(
-        "Cluster",
-        "other nodes cannot call this node's services, because the list that it announces is invalid: {}",
-        read.error().message());
+    log_.error("Cluster",
+               "other nodes cannot call this node's services, because its list of services is invalid: {}",
+               read.error().message());
   }
   const auto longest =
       std::clamp(wait_per_node * static_cast<std::int64_t>(nodes_()), first_wait, longest_wait);

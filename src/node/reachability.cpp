@@ -45,8 +45,9 @@ void Reachability::check_one(std::string_view id, Done done) {
   const ClusterMember* const member = view->find(id);
   if (member == nullptr) return done(fail(Errc::node_not_found, "no node " + std::string(id.substr(0, 64))));
   if (probes_.size() >= max_for_peers)
-    return done(fail(Errc::overloaded,
-                     "this node is already checking the reachability of too many nodes; try again later"));
+    return done(
+        fail(Errc::overloaded,
+             "this node is already checking the reachability of too many nodes; try again in a few seconds"));
   probe({{.id = member->id, .at = member->endpoint}},
         [this, done = std::move(done)](const std::vector<GossipProbe::Member>& probed) mutable {
           Value document{{"time_ms", unix_ms(loop_.clock().wall())}};

@@ -56,9 +56,9 @@ std::uint16_t CallerEncoder::encode(const CallerPtr& caller, std::string& out) {
 
 Result<void> CallerDecoder::define(std::uint32_t number, std::string_view json) {
   if (number >= caller_table_size)
-    return fail(
-        Errc::parse_error,
-        "calls of one user from another node are refused: the caller's identity has a number above 255");
+    return fail(Errc::parse_error,
+                "calls that another node forwards for a user are refused: that node numbered the user above "
+                "255, the protocol's limit; check that both nodes run the same release");
   callers_[number] = nullptr;
   const Result<Value> document = json::parse(json, caller_limits);
   if (!document) return fail(document.error());
@@ -67,8 +67,8 @@ Result<void> CallerDecoder::define(std::uint32_t number, std::string_view json) 
   const Role role = role_of(text_of((*document)["role"]));
   if (caller->subject.empty() || !covers(role, Role::viewer))
     return fail(Errc::forbidden,
-                "calls of one user from another node are refused: the caller's identity needs a subject and "
-                "the role viewer, operator or admin");
+                "calls that another node forwards for a user are refused: that node sent no user name, or no "
+                "role (viewer, operator or admin); check that both nodes run the same release");
   caller->role = role_on_other_node(caller->subject, role);
   if (covers(caller->role, max_role_) && caller->role != max_role_) {
     caller->role = max_role_;
@@ -84,24 +84,24 @@ Result<void> CallerDecoder::define(std::uint32_t number, std::string_view json) 
   if (const Value* ends = document->find("expires")) {
     if (ends->kind() != Value::Kind::integer || ends->as_int() <= 0)
       return fail(Errc::forbidden,
-                  "calls of one user from another node are refused: `expires` in the caller's identity is "
-                  "not a positive number of seconds");
+                  "calls that another node forwards for a user are refused: the expiry time of the user's "
+                  "token is not a positive number of seconds; check that both nodes run the same release");
     caller->expires = WallTime(std::chrono::seconds(std::min<std::int64_t>(ends->as_int(), 9'000'000'000)));
   }
   if (const Value* scopes = document->find("scopes")) {
     if (!scopes->is_array() || scopes->size() == 0 || scopes->size() > max_scopes ||
         !std::ranges::all_of(scopes->as_array(), [](const Value& item) { return item.is_string(); }))
       return fail(Errc::forbidden,
-                  "calls of one user from another node are refused: `scopes` in the caller's identity is not "
-                  "a list of 1 to 256 strings");
+                  "calls that another node forwards for a user are refused: the scopes of the user's token "
+                  "are not a list of 1 to 256 strings; check that both nodes run the same release");
     for (const Value& scope : scopes->as_array()) caller->scopes.push_back({scope.as_string()});
   }
   if (const Value* credential = document->find("credential")) {
     caller->credential = TokenOrigin::read(*credential);
     if (!caller->credential)
       return fail(Errc::forbidden,
-                  "calls of one user from another node are refused: `credential` in the caller's identity is "
-                  "invalid");
+                  "calls that another node forwards for a user are refused: that node sent an invalid "
+                  "description of how the user logged in; check that both nodes run the same release");
   } else if (max_role_ != Role::admin && !caller->jti.empty()) {
     // A worker of an earlier release, whose table may be old. Only the token's id and its user can be checked.
     caller->credential = TokenOrigin{caller->subject, caller->jti, WallTime::max()};

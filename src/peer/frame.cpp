@@ -66,7 +66,8 @@ Result<std::optional<Frame>> read_frame(std::string_view unread) {
   if (unread.size() < 4) return std::nullopt;
   const std::size_t length = get<std::uint32_t>(unread, 0);
   if (length < frame_head_size - 4 || length > max_frame_size)
-    return malformed("malformed message from another node: invalid length");
+    return malformed(
+        "malformed message from another node: invalid length; check that both nodes run the same release");
   if (unread.size() < 4 + length) return std::nullopt;
   return Frame{static_cast<FrameType>(unread[4]), get<std::uint32_t>(unread, 5),
                unread.substr(frame_head_size, length + 4 - frame_head_size), length + 4};
@@ -111,7 +112,9 @@ std::optional<std::uint32_t> read_u32(std::string_view body) {
 }
 
 Result<CallFrame> CallFrame::read(std::string_view body) {
-  if (body.size() < call_head_size) return malformed("malformed call from another node: too short");
+  if (body.size() < call_head_size)
+    return malformed(
+        "malformed call from another node: too short; check that both nodes run the same release");
   CallFrame call;
   CallOptions& options = call.options;
   options.timeout_ns = std::int64_t{get<std::uint32_t>(body, 0)} * 1'000'000;
@@ -125,11 +128,15 @@ Result<CallFrame> CallFrame::read(std::string_view body) {
   options.trace = {get<std::uint64_t>(body, 8), get<std::uint64_t>(body, 16)};
   options.span = get<std::uint64_t>(body, 24);
   const std::size_t path = call_head_size + get<std::uint16_t>(body, 32);
-  if (body.size() <= path) return malformed("malformed call from another node: no method name");
+  if (body.size() <= path)
+    return malformed(
+        "malformed call from another node: no method name; check that both nodes run the same release");
   if (path > call_head_size) read_extensions(body.substr(call_head_size, path - call_head_size), options);
   const std::size_t path_size = get<std::uint8_t>(body, path);
   if (body.size() - path - 1 < path_size)
-    return malformed("malformed call from another node: the method name is incomplete");
+    return malformed(
+        "malformed call from another node: the method name is incomplete; check that both nodes run the same "
+        "release");
   call.path = body.substr(path + 1, path_size);
   call.params = body.substr(path + 1 + path_size);
   return call;
@@ -159,7 +166,9 @@ void ResultFrame::write_head(std::string& out, std::int64_t age_ns, std::int64_t
 }
 
 Result<ResultFrame> ResultFrame::read(std::string_view body) {
-  if (body.size() < head_size) return malformed("malformed result from another node: too short");
+  if (body.size() < head_size)
+    return malformed(
+        "malformed result from another node: too short; check that both nodes run the same release");
   return ResultFrame{body[0] == 1, get<std::uint32_t>(body, 1), body.substr(head_size)};
 }
 
@@ -178,12 +187,15 @@ Result<Value> read_document(std::string_view body, const json::Limits& limits) {
   constexpr std::size_t head = 5;
   const std::optional<std::uint32_t> size = read_u32(body.substr(1));
   if (!size || *size > body.size() - head)
-    return fail(Errc::parse_error, "malformed message from another node: its binary attachment is truncated");
+    return fail(Errc::parse_error,
+                "malformed message from another node: it is shorter than the length that it declares; check "
+                "that both nodes run the same release");
   Result<Value> document = json::parse(body.substr(head, *size), limits);
   if (!document) return document;
   if (!document->is_object())
     return fail(Errc::parse_error,
-                "malformed message from another node: only a JSON object can have a binary attachment");
+                "malformed message from another node: it has binary data after a JSON value that is not an "
+                "object; check that both nodes run the same release");
   try {
     detail::attach(*document, std::string(body.substr(head + *size)));
   } catch (const std::bad_alloc&) {

@@ -157,7 +157,9 @@ Result<void> IncomingCalls::handle_frame(const Frame& frame) {
       return {};
     case FrameType::call:
       if (running != running_.end())
-        return fail(Errc::parse_error, "malformed call from another node: its id is already in use");
+        return fail(Errc::parse_error,
+                    "malformed call from another node: it has the id of a call that is still running; check "
+                    "that both nodes run the same release");
       return start_call(frame);
     case FrameType::cancel:
       if (running != running_.end()) running->second->cancel(cancel_code(frame.body));
@@ -180,7 +182,8 @@ Result<void> IncomingCalls::start_call(const Frame& frame) {
   const CallerPtr& caller = callers_.find(call->caller);
   if (caller == nullptr)
     return refuse(Errc::unauthenticated,
-                  "the call was refused: the node that forwarded it sent no valid identity of the caller");
+                  "the call was refused: the node that forwarded it did not identify the calling user "
+                  "correctly; check that both nodes run the same release");
   if (const WallTime now = loop_.clock().wall();
       caller->expires != WallTime::max() && caller->expires + expiry_leeway <= now) {
     refuse_expired(frame.id, *caller, now);
@@ -192,7 +195,8 @@ Result<void> IncomingCalls::start_call(const Frame& frame) {
         "the deadline of the call has passed, so the method was not run; try again with a longer timeout");
   if (running_.size() >= max_running)
     return refuse(Errc::overloaded,
-                  "too many calls are already running on this connection between two nodes; try again later");
+                  "too many calls are already running on this connection between two nodes; try again when "
+                  "some have finished");
   const Result<MethodPath> path = MethodPath::parse(call->path);
   if (!path) return refuse(Errc::method_not_found, "invalid method path: expected service/method");
   Value params;
@@ -270,7 +274,7 @@ std::optional<Error> IncomingCalls::write_result(std::uint32_t id, const Result<
   if (result && output_.queued() > max_queued_bytes)
     return Error(Errc::overloaded,
                  "the method has run, but its result was dropped, because the connection between the nodes "
-                 "is too slow",
+                 "is too slow; request less data at once, or check the network",
                  Value{{"sent", true}});
   std::string& out = output_.output();
   FrameWriter frame(out, result ? FrameType::result : FrameType::error, id);

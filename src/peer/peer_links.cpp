@@ -163,7 +163,9 @@ Result<void> PeerLinks::on_item(PeerLink& link, std::uint32_t call, Value item) 
   SentCall* pending = find_pending(link, call);
   if (pending == nullptr) return {};
   if (pending->item_credit == 0)
-    return fail(Errc::invalid_request, "the other node sent more items of a stream than were requested");
+    return fail(Errc::invalid_request,
+                "the other node sent more items of a stream than were requested; check that both nodes run "
+                "the same release");
   --pending->item_credit;
   if (pending->listener != nullptr) pending->listener->remote_item(std::move(item));
   return {};
@@ -340,10 +342,10 @@ void PeerLinks::update_health(const HealthOf& health_of) {
     PeerState& peer = peers_[node];
     for (std::unique_ptr<PeerLink>* link : {&peer.outgoing, &peer.incoming})
       if (*link != nullptr && health_of(node, (*link)->instance()) == PeerHealth::gone)
-        close_link(
-            node, *link,
-            unreachable_error(node, "node_died", true,
-                              "the node is gone from the cluster or was restarted; the method may have run"));
+        close_link(node, *link,
+                   unreachable_error(
+                       node, "node_died", true,
+                       "the called node is gone from the cluster or was restarted; the method may have run"));
     const PeerLink* link = peer.open_link();
     const bool stalls = link != nullptr && health_of(node, link->instance()) == PeerHealth::stalled;
     if (stalls && peer.stalled == Instant{}) peer.stalled = loop_.clock().now();

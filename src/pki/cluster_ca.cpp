@@ -117,8 +117,8 @@ Result<std::string> ClusterCa::issue(std::string_view request_pem, const Certifi
   std::time_t today = std::chrono::system_clock::to_time_t(now);
   if (X509_cmp_time(X509_get0_notAfter(issuer->get()), &today) <= 0) {
     return fail(Errc::unavailable,
-                "certificate: the cluster's CA has expired and has not been renewed yet; try again, or read "
-                "the coordinator's log");
+                "certificate: the cluster's CA has expired and the coordinator has not renewed it yet; try "
+                "again, and if this error persists, read the coordinator's log");
   }
   return pki::sign_certificate({.common_name = identity.node_id,
                                 .public_key = X509_REQ_get0_pubkey(request->get()),

@@ -80,8 +80,8 @@ void add_audit_check_routes(NodeContext& node, AuditChecks& checks) {
        .accepts_idempotency_key = true,
        .doc = {.id = "acknowledgeAuditGap", .tag = "Administration",
                .summary = "Acknowledge missing or changed records in a node's audit log",
-               .description = "Records the reason and the faults in that log, so that system.verify_audit "
-                              "passes again.",
+               .description = "Records your reason, and which records are missing or "
+                              "changed, in that log, so that system.verify_audit passes again.",
                .body = R"({"type": "object", "required": ["reason"],
                  "properties": {"reason": {"type": "string", "minLength": 1, "maxLength": 500}}})",
                .example = R"({"reason": "restored from a backup"})",

@@ -214,7 +214,8 @@ void AuditWitnesses::take_search_result(const std::string& id, const AuditHead& 
     return;
   missing_.push_back(head);
   parts_.log.warn("Audit",
-                  "{} remembers record {} of this node, which the log lacks, so audit records may have been "
+                  "node {} has the hash of record {} of this node's audit log, but the log lacks that "
+                  "record, so audit records may have been "
                   "deleted; run: p2p_admin audit verify",
                   id, head.link.seq);
 }

@@ -63,7 +63,7 @@ class Reader {
     if (get(protocol) != "grpc") return false;
     warn(protocol,
          "traces are not exported: only http/json is supported; use the collector's HTTP port, usually 4318, "
-         "and set http/json");
+         "and set this variable to http/json");
     return true;
   }
 

@@ -277,7 +277,8 @@ TEST_F(HomeLoopCallTest, calls_over_the_limit_between_loops_fail_at_once_until_o
   for (FakeReceiver& call : waiting)
     side.runner.start(service.method("sum"), FakeNode::request("asker/sum", {}, Role::operator_), call);
   start("sum");
-  EXPECT_EQ(receiver.response, "overloaded: too many outstanding calls on this node; retry later");
+  EXPECT_EQ(receiver.response,
+            "overloaded: too many calls on this node are waiting for a result; retry in a second");
   turn();
   for (const FakeReceiver& call : waiting) ASSERT_EQ(call.response, "ok 7");
   start("sum");

@@ -37,7 +37,7 @@ CallRequest make_request(CallRecord& record) {
 
 Result<void> OutstandingCalls::check_limit() const {
   if (count_ < max_calls) return {};
-  return fail(Errc::overloaded, "too many outstanding calls on this node; retry later",
+  return fail(Errc::overloaded, "too many calls on this node are waiting for a result; retry in a second",
               Value{{"retry_after", 1}, {"sent", false}});
 }
 

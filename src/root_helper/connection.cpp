@@ -123,7 +123,9 @@ Outcome<std::string> check_caller(int connection) {
   ucred caller{};
   socklen_t size = sizeof caller;
   if (::getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &caller, &size) != 0)
-    return errno_failure("--serve is for p2p-admin-root.socket, and cannot be run by hand; stdin");
+    return errno_failure(
+        "--serve is for p2p-admin-root.socket, and cannot be run by hand; cannot use standard input as a "
+        "socket");
   std::string name = "uid " + std::to_string(caller.uid) + ", pid " + std::to_string(caller.pid);
   if (caller.uid == 0 || owns_socket_file(connection, caller)) return name;
   return std::unexpected(name + ": permission denied; only root and the socket's group may use the helper");

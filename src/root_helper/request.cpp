@@ -60,7 +60,9 @@ Outcome<Request> parse_body(std::string_view body) {
   Request request;
   for (std::size_t fields = 0; !body.empty(); ++fields) {
     if (fields == max_fields)
-      return std::unexpected("the command was not run: it has too many arguments and environment variables");
+      return std::unexpected(
+          "the command was not run: it has too many arguments and environment variables (the limit is about "
+          "262,000 in total)");
     const std::size_t end = body.find('\0');
     if (end == 0 || end == body.npos || !add_field(request, body[0], body.substr(1, end - 1)))
       return std::unexpected("request: field " + std::to_string(fields + 1) + " is invalid");

@@ -54,7 +54,8 @@ int serve(int connection) {
   const std::optional<int> status = wait_for_command(*command, connection);
   if (!status) {
     record(warning,
-           "the caller has ended; stopping its root command and all processes that the command started");
+           "the calling p2p_as_root process has ended; stopping its root command and all processes that the "
+           "command started");
     stop_command(*command);
     return 0;
   }

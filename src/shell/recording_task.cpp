@@ -11,7 +11,9 @@ Result<void> send_recording(Channel& channel, int file, std::uint64_t size) {
         read_at(file, at, std::min<std::uint64_t>(size - at, ChannelFrame::max_body), "the recording");
     if (!part) return fail(part.error());
     if (part->empty())
-      return fail(Errc::unavailable, "the recording became shorter while it was read; retry");
+      return fail(
+          Errc::unavailable,
+          "the file of the shell's recording was truncated while it was being read; run the command again");
     if (auto sent = channel.send(Channel::Type::data, *part); !sent) return sent;
     at += part->size();
   }

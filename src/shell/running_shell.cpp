@@ -189,7 +189,8 @@ std::string RunningShell::end_reason() const {
   if (status_) return "exit status " + std::to_string(*status_);
   if (end_ == End::revoked) return "the user's access was revoked";
   if (end_ == End::abandoned) return "the client was disconnected and did not reconnect within 10 minutes";
-  return end_ == End::closed ? "closed by the client" : "stopped by a signal on the machine";
+  return end_ == End::closed ? "closed by the client"
+                             : "stopped by a signal on the machine where the shell ran";
 }
 
 void RunningShell::end() {

@@ -38,7 +38,8 @@ Result<std::vector<FileChange>> changes_of_text(std::string_view text) {
   const Value &version = (*document)["format"], &list = (*document)["changes"];
   if (version.kind() == Value::Kind::integer && version != Value(changes_format))
     return fail(Errc::unavailable,
-                "was written by a newer p2p_admin; start that version to finish its changes");
+                "was written by a newer p2p_admin; start that version once, so that it finishes its "
+                "interrupted update of the state directory");
   if (!list.is_array()) return unusable_changes("no list of changes");
   std::vector<FileChange> changes;
   for (const Value& row : list.as_array()) {

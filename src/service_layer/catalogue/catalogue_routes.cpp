@@ -253,10 +253,11 @@ void peer_catalogues(ApiContext& api, const Request& request, HttpExchange& exch
 void peer_catalogue(ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto text = api.node.own_catalogue(request.path_params[0]);
   if (text == nullptr)
-    return respond_error(api, request, exchange,
-                         Error(Errc::not_found,
-                               "the requested version of this node's list of services no longer exists; its "
-                               "services may have changed since that version was announced"));
+    return respond_error(
+        api, request, exchange,
+        Error(Errc::not_found,
+              "the requested version of this node's list of services no longer exists, probably because its "
+              "services have changed; request the version that the node announces now"));
   respond_with_etag(api, request, exchange, *text, '"' + std::string(request.path_params[0]) + '"');
 }
 

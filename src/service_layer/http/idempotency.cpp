@@ -167,7 +167,7 @@ Error Idempotency::limit_reached(const std::list<Entry*>& oldest) const {
                                    : oldest.front()->completed_at + kept_for - clock_.now();
   return {Errc::overloaded,
           "Idempotency-Key: the request was refused because the node has reached its limit of keys for the "
-          "last 10 minutes; try again later",
+          "last 10 minutes; try again after the time in the Retry-After header",
           Value{{"retry_after", std::chrono::ceil<std::chrono::seconds>(left).count()}}};
 }
 
@@ -195,7 +195,9 @@ Idempotency::Outcome Idempotency::begin(std::string_view subject, std::string_vi
                   Value{{"hint", "use a new key for each request"}})};
   if (first.running())
     return {nullptr, nullptr,
-            Error(Errc::conflict, "Idempotency-Key: the first request with this key is still running",
+            Error(Errc::conflict,
+                  "Idempotency-Key: the first request with this key is still running; repeat the request in "
+                  "a second to get its response",
                   Value{{"retry_after", 1}})};
   if (!first.not_kept_reason.empty())
     return {nullptr, nullptr,

@@ -9,8 +9,8 @@ void SideLoopHandler::on_request(const HttpRequest& request, HttpExchange& excha
   if (!main_loop_.send(request, exchange))
     layer_.reject(request, exchange,
                   Error(Errc::overloaded,
-                        "the request was refused because too many are waiting for the node's main thread; "
-                        "try again later",
+                        "the request was refused because too many requests are waiting for the node's main "
+                        "thread; try again in a second",
                         Value{{"retry_after", 1}, {"sent", false}}));
 }
 

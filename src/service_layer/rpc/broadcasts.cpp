@@ -105,7 +105,8 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     std::string text = json::dump(row.take_value());
     const char* too_much = text.size() > max_row_bytes
                                ? "the result is larger than 1 MiB, the limit per node in a broadcast; the "
-                                 "method ran, but its result was dropped"
+                                 "method ran, but its result was dropped; request less data, or call the "
+                                 "method on this node alone"
                            : bytes_ + text.size() > max_total_bytes
                                ? "the results exceed 64 MiB in total, the limit for a broadcast, so this "
                                  "node's result was dropped; select fewer nodes"
