@@ -61,7 +61,7 @@ void LogReading::begin_with(std::size_t tail) {
 
 std::vector<Value> LogReading::next() {
   if (has_ended_)
-    throw Error(Errc::draining, "the node is not accepting calls at the moment; try again later");
+    throw Error(Errc::draining, "the node is stopping; follow its log again after it has restarted");
   std::vector<Value> rows;
   const auto add = [&](Value row) {
     rows.push_back(std::move(row));
