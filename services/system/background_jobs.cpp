@@ -25,30 +25,68 @@ namespace {
 
 struct Job {
   ProcessStat stat;
+  pid_t group = 0, session = 0;
   bool ignores_hangup = false;
   bool runs_on_always = false;  ///< also when the command is ended: it was started with `nohup ... &`
 };
 
-/// Nothing when it has ended, or is not in this group.
-std::optional<Job> job_of(pid_t pid, pid_t group) {
-  if (::getpgid(pid) != group) return std::nullopt;
-  const std::string folder = "/proc/" + std::to_string(pid);
-  std::optional<ProcessStat> stat = parse_process_stat(read_text(folder + "/stat"));
-  if (!stat || stat->state == 'Z' || stat->state == 'X') return std::nullopt;
-  const std::string status = read_text(folder + "/status");
-  return Job{*std::move(stat), ignores_hangup(status), pid != group && ignores_hangup_and_interrupt(status)};
+std::optional<ProcessStat> stat_of(pid_t pid) {
+  return parse_process_stat(read_text("/proc/" + std::to_string(pid) + "/stat"));
 }
 
-std::vector<Job> jobs_of(pid_t group) {
+/// Nothing when it has ended.
+std::optional<Job> job_of(pid_t pid, pid_t leader) {
+  std::optional<ProcessStat> stat = stat_of(pid);
+  if (!stat || stat->state == 'Z' || stat->state == 'X') return std::nullopt;
+  const std::string status = read_text("/proc/" + std::to_string(pid) + "/status");
+  return Job{*std::move(stat), ::getpgid(pid), ::getsid(pid), ignores_hangup(status),
+             pid != leader && ignores_hangup_and_interrupt(status)};
+}
+
+std::vector<pid_t> all_pids() {
   struct Close {
     void operator()(DIR* folder) const noexcept { ::closedir(folder); }
   };
-  std::vector<Job> jobs;
+  std::vector<pid_t> pids;
   const std::unique_ptr<DIR, Close> processes(::opendir("/proc"));
   while (const dirent* entry =
              processes ? ::readdir(processes.get()) : nullptr)  // NOLINT(concurrency-mt-unsafe)
-    if (const auto pid = static_cast<pid_t>(number(entry->d_name)); pid > 0)
+    if (const auto pid = static_cast<pid_t>(number(entry->d_name)); pid > 0) pids.push_back(pid);
+  return pids;
+}
+
+std::vector<Job> jobs_of(pid_t group) {
+  std::vector<Job> jobs;
+  for (const pid_t pid : all_pids())
+    if (::getpgid(pid) == group)
       if (std::optional<Job> job = job_of(pid, group)) jobs.push_back(*std::move(job));
+  return jobs;
+}
+
+/// Whether the job is su or a similar program that runs the command's work as another user, and waits for it.
+bool switches_user(const Job& job) {
+  return !job.runs_on_always &&
+         (job.stat.name == "su" || job.stat.name == "runuser" || job.stat.name == "sudo");
+}
+
+/// The processes of `sessions`. Adds the sessions that they have opened for another user, and removes empty ones, whose
+/// numbers can be used again.
+std::vector<Job> jobs_of_sessions(std::vector<pid_t>& sessions, pid_t leader) {
+  const std::vector<pid_t> pids = all_pids();
+  std::vector<Job> jobs;
+  const auto add_session_of_child = [&](std::int64_t parent) {
+    for (const pid_t pid : pids)
+      if (::getsid(pid) == pid && std::ranges::find(sessions, pid) == sessions.end())
+        if (const auto stat = stat_of(pid); stat && stat->ppid == parent) sessions.push_back(pid);
+  };
+  for (std::size_t i = 0; i < sessions.size(); ++i)  // NOLINT(modernize-loop-convert): it grows meanwhile
+    for (const pid_t pid : pids)
+      if (std::optional<Job> job = ::getsid(pid) == sessions[i] ? job_of(pid, leader) : std::nullopt) {
+        if (switches_user(*job)) add_session_of_child(pid);
+        jobs.push_back(*std::move(job));
+      }
+  std::erase_if(sessions,
+                [&](pid_t session) { return std::ranges::find(jobs, session, &Job::session) == jobs.end(); });
   return jobs;
 }
 
@@ -89,7 +127,7 @@ bool is_part_of_filter(const Job& job, const std::vector<Job>& jobs) {
 
 /// A process that is exiting has closed its input already, so a filter would not be recognized any more.
 bool is_exiting(const Job& job) {
-  const auto stat = parse_process_stat(read_text("/proc/" + std::to_string(job.stat.pid) + "/stat"));
+  const auto stat = stat_of(static_cast<pid_t>(job.stat.pid));
   return !stat || stat->vms == 0;
 }
 
@@ -138,24 +176,28 @@ FilterState filter_state(pid_t group) {
   return state;
 }
 
-void signal_command(pid_t group, int signal) {
-  std::vector<Job> jobs = jobs_of(group);
-  if (std::ranges::none_of(jobs, &Job::runs_on_always)) {
-    ::kill(-group, signal);  // in one step, so that no new process escapes it
-    return;
-  }
+void CommandProcesses::signal(int signal) {
+  std::vector<Job> jobs = jobs_of_sessions(sessions_, leader_);
+  const auto is_in_group = [this](const Job& job) { return job.group == leader_; };
+  const bool signals_group = leader_ > 0 && std::ranges::none_of(jobs, [&](const Job& job) {
+                               return is_in_group(job) && job.runs_on_always;
+                             });
+  if (signals_group) ::kill(-leader_, signal);  // in one step, so that no new process escapes it
   const int rounds = signal == SIGKILL ? most_rounds : 1;
   for (int round = 0; round < rounds; ++round) {
-    std::erase_if(jobs, &Job::runs_on_always);
+    std::erase_if(jobs,
+                  [&](const Job& job) { return job.runs_on_always || (signals_group && is_in_group(job)); });
     if (jobs.empty()) return;
-    for (const Job& job : jobs) signal_job(static_cast<pid_t>(job.stat.pid), group, signal);
+    for (const Job& job : jobs) signal_job(static_cast<pid_t>(job.stat.pid), job.group, signal);
     if (round + 1 == rounds) return;
     (void)::poll(nullptr, 0, 1);
-    jobs = jobs_of(group);
+    jobs = jobs_of_sessions(sessions_, leader_);
   }
 }
 
-bool is_command_alive(pid_t group) { return !std::ranges::all_of(jobs_of(group), &Job::runs_on_always); }
+bool CommandProcesses::any_is_alive() {
+  return !std::ranges::all_of(jobs_of_sessions(sessions_, leader_), &Job::runs_on_always);
+}
 
 void discard_further_output(Descriptor pipe, const std::vector<std::string>& environment) {
   pollfd watched{pipe.get(), 0, 0};

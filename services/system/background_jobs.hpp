@@ -10,8 +10,8 @@
 // When the command itself is ended, by its time limit or its caller, jobs started with `nohup ... &` or `setsid` run on
 // as well. `nohup` alone, without &, protects no command from its time limit.
 //
-// Threads: any. When there are jobs, end_background_jobs blocks for `settle_ms` at most and then, as signal_command does
-// with SIGKILL, until they have ended, for about 100 ms at most.
+// Threads: any. When there are jobs, end_background_jobs blocks for `settle_ms` at most and then, as CommandProcesses
+// does with SIGKILL, until they have ended, for about 100 ms at most.
 #pragma once
 
 #include <cstdint>
@@ -49,10 +49,21 @@ enum class FilterState {
 /// For the user: "background jobs ended with the command: sleep (pid 812); ...".
 [[nodiscard]] std::string note_of(const std::vector<EndedJob>& jobs);
 
-/// Sends the signal to the command and all that it has started, except jobs that run on.
-void signal_command(pid_t group, int signal);
-/// Whether the command, or anything but jobs that run on, is alive.
-[[nodiscard]] bool is_command_alive(pid_t group);
+/// The processes that end when a command is ended: all that it has started, except jobs that run on. Programs such as
+/// timeout(1) start a process group of their own, and su, runuser and sudo even a session. These belong to the command too.
+class CommandProcesses {
+ public:
+  CommandProcesses() = default;
+  /// `leader`: the pid of the command's program, which must not be reaped while this is used.
+  explicit CommandProcesses(pid_t leader) : leader_(leader), sessions_{leader} {}
+
+  void signal(int signal);
+  [[nodiscard]] bool any_is_alive();
+
+ private:
+  pid_t leader_ = 0;
+  std::vector<pid_t> sessions_;  // remembered, because su may end before the processes of its session
+};
 
 /// If a job that runs on still holds the write end of `pipe`, reads and discards what it writes, in a process of its
 /// own: otherwise SIGPIPE would end the job at its next line.

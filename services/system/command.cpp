@@ -88,6 +88,7 @@ bool Command::start() {
     return fail_start(directory_closed ? End::no_directory : End::not_started, spawned.error());
   }
   pid_ = spawned->pid;
+  processes_ = CommandProcesses(pid_);
   guard_.watch(pid_);
   spawned->start();
   process_ = std::move(spawned->process);
@@ -116,7 +117,7 @@ void Command::wait_for_end() {
     handle_stop_request();
     if (is_finished()) return;
     // A background job may still hold the pipes open after the program's end.
-    if (phase_ != Phase::running && exited_ && !is_command_alive(pid_)) return drain_pipes();
+    if (phase_ != Phase::running && exited_ && !processes_.any_is_alive()) return drain_pipes();
     if (steady_ns() < phase_ends_ns_) continue;
     if (phase_ == Phase::running && exited_) return drain_pipes();
     if (phase_ == Phase::running) outcome_.end = CommandOutcome::End::timed_out;
@@ -214,23 +215,19 @@ void Command::enter_phase(Phase phase) {
   if (phase == Phase::terminating && request_.input && request_.input->is_incomplete) phase = Phase::killing;
   phase_ = phase;
   if (phase == Phase::terminating) {
-    signal_group(SIGTERM);
+    processes_.signal(SIGTERM);
     phase_ends_ns_ = steady_ns() + limits_.grace_ms * ns_per_ms;
   } else if (phase == Phase::killing) {
-    signal_group(SIGKILL);
+    processes_.signal(SIGKILL);
     phase_ends_ns_ = steady_ns() + limits_.final_read_ms * ns_per_ms;
   }
 }
-
-/// The program is reaped only at the end, so its pid, which is also the group's id, cannot belong to another
-/// process yet.
-void Command::signal_group(int signal) const { signal_command(pid_, signal); }
 
 void Command::end_group() {
   if (outcome_.end == CommandOutcome::End::ended)
     drain_pipes();  // what background jobs wrote before they ended
   else
-    signal_group(SIGKILL);
+    processes_.signal(SIGKILL);
   discard_further_output(std::move(out_pipe_), environment_);
   discard_further_output(std::move(err_pipe_), environment_);
   guard_.forget(pid_);

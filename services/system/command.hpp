@@ -117,7 +117,6 @@ class Command {
   void drain_pipe(Descriptor& pipe, CapturedOutput& into);
   void handle_stop_request();
   void enter_phase(Phase phase);
-  void signal_group(int signal) const;
   void end_group();
   bool end_jobs(Filters filters);
   void wait_for_filters(std::int64_t deadline_ns);
@@ -132,6 +131,7 @@ class Command {
 
   // Only used by the thread that runs `run`:
   pid_t pid_ = -1;
+  CommandProcesses processes_;
   Descriptor process_, out_pipe_, err_pipe_;
   CapturedOutput out_, err_;
   Phase phase_ = Phase::running;

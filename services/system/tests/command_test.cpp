@@ -175,6 +175,17 @@ TEST(Command, such_jobs_run_on_when_the_command_is_ended) {
   }
 }
 
+TEST(Command, work_in_another_process_group_or_as_another_user_ends_with_the_command) {
+  const std::string work = "'trap \"\" TERM; echo $$; while :; do sleep 1; done'; echo";
+  std::vector<std::string> texts{"timeout 1000 sh -c " + work};
+  if (::geteuid() == 0) texts.push_back("/sbin/runuser -s /bin/sh nobody -c " + work);
+  for (const std::string& text : texts) {
+    const CommandOutcome outcome = run(text, 2000, "/", 1000, {.grace_ms = 100});
+    EXPECT_EQ(outcome.end, End::timed_out) << text;
+    EXPECT_TRUE(gone(std::stoi(outcome.out))) << text;
+  }
+}
+
 TEST(Command, nohup_in_the_foreground_does_not_save_a_command_from_its_time_limit) {
   const CommandOutcome outcome = run("nohup sh -c 'echo $$; sleep 1000; echo' 2>&1; echo", 1000);
   EXPECT_EQ(outcome.end, End::timed_out);
