@@ -227,6 +227,8 @@ std::vector<std::size_t> JobRecord::due() const {
   if (!stopped_by.empty()) return all;
   auto running =
       static_cast<std::size_t>(std::ranges::count(nodes, JobNodeStatus::running, &JobNode::status));
+  // A machine that is still down may be lost, which must stop the job before further machines go down.
+  if (request.is_reboot() && running > 0) return all;
   const std::size_t at_once = batch_size();
   for (std::size_t i = 0; i < nodes.size() && running < at_once; ++i) {
     if (nodes[i].status != JobNodeStatus::waiting) continue;

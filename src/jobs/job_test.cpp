@@ -118,6 +118,16 @@ TEST(JobEnd, its_audit_record_says_where_the_command_failed) {
   EXPECT_EQ(record.params, (Value{{"nodes", 2}, {"ok", 1}, {"failed", Value::array({"web-2"})}}));
 }
 
+TEST(JobRecord, a_reboot_begins_a_batch_only_when_the_last_one_is_complete) {
+  JobRecord job;
+  job.request = JobRequest::read(Value{{"reboot", Value::object()}, {"batch", 2}}).value();
+  job.nodes = {
+      {.id = "a", .status = JobNodeStatus::done}, {.id = "b", .status = JobNodeStatus::running}, {.id = "c"}};
+  EXPECT_TRUE(job.due().empty());
+  job.nodes[1].status = JobNodeStatus::done;
+  EXPECT_EQ(job.due(), std::vector<std::size_t>{2});
+}
+
 TEST(JobRecord, a_reboot_takes_the_jobs_own_machine_last_and_alone) {
   JobRecord job;
   job.node_id = "ctl";

@@ -38,6 +38,7 @@ Value Reboot::Record::to_value() const {
                {"limit_ms", limit_ms},
                {"was_drained", was_drained},
                {"unchecked", is_unchecked},
+               {"holds_drain", holds_drain},
                {"output", output},
                {"ended", ended}};
 }
@@ -54,6 +55,7 @@ Reboot::Record Reboot::Record::of(const Value& saved) {
           .limit_ms = static_cast<std::int64_t>(unsigned_in(saved["limit_ms"])),
           .was_drained = saved["was_drained"] == Value(true),
           .is_unchecked = saved["unchecked"] == Value(true),
+          .holds_drain = saved["holds_drain"] == Value(true),
           .output = text_in(saved["output"]),
           .ended = saved["ended"]};
 }
@@ -62,6 +64,7 @@ Reboot::Reboot(const Clock& clock, Machine machine, const Value& saved)
     : clock_(clock), machine_(std::move(machine)), record_(Record::of(saved)), reported_(record_) {}
 
 void Reboot::resume() {
+  if (record_.holds_drain) machine_.set_drained(true);
   if (record_.phase == Phase::ended) return;
   if (record_.phase < Phase::rebooting)
     return give_up(
@@ -89,8 +92,9 @@ Result<void> Reboot::start(const std::string& job, const Value& options, std::ch
              .boot_id = machine_.boot_id,
              .check = text_in(options["check"]),
              .limit_ms = limit.count(),
-             .was_drained = machine_.is_drained() && !holds_drain_,
-             .is_unchecked = record_.is_unchecked};
+             .was_drained = machine_.is_drained() && !record_.holds_drain,
+             .is_unchecked = record_.is_unchecked,
+             .holds_drain = record_.holds_drain && machine_.is_drained()};
   record_.started_ms = elapsed_ms();
   reported_ = record_;
   is_cancelled_ = false;
@@ -121,8 +125,14 @@ void Reboot::step() {
     case Phase::draining: return drain();
     case Phase::rebooting: return await_boot();
     case Phase::checking: return check();
-    case Phase::ended: holds_drain_ = holds_drain_ && machine_.is_drained();
+    case Phase::ended: return notice_resume();
   }
+}
+
+void Reboot::notice_resume() {
+  if (!record_.holds_drain || machine_.is_drained()) return;
+  record_.holds_drain = false;
+  enter(Phase::ended, {});
 }
 
 /// A node that cannot run commands as root is not even drained.
@@ -130,7 +140,7 @@ void Reboot::prepare() {
   run("true", [this](const Value& ended) {
     if (is_cancelled_ || ended["status"] != Value("done"))
       return give_up("a reboot needs root: " + failure_of_step(ended));
-    record_.was_drained = machine_.is_drained() && !holds_drain_;
+    record_.was_drained = machine_.is_drained() && !record_.holds_drain;
     machine_.set_drained(true);
     waiting_since_ = clock_.now();
     enter(Phase::draining, record_.was_drained ? "already drained" : "draining");
@@ -154,7 +164,7 @@ void Reboot::drain() {
 void Reboot::request_reboot() {
   run(reboot_command_line, [this](const Value& ended) {
     if (ended["started"] != Value(false) && ended["return_code"].get<std::int64_t>() <= 0) return;
-    machine_.set_drained(record_.was_drained || holds_drain_);
+    machine_.set_drained(record_.was_drained || record_.holds_drain);
     end(failed_reboot("systemctl reboot failed: " + failure_of_step(ended)));
   });
 }
@@ -171,7 +181,7 @@ void Reboot::await_boot() {
 
 void Reboot::check() {
   const auto succeed = [this](const std::string& prefix) {
-    record_.is_unchecked = holds_drain_ = false;
+    record_.is_unchecked = record_.holds_drain = false;
     machine_.set_drained(record_.was_drained);
     end(Value{{"status", "done"}},
         prefix + (record_.was_drained
@@ -226,12 +236,12 @@ void Reboot::end(Value ended, const std::string& line) {
 
 /// Before systemd was asked to reboot.
 void Reboot::give_up(const std::string& why) {
-  if (record_.phase != Phase::preparing) machine_.set_drained(record_.was_drained || holds_drain_);
+  if (record_.phase != Phase::preparing) machine_.set_drained(record_.was_drained || record_.holds_drain);
   end((is_cancelled_ ? Value{{"status", "cancelled"}} : failed_reboot(why)).set("started", false));
 }
 
 void Reboot::end_drained(std::string status, const std::string& why) {
-  holds_drain_ = !record_.was_drained;
+  record_.holds_drain = !record_.was_drained;
   end(Value{{"status", std::move(status)},
             {"error", why + "; the node stays drained until you run `p2p_admin resume`"}});
 }

@@ -66,6 +66,7 @@ class Reboot {
     bool was_drained = false;                   ///< by an operator, and not by an earlier reboot
     bool is_unchecked =
         false;  ///< the machine has rebooted, in this job or an earlier one, and has not passed a check since
+    bool holds_drain = false;  ///< a failed reboot has left the node drained, and nobody has resumed it
     std::string output{};
     Value ended{};
 
@@ -73,6 +74,7 @@ class Reboot {
     [[nodiscard]] static Record of(const Value& saved);
   };
 
+  void notice_resume();
   void prepare();
   void drain();
   void request_reboot();
@@ -89,8 +91,7 @@ class Reboot {
   const Machine machine_;
   Record record_, reported_;  // readers see what has been saved
   bool is_busy_ = false, is_cancelled_ = false;
-  bool holds_drain_ = false;  // the last reboot has left the node drained, and nobody has resumed it
-  Instant waiting_since_{};   // for running calls, or for the next check
+  Instant waiting_since_{};  // for running calls, or for the next check
 };
 
 }  // namespace p2p

@@ -108,6 +108,19 @@ TEST(Reboot, a_retry_checks_a_machine_that_failed_its_check_and_then_ends_the_dr
   }
 }
 
+TEST(Reboot, a_node_that_failed_its_check_stays_drained_across_restarts_until_it_is_resumed) {
+  RebootWorld world;
+  world.start_node();
+  EXPECT_EQ(world.finish("job", false), Value("failed"));
+  world.start_node();
+  EXPECT_TRUE(world.is_drained);
+  world.is_drained = false;
+  world.reboot->step();
+  std::exchange(world.pending, nullptr)(true);
+  world.start_node();
+  EXPECT_FALSE(world.is_drained);
+}
+
 TEST(Reboot, it_does_not_begin_after_its_time_limit) {
   RebootWorld world;
   world.start_node();
