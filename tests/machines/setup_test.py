@@ -70,6 +70,10 @@ class Setup(MachinesTest):
         before = main_pid(web, "worker")
         web.run(self.joining(token))   # which is spent
         web.run("p2p_admin setup worker --allow-root")
+        settings = web.read(CONFIG)
+        for change in "--node-id other", f"--coord {self.ctl.address}:9", f"--coord {self.ctl.address}:9 --join-token {token}":
+            self.assertIn("nothing was changed", web.run(f"p2p_admin setup worker {change}", code=None).err)
+        self.assertEqual(web.read(CONFIG), settings)
         self.assertEqual(main_pid(web, "worker"), before)
 
         web.reboot()

@@ -161,11 +161,12 @@ Result<JoinResponse> request_certificate(const JoinOrder& order, const Enrolment
   }
 }
 
-/// Whether a coordinator says that this machine was removed. If none responds, it counts as a member.
-bool was_removed(const JoinOrder& order, const StateDir& state, const Clock& clock) {
+}  // namespace
+
+std::optional<bool> was_removed(const JoinOrder& order, const StateDir& state, const Clock& clock) {
   const auto own = read_node_certificate(state, order.node_id);
   const Result<CaFiles> ca = read_ca(state);
-  if (!ca || !own || !*own) return false;
+  if (!ca || !own || !*own) return std::nullopt;
   const TlsCertificate certificate{(*own)->certificate + ca->certificate, (*own)->private_key.clone()};
   const Result<TlsClientPtr> tls = TlsClient::make({.server_name = node_server_name,
                                                     .ca = ca->certificate,
@@ -173,17 +174,15 @@ bool was_removed(const JoinOrder& order, const StateDir& state, const Clock& clo
                                                     .certificate = &certificate});
   for (const std::string& coordinator : order.coordinators) {
     Loop loop(clock, nullptr);
-    if (!tls) return false;
+    if (!tls) return std::nullopt;
     const auto client =
         P2PClient::make(loop, {.address = coordinator, .tls = *tls, .timeout = std::chrono::seconds(3)});
     const Result<ClientResponse> response =
         client ? (*client)->send({.target = "/peer/access", .without_token = true}) : fail(client.error());
     if (response) return response->status == 403;
   }
-  return false;
+  return std::nullopt;
 }
-
-}  // namespace
 
 Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const StateDir& state, CliContext& cli) {
   const Result<EnrolmentToken> token = EnrolmentToken::parse(order.token.reveal());
@@ -191,7 +190,8 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
   if (token->purpose != EnrolmentToken::Purpose::join)
     return fail(Errc::invalid_params, "this is a claim token for p2p_admin login, not a join token",
                 Value{{"hint", "create a join token on the coordinator: p2p_admin token join"}});
-  if (!order.is_copy && is_member(state, *token, order.node_id) && !was_removed(order, state, cli.clock))
+  if (!order.is_copy && is_member(state, *token, order.node_id) &&
+      !was_removed(order, state, cli.clock).value_or(false))
     return std::optional<Endpoint>();
   if (!is_cluster_of(state, *token))  // else other nodes may run here
     if (auto idle = keep_nodes_out(state); !idle) return fail(idle.error());

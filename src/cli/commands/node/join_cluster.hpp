@@ -28,4 +28,8 @@ struct JoinOrder {
 [[nodiscard]] Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const StateDir& state,
                                                            CliContext& cli);
 
+/// Asks the coordinators whether this machine was removed from the cluster. Nothing if none of them responds.
+[[nodiscard]] std::optional<bool> was_removed(const JoinOrder& order, const StateDir& state,
+                                              const Clock& clock);
+
 }  // namespace p2p

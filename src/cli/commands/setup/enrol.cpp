@@ -8,6 +8,7 @@
 #include "base/staged_file.hpp"
 #include "base/toml.hpp"
 #include "cli/commands/backup/state_owner.hpp"
+#include "cli/commands/node/join_cluster.hpp"
 #include "cli/commands/node/network_start.hpp"
 #include "cli/settings/config_edit.hpp"
 #include "node/p2p_admin_system.hpp"
@@ -82,10 +83,34 @@ Result<void> check_token_fits(Membership membership, const Config& config, const
   return {};
 }
 
+/// A worker that has joined earlier must not be restarted with an id or a coordinator with which it cannot work.
+Result<void> check_changes_of_member(const StateDir& state, const Config& config, const EnrolOrder& order,
+                                     const Clock& clock) {
+  if (membership_of(state) != Membership::worker) return {};
+  const auto is_given = [&](std::string_view key) {
+    return std::ranges::find(order.settings, key, &FlagSetting::key) != order.settings.end();
+  };
+  const std::optional<SavedStart> last = read_saved_start(state, "worker").value_or(std::nullopt);
+  const std::string id = config.node_id.empty() && last ? last->node_id : config.node_id;
+  if (certificate_text(state, id).empty()) {
+    if (!is_given("node.id")) return {};
+    return fail(
+        Errc::invalid_params,
+        "--node-id: this machine has not joined the cluster as " + id + "; nothing was changed",
+        Value{{"hint", "to join under that id, add --join-token with a token from `p2p_admin token join`"}});
+  }
+  if (!is_given("join.coordinators") || was_removed({config.coordinators, {}, id}, state, clock).has_value())
+    return {};
+  return fail(
+      Errc::node_unreachable,
+      "--coord: no node of this cluster responds at that address; nothing was changed",
+      Value{{"hint", "check the address and the coordinator, or omit --coord to keep the current one"}});
+}
+
 Result<void> plan_worker(const PackagedUnit& unit, const StateDir& state, Config& config, EnrolOrder& order,
                          EnrolPlan& plan, CliContext& cli) {
   if (auto fits = check_token_fits(membership_of(state), config, order.token); !fits) return fits;
-  if (order.token.empty()) return {};
+  if (order.token.empty()) return check_changes_of_member(state, config, order, cli.clock);
   if (auto added = add_network_defaults(config); !added) return added;
   const std::optional<SavedStart> last = read_saved_start(state, "worker").value_or(std::nullopt);
   if (unit.is_active() && last && config.node_id.empty())
@@ -98,7 +123,7 @@ Result<void> plan_worker(const PackagedUnit& unit, const StateDir& state, Config
   if (!earlier_id.empty() && config.node_id != earlier_id)
     plan.assignments.push_back({"node.id", config.node_id});
   if (plan.result.has_changed && config.address == "::") plan.assignments.push_back({"node.address", "::"});
-  return {};
+  return plan.result.has_changed ? Result<void>() : check_changes_of_member(state, config, order, cli.clock);
 }
 
 Result<EnrolPlan> plan_as_node(const PackagedUnit& unit, EnrolOrder& order, CliContext& cli) {
