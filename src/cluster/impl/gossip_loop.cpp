@@ -289,7 +289,8 @@ void GossipLoop::forget(const std::string& node, std::move_only_function<void(Re
 }
 
 void GossipLoop::user_event(std::string name, std::string payload) {
-  if (auto result = core_.user_event(now(), std::move(name), std::move(payload), false); !result)
+  if (auto result = core_.user_event(now(), std::move(name), std::move(payload), false);
+      !result && result.error().code() != Errc::draining)
     dependencies_.log.warn("Gossip", "a gossip event was not sent: {}", result.error().message());
   act();
 }
