@@ -20,10 +20,10 @@ namespace {
 
 /// If stdin, stdout or stderr is closed, the next opened file gets its descriptor number, and output for the
 /// terminal would be written into that file. /dev/null takes its place; for stdout it is read-only, so that
-/// writing fails instead of losing data.
+/// writing fails instead of losing data, and for stdin write-only, so that it does not pass for empty input.
 void keep_standard_streams() {
   for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd)
-    if (::fcntl(fd, F_GETFD) == -1) (void)::open("/dev/null", fd == STDOUT_FILENO ? O_RDONLY : O_RDWR);
+    if (::fcntl(fd, F_GETFD) == -1) (void)::open("/dev/null", fd == STDOUT_FILENO ? O_RDONLY : O_WRONLY);
 }
 
 /// Overwrites the values of options that take a secret: every user of the machine can read /proc/PID/cmdline.

@@ -15,6 +15,7 @@ struct CopyListener {
       [](const CopyMessage&, const std::string&) {};
   /// Further bytes of files have been transferred; `is_passed_on`: from another node.
   std::function<void(std::uint64_t bytes, bool is_passed_on)> on_bytes = [](std::uint64_t, bool) {};
+  std::function<void(const std::string& text)> on_warning = [](const std::string&) {};
   /// The other node did not provide a file, so the client sends it.
   std::function<void(const std::string& why)> on_fallback = [](const std::string&) {};
 };

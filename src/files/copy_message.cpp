@@ -8,9 +8,9 @@
 namespace p2p {
 namespace {
 
-constexpr std::array<std::string_view, 18> copy_op_names{
-    "folder", "link", "file",    "problem", "same",     "differs", "begin",     "end",    "abort",
-    "fetch",  "want", "compare", "settled", "progress", "changed", "unchanged", "failed", "read"};
+constexpr std::array<std::string_view, 19> copy_op_names{
+    "folder", "link",    "file",    "problem",  "same",    "differs",   "begin",  "end",     "abort", "fetch",
+    "want",   "compare", "settled", "progress", "changed", "unchanged", "failed", "warning", "read"};
 
 bool read_copy_member(const Value& member, std::uint64_t& number) {
   if (member.kind() != Value::Kind::integer || member.as_int() < 0) return member.is_null();

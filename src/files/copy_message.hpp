@@ -37,6 +37,8 @@ struct CopyMessage {
     changed,  ///< path, text (what has changed), sha256, size (if its source has grown); its diff precedes it as data
     unchanged,  ///< path
     failed,     ///< path, text
+    // from the node, in either direction
+    warning,  ///< text
     // to the node that serves pieces
     read  ///< path, offset, size, sha256
   };

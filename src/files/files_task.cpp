@@ -1,5 +1,9 @@
 #include "files/files_task.hpp"
 
+#include <algorithm>
+#include <filesystem>
+
+#include "base/read_text.hpp"
 #include "files/copy_request.hpp"
 #include "files/file_names.hpp"
 #include "files/pieces.hpp"
@@ -19,7 +23,29 @@ std::string path_from_home(const TaskContext& task, const std::string& path) {
   return task.user.home + '/' + (path.starts_with("~/") ? path.substr(2) : path);
 }
 
+/// With systemd's PrivateTmp, a copy succeeds in a folder that nobody else on the machine sees.
+void warn_of_private_tmp(TaskContext& task, const std::vector<std::string>& paths) {
+  for (const std::string folder : {"/tmp", "/var/tmp"}) {
+    const auto is_inside = [&](const std::string& path) {
+      return (std::filesystem::path(path_from_home(task, path)).lexically_normal().native() + '/')
+          .starts_with(folder + '/');
+    };
+    if (std::ranges::none_of(paths, is_inside)) continue;
+    const std::string mounts = read_text("/proc/self/mountinfo");
+    const std::size_t mount =
+        mounts.rfind("/tmp " + folder + ' ');  // the mounted folder, and where it is mounted
+    if (mount == mounts.npos || mounts.find("/systemd-private-", mounts.rfind('\n', mount) + 1) > mount)
+      continue;
+    const std::string text = folder +
+                             " is a private folder of the node's sandbox, which is emptied when the node "
+                             "restarts; for the machine's " +
+                             folder + ", add --as USER";
+    task.channel.queue(CopyMessage{.op = CopyMessage::Op::warning, .text = text}.to_value());
+  }
+}
+
 Result<void> send_requested(TaskContext& task, const CopyRequest& request) {
+  warn_of_private_tmp(task, request.from);
   SendOptions options;
   for (const std::string& path : request.from) options.sources.push_back({path_from_home(task, path)});
   return send_tree(task.channel, options, {});
@@ -28,6 +54,7 @@ Result<void> send_requested(TaskContext& task, const CopyRequest& request) {
 Result<void> receive_requested(TaskContext& task, const CopyRequest& request, const CopyTarget& target) {
   const Result<WantedAttributes> attributes = WantedAttributes::read(request.owner, request.mode);
   if (!attributes) return fail(attributes.error());
+  warn_of_private_tmp(task, {request.to});
   std::optional<Channel> other_node;
   if (!task.descriptors.empty())
     other_node.emplace(std::move(task.descriptors[0])).set_timeout(piece_source_timeout);

@@ -80,6 +80,10 @@ class TreeReceiver {
       listener_.on_result({.op = Op::failed, .text = message.text}, {});
       return {};
     }
+    if (message.op == Op::warning) {
+      listener_.on_warning(message.text);
+      return {};
+    }
     auto found = offers_.extract(message.id);
     if (found.empty()) return unexpected_copy_message();
     const CopyMessage& offer = found.mapped().placed;
@@ -236,7 +240,7 @@ Result<void> receive_stream(Channel& channel, const PieceReader::OnPiece& on_pie
         return fail(
             Errc::conflict,
             "the SHA-256 of the received data differs from that of the source file; copy the file again");
-    } else if (message->op != Op::begin) {
+    } else if (message->op != Op::begin && message->op != Op::warning) {
       return fail(Errc::invalid_params, "only a single file can be copied to standard output");
     }
   }

@@ -215,6 +215,7 @@ class TreeSender {
       case Op::compare: return take_want(*std::move(reply));
       case Op::settled: open_.erase(reply->id); return {};
       case Op::progress: listener_.on_bytes(reply->size.value_or(0), true); return {};
+      case Op::warning: listener_.on_warning(reply->text); return {};
       case Op::changed:
       case Op::unchanged:
       case Op::failed: listener_.on_result(*reply, std::exchange(diff_, {})); return {};

@@ -119,7 +119,8 @@ void OpenChannels::close(Number number, const Error& why) {
   const auto found = entries_.find(number);
   if (found == entries_.end()) return;
   Reply reply = std::exchange(found->second.reply, {});
-  end(number, std::string(error_entry(why.code()).name));
+  const bool is_revoked_in_use = found->second.relay && why.code() == Errc::forbidden;
+  end(number, std::string(is_revoked_in_use ? "revoked" : error_entry(why.code()).name));
   if (reply) reply(fail(why));
 }
 

@@ -86,6 +86,13 @@ class Copying(Fleet):
         self.assertEqual(self.push("--mode", "4755")["files"][0]["detail"], "new file")
         self.assertEqual(mode(self.copy), 0o4755)
 
+    def test_a_closed_input_replaces_nothing(self):
+        self.copy.write_text("whole")
+        with start(self.folders, "cp", "-", f"{self.node}:{self.copy}", env=self.environment(),
+                   prepare=lambda: os.close(0)) as process:
+            process.communicate(timeout=30)
+        self.assertEqual((process.returncode, self.copy.read_text()), (7, "whole"))
+
     def test_input_that_ends_with_an_interrupt_replaces_nothing(self):
         self.copy.write_text("whole")
         with start(self.folders, "cp", "-", f":{self.copy}", "--node", self.node, env=self.environment(),

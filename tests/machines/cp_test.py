@@ -75,6 +75,14 @@ class Copying(MachinesTest):
         self.assertEqual(copy.wait(60), 7)
         wait_for("the hidden file to go", lambda: not web.succeeds("ls /root/.p2p-part-*"))
         self.assertEqual(web.read("/root/kept"), "old")
+        wait_for("its record", lambda: self.ctl.succeeds("p2p_admin audit --action channel.files | grep revoked"))
+
+    def test_the_private_tmp_of_the_sandbox_is_pointed_out(self) -> None:
+        for paths in "/etc/hostname web-1:/tmp/name", "web-1:/var/tmp/ /root/fetched":
+            self.assertIn("add --as", self.ctl.run(f"p2p_admin cp {paths}").err)
+        self.assertFalse(self.webs[0].succeeds("test -e /tmp/name"))
+        self.assertNotIn("warning", self.ctl.run("p2p_admin cp /etc/hostname web-1:/tmp/name --as root").err)
+        self.webs[0].run("test -e /tmp/name")
 
     def test_a_machine_that_is_off_is_reported_and_the_others_get_the_file(self) -> None:
         def wait_until_alive(count: int) -> None:

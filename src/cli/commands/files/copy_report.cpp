@@ -68,6 +68,12 @@ CopyListener CopyReport::listener(std::size_t node) {
                 (is_passed_on ? row.passed_on : row.sent) +=
                     std::min<std::uint64_t>(bytes, ChannelFrame::max_body);
               },
+          .on_warning =
+              [this, &row](const std::string& text) {
+                const std::scoped_lock lock(mutex_);
+                clear_progress();
+                cli_.terminal.err(printable_name(fmt::format("warning: {}: {}", row.node, text)) + '\n');
+              },
           .on_fallback =
               [this, &row](const std::string& why) {
                 const std::scoped_lock lock(mutex_);
