@@ -161,8 +161,14 @@ void Jobs::order_for_reboot(std::vector<JobNode>& nodes) {
   };
   if (std::ranges::any_of(nodes, is_elsewhere))
     for (JobNode& node : nodes) node.is_beside_job = node.id != node_id_ && !is_elsewhere(node);
-  std::ranges::stable_sort(
-      nodes, {}, [this](const JobNode& node) { return std::pair(node.id == node_id_, node.is_beside_job); });
+  const auto turn = [this](const JobNode& node) {
+    return node.id == node_id_ ? 2 : node.is_beside_job ? 1 : 0;
+  };
+  std::vector<JobNode> ordered;
+  for (const int each : {0, 1, 2})
+    std::ranges::copy_if(nodes, std::back_inserter(ordered),
+                         [&](const JobNode& node) { return turn(node) == each; });
+  nodes = std::move(ordered);
 }
 
 void Jobs::start(JobStart start) {
