@@ -26,7 +26,8 @@ inline constexpr std::size_t max_environment_bytes = std::size_t{96} << 10;
 /// What is wrong with the variables; empty when nothing is. A value may be null, as in a job that was saved.
 [[nodiscard]] inline std::string environment_error(const p2p::Value& variables) {
   if (variables.is_null()) return {};
-  if (!variables.is_object()) return "env: expected an object of names and values";
+  if (!variables.is_object())
+    return "env: expected a JSON object that maps the names of environment variables to their values";
   if (variables.size() > max_variables) return "env: more than 64 variables";
   std::size_t bytes = 0;
   for (const auto& [name, value] : variables.as_object()) {

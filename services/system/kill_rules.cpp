@@ -42,8 +42,9 @@ std::optional<Error> signal_denial(const SignalTarget& target, const KillRules& 
   const ProcessStat& stat = target.stat;
   const std::string process = "process " + std::to_string(stat.pid) + " (" + stat.name + ")";
   if (rules.scope == KillScope::none)
-    return not_allowed_error("terminating processes is disabled on this node",
-                             "system.processes_kill is \"none\"");
+    return not_allowed_error(
+        "terminating processes is disabled on this node",
+        "system.processes_kill is \"none\"; set it to \"own\" or \"any\" to allow terminating processes");
   if (expected_create_time && !(std::abs(target.create_time - *expected_create_time) < same_time))
     return another_process(process, target.create_time, *expected_create_time);
   if (stat.pid == 1) return not_allowed_error(process + " is the init process");

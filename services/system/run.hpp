@@ -74,9 +74,10 @@ class Run : public p2p::BaseService {
       public = true, role = "viewer", idempotent = true);
   Value get_activity() { return records().load(); }
 
-  SERVICE_METHOD(get_problems, (),
-                 description = "Lists the problems and versions of the node and its services", public = true,
-                 role = "viewer", idempotent = true);
+  SERVICE_METHOD(
+      get_problems, (),
+      description = "Lists the problems of the node and its services, and the version of each service",
+      public = true, role = "viewer", idempotent = true);
   Value get_problems() { return records().problems(); }
 
   SERVICE_METHOD(ping, (), description = "Responds immediately, to check the connection", public = true,

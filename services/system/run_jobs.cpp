@@ -320,7 +320,7 @@ Value Run::get_job(std::string job, bool with_request) {
 Stream<Value> Run::read_job(std::string job, std::int64_t after, std::string node, bool follow,
                             std::string format, std::string reader) {
   if (reader.size() > max_job_id)
-    throw Error(Errc::invalid_params, "reader: too long; the limit is 255 bytes");
+    throw Error(Errc::invalid_params, "reader: the name is too long; the limit is 255 bytes");
   JobQuery query{.after = after, .node = std::move(node), .follow = follow, .reader = std::move(reader)};
   if (format == "chunks" || format == "bytes")
     query.format = format == "bytes" ? JobFormat::bytes : JobFormat::chunks;

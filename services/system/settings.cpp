@@ -42,7 +42,8 @@ std::vector<std::string> globs_of(const Value& value, std::vector<std::string>& 
   }
   if (!is_valid)
     warnings.emplace_back(
-        "system.services_allow must be a list of unit names or globs; other entries are ignored");
+        "system.services_allow must be a list of unit names or globs, each a non-empty string; anything else "
+        "in this setting is ignored until you correct it");
   return globs;
 }
 

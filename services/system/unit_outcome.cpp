@@ -23,7 +23,7 @@ std::string reason_of_failure(std::string_view unit, const UnitState& state) {
   if (state.result == "timeout") return "it was not ready in time";
   if (state.result == "watchdog") return "its watchdog timed out";
   if (state.result == "oom-kill") return "it ran out of memory";
-  if (state.result == "resources") return "the machine lacks a file or resource that it needs";
+  if (state.result == "resources") return "the machine lacks a file or resource that the unit needs";
   if (state.result == "protocol") return "it exited without reporting that it was ready";
   if (state.result == "start-limit-hit")
     return "it was started too often in a short time; wait, or run: systemctl reset-failed " +

@@ -53,9 +53,9 @@ struct AccessControl::GossipKeyChange {
         },
         [&owner, state, step](Result<Confirmations> confirmations) {
           if (!confirmations && step > 0)
-            confirmations = fail(partly_done(
-                confirmations.error(),
-                "the key rotation has begun, but the old gossip key is still accepted; repeat the command"));
+            confirmations = fail(partly_done(confirmations.error(),
+                                             "the key rotation has begun, but the old gossip key is still "
+                                             "accepted; repeat the command to finish the rotation"));
           if (!confirmations) return end(owner, state, std::move(confirmations));
           next(owner, state, step + 1, *std::move(confirmations));
         });

@@ -139,8 +139,9 @@ Result<bool> AccessStore::accept(std::string_view document) {
   };
   if (copies_.size() > max_other_access_files && std::ranges::none_of(copies_, is_related))
     return fail(Errc::conflict,
-                fmt::format("this copy of the access table (users and revocations) was refused: {} "
-                            "conflicting copies are already waiting for the coordinator to merge them",
+                fmt::format("a copy of the access table (users and revocations) from another node was "
+                            "refused: {} conflicting copies are already waiting for the coordinator to merge "
+                            "them; check that the coordinator is running",
                             max_other_access_files));
   if (!add({Secret(std::string(document)), *std::move(table)})) return false;
   publish();

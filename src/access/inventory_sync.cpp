@@ -240,8 +240,8 @@ Result<Value> InventorySync::exchange(const std::string& worker, const Value& re
   if (since.kind() != Value::Kind::integer || since.as_int() < 0 || !hostname.is_string() ||
       !lost.is_array() || lost.size() > max_returned)
     return fail(Errc::invalid_request,
-                "refused a malformed inventory request from a worker: expected the fields since, hostname "
-                "and lost; check that both nodes run the same release");
+                "the coordinator refused a worker's request for the inventory, because the request is "
+                "malformed; check that both nodes run the same release");
   std::vector<Machine> returned;
   for (const Value& row : lost.as_array()) {
     Result<Machine> machine = Machine::read(row);

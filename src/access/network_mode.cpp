@@ -41,7 +41,9 @@ Result<void> check_only_coordinator(const StateDir& state, const CaFiles& ca) {
     return fail(Errc::invalid_params,
                 "this machine is a worker of another coordinator; a cluster of several machines has only one "
                 "coordinator",
-                Value{{"hint", "start it as a worker, or give the coordinator another --state-dir"}});
+                Value{{"hint",
+                       "start this node with 'p2p_admin worker', or create a separate cluster with another "
+                       "--state-dir"}});
   const Result<std::optional<SavedStart>> last = read_saved_start(state, "coordinator");
   if (!last || !*last || !is_node_running(state, (*last)->port)) return {};
   return fail(Errc::conflict, fmt::format("the coordinator is already running on port {}", (*last)->port),

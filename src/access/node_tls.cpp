@@ -152,7 +152,8 @@ Result<CertificateIdentity> NodeTls::identify(const TlsPeer& peer) const {
   Result<CertificateIdentity> identity = CertificateIdentity::parse(peer.uri);
   if (identity && identity->cluster_id != self_.cluster_id)
     return fail(Errc::unauthenticated,
-                "request refused: the client's certificate belongs to another cluster");
+                "request refused: the client's certificate belongs to another cluster; check the address "
+                "that the client connects to");
   return identity;
 }
 

@@ -14,7 +14,8 @@ PeerRequest proof_request(std::string_view token) { return {"101", "/peer", toke
 Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, bool accepts_returning) const {
   if (tls_ == nullptr)
     return fail(Errc::unauthenticated,
-                "request refused: this node is in local mode, so it does not accept certificates");
+                "request refused: the caller identified itself with a certificate, but this node is in local "
+                "mode, which accepts no certificates and no other machines");
   const Result<CertificateIdentity> identity = tls_->identify(peer);
   if (!identity) return fail(identity.error());
   if (is_removed(identity->node_id, peer))

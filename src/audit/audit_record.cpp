@@ -134,11 +134,12 @@ bool is_audit_hash(std::string_view text) {
 Result<AuditSeal> read_audit_line(std::string_view line) {
   constexpr std::size_t hash_size = hash_key.size() + hash_length + end.size();
   constexpr std::size_t prev_size = prev_key.size() + hash_length + 1;
-  if (line.size() < seq_key.size() + prev_size + hash_size) return invalid_line("the line is too short");
+  if (line.size() < seq_key.size() + prev_size + hash_size)
+    return invalid_line("the line is damaged: it is too short to be an audit record");
   std::string_view text = line.substr(0, line.size() - hash_size);
   std::string_view tail = line.substr(text.size());
   if (!skip_prefix(tail, hash_key) || !tail.ends_with(end) || !is_audit_hash(tail.substr(0, hash_length))) {
-    return invalid_line("the line does not end with a hash");
+    return invalid_line("the line is damaged: it does not end with the record's hash");
   }
   AuditSeal seal;
   seal.link.hash = tail.substr(0, hash_length);
@@ -147,11 +148,13 @@ Result<AuditSeal> read_audit_line(std::string_view line) {
 
   std::string_view before = text.substr(text.size() - prev_size);
   if (!skip_prefix(before, prev_key))
-    return invalid_line("the record has no prev field (the hash of the previous record)");
+    return invalid_line("the line is damaged: it lacks the hash of the previous record (the field prev)");
   seal.prev = before.substr(0, hash_length);
-  if (!skip_prefix(text, seq_key)) return invalid_line("the record has no seq field (its sequence number)");
+  if (!skip_prefix(text, seq_key))
+    return invalid_line("the line is damaged: it lacks the record's number (the field seq)");
   const auto [stop, error] = std::from_chars(text.data(), text.data() + text.size(), seal.link.seq);
-  if (error != std::errc()) return invalid_line("the record has no seq field (its sequence number)");
+  if (error != std::errc())
+    return invalid_line("the line is damaged: it lacks the record's number (the field seq)");
   text.remove_prefix(static_cast<std::size_t>(stop - text.data()));
   if (skip_prefix(text, ts_key)) seal.date = date_in(text);
   return seal;

@@ -249,8 +249,10 @@ void NodeAudit::read(const AuditQuery& query, std::move_only_function<void(Resul
   });
   if (accepted) return;
   executor_->post([callback] {
-    (*callback)(fail(Errc::overloaded, "the node is busy reading other files; try again later",
-                     Value{{"retry_after", 1}}));
+    (*callback)(
+        fail(Errc::overloaded,
+             "cannot read the audit log now: the node is busy with other files; try again in a few seconds",
+             Value{{"retry_after", 1}}));
   });
 }
 

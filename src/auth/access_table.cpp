@@ -19,8 +19,7 @@ constexpr std::size_t min_revoked_id = 8, max_revoked_id = 64;  // logs show 8 c
 constexpr std::chrono::hours longest_token{24};
 
 std::unexpected<Error> full(std::string_view what, std::size_t most) {
-  return fail(Errc::conflict,
-              fmt::format("the cluster has reached its limit of {} {}, so no more can be added", most, what));
+  return fail(Errc::conflict, fmt::format("the cluster has reached its limit of {} {}", most, what));
 }
 
 std::unexpected<Error> no_user(std::string_view name) {
@@ -177,7 +176,7 @@ Result<void> AccessTable::add_user(User user) {
     return fail(Errc::invalid_params, "role: expected viewer, operator or admin");
   if (find_user(user.name) != nullptr)
     return fail(Errc::conflict, "the user " + user.name + " already exists");
-  if (users.size() >= max_users) return full("users", max_users);
+  if (users.size() >= max_users) return full("users; remove one before you add another", max_users);
   user.created = std::chrono::floor<std::chrono::seconds>(user.created);
   while (has_removed(user)) user.created += std::chrono::seconds(1);
   user.added = version;
@@ -224,7 +223,8 @@ Result<void> AccessTable::remove_api_key(std::string_view id, WallTime now) {
 Result<void> AccessTable::remove_user(std::string_view name, WallTime now) {
   if (find_user(name) == nullptr) return no_user(name);
   if (find_revoked_subject(name) == nullptr && revoked_subjects.size() >= max_revoked)
-    return full("revoked users", max_revoked);
+    return full("users whose tokens were revoked; try again tomorrow, when old revocations have expired",
+                max_revoked);
   end_user(std::string(name), now);
   return {};
 }
@@ -242,11 +242,9 @@ Result<void> AccessTable::revoke_token(std::string id, WallTime until) {
     return fail(Errc::invalid_params, "id: expected the id of a token, at least its first 8 characters");
   if (std::ranges::find(revoked_tokens, id, &RevokedToken::id) != revoked_tokens.end()) return {};
   if (revoked_tokens.size() >= max_revoked)
-    return fail(
-        Errc::conflict,
-        fmt::format(
-            "today's limit of {} revoked tokens has been reached; revoke all of the user's tokens instead",
-            max_revoked));
+    return fail(Errc::conflict, fmt::format("the cluster has reached its limit of {} individually revoked "
+                                            "tokens per day; revoke all tokens of this token's user instead",
+                                            max_revoked));
   revoked_tokens.push_back({std::move(id), until});
   return {};
 }
@@ -256,7 +254,8 @@ Result<void> AccessTable::revoke_subject(const std::string& subject, WallTime no
     return fail(Errc::invalid_params,
                 "subject: expected the name of the user whose tokens are to be revoked");
   if (find_revoked_subject(subject) == nullptr && revoked_subjects.size() >= max_revoked)
-    return full("revoked users", max_revoked);
+    return full("users whose tokens were revoked; try again tomorrow, when old revocations have expired",
+                max_revoked);
   end_tokens_of(subject, now);
   return {};
 }
@@ -275,7 +274,8 @@ void AccessTable::end_tokens_of(const std::string& subject, WallTime now) {
 
 Result<void> AccessTable::remove_node(const std::string& node_id, WallTime now) {
   if (find_removed_node(node_id) == nullptr && removed_nodes.size() >= max_removed)
-    return full("removed machines", max_removed);  // if one were forgotten, it could return
+    return full("removed machines, so no more can be removed",
+                max_removed);  // if one were forgotten, it could return
   end_certificates_of(node_id, now);
   return {};
 }

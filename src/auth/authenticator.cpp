@@ -80,8 +80,9 @@ Result<void> Authenticator::replace_keys(KeyRing keys) {
 Result<IssuedToken> Authenticator::issue(const TokenGrant& grant, WallTime now) {
   if (grant.subject.empty() || grant.role == Role::none || grant.lifetime.count() < 1 ||
       grant.lifetime > rules_.max_lifetime) {
-    return fail(Errc::internal,
-                "cannot issue the token: it needs a subject, a role and a lifetime of 1 s to 24 h");
+    return fail(
+        Errc::internal,
+        "cannot issue the token: it needs a subject (user name), a role and a lifetime of 1 s to 24 h");
   }
   TokenClaims claims;
   claims.subject = grant.subject;

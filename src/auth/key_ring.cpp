@@ -174,7 +174,8 @@ Result<KeyRing> KeyRing::from_public_keys(const std::vector<std::string>& keys) 
   KeyRing ring;
   if (auto set = ring.set_public_keys(keys); !set) return fail(std::move(set.error()));
   if (ring.keys_.empty())
-    return fail(Errc::invalid_params, "cannot verify the token: no public key is registered for its signer");
+    return fail(Errc::invalid_params,
+                "cannot verify the token: the cluster has no public key of the user or node that signed it");
   return ring;
 }
 

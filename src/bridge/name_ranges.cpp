@@ -107,7 +107,7 @@ Result<Names> alternatives_of(std::string_view text, std::size_t most) {
       items.find_first_of(":.") == items.npos &&
       std::ranges::all_of(numbers, [](const std::string& number) { return number.size() == 1; });
   if (means_the_same_as_glob) return unchanged;
-  return invalid_range("a range cannot be negated; put ! before the whole name");
+  return invalid_range("a range cannot be negated; put ! before the whole name, as in '!web-[1-10]'");
 }
 
 }  // namespace
