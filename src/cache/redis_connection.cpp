@@ -187,9 +187,10 @@ void RedisConnection::on_handshake_reply(const redisReply* reply) {
     const bool needs_none = address_.password.empty() || error.contains("without any password configured");
     if (step != Step::authenticate || !needs_none)
       return disconnect(explain_redis_error("it responded", error));
-    log_.debug("Cache",
-               "{} did not accept the user name and password, so the node uses it without logging in: {}",
-               address_.text(), error);
+    log_.debug(
+        "Cache",
+        "{} did not accept the user name and password, so the node uses this server without logging in: {}",
+        address_.text(), error);
   }
   if (!handshake_.empty()) return;
   loop_.cancel(std::exchange(handshake_timer_, 0));

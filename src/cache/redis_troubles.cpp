@@ -34,12 +34,12 @@ constexpr Remedy remedies[] = {
     {"NOREPLICAS", "start the replicas of Redis, or lower its min-replicas-to-write"},
     {"CLUSTERDOWN", "repair the Redis Cluster; to find the fault, run: redis-cli --cluster check HOST:PORT"},
     {"MOVED",
-     "the Redis Cluster names a server without a usable address: set its cluster-announce-ip or "
-     "cluster-announce-hostname"},
+     "the Redis Cluster redirected the node to a server without a usable address: set cluster-announce-ip or "
+     "cluster-announce-hostname on that server"},
     {"TRYAGAIN",
      "the Redis Cluster is moving these keys to another server; the node uses Redis again when the move has "
      "finished"},
-    {"DENIED", "set a password on the server and in REDIS_URL, or set its protected-mode to no"},
+    {"DENIED", "set a password in Redis and in REDIS_URL, or set protected-mode to no in Redis"},
     {"ERR max number of clients", "raise maxclients of Redis"},
     {"ERR DB index", "change the database number in REDIS_URL to one that the server has"},
     {"ERR SELECT is not allowed in cluster mode",
@@ -58,8 +58,8 @@ std::string_view effect_of(RedisUse use) noexcept {
       return "cache invalidations cannot be sent through Redis, so nodes that this node cannot reach "
              "directly may keep outdated results";
     case RedisUse::subscribe:
-      return "cache invalidations cannot be received through Redis, so this node misses those from nodes "
-             "that cannot reach it directly";
+      return "cache invalidations cannot be received through Redis, so this node may keep outdated results "
+             "if the node that invalidates them cannot reach this node directly";
   }
   return "";
 }

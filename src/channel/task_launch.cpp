@@ -70,7 +70,7 @@ Result<int> run_first_process(std::vector<std::string> words, int input) {
   if (is_late)
     return fail(Errc::unavailable,
                 "the node's process for this request did not start within 10 s and was killed; check the "
-                "load on that machine, and try again");
+                "load on the node's machine, and try again");
   return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 

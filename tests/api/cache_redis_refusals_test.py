@@ -30,16 +30,16 @@ class Refusals(RedisCase):
         url = f"redis://cacher:geheim@{LOOP}:{self.redis.port}"
         node = self.node(url=url)
         text = until(lambda: self.trouble(node, use="subscribe", error="NOPERM"), "it is told")
-        self.assertIn("cannot be received: NOPERM", text)
+        self.assertRegex(text, r"cannot be received through Redis[^:]*: NOPERM")
         self.assertIn("&p2p:*", text)
         self.assertIn("NOPERM", node.request("GET", "/readyz?verbose").body.decode())
-        self.assertEqual(node.log().count("cannot be received: NOPERM"), 1)
+        self.assertEqual(node.log().count("cannot reach this node directly: NOPERM"), 1)
         self.assertEqual(node.metric("p2p_redis_up"), 1)
         until(lambda: self.trouble(node, use="publish", error="NOPERM"), "it is known before it is needed")
         doctor = [str(PROGRAM), "doctor", "--coord", f"{LOOP}:{node.port}", "--state-dir", str(self.folders.state)]
         env = {"PATH": "/usr/bin:/bin", "HOME": str(self.folders.path), "REDIS_URL": f"redis://{LOOP}:1"}
         told = subprocess.run(doctor, env=env, capture_output=True, text=True, timeout=60, check=False).stdout
-        self.assertRegex(told, r"warn +redis .* cannot be sent .*NOPERM.* cannot be received: NOPERM")
+        self.assertRegex(told, r"warn +redis .* cannot be sent .*NOPERM.* cannot be received .*: NOPERM")
         self.assertIn(self.redis.url, told, "the node's own, not that of this shell")
         self.redis.ask("ACL", "SETUSER", "cacher", "&p2p:*")
         until(lambda: self.well(node), "it is over")

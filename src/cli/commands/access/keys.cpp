@@ -107,8 +107,9 @@ Command ca_command() {
       .option_sets = message_options | connection_options,
       .examples = {"p2p_admin ca > ca.pem", "p2p_admin ca --context prod"},
       .description =
-          "Reads the certificate from your login or from the state directory on this machine. If that copy "
-          "is not valid now or expires within 30 days, the current certificate is fetched from the node."};
+          "Reads the certificate that `login` saved, or the one in the state directory on this machine. If "
+          "that copy is not valid now or expires within 30 days, the current certificate is fetched from the "
+          "node."};
 }
 
 }  // namespace p2p

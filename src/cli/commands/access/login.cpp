@@ -409,8 +409,9 @@ Command login_command() {
       .option_sets = message_options | output_options,
       .examples = {"p2p_admin login 10.0.0.5:8001 --claim-file claim.txt --context prod", "p2p_admin login"},
       .description =
-          "Creates a key on this machine and uses the claim token to register it with the cluster. Later "
-          "commands use this cluster by default. An administrator creates claim tokens with `user add`.\n"
+          "Creates a login key on this machine and uses the claim token to register it with the cluster. "
+          "Later commands use this cluster by default. An administrator creates claim tokens with `user "
+          "add`.\n"
           "Without a claim token, `login` shows who you are. If you give another address of your cluster, "
           "later commands use that address."};
 }

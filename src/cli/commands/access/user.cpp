@@ -113,7 +113,7 @@ Command user_command() {
                    .option_sets = request_options,
                    .examples = {"p2p_admin user ls"}};
   const Command rm{.name = "rm",
-                   .purpose = "remove a user and revoke their keys, API keys and tokens",
+                   .purpose = "remove a user and revoke their login keys, API keys and tokens",
                    .run = &connected<remove_user>,
                    .arguments = {{.name = "NAME",
                                   .purpose = "the name of the user",

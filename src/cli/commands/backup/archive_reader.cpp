@@ -83,12 +83,15 @@ class GzipInput {
 Result<std::string> checked_entry_name(const char* text) {
   const std::string_view given = text == nullptr ? "" : text;
   if (given.empty() || given.size() > max_name_bytes)
-    return bad_entry(given, "has a name that is empty or too long");
-  if (given.starts_with('/')) return bad_entry(given, "has an absolute path");
+    return bad_entry(given,
+                     "has a name that is empty or too long; use an archive made by 'p2p_admin backup'");
+  if (given.starts_with('/'))
+    return bad_entry(given, "has an absolute path; use an archive made by 'p2p_admin backup'");
   std::string name;
   for (const auto each : std::views::split(given, '/')) {
     const std::string_view part(each.begin(), each.end());
-    if (part == "..") return bad_entry(given, "leads out of its folder");
+    if (part == "..")
+      return bad_entry(given, "leads out of its folder with '..'; use an archive made by 'p2p_admin backup'");
     if (!part.empty() && part != ".") name.append(name.empty() ? "" : "/").append(part);
   }
   return name;
@@ -112,7 +115,8 @@ Result<Entry> entry_of(archive_entry* header) {
     entry.type = Entry::Type::symbolic_link;
     entry.target = target == nullptr ? "" : target;
     if (entry.target.size() > max_name_bytes)
-      return bad_entry(entry.name, "is a link whose target path is too long");
+      return bad_entry(entry.name,
+                       "is a link whose target path is too long; use an archive made by 'p2p_admin backup'");
   } else if (::archive_entry_filetype(header) == AE_IFDIR) {
     entry.type = Entry::Type::folder;
   } else if (::archive_entry_filetype(header) == AE_IFREG) {
@@ -158,7 +162,7 @@ class TarReader {
       if (status == ARCHIVE_EOF) break;
       if (status != ARCHIVE_OK) return unreadable();
       if (offset < 0 || static_cast<std::uint64_t>(offset) + length > size)
-        return damaged_archive("a file is longer than its header says");
+        return damaged_archive("a file in it is longer than its tar header says");
       if (::lseek(file, offset, SEEK_SET) < 0) return system_failure(path, "seek");
       if (auto written = write_all(file, {static_cast<const char*>(piece), length}, path); !written)
         return written;

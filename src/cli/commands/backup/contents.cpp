@@ -53,13 +53,16 @@ Result<void> add_entry(Contents& contents, const std::string& name, Entry entry)
   for (auto slash = name.find('/'); slash != name.npos; slash = name.find('/', slash + 1)) {
     const auto folder =
         contents.entries.try_emplace(name.substr(0, slash), Entry{.name = {}, .type = Type::folder});
-    if (folder.first->second.type != Type::folder) return bad_entry(entry.name, "is inside a file or a link");
+    if (folder.first->second.type != Type::folder)
+      return bad_entry(entry.name, "is inside a file or a link; use an archive made by 'p2p_admin backup'");
   }
   if (contents.entries.size() > max_entries)
-    return bad_entry(entry.name, "exceeds the limit on the number of files and folders in a backup");
+    return bad_entry(entry.name,
+                     "exceeds the limit on the number of files and folders in a backup; check that you chose "
+                     "the right archive");
   const auto [known, is_new] = contents.entries.try_emplace(name, entry);
   if (!is_new && (known->second.type != Type::folder || entry.type != Type::folder))
-    return bad_entry(entry.name, "appears twice");
+    return bad_entry(entry.name, "appears twice; use an archive made by 'p2p_admin backup'");
   if (entry.type != Type::folder) ++contents.files;
   contents.bytes += entry.size;
   return {};
@@ -71,14 +74,17 @@ Result<void> take_entry(Contents& contents, Entry entry) {
   if (name.empty() || part == Part::left_out) return {};
   if (entry.type == Type::file || entry.type == Type::folder)
     return add_entry(contents, name, std::move(entry));
-  if (part != Part::service_data) return bad_entry(entry.name, "is a link or a special file");
+  if (part != Part::service_data)
+    return bad_entry(entry.name, "is a link or a special file; use an archive made by 'p2p_admin backup'");
   if (entry.type == Type::hard_link) {
     entry.target =
         entry.target.starts_with(contents.prefix) ? entry.target.substr(contents.prefix.size()) : "";
     const auto original = contents.entries.find(entry.target);
     if (original == contents.entries.end() || original->second.type != Type::file ||
         part_of(entry.target) != Part::service_data)
-      return bad_entry(entry.name, "is a hard link to something other than a service's data file");
+      return bad_entry(entry.name,
+                       "is a hard link to something other than a service's data file; use an archive made by "
+                       "'p2p_admin backup'");
   } else if (entry.type == Type::special || !is_link_within_service(name, entry.target)) {
     contents.skipped_files.insert(name);
     return {};
@@ -125,13 +131,16 @@ Result<Contents> read_contents(int archive) {
     if (entry.name.starts_with(contents.prefix)) {
       if (auto taken = take_entry(contents, std::move(entry)); !taken) return fail(std::move(taken.error()));
     } else if (entry.type != Type::folder) {
-      if (contents.prefix.starts_with(entry.name + '/')) return bad_entry(entry.name, "is not a folder");
+      if (contents.prefix.starts_with(entry.name + '/'))
+        return bad_entry(entry.name, "is not a folder; use an archive made by 'p2p_admin backup'");
       contents.outside.insert(entry.name.substr(0, entry.name.find('/', entry.name.find('/') + 1)));
     }
   }
   for (const std::string& name : contents.skipped_files)
     if (contents.entries.contains(name))
-      return bad_entry(name, "is a link or a special file, but the archive also uses it as a folder");
+      return bad_entry(name,
+                       "is a link or a special file, but the archive also uses it as a folder; use an "
+                       "archive made by 'p2p_admin backup'");
   return contents;
 }
 

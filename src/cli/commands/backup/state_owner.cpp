@@ -44,7 +44,7 @@ ActingAsOwner::ActingAsOwner(const std::filesystem::path& folder)
   if (facts.st_uid == ::geteuid()) return;
   if (was_root_) {
     if (::setgroups(0, nullptr) != 0 || ::setegid(facts.st_gid) != 0 || ::seteuid(facts.st_uid) != 0)
-      status_ = system_failure(folder.native(), "switching to the user who owns it");
+      status_ = system_failure(folder.native(), "switching to the user who owns this directory");
   } else if (nearest == folder) {
     status_ = fail(Errc::forbidden, folder.native() + ": belongs to " + user_in_words(facts.st_uid),
                    Value{{"hint", "run this command as that user or as root"}});

@@ -284,7 +284,7 @@ Command broadcast_command() {
                    "stop calling further nodes when more than N have failed; 0 stops at the first failure"},
                   {"--first", "N", "stop after N nodes have succeeded, and exit with status 0"},
                   {"--quorum", "N|N%|majority",
-                   "stop as soon as N nodes have succeeded, or too many have failed to reach N"},
+                   "stop as soon as N nodes have succeeded, or N successes are no longer possible"},
                   {"--min-ok", "N", "exit with status 0 if at least N nodes succeeded"},
                   {"--node-timeout", "DUR", "time limit for the call on each node", "the method's timeout"},
                   {.names = "--include-self", .purpose = "also call the node that you are connected to"},

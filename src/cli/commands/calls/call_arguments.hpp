@@ -25,9 +25,9 @@ inline constexpr Option data_option{.names = "-d,--data",
                                     .value_kind = ValueKind::file};
 inline constexpr Option no_cache_option{.names = "--no-cache",
                                         .purpose = "run the method even if a result is cached"};
-inline constexpr Option target_option{
-    "--target", "T",
-    "where to run the call: local (the node you are connected to), a node's name, a role or tag:KEY=VALUE"};
+inline constexpr Option target_option{"--target", "T",
+                                      "where to run the call: local (the node you are connected to), a "
+                                      "node's name, a node role (coordinator or worker) or tag:KEY=VALUE"};
 
 /// GET /methods/{service}/{method}. Null when the token may call the method but not read its description (a
 /// scope such as rpc:stats/*). method_not_found suggests similar names.
