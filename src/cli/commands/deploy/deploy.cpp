@@ -161,8 +161,8 @@ Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const
   for (const std::string& path : package.private_paths) paths.push_back(cell_text(Value(path)));
   // An older coordinator does not pass on the protocol levels, so all of its nodes look old.
   cli.terminal.err(fmt::format(
-      "warning: an older p2p_admin makes these private files readable by every user: {}\n"
-      "that release may be running on {}; upgrade p2p_admin there first to keep the files private\n",
+      "warning: an older p2p_admin makes these private files readable by every user: {}\nan older p2p_admin "
+      "may be running on {}; upgrade p2p_admin there first to keep the files private\n",
       fmt::join(paths, ", "), counted_nodes(older)));
   return ", making private files readable on " + quantity(older.size(), "node");
 }
@@ -371,7 +371,7 @@ Result<int> roll_back_deployment(const Invocation& args, CliContext& cli, NodeSe
     if (args.has("dry-run")) return fail(too_old_for("--dry-run"));
     cli.terminal.note(
         "the coordinator runs an older p2p_admin, whose rollback restores the previous version but not the "
-        "previous selection of nodes\n");
+        "previous selection of nodes; to change the selection, deploy the service again\n");
     plan = Value::object();
   }
   if (!plan) return fail(with_deployment_hint(client, service, plan.error()));

@@ -82,7 +82,7 @@ void report_members(const Value& nodes, const Value& status, DoctorReport& repor
     ++problems;
     report.fail(name,
                 "the node has lost contact with many nodes: they are off, or the network is partitioned",
-                "if they are running, check the network between this machine and the others; gossip needs "
+                "if those nodes are running, check the network between them and this node; gossip needs "
                 "UDP and TCP on each "
                 "node's port");
   }

@@ -154,7 +154,7 @@ void check_services_dir(const std::string& path, DoctorReport& report, uid_t use
                            ", or choose another folder: --services-dir DIR or SERVICES_DIR");
   if (const auto way = check_path_permissions(path, user); !way)
     return report.fail(name, way.error().message,
-                       "fix these permissions; until then, no service is loaded from the folder");
+                       "fix these permissions; until then, no service is loaded from the services folder");
   std::size_t services = 0, invalid = 0;
   for (const FolderListing& folder : all.folders) {
     if (!folder.has_program()) continue;
@@ -166,7 +166,7 @@ void check_services_dir(const std::string& path, DoctorReport& report, uid_t use
   }
   for (const std::string& folder : all.invalid_names)
     report.warn(name, quoted_for_shell(path + '/' + folder) + " is not loaded: invalid name for a service",
-                "rename the folder: lower-case letters, digits, _ and -, starting with a letter");
+                "rename the folder, using only lower-case letters, digits, _ and -, starting with a letter");
   if (invalid == 0) report.ok(name, path + ", " + quantity(services, "service"));
 }
 

@@ -87,7 +87,7 @@ TEST_F(DoctorTest, a_services_folder_that_others_may_write_fails) {
   check_services_dir(path("services"), report);
   EXPECT_EQ(output(),
             "FAIL services dir: /services is writable by group and others; run: chmod go-w /services -> fix "
-            "these permissions; until then, no service is loaded from the folder\n");
+            "these permissions; until then, no service is loaded from the services folder\n");
 }
 
 TEST_F(DoctorTest, untrusted_services_and_invalid_names_are_listed) {
@@ -98,7 +98,7 @@ TEST_F(DoctorTest, untrusted_services_and_invalid_names_are_listed) {
             "FAIL services dir: /services/hello/main.cpp is writable by group and others; run: chmod go-w "
             "/services/hello/main.cpp -> p2p_admin lint /services/hello\n"
             "warn services dir: '/services/My Service' is not loaded: invalid name for a service -> rename "
-            "the folder: lower-case letters, digits, _ and -, starting with a letter\n");
+            "the folder, using only lower-case letters, digits, _ and -, starting with a letter\n");
 }
 
 TEST_F(DoctorTest, root_checks_the_services_for_the_user_of_the_node) {

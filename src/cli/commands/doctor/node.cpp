@@ -60,9 +60,9 @@ void report_health(const Value& health, const std::string& coord, DoctorReport& 
   if (string_or_empty(health["status"]) != "healthy")
     return report.fail(name, text, "p2p_admin logs --level warn");
   if (version != product_version)
-    return report.warn(
-        name, fmt::format("{}; this program has version {}", text, product_version),
-        "if you have upgraded p2p_admin, restart the node; otherwise, install the same version for both");
+    return report.warn(name, fmt::format("{}; this program has version {}", text, product_version),
+                       "if you have upgraded p2p_admin, restart the node; otherwise, install the same "
+                       "version on this machine and on the node's");
   report.ok(name, text);
 }
 
@@ -72,7 +72,8 @@ void report_clock(const Value& health, WallTime sent_at, std::chrono::nanosecond
   const auto node_time = parse_wall_time(string_or_empty(health["timestamp"]));
   if (!node_time)
     return report.warn(name, "the node does not report its time, so its clock cannot be checked",
-                       "compare the output of p2p_admin version on both machines");
+                       "the node may run another release; run p2p_admin version on this machine and on the "
+                       "node's, and compare");
   const double apart = seconds(*node_time - sent_at) -
                        seconds(took) / 2;  // the node took its time about halfway through the request
   const std::string text =

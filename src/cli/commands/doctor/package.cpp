@@ -62,9 +62,12 @@ void check_named_paths(const PackagedUnit& unit, const Config& config, DoctorRep
 }
 
 std::string root_socket_text() {
-  if (is_root_socket_on()) return "on: administrators of the cluster can act as root here";
-  return fmt::format("off: --as does not work here; to allow it, run: systemctl enable --now {}",
-                     root_socket_unit);
+  if (is_root_socket_on())
+    return "on: administrators of the cluster can act as root on this machine (--as root)";
+  return fmt::format(
+      "off: run, cp and shell cannot use --as USER on this machine; to allow it, run: systemctl enable --now "
+      "{}",
+      root_socket_unit);
 }
 
 std::string secret_credential() {

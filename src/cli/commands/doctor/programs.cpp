@@ -33,7 +33,7 @@ void report_redis(const std::string& address, const std::vector<RedisTrouble>& t
       address + " does not respond: " + first.what + "; results are cached in memory only" + note;
   if (address == RedisAddress().text())
     return report.ok(name, text);  // the default address: Redis was not configured
-  report.warn(name, text, "start Redis, or set REDIS_URL= to run without Redis");
+  report.warn(name, text, "start Redis, or set REDIS_URL to an empty value to run without Redis");
 }
 
 }  // namespace

@@ -11,10 +11,10 @@ TEST_F(DoctorTest, an_unreachable_redis_is_no_failure_and_its_password_is_not_sh
   EXPECT_EQ(output(),
             "warn redis: redis://127.0.0.1:1 does not respond: connection refused; results are cached in "
             "memory only (with the settings of this shell, because no node reported its own) -> start Redis, "
-            "or set REDIS_URL= to run without Redis\n"
+            "or set REDIS_URL to an empty value to run without Redis\n"
             "warn redis: unix:///nonexistent/redis.sock does not respond: no such file or directory; results "
             "are cached in memory only (with the settings of this shell, because no node reported its own) "
-            "-> start Redis, or set REDIS_URL= to run without Redis\n");
+            "-> start Redis, or set REDIS_URL to an empty value to run without Redis\n");
 }
 
 TEST_F(DoctorTest, disabled_redis_is_ok_and_an_invalid_address_fails) {
@@ -49,10 +49,10 @@ TEST_F(DoctorTest, what_a_node_says_of_its_redis_is_shown_with_the_remedy) {
             "ok redis: redis://db:1 responds\n"
             "warn redis: redis://db:1 responds, but it is full -> make room\n"
             "warn redis: redis://db:1 does not respond: timeout; results are cached in memory only -> start "
-            "Redis, or set REDIS_URL= to run without Redis\n"
+            "Redis, or set REDIS_URL to an empty value to run without Redis\n"
             "warn redis: redis://db:1 responds, but of an older node -> correct REDIS_URL\n"
             "warn redis: redis://db:1 does not respond: not connected yet; results are cached in memory only "
-            "-> start Redis, or set REDIS_URL= to run without Redis\n"
+            "-> start Redis, or set REDIS_URL to an empty value to run without Redis\n"
             "ok redis: switched off\n");
 }
 

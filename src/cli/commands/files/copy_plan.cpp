@@ -95,8 +95,8 @@ Result<void> plan_download(const Invocation& args, const std::vector<CopyOperand
   (void)::umask(plan.local.umask);
   if (std::ranges::count(plan.request.from, "~") > 0)
     return wrong_copy(
-        ":~ cannot be a source, because the name of the home directory on the node is not known on this "
-        "machine",
+        ":~ cannot be a source: the copy would be named after the node's home directory, whose name is not "
+        "known on this machine",
         "write :~/ to copy the contents of the home directory, or give its full path");
   return {};
 }

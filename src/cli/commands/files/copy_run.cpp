@@ -166,7 +166,8 @@ class CopyRun {
     if (node.contains('/') || !is_path_below(node))
       return fail(
           Errc::forbidden,
-          "not copied: the node's id is not a valid name for the folder that would receive its files");
+          "not copied: the node's id cannot be used as a folder name, because it is . or .. or contains a "
+          "slash; give the node another id, or copy one file to standard output with - as the target");
     return receive_tree(channel, options, &listener);
   }
 

@@ -118,9 +118,9 @@ Result<std::string> InputSource::read(const std::string& reader) {
       read_at(buffer_ ? buffer_.get() : STDIN_FILENO, position, wanted, "standard input");
   if (!bytes) return bytes;
   if (bytes->size() < wanted)
-    return fail(
-        Errc::unavailable,
-        "standard input: the file was truncated while it was being sent, so the command got only part of it");
+    return fail(Errc::unavailable,
+                "standard input: the file was truncated while it was being sent, so the command got only "
+                "part of it; check what the command did before you run it again");
   position += wanted;
   changed_.notify_all();
   return bytes;

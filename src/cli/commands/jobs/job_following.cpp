@@ -230,7 +230,7 @@ Result<void> check_raw_view(const Invocation& args, const CliContext& cli, const
   if (node["protocol_level"].get<int>(1) >= 2 || node["was_off"] == Value(true)) return {};
   return fail(Errc::invalid_params,
               fmt::format("--raw: {} is unknown or runs an earlier release, which sends only lines of text; "
-                          "check the node's name, upgrade it, or omit --raw",
+                          "check the node's name, upgrade the node, or omit --raw",
                           cell_text(node["node_id"])));
 }
 

@@ -110,7 +110,9 @@ std::string job_plan_text(const Value& plan) {
   const bool has_last = plan["last"].is_string() && std::erase(reachable, cell_text(plan["last"])) > 0;
   text += batch_lines(reachable, std::max<std::size_t>(1, plan["batch_size"].get<std::size_t>()));
   for (const std::string& node : beside_job)
-    text += fmt::format("alone    {}, which shares a machine with the node that stores the job\n", node);
+    text += fmt::format(
+        "alone    {}, in a batch of its own, because it shares a machine with the node that stores the job\n",
+        node);
   if (has_last) text += fmt::format("last     {}, which stores the job\n", cell_text(plan["last"]));
   return text + job_failure_lines(plan);
 }

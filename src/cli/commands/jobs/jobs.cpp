@@ -81,7 +81,8 @@ Result<JobRetry> plan_retry(P2PClient& client, const std::string& typed, bool in
   if (!job) return fail(job.error());
   if (!(*job)["request"].is_object())
     return fail(Errc::invalid_request,
-                "jobs retry: the node runs an earlier release, which cannot retry jobs; upgrade it");
+                "jobs retry: the node that you are connected to, or the one that stores the job, runs an "
+                "earlier release, which cannot retry jobs; upgrade p2p_admin there");
   const std::string first = (*job)["retry_of"].get<std::string>(*id);
   const Result<std::vector<std::string>> attempts = attempts_of(client, first, *id);
   if (!attempts) return fail(attempts.error());
@@ -169,8 +170,10 @@ void note_missing_jobs(CliContext& cli, const Value& document) {
     if (node["outcome"] != Value("ok"))
       silent.push_back(fmt::format("{} ({})", cell_text(node["node_id"]), cell_text(node["outcome"])));
   if (!silent.empty())
-    cli.terminal.err(fmt::format("the list is incomplete: the jobs stored on {} could not be fetched\n",
-                                 names_text(silent, all_names)));
+    cli.terminal.err(
+        fmt::format("the list is incomplete: the jobs stored on {} could not be fetched; check those nodes "
+                    "with p2p_admin nodes\n",
+                    names_text(silent, all_names)));
   const std::size_t shown = document["jobs"].size(), total = document["total"].get<std::size_t>();
   if (total > shown)
     cli.terminal.err(fmt::format("not shown: {}; use --limit {}\n", quantity(total - shown, "older job"),

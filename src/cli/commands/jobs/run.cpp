@@ -111,7 +111,7 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
     if (script && has_misplaced_interpreter(*script))
       cli.terminal.err(
           "warning: the script's #! line is not at the very start of the file, so the line is ignored and "
-          "/bin/sh runs the script\n");
+          "/bin/sh runs the script; remove everything before #!\n");
     Result<Value> members =
         script ? script_members(*std::move(script), args.text("line-endings", "auto")) : fail(script.error());
     if (members) members->set("arguments", Value(Array(words.begin(), words.end())));
@@ -127,8 +127,8 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
                     escape_control(shell_quote(*word)), escape_control(line)));
   if (is_reboot_command(line))
     cli.terminal.err(
-        "warning: `run` does not wait for a machine to return from a reboot, so all of them may be down at "
-        "once\n"
+        "warning: `run` does not wait for a machine to return from a reboot, so all selected machines may be "
+        "down at once\n"
         "hint:  p2p_admin reboot drains each node and waits until its machine is back\n");
   return Value{{"command", line}};
 }
@@ -162,7 +162,8 @@ Result<void> confirm_job(const Invocation& args, CliContext& cli, NodeSession& s
 Error with_start_hint(Error error, const Value& body) {
   if (error.code() == Errc::invalid_request && error.message().starts_with("unknown member"))
     return Error(error.code(),
-                 "the node runs an earlier release, which lacks one of the options that you used; nothing "
+                 "the node that you are connected to runs an earlier release, which lacks one of the options "
+                 "that you used; nothing "
                  "was started")
         .with("cause", error.message())
         .with("hint", "upgrade the node");
