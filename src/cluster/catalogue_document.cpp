@@ -141,7 +141,7 @@ Result<std::int64_t> seconds_as_ms(const Value& value) {
   if (value.is_null()) return 0;
   const bool number = value.kind() == Value::Kind::integer || value.kind() == Value::Kind::real;
   if (!number || !(value.as_double() >= 0 && value.as_double() * 1000 <= static_cast<double>(year_ms)))
-    return invalid_catalogue("policy.cache_ttl is not a number of seconds");
+    return invalid_catalogue("a method's cache_ttl is not a number of seconds from 0 to one year");
   return static_cast<std::int64_t>(std::llround(value.as_double() * 1000));
 }
 
@@ -151,7 +151,7 @@ Result<MethodPolicy> read_policy(const Value& value) {
   if (!value["role"].is_string()) return invalid_catalogue("policy.role is not a string");
   policy.role = role_of(value["role"].as_string());
   if (policy.role != Role::viewer && policy.role != Role::operator_ && policy.role != Role::admin)
-    return invalid_catalogue("policy.role is not viewer, operator or admin");
+    return invalid_catalogue("the role that a method requires is not viewer, operator or admin");
   const auto timeout = read_whole_number(value, "timeout_ms", year_ms);
   const auto concurrency = read_whole_number(value, "max_concurrency", 1'000'000);
   const auto ttl = seconds_as_ms(value["cache_ttl"]);
@@ -182,7 +182,9 @@ Result<MethodPolicy> read_policy(const Value& value) {
 Result<std::vector<std::string>> read_parameters(const Value& method) {
   std::vector<std::string> sorted = member_names(method["params"]["properties"]);
   if (sorted.size() > max_parameters || !std::ranges::all_of(sorted, is_parameter_name))
-    return invalid_catalogue("a method has a parameter with an invalid name, or too many parameters");
+    return invalid_catalogue(
+        "a method has more than 100 parameters, or one whose name is not 1 to 128 letters, digits and '_' "
+        "with no digit first");
   std::ranges::sort(sorted);
   const Value& parameters = method["parameters"];
   if (parameters.is_null()) return sorted;
@@ -374,7 +376,7 @@ Result<CatalogueIndex> read_catalogue_index(std::string_view text) {
   if ((*root)["v"] != Value(2) || !documents.is_object())
     return invalid_catalogue("the list of services has an unknown format version");
   if (documents.size() > CatalogueIndex::max_services)
-    return invalid_catalogue("the list has more than 10,000 services");
+    return invalid_catalogue("the list of services has more than 10,000 services");
   CatalogueIndex index;
   for (const auto& [name, hash] : documents.as_object()) {
     if (!is_service_name(name) || !hash.is_string() || !is_catalogue_hash(hash.as_string()))

@@ -151,13 +151,13 @@ TEST(CatalogueDocument, an_invalid_policy_is_refused) {
     return refusal(written);
   };
   EXPECT_EQ(with("role", "admin"), "taken");
-  EXPECT_EQ(with("role", "node"), "policy.role is not viewer, operator or admin");
-  EXPECT_EQ(with("role", "king"), "policy.role is not viewer, operator or admin");
+  EXPECT_EQ(with("role", "node"), "the role that a method requires is not viewer, operator or admin");
+  EXPECT_EQ(with("role", "king"), "the role that a method requires is not viewer, operator or admin");
   EXPECT_EQ(with("role", 3), "policy.role is not a string");
   EXPECT_EQ(with("timeout_ms", -1), "policy.timeout_ms is not an integer from 0 to 31536000000");
   EXPECT_EQ(with("timeout_ms", 1.5), "policy.timeout_ms is not an integer from 0 to 31536000000");
-  EXPECT_EQ(with("cache_ttl", 1e300), "policy.cache_ttl is not a number of seconds");
-  EXPECT_EQ(with("cache_ttl", "5"), "policy.cache_ttl is not a number of seconds");
+  EXPECT_EQ(with("cache_ttl", 1e300), "a method's cache_ttl is not a number of seconds from 0 to one year");
+  EXPECT_EQ(with("cache_ttl", "5"), "a method's cache_ttl is not a number of seconds from 0 to one year");
   EXPECT_EQ(with("stream", 1), "policy.stream is not a boolean");
 }
 
@@ -182,7 +182,9 @@ TEST(CatalogueDocument, parameters_are_those_of_the_schema) {
   EXPECT_EQ(refusal(written), "a method's parameter names differ from those in its schema");
   written.method.set("parameters", nullptr);
   written.method.set("params", Value{{"properties", Value{{"a\x1b", Value::object()}}}});
-  EXPECT_EQ(refusal(written), "a method has a parameter with an invalid name, or too many parameters");
+  EXPECT_EQ(refusal(written),
+            "a method has more than 100 parameters, or one whose name is not 1 to 128 letters, digits and "
+            "'_' with no digit first");
 }
 
 TEST(CatalogueDocument, control_characters_are_removed_from_texts) {

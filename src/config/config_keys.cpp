@@ -323,7 +323,7 @@ struct Reserved {
   std::string_view name, why;
 };
 // Documented keys without a meaning in this version. They are refused, because a setting must have an effect.
-constexpr std::string_view unsupported = "is not supported in this version";
+constexpr std::string_view unsupported = "is not supported in this version; remove it";
 constexpr std::array reserved = std::to_array<Reserved>({
     {"broadcast.in_flight", unsupported},
     {"broadcast.per_node", unsupported},
@@ -334,9 +334,10 @@ constexpr std::array reserved = std::to_array<Reserved>({
     {"call.burst", unsupported},
     {"services.pip", unsupported},
     {"services.host_restart_limit", unsupported},
-    {"trace.ratio", "is not a setting: set the variables OTEL_TRACES_SAMPLER and OTEL_TRACES_SAMPLER_ARG"},
+    {"trace.ratio",
+     "is not a setting: set the environment variables OTEL_TRACES_SAMPLER and OTEL_TRACES_SAMPLER_ARG"},
     {"trace.ring", unsupported},
-    {"trace.otlp_endpoint", "is not a setting: set the variable OTEL_EXPORTER_OTLP_ENDPOINT"},
+    {"trace.otlp_endpoint", "is not a setting: set the environment variable OTEL_EXPORTER_OTLP_ENDPOINT"},
     {"ui.enabled", unsupported},
     {"ui.docs", unsupported},
 });

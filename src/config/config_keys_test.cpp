@@ -201,7 +201,7 @@ TEST(ConfigKeys, an_unknown_key_is_refused_with_the_nearest_names_or_a_reason) {
   EXPECT_EQ(unknown_config_key("gosip.interval"),
             "unknown key 'gosip.interval'; did you mean 'gossip.interval'?");
   EXPECT_EQ(unknown_config_key("broadcast.in_flight"),
-            "broadcast.in_flight is not supported in this version");
+            "broadcast.in_flight is not supported in this version; remove it");
   EXPECT_EQ(unknown_config_key("port"), "unknown key 'port'; did you mean 'node.port'?");
   EXPECT_EQ(unknown_config_key("a.b"), "unknown key 'a.b'");
   EXPECT_EQ(unknown_config_key(std::string(500, 'x')), "unknown key '" + std::string(60, 'x') + "...'");

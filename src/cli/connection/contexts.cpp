@@ -75,8 +75,9 @@ Result<Contexts> read_text(const std::string& path, std::string_view text) {
         contexts.all.push_back(*std::move(context));
       }
     } else {
-      return error_at(path, node.key_position, "unknown key '" + node.key + '\'',
-                      "the allowed keys are current and [contexts.NAME]");
+      return error_at(
+          path, node.key_position, "unknown key '" + node.key + '\'',
+          "the top level of this file allows only the key 'current' and [contexts.NAME] sections");
     }
   }
   return contexts;

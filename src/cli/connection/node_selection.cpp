@@ -55,13 +55,16 @@ Result<void> check_older_node(const NodeSelector& select, const Value& rows, con
   if (!is_older_node(rows)) return {};
   const std::vector<std::string> meant = matching_ids(select.resolved(rows), rows);
   if (meant == matching_ids(select, rows)) return {};
-  return fail(Errc::invalid_params,
-              fmt::format("--node: {} runs an older release, which does not understand ranges, upper case or "
-                          "host names",
-                          client.address()),
-              Value{{"hint", meant.empty() ? std::string("upgrade that node, or use ids and globs")
-                                           : fmt::format("upgrade that node, or write --node {}",
-                                                         fmt::join(meant, ","))}});
+  return fail(
+      Errc::invalid_params,
+      fmt::format("--node: {} runs an older release, which does not understand ranges, upper case or "
+                  "host names",
+                  client.address()),
+      Value{{"hint",
+             meant.empty()
+                 ? std::string(
+                       "upgrade that node, or give --node only lower-case node ids and globs such as 'web-*'")
+                 : fmt::format("upgrade that node, or write --node {}", fmt::join(meant, ","))}});
 }
 
 bool is_exclusion(const NodeSelector::Unmatched& entry) { return entry.term.starts_with('!'); }

@@ -27,7 +27,9 @@ Result<Secret> check_token(Secret token, std::string_view from) {
                         std::ranges::all_of(token.reveal(), [](char c) { return c > ' ' && c <= '~'; });
   if (is_valid) return token;
   return fail(Errc::invalid_params, fmt::format("{}: not a valid token", from),
-              Value{{"hint", "a token is one word; create one with 'p2p_admin token issue'"}});
+              Value{{"hint",
+                     "an access token has no spaces or line breaks; copy it again, or create one with "
+                     "'p2p_admin token issue'"}});
 }
 
 /// --token, --token-file, P2P_API_TOKEN; empty when there is none.

@@ -51,11 +51,11 @@ Result<std::string> UserLogin::public_key() const {
 Result<Secret> UserLogin::sign_for(const std::string& node_uri, Random& random, WallTime now) const {
   const Result<CertificateIdentity> node = CertificateIdentity::parse(node_uri);
   if (!node || node->cluster_id != cluster_id)
-    return fail(
-        Errc::invalid_params,
-        fmt::format("{} is logged in to the cluster {}, but this node belongs to {}; check the address, or "
-                    "choose another login with --context",
-                    user, cluster_id.substr(0, 8), node ? node->cluster_id.substr(0, 8) : "no cluster"));
+    return fail(Errc::invalid_params, fmt::format("{} is logged in to the cluster {}, but the node that "
+                                                  "responded belongs to {}; check the address, or "
+                                                  "choose another login with --context",
+                                                  user, cluster_id.substr(0, 8),
+                                                  node ? node->cluster_id.substr(0, 8) : "no cluster"));
   const Result<KeyRing> ring = KeyRing::from_seed(seed);
   if (!ring) return fail(ring.error());
   TokenClaims claims;

@@ -114,8 +114,8 @@ TEST(ProgramOutput, refuses_an_invalid_address_duration_or_token) {
   const Ran header = run({"nodes", "--token", "a\r\nX-Evil: 1"});
   EXPECT_EQ(header.code, 2);
   EXPECT_EQ(header.err,
-            "error: --token: not a valid token\nhint:  a token is one word; create one with 'p2p_admin token "
-            "issue'\n");
+            "error: --token: not a valid token\nhint:  an access token has no spaces or line breaks; copy it "
+            "again, or create one with 'p2p_admin token issue'\n");
 }
 
 }  // namespace

@@ -83,10 +83,10 @@ Result<std::string> with_setting(std::string_view text, std::string_view name, c
                                             : replacements(text, *old, setting))
     if (const Result<TomlNode> result = read_toml(edited); result && has_value(*result))
       return std::move(edited);
-  return fail(
-      Errc::invalid_params,
-      fmt::format("{}: cannot be changed automatically; set it to {} in the configuration file yourself",
-                  name, setting.value));
+  return fail(Errc::invalid_params,
+              fmt::format("{}: setup cannot edit this setting in /etc/p2p_admin/config.toml; set it to {} "
+                          "there yourself, and run setup again",
+                          name, setting.value));
 }
 
 }  // namespace p2p

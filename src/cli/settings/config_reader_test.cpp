@@ -93,7 +93,7 @@ TEST_F(ConfigReaderTest, every_error_in_a_file_is_reported_with_its_position) {
       (Lines{"c.toml:1:1: unknown key 'port'; did you mean 'node.port'?",
              "c.toml:3:1: unknown key 'http.max_bodi'; did you mean 'http.max_body'?",
              "c.toml:4:12: http.max_body = \"99MiB\" must be a size from 1KiB to 16MiB",
-             "c.toml:6:1: broadcast.in_flight is not supported in this version",
+             "c.toml:6:1: broadcast.in_flight is not supported in this version; remove it",
              "c.toml:7:2: unknown section 'nothing'",
              "c.toml:9:9: log.level is a date or time; it must be one of trace, debug, info, warn, error",
              "c.toml:11:8: node.port = \"8001\" must be a whole number from 0 to 65535"}));
@@ -311,8 +311,9 @@ TEST_F(ConfigReaderTest, a_variable_that_resembles_a_setting_gives_a_warning) {
                    "P2P_NODE_KUBERNETES is not a setting and has no effect"}));
   ConfigReader reserved({});
   reserved.merge_environment(Environment().set("P2P_BROADCAST_IN_FLIGHT", "5"));
-  EXPECT_EQ(mistakes(reserved.finish()),
-            (Lines{"P2P_BROADCAST_IN_FLIGHT: broadcast.in_flight is not supported in this version"}));
+  EXPECT_EQ(
+      mistakes(reserved.finish()),
+      (Lines{"P2P_BROADCAST_IN_FLIGHT: broadcast.in_flight is not supported in this version; remove it"}));
 }
 
 TEST_F(ConfigReaderTest, the_address_of_a_kubernetes_service_is_no_port) {

@@ -158,7 +158,8 @@ void GossipLoop::keys_changed(std::string_view what) {
   dependencies_.log.warn(
       "Gossip",
       "another member changed the cluster's keys for gossip: a key was {}; keys in use: {}{}; this is "
-      "expected after `serf keys`; otherwise, find out who else has the gossip key",
+      "expected if someone ran HashiCorp Serf's `serf keys` command; otherwise, find out who else has the "
+      "gossip key (the file gossip.keys in the state directory)",
       what, keys_.keys().size(), settings_.save_keys ? "" : "; the change is lost when this node restarts");
   save_keys_due_ = settings_.save_keys != nullptr;
   save_keys();

@@ -53,7 +53,7 @@ void GossipLog::rejected(const Endpoint& from, std::string_view what, gossip::Ti
   if (last_rejected_.size() >= max_warned_sources) last_rejected_.clear();
   last_rejected_[source] = now;
   log_.warn("Gossip",
-            "rejected gossip from {}: {}; repeats within a minute are only counted; if this continues, "
+            "rejected gossip from {}: {}; repeats within a minute are not logged; if this continues, "
             "check that the sender is a node of this cluster",
             from.text(), what);
 }

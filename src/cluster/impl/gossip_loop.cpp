@@ -108,7 +108,8 @@ void GossipLoop::log_rejected(const Endpoint& from, std::string_view what, Tally
 
 void GossipLoop::log_rejected_members(const Endpoint& from, std::uint64_t out_of_place_before) {
   if (core_.swim().rejected_addresses() == out_of_place_before) return;
-  log_rejected(from, "it lists nodes on other machines, but this node listens on loopback only",
+  log_rejected(from,
+               "it lists nodes on other machines, but this node listens on loopback only (see node.address)",
                dependencies_.counters.rejected_addresses);
 }
 
@@ -354,12 +355,14 @@ void GossipLoop::update_detached() {
 void GossipLoop::warn_of_forged_incarnations() {
   const gossip::Membership::ForgedIncarnations& forged = core_.swim().forged_incarnations();
   if (const std::uint64_t more = forged_incarnations_warning_.take(forged.count, now()); more != 0)
-    dependencies_.log.warn("Gossip",
-                           "received {} gossip messages with an impossibly high incarnation (the version "
-                           "number of a member's state), most recently about {}; their sender, which can be "
-                           "a different node, has the gossip key and is faulty or hostile; if this "
-                           "continues, find the sender and remove it from the cluster",
-                           more, forged.last);
+    dependencies_.log.warn(
+        "Gossip",
+        "received {} gossip messages with an impossibly high incarnation (the version "
+        "number of a member's state), most recently about {}; their sender, which can be "
+        "a different node, has the gossip key and is faulty or hostile; if this "
+        "continues, remove any machine that you do not trust with `p2p_admin forget --remove NODE`, "
+        "then run `p2p_admin keys rotate gossip`",
+        more, forged.last);
 }
 
 void GossipLoop::record_round_trip() {

@@ -235,8 +235,9 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
     if (!is_configured(config, "node.id")) order.node_id = machine_name();
   }
   if (order.node_id.empty())
-    return fail(Errc::invalid_params, "this machine's host name is not a valid node id",
-                Value{{"hint", "choose one: --node-id NAME, with a-z, 0-9, '.', '_' and '-'"}});
+    return fail(
+        Errc::invalid_params, "this machine's host name is not a valid node id",
+        Value{{"hint", "choose a node id with --node-id NAME, using only a-z, 0-9, '.', '_' and '-'"}});
   const Result<std::optional<Endpoint>> joined = join_cluster(order, *state, cli);
   if (!joined) {
     const Error& error = joined.error();

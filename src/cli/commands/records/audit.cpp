@@ -223,7 +223,8 @@ Result<int> verify_audit_logs(const Invocation& args, CliContext& cli) {
     if (result["success"] != Value(true)) status = exit_partial;
     if (result["success"] == Value(false) && result["witnesses"].is_array())
       cli.terminal.note(
-          fmt::format("once you know the cause, run: p2p_admin audit acknowledge {} --reason TEXT\n",
+          fmt::format("once you know why records are missing or changed, run: p2p_admin audit acknowledge {} "
+                      "--reason TEXT\n",
                       cell_text(results->row(at)["node_id"])));
   }
   return status;
@@ -249,9 +250,7 @@ Result<int> acknowledge_audit_gap(const Invocation& args, CliContext& cli) {
     if ((*done)["acknowledged"].size() == 0) cli.terminal.out(node + ": there is nothing to acknowledge\n");
   }
   if (const Value& unchecked = (*done)["unchecked"]; unchecked.is_string())
-    cli.terminal.err(fmt::format(
-        "the end of the log is not confirmed: {}; records removed from its end would go unnoticed\n",
-        cell_text(unchecked)));
+    cli.terminal.err(fmt::format("the end of the log is not confirmed: {}\n", cell_text(unchecked)));
   if (has_more)
     cli.terminal.err(
         "the audit log has more missing or changed records than were acknowledged; run the command again to "

@@ -101,10 +101,11 @@ Result<void> check_changes_of_member(const StateDir& state, const Config& config
   }
   if (!is_given("join.coordinators") || was_removed({config.coordinators, {}, id}, state, clock).has_value())
     return {};
-  return fail(
-      Errc::node_unreachable,
-      "--coord: no node of this cluster responds at that address; nothing was changed",
-      Value{{"hint", "check the address and the coordinator, or omit --coord to keep the current one"}});
+  return fail(Errc::node_unreachable,
+              "--coord: no node of this cluster responds at that address; nothing was changed",
+              Value{{"hint",
+                     "check the address and that the coordinator is running, or omit --coord to keep the "
+                     "current address"}});
 }
 
 Result<void> plan_worker(const PackagedUnit& unit, const StateDir& state, Config& config, EnrolOrder& order,

@@ -200,7 +200,7 @@ Command forward_command() {
                      .purpose = "a port on the node's loopback address, or HOST:PORT as the node sees it",
                      .required = true}},
       .options = {{"--local", "PORT", "listen on this port of 127.0.0.1; 0 chooses a free one",
-                   "the same as the node's port"},
+                   "the same number as the forwarded port"},
                   {.names = "--stdio",
                    .purpose =
                        "forward standard input and output instead of a local port, for ssh's ProxyCommand"}},

@@ -198,11 +198,12 @@ bool ShellClient::close_shell() {
 void ShellClient::explain_end(const Error& why) {
   std::string text = why.message();
   if (why.code() == Errc::cancelled)
-    text += close_shell() ? "; the shell was closed"
-                          : fmt::format(
-                                "; {} cannot be reached, so the shell ends within 10 minutes, unless you "
-                                "run: p2p_admin shell {} --attach {}",
-                                to_.node, to_.node, id_);
+    text += close_shell()
+                ? "; the shell was closed"
+                : fmt::format(
+                      "; {} cannot be reached to close the shell, which ends within 10 minutes unless you "
+                      "run: p2p_admin shell {} --attach {}",
+                      to_.node, to_.node, id_);
   else if (!is_welcomed_)
     text +=
         "; your last keystrokes may not have arrived, and the last output is only in the shell's recording "
