@@ -170,7 +170,8 @@ void NodeCommands::stop() {
     order.done(fail(Errc::unavailable,
                     peers_.self() + " is stopping; " + order.id + " may or may not have run the command",
                     Value{{"hint",
-                           "check its state through any other node, and repeat the command there if needed: "
+                           "through a node that is still running, check whether the command took effect, and "
+                           "repeat it if not: "
                            "p2p_admin nodes --coord HOST:PORT"}}));
 }
 

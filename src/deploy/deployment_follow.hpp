@@ -12,8 +12,9 @@
 
 namespace p2p {
 
-inline constexpr StreamKind deployment_streams{
-    32, "{} clients are already watching deployments on this node, which is the limit"};
+inline constexpr StreamKind deployment_streams{32,
+                                               "{} clients are already watching deployments on this node, "
+                                               "which is the limit; try again when one has disconnected"};
 
 /// `exchange` has begun its response; the stream ends it.
 void follow_deployment(Deployments& deployments, ApiContext& api, HttpExchange& exchange, std::string service,

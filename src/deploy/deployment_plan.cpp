@@ -203,9 +203,11 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
     }
   }
   if (!is_service_name(request.service) || request.service == "system")
-    return fail(Errc::invalid_params, "service: expected the name of a service folder other than system");
+    return fail(Errc::invalid_params,
+                "service: expected a service name that matches [a-z][a-z0-9_-]{0,63} and is not 'system'");
   if (!is_package_hash(request.package))
-    return fail(Errc::invalid_params, "package: expected its hash, 64 hexadecimal digits");
+    return fail(Errc::invalid_params,
+                "package: expected the hash of an uploaded package, 64 lowercase hexadecimal digits");
   if (options["batch"].is_null()) options.set("batch", "25%");
   options.set("method", "deploy/" + request.service);  // not called, but a broadcast needs one
   Result<BroadcastOptions> read = BroadcastOptions::read(std::move(options));

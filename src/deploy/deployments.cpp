@@ -51,7 +51,8 @@ Deployments::Deployments(NodeContext& node, ServiceKeeper& keeper)
       keeper_(keeper),
       folder_(folder_mark(node.config.services_dir)),
       store_(node.state, "deployments.json", deployments_spec.format, node.leadership.signer(),
-             "the table of deployments is full; remove some with p2p_admin deploy rm"),
+             "the table of deployments is full; remove a deployment that you no longer need with p2p_admin "
+             "deploy rm SERVICE"),
       table_(node.peers, node.leadership, node.log, deployments_spec, store_),
       reports_(node.peers) {
   table_.set_tag_suffix(folder_);

@@ -131,7 +131,10 @@ Result<IgnoreRules> IgnoreRules::of_folder(const std::filesystem::path& folder) 
   if (!open) return refuse("cannot be read: " + std::generic_category().message(errno));
   const Result<std::string> bytes = read_at(open.get(), 0, max_bytes + 1, file);
   if (!bytes) return fail(bytes.error());
-  if (bytes->size() > max_bytes) return refuse("is larger than 1 MiB; use patterns instead of single names");
+  if (bytes->size() > max_bytes)
+    return refuse(
+        "is larger than the limit of 1 MiB; shorten it by using patterns such as *.log instead of listing "
+        "each file");
   if (auto added = rules.add(*bytes); !added) return refuse(added.error().message());
   return rules;
 }

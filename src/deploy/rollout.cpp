@@ -37,7 +37,7 @@ std::string final_failure(const Rollout& rollout, const RolloutWatch::Look& look
   const auto is_live = [&](const std::string& id) { return look(id).presence == Presence::alive; };
   return rollout.is_canary || std::ranges::any_of(rollout.removes, is_live)
              ? "the version could not be tried on any of the selected nodes; check that they are alive and "
-               "up to date, then deploy again"
+               "run a current release of p2p_admin, then deploy again"
              : "";
 }
 

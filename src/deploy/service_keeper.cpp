@@ -191,7 +191,9 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
       return ServiceState::failed;
     }
     if (loaded.state == LoadedState::absent && now - service.loaded_at > until_noticed) {
-      report.error = "the folder has no program: it needs a main.py or main.cpp";
+      report.error =
+          "the service's folder has no program; add a main.py, a main.cpp or a `command` in service.toml, "
+          "and deploy again";
       return ServiceState::failed;
     }
     if (loaded.state != LoadedState::running) return ServiceState::starting;

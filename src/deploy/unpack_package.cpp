@@ -55,7 +55,10 @@ Result<std::string> name_in_package(archive_entry* entry) {
   if (name.starts_with("./")) name.remove_prefix(2);
   if (name.ends_with('/')) name.remove_suffix(1);
   if (const std::string problem = path_problem(name); !problem.empty()) return bad_package(name, problem);
-  if (!stays_inside(name)) return bad_package(name, "is not a valid path inside the service's folder");
+  if (!stays_inside(name))
+    return bad_package(name,
+                       "is not a valid path inside the service's folder: it must be relative, and no part of "
+                       "it may be empty, '.', '..' or longer than 255 bytes");
   if (name.substr(0, name.find('/')) == deployed_mark) return bad_package(name, "must not be in a package");
   return std::string(name);
 }

@@ -49,9 +49,11 @@ Result<void> TargetFolder::open_root(const CopyMessage& first) {
   Result<ConfinedFolder> root = ConfinedFolder::open(target_.path);
   const bool is_file = first.op == CopyMessage::Op::file;
   if (target_.kind == CopyTarget::Kind::file && (root || !is_file))
-    return fail(Errc::invalid_params,
-                shown_bytes(target_.path) + (root ? ": it is a folder; add the name of the file"
-                                                  : ": the source is a folder; end the target with /"));
+    return fail(
+        Errc::invalid_params,
+        shown_bytes(target_.path) +
+            (root ? ": the target is a folder, but must be a file; append a file name to the target path"
+                  : ": the source is a folder; end the target with /"));
   if (!root && is_file && target_.kind != CopyTarget::Kind::folder && !means_contents(target_.path)) {
     file_name_ = name_of_path(target_.path);
     root = ConfinedFolder::open(parent_of_path(target_.path));

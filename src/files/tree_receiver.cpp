@@ -241,7 +241,9 @@ Result<void> receive_stream(Channel& channel, const PieceReader::OnPiece& on_pie
             Errc::conflict,
             "the SHA-256 of the received data differs from that of the source file; copy the file again");
     } else if (message->op != Op::begin && message->op != Op::warning) {
-      return fail(Errc::invalid_params, "only a single file can be copied to standard output");
+      return fail(Errc::invalid_params,
+                  "only a single file can be copied to standard output; name one file as the source, or copy "
+                  "to a folder");
     }
   }
 }

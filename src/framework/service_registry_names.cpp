@@ -125,7 +125,9 @@ void ServiceRegistry::offer_free_name(const std::string& name, const std::string
       continue;
     }
     if (is_gone)
-      log_.warn("Registry", "{}: its folder {} was removed; {} holds the same service and is loaded instead",
+      log_.warn("Registry",
+                "{}: its folder {} was removed; the folder {} has a service of the same name, which is "
+                "loaded instead",
                 name, removed, folder);
     slot->refused_name.clear();
     executor_.post([this, again = folder] { request_reload(again); });

@@ -347,7 +347,8 @@ void ServiceRegistry::halt_running(Slot& at, Activity why) {
   at.held_generation = at.running->generation();
   at.halted = std::move(at.running);
   publish(at, ServiceStatus::starting);
-  log_.info("Registry", "{}: stopping the running version first; new calls wait", at.service);
+  log_.info("Registry", "{}: stopping the running version first; new calls wait until the service runs again",
+            at.service);
   at.halted->halt([this, &at](LiveService::End end) {
     executor_.post([this, &at, end] { on_halted(at, end); });  // a slot that is halting is not erased
   });
@@ -384,13 +385,13 @@ void ServiceRegistry::roll_back(Slot& at, FailureReason reason) {
 void ServiceRegistry::restart_halted(Slot& at, Activity how) {
   at.activity = Activity::idle;
   if (at.halted == nullptr) {
-    schedule_restart(
-        at, {"initialize",
-             "the previous version did not stop; loading the version that is now in the service's folder",
-             {},
-             0,
-             0,
-             {}});
+    schedule_restart(at, {"initialize",
+                          "the previous version did not stop cleanly, so it cannot be restarted; loading the "
+                          "version that is now in the service's folder",
+                          {},
+                          0,
+                          0,
+                          {}});
     return start_queued_change(at);
   }
   ServiceOffer offer{at.halted->release(), at.halted->settings()};

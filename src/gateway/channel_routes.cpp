@@ -106,8 +106,8 @@ Result<OpenChannels::Opening> read_opening(const PeerCall& call, const std::stri
       id.as_string().size() > max_channel_id || !std::ranges::all_of(id.as_string(), is_id_character) ||
       credential.is_null() == caller->credential.has_value())
     return fail(Errc::invalid_request,
-                "cannot open the shell, copy or forwarded connection: the request needs the fields kind, id "
-                "and as, and a valid credential");
+                "cannot open the shell, copy or forwarded connection: the request from the other node is "
+                "malformed (field kind, id, as or credential); check that both nodes run the same release");
   return OpenChannels::Opening{
       .kind = kind.as_string(),
       .request = {id.as_string(), self, user.as_string(), call.body["params"], std::move(caller)},

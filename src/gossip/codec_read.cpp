@@ -18,7 +18,9 @@ std::size_t big_endian_16(std::string_view bytes) {
 
 Result<void> reject_label(std::string_view bytes) {
   if (!is(bytes, MessageType::label)) return {};
-  return fail(Errc::parse_error, "the gossip message has a memberlist label, which is not supported");
+  return fail(Errc::parse_error,
+              "the gossip message has a label (an option of HashiCorp's memberlist library), which p2p_admin "
+              "does not support");
 }
 
 // The content of a checksum envelope; without one, the input.

@@ -51,7 +51,9 @@ TEST(Vectors, a_vector_with_a_label_is_refused_with_that_reason) {
     ++labelled;
     const auto parts = decode_packet(vector.wire);
     ASSERT_FALSE(parts);
-    EXPECT_EQ(parts.error().message(), "the gossip message has a memberlist label, which is not supported");
+    EXPECT_EQ(parts.error().message(),
+              "the gossip message has a label (an option of HashiCorp's memberlist library), which p2p_admin "
+              "does not support");
     EXPECT_EQ(decode_stream(vector.wire).error().message(), parts.error().message());
     EXPECT_TRUE(decode_packet(std::string_view(vector.wire).substr(6)));
   }

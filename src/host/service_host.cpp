@@ -230,7 +230,9 @@ void ServiceHost::on_request(std::int64_t id, std::string_view method, Value par
     return channel_->send_response(id,
                                    fail(Errc::method_not_found, "unknown request " + std::string(method)));
   if (channel_->queued() > 4 * max_queued_bytes)
-    return channel_->close("the service does not read the responses to the calls that it makes");
+    return channel_->close(
+        "the service does not read the responses to the calls that it makes; it must keep reading from its "
+        "connection to the node");
   if (channel_->queued() > max_queued_bytes)
     return channel_->send_response(id, fail(Errc::overloaded,
                                             "the call was refused: this service has too many unread "
@@ -279,7 +281,9 @@ void ServiceHost::finish_nested_call(std::int64_t id, Result<Value> result) {
   nested_.erase(found);
   channel_->send_response(id, result);
   if (channel_->queued() > 4 * max_queued_bytes)
-    channel_->close("the service does not read the responses to the calls that it makes");
+    channel_->close(
+        "the service does not read the responses to the calls that it makes; it must keep reading from its "
+        "connection to the node");
   loop_.post([call] {});
 }
 
@@ -447,8 +451,9 @@ void ServiceHost::on_closed(const std::string& why, bool by_us) {
     });
   };
   later(exit_grace, [](ServiceHost& host) { host.fail_calls("has closed its connection"); });
-  later(close_grace,
-        [](ServiceHost& host) { host.process_->kill("has closed its connection but kept running"); });
+  later(close_grace, [](ServiceHost& host) {
+    host.process_->kill("was terminated because it has closed its connection to the node but kept running");
+  });
 }
 
 void ServiceHost::on_exit(std::string why, const std::string& last_line) {
