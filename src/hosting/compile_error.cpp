@@ -180,8 +180,9 @@ std::optional<FailureReason> duplicate_symbol(const std::vector<std::string_view
   } else {
     reason.message += ", defined in " + first + (first == second ? "" : " and in " + second);
   }
-  reason.message += first == second ? ", in a file that several sources include; write `inline` before it"
-                                    : "; remove or rename one of them";
+  reason.message += first == second
+                        ? ", in a file that several sources include; write `inline` before the definition"
+                        : "; remove or rename one of the two definitions";
   return reason;
 }
 

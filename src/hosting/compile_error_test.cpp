@@ -93,7 +93,7 @@ const Row rows[] = {
      ">>>            /state/object-1.o:(.text+0x0)\n"
      "clang++-19: error: linker command failed with exit code 1 (use -v to see invocation)\n",
      "compile: my_service/main.cpp:1: duplicate symbol: helper(), also defined in my_service/other.cpp:2; "
-     "remove or rename one of them"},
+     "remove or rename one of the two definitions"},
     {"a_variable_in_two_sources_has_no_line",
      "ld.lld-19: error: duplicate symbol: counter\n"
      ">>> defined at main.cpp\n"
@@ -101,7 +101,7 @@ const Row rows[] = {
      ">>> defined at other.cpp\n"
      ">>>            /state/object-1.o:(.data+0x0)\n",
      "compile: duplicate symbol: counter, defined in main.cpp and in other.cpp; remove or rename one of "
-     "them"},
+     "the two definitions"},
     {"a_function_in_a_header_lacks_inline",
      "ld.lld-19: error: duplicate symbol: helper()\n"
      ">>> defined at util.hpp:4 (/srv/services/my_service/util.hpp:4)\n"
@@ -109,8 +109,7 @@ const Row rows[] = {
      ">>> defined at util.hpp:4 (/srv/services/my_service/util.hpp:4)\n"
      ">>>            /state/object-1.o:(.text+0x0)\n",
      "compile: my_service/util.hpp:4: duplicate symbol: helper(), in a file that several sources include; "
-     "write "
-     "`inline` before it"},
+     "write `inline` before the definition"},
     {"the_compilers_own_trouble", "clang++-19: error: unable to execute command: Killed\n",
      "compile: unable to execute command: Killed"},
     {"nothing_to_read", "LLVM ERROR: out of memory\n", "compile: "},

@@ -373,8 +373,9 @@ std::optional<FailureReason> environment_error(const BuildStore& store, const st
   for (std::size_t i = 0; i < end.commands_run; ++i) log += output_of(work, i);
   std::string why = pip_error(log);
   if (why.empty() && log.find("ensurepip") != log.npos)
-    why = "this Python cannot create virtual environments: install python3-venv";  // a separate package on
-                                                                                   // Debian
+    why =
+        "the Python interpreter cannot create virtual environments: install the system package "
+        "python3-venv";  // a separate package on Debian
   if (why.empty()) why = trouble_of_state(work);
   const Digest digest = sha256(log);
   return FailureReason{"dependencies",

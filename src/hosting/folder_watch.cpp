@@ -95,7 +95,7 @@ int FolderWatch::add(const std::string& path, Watched watched, std::uint32_t mas
   else if (errno == ENOSPC && !std::exchange(full_, true))
     log_.warn("Hosting",
               "too many folders to watch: some changed services are noticed only by the periodic scan "
-              "(services.scan_interval); check the sysctl fs.inotify.max_user_watches");
+              "(services.scan_interval); raise the sysctl fs.inotify.max_user_watches");
   return watch;
 }
 

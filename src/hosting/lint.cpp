@@ -128,7 +128,9 @@ class Linter {
     const FolderName kind = classify_folder_name(name_);
     if (kind == FolderName::service) return true;
     if (kind == FolderName::builtin) {
-      add_error("the name system is reserved for the built-in service: a node ignores this folder");
+      add_error(
+          "the name system is reserved for the built-in service, so a node ignores this folder; rename the "
+          "folder");
       return false;
     }
     const std::string close = suggest_service_name(name_);

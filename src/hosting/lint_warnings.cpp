@@ -28,7 +28,10 @@ class DescriptionChecker {
       const std::string& word = entry.as_string();
       const std::string needed = word.substr(0, word.find('@'));
       if (needed == description_["service"].as_string())
-        add_finding("the service depends on itself, so it would never start", Level::error);
+        add_finding(
+            "the service depends on itself, so it would never start; remove its own name from its "
+            "dependencies",
+            Level::error);
       else if (needed != "system" && word.find('@') == word.npos &&
                std::ranges::find(others, needed) == others.end())
         add_finding("the service depends on " + needed +

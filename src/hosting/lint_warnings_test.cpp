@@ -91,7 +91,9 @@ TEST(LintWarnings, a_missing_dependency_is_a_warning_and_a_dependency_on_itself_
             "warning: the service depends on storage, which is not in the same services folder: it will not "
             "start until that service runs\n");
   description.set("dependencies", Value::array({"prices"}));
-  EXPECT_EQ(lines(description), "error: the service depends on itself, so it would never start\n");
+  EXPECT_EQ(lines(description),
+            "error: the service depends on itself, so it would never start; remove its own name from its "
+            "dependencies\n");
 }
 
 TEST(LintWarnings, a_service_name_that_differs_from_its_folder_gets_a_warning) {

@@ -137,8 +137,9 @@ void ServicesFolder::read_disabled() {
       disabled_.insert(name);
     else if (!name.empty())
       log_.error("Hosting",
-                 "the list of disabled services in the state directory has a line that names no service: "
-                 "'{}'; the line is ignored",
+                 "the list of disabled services in the state directory contains '{}', which is not a valid "
+                 "service name and is ignored; if a service that should be disabled is running, use "
+                 "`p2p_admin service disable` again",
                  name);
   }
 }

@@ -108,8 +108,8 @@ CodeLeft SharedObject::close_library() {
   ::dlclose(handle_);
   if (!is_mapped(file_)) return {};
   return {Why::loader,
-          "the library cannot be unloaded, because it has a thread_local variable with a destructor or GNU "
-          "unique symbols from g++",
+          "the library cannot be unloaded, because it has a thread_local variable with a destructor or was "
+          "compiled by g++ without -fno-gnu-unique",
           bytes};
 }
 

@@ -56,7 +56,8 @@ HostingResult<void> Snapshot::read(const UniqueFd& services, const std::string& 
   struct stat facts{};
   if (!file || ::fstat(file.get(), &facts) != 0)
     return failed_step("folder",
-                       errno == EXDEV ? "is a symbolic link that leads out of the services folder"
+                       errno == EXDEV ? "is a symbolic link that leads out of the services folder; replace "
+                                        "the link with a copy of the file"
                                       : std::generic_category().message(errno),
                        path);
   if (std::string problem = permission_problem(facts, shown + '/' + path, ::geteuid()); !problem.empty())

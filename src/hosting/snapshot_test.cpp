@@ -61,7 +61,8 @@ TEST(Snapshot, a_file_replaced_by_a_link_or_made_writable_is_refused) {
   fs::remove(services + "/a/main.cpp");
   fs::create_symlink(folder.path("outside"), services + "/a/main.cpp");
   EXPECT_EQ(Snapshot::of_sources(services, listing).error().text(),
-            "folder: a/main.cpp: is a symbolic link that leads out of the services folder");
+            "folder: a/main.cpp: is a symbolic link that leads out of the services folder; replace the link "
+            "with a copy of the file");
 }
 
 TEST(Snapshot, a_file_that_is_too_large_is_refused) {

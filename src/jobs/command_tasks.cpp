@@ -28,7 +28,7 @@ Result<UniqueFd> connect_to_task(const std::string& path) {
   if (socket || (errno != ECONNREFUSED && errno != ENOENT)) return socket;
   return fail(Errc::not_found,
               "the process that ran the command is gone: it was killed, the machine was restarted, or its "
-              "result was not collected within a day",
+              "result was not collected within a day; check on the machine what the command did",
               Value{{"reason", "task_is_gone"}});
 }
 
@@ -52,7 +52,7 @@ Result<Value> exchange_with_task(const std::string& path, const Value& request, 
   }
   return fail(Errc::too_large,
               "the command's output could not be read: the process that runs the command sent more than 4 "
-              "MiB in one response");
+              "MiB in one response; report this as a bug in p2p_admin");
 }
 
 Result<UniqueFd> connect_for_input(const std::string& path) {

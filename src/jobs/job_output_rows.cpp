@@ -43,7 +43,8 @@ void add_chunk(const Value& chunk, std::string_view bytes, JobNode& node, bool h
     append_byte_row(std::move(row), bytes, rows);
   } else if (!node.has_dropped_output) {  // once: these rows take room too
     add_dropped_row(node, bytes.size(),
-                    "the rest of the output is missing: the node that stores the job cannot write it to disk",
+                    "the rest of the output is missing: the node that stores the job cannot write the output "
+                    "to disk; check that its state directory is writable and has free space",
                     rows);
   }
 }

@@ -100,7 +100,7 @@ void JobRun::fail_nodes_without_env() {
     job_.nodes[i].leave_out(
         JobNodeStatus::failed,
         "not run: the node that stores the job was restarted, and the values of --env are never stored; "
-        "set the variables in your shell, then use `jobs retry`");
+        "export the same variables in your shell, then use `jobs retry`");
     changed(i);
   }
 }
@@ -339,10 +339,11 @@ void JobRun::on_write_error(const Written& written) {
   if (written.record || !has_unstarted || !job_.stopped_by.empty()) return;
   job_.stopped_by = "write_failed";
   if (error.detail()["is_marked"] != Value(true))
-    add_notice_row(job_.node_id,
-                   "the job has stopped, but this cannot be saved to disk; make the state directory writable "
-                   "before this node restarts, or the job may start on the remaining nodes",
-                   pending_);
+    add_notice_row(
+        job_.node_id,
+        "the job has stopped, but the node that stores it cannot record that on disk; make that node's state "
+        "directory writable before the node restarts, or the job may then start on the remaining nodes",
+        pending_);
 }
 
 void JobRun::publish_end() {

@@ -260,8 +260,8 @@ void Jobs::add_hooks(const void* instance, system_service::CommandHooks hooks) {
 Result<void> Jobs::close_commands() {
   if (std::ranges::any_of(hooks_, [](const auto& each) { return each.second.has_admin_work(); }))
     return fail(Errc::conflict,
-                "the service `system` is running an administrator's command, which this request would "
-                "terminate; nothing was changed",
+                "the service `system` is running an administrator's command, which restarting or reloading "
+                "the service would terminate; nothing was changed",
                 Value{{"hint", "try again when the command has finished, or ask an administrator"}});
   for (const auto& [instance, hooks] : hooks_) hooks.set_closed(true);
   return {};

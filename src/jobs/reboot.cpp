@@ -81,11 +81,14 @@ std::int64_t Reboot::elapsed_ms() const {
 
 Result<void> Reboot::start(const std::string& job, const Value& options, std::chrono::milliseconds limit) {
   if (!machine_.has_systemd)
-    return fail(Errc::conflict, "the machine was not booted with systemd, which `reboot` requires");
-  if (machine_.boot_id.empty())
     return fail(Errc::conflict,
-                "the machine was not rebooted: its boot id cannot be read from /proc, so a reboot could not "
-                "be verified");
+                "the machine was not booted with systemd, which `p2p_admin reboot` requires; reboot it by "
+                "other means");
+  if (machine_.boot_id.empty())
+    return fail(
+        Errc::conflict,
+        "the machine was not rebooted: its boot id cannot be read from /proc, so a reboot could not be "
+        "verified; make /proc/sys/kernel/random/boot_id readable for the node, then restart the node");
   if (record_.phase != Phase::ended || is_busy_)
     return fail(Errc::conflict, "job " + record_.job + " is already rebooting this machine");
   record_ = {.job = job,
@@ -102,8 +105,9 @@ Result<void> Reboot::start(const std::string& job, const Value& options, std::ch
     enter(Phase::preparing, {});
   } else if (record_.is_unchecked) {
     machine_.set_drained(true);
-    enter(Phase::checking,
-          "no reboot needed, but the machine has not passed a --check command since its last reboot");
+    enter(
+        Phase::checking,
+        "no reboot needed, but an earlier job rebooted the machine and no --check command has passed since");
   } else {
     end(Value{{"status", "done"}}, "no reboot needed: /run/reboot-required does not exist");
   }
@@ -153,7 +157,10 @@ void Reboot::drain() {
   const std::uint64_t calls = machine_.running_calls();
   if (clock_.now() - waiting_since_ < (calls > 0 ? longest_drain : shortest_drain)) return;
   const std::string line =
-      calls == 0 ? "rebooting" : fmt::format("rebooting; calls that are still running: {}", calls);
+      calls == 0
+          ? "rebooting"
+          : fmt::format("rebooting without waiting any longer; method calls that are still running: {}",
+                        calls);
   enter(Phase::rebooting, line, [this](const Result<void>& saved) {
     if (!saved) return give_up("the reboot cannot be recorded: " + saved.error().message());
     is_cancelled_ ? give_up({}) : request_reboot();
@@ -176,7 +183,9 @@ void Reboot::await_boot() {
                  fmt::format("back after {} s, with the boot id {}", elapsed_ms() / 1000, machine_.boot_id));
   }
   if (elapsed_ms() >= record_.limit_ms)
-    end_drained("failed", "the machine did not reboot within the time limit");
+    end_drained("failed",
+                "the machine did not reboot within the time limit (--timeout); look for the cause in its "
+                "system journal");
 }
 
 void Reboot::check() {

@@ -61,10 +61,12 @@ Result<void> TaskInput::await_client() {
     state_ = State::given_up;
   if (state_ == State::given_up)
     return fail(Errc::timeout,
-                "the command was not started: the client did not send the input for --stdin in time");
+                "the command was not started: the client did not send the input for --stdin in time; check "
+                "the client's connection, then run the command again");
   if (state_ == State::broken)
     return fail(Errc::cancelled,
-                "the command was not started, because the client's input for --stdin was interrupted");
+                "the command was not started, because the client's input for --stdin was interrupted; run "
+                "the command again");
   return {};
 }
 

@@ -42,8 +42,8 @@ constexpr std::array table{
         Errc::unauthenticated, "unauthenticated", "Not authenticated", -32001, 401, 4, false,
         "There is no token, or it is expired, revoked, forged or from another cluster; WWW-Authenticate says "
         "which.",
-        "Get a new token from POST /auth/token. If new tokens are also rejected, compare the clocks and "
-        "JWT_SECRET_KEY of the nodes."},
+        "Get a new token from POST /auth/token. If new tokens are also rejected, check that the nodes have "
+        "the same time and the same JWT_SECRET_KEY."},
     ErrorEntry{Errc::forbidden, "forbidden", "Forbidden", -32002, 403, 4, false,
                "The token is valid, but its role or scopes do not allow this request.",
                "Use a token with the role that the message names; an administrator can issue one."},
@@ -64,7 +64,8 @@ constexpr std::array table{
                "The node or the method has reached a limit on calls, connections or memory.",
                "Retry after the time in Retry-After; retry a call that changes something only if `sent` is "
                "false in the response, because otherwise it may have run. If the error persists, look at "
-               "p2p_rpc_inflight and p2p_http_rejected_total in /metrics, and spread the load."},
+               "p2p_rpc_inflight and p2p_http_rejected_total in /metrics, and make fewer calls at once or "
+               "send some to other nodes."},
     ErrorEntry{Errc::draining, "draining", "Draining", -32007, 503, 3, true,
                "The node is shutting down or was drained. It finishes running calls but accepts no new ones.",
                "Send the request to another node. If an operator drained the node, undo that with POST "
@@ -84,7 +85,7 @@ constexpr std::array table{
         "effect.",
         "If the call was not cancelled on purpose, look for a proxy or a client with a shorter timeout."},
     ErrorEntry{Errc::rate_limited, "rate_limited", "Rate limited", -32012, 429, 3, true,
-               "This user or this address sends more requests than allowed.",
+               "Too many requests came from your user or your IP address in a short time.",
                "Wait for the time in Retry-After and send fewer at a time."},
     ErrorEntry{Errc::unavailable, "unavailable", "Service unavailable", -32011, 503, 3, true,
                "The service cannot run methods now: it failed to load, crashed during this call, is "

@@ -111,7 +111,8 @@ HttpChunkDecoder::State HttpChunkDecoder::decode_framing(char c) {
       return c == '\n' ? State::done : refuse("malformed chunked HTTP body: CR without LF in a trailer");
     case Position::data: break;  // handled in decode()
   }
-  return refuse("internal error: the HTTP chunk decoder is in an invalid state");
+  return refuse(
+      "internal error: the HTTP chunk decoder is in an invalid state; report this as a bug in p2p_admin");
 }
 
 HttpChunkDecoder::Step HttpChunkDecoder::decode(std::string_view in, char* out) {

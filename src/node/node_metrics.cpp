@@ -37,10 +37,10 @@ void add_calls(MetricsText& text, const CallStatsTable& calls, const char* path)
     ended(path, 0, method.by_outcome[0] - std::min(method.cached, method.by_outcome[0]));
     for (std::size_t i = 1; i < method.by_outcome.size(); ++i) ended(path, i, method.by_outcome[i]);
     if (method.timed > 0)
-      text.call_durations(
-          "p2p_rpc_request_duration_seconds",
-          "Duration of calls; the first 1000 local calls per second are measured, then one in 64", method,
-          {{"service", method.service}, {"method", method.method}, {"path", path}});
+      text.call_durations("p2p_rpc_request_duration_seconds",
+                          "Duration of method calls; of those that run on this node, the first 1000 per "
+                          "second are measured, then one in 64",
+                          method, {{"service", method.service}, {"method", method.method}, {"path", path}});
   }
 }
 
@@ -76,7 +76,7 @@ void add_http(MetricsText& text, const HttpCounters& http) {
 
 void add_memory(MetricsText& text, const MemoryBudget& budget) {
   text.gauge("p2p_waiting_bytes",
-             "Bytes of memory that buffer large requests and results, and those that their recipient has not "
+             "Bytes of memory that hold requests and results that are large or that their recipient has not "
              "read yet",
              static_cast<double>(budget.waiting()));
   text.gauge(
@@ -184,7 +184,7 @@ void add_links(MetricsText& text, const PeerLinks::Stats& links) {
 }
 
 void add_counters(MetricsText& text, const NodeCounters& counters) {
-  text.histogram("p2p_loop_stall_seconds", "Event loop iterations that blocked for too long",
+  text.histogram("p2p_loop_stall_seconds", "Periods longer than 0.1 s in which an event loop was blocked",
                  counters.stalls());
   for (const auto& [key, count] : counters.reloads())
     text.counter("p2p_service_reloads_total", "Attempts to load a new version of a service, by outcome",
@@ -220,7 +220,7 @@ void add_http_limits(MetricsText& text, const HttpCounters& http,
   const Broadcasts& broadcasts = layers.front()->broadcasts();
   for (const auto& [end, count] : broadcasts.counts_by_stop_reason())
     text.counter("p2p_broadcasts_total",
-                 "Completed broadcasts, by the reason why they stopped early, if they did",
+                 "Completed broadcasts; if one stopped early, the label stopped_by gives the reason",
                  static_cast<double>(count), {{"stopped_by", end}});
   for (const auto& [outcome, count] : broadcasts.counts_by_outcome())
     text.counter("p2p_broadcast_rows_total", "Nodes called by broadcasts, by outcome",
@@ -271,8 +271,10 @@ std::string NodeState::metrics(MetricsFormat format) const {
     layers.push_back(loop.layer);
   }
   text.gauge("p2p_loops", "Number of event loops that the node runs", static_cast<double>(loops_.size()));
-  text.gauge("p2p_loop_silence_seconds", "Longest time for which any event loop is currently blocked",
-             seconds(longest_stall()));
+  text.gauge(
+      "p2p_loop_silence_seconds",
+      "Seconds for which an event loop has been blocked so far; the longest time if several are blocked",
+      seconds(longest_stall()));
   for (const DegradedReason reason : DegradedReasons::all)
     text.gauge("p2p_node_degraded", "Whether this node announces that it is degraded, by reason",
                degraded_reasons().has(reason) ? 1 : 0,

@@ -62,8 +62,8 @@ void P2PAdminSystem::Parts::make_call_path() {
   runner->on_slow_step([this](std::string_view service, std::chrono::milliseconds time) {
     counters.stalled(time);
     log.warn("Main",
-             "{} blocked the main loop for {} ms and delayed everything else; move blocking work into "
-             "run_blocking (very large parameters or results also take time)",
+             "{} blocked the main loop for {} ms and delayed everything else; in the service's code, move "
+             "blocking work into run_blocking() (very large parameters or results also take time)",
              service, time.count());
   });
   bridge.emplace(*runner, log, LocalNode{facts.node_id, facts.role, &tags});
@@ -256,8 +256,8 @@ Result<void> P2PAdminSystem::Parts::make_loops(const Config& config, const Clust
     side.runner().on_slow_step([this, number](std::string_view service, std::chrono::milliseconds time) {
       loop.post([this, time] { counters.stalled(time); });
       log.warn("Main",
-               "{} blocked event loop {} for {} ms and delayed its other calls; move blocking work into "
-               "run_blocking",
+               "{} blocked event loop {} for {} ms and delayed the other calls on that loop; in the "
+               "service's code, move blocking work into run_blocking()",
                service, number, time.count());
     });
     dependencies->side_runners.push_back(&side.runner());

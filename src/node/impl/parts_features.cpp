@@ -98,10 +98,11 @@ Result<void> P2PAdminSystem::Parts::install_access() {
 
 void P2PAdminSystem::Parts::use_access_table(const AccessTablePtr& table) {
   if (auto used = authenticator->use(table); !used)
-    log.error("Access",
-              "the updated list of users, revocations and keys cannot be used: {}; this node still checks "
-              "tokens against the previous list",
-              used.error().message());
+    log.error(
+        "Access",
+        "the updated list of users, revocations and keys cannot be used: {}; this node still checks "
+        "tokens against the previous list, so the latest changes, including revocations, have no effect here",
+        used.error().message());
   const RevocationRule rule{++applied_tables,
                             [table](const TokenOrigin& token) { return table->is_revoked(token); }};
   for (const auto& side : sides) side->use_access_table(table, rule);

@@ -48,7 +48,8 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, const Clu
     if (auto saved = state->write(peers_file, json::dump(Value{{"peers", std::move(list)}}) + '\n'); !saved)
       log.warn("Cluster",
                "peers.json: the addresses of the other nodes could not be saved: {}; after a restart, this "
-               "node may be unable to rejoin the cluster while the coordinator is down",
+               "node may be unable to rejoin the cluster while the coordinator is down; check that the state "
+               "directory is writable and has free space",
                saved.error().message());
   };
   if (!is_networked)  // else the access table has them
@@ -57,7 +58,8 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, const Clu
       if (!std::exchange(is_logged, !saved) && !saved)
         log.error("Cluster",
                   "gossip.keys: the keys that encrypt gossip could not be saved, so nodes that start now "
-                  "cannot join: {}; retrying every second",
+                  "cannot join: {}; retrying every second; check that the state directory is writable and "
+                  "has free space",
                   saved.error().message());
       return saved.has_value();
     };
@@ -172,7 +174,9 @@ void P2PAdminSystem::Parts::open_link(ApiContext& http, const Request& request, 
     exchange.set_extra_headers("Upgrade: p2p-rpc/1\r\nConnection: Upgrade\r\n");
     return respond_error(
         http, request, exchange,
-        Error(Errc::upgrade_required, "this path is for connections between nodes: send Upgrade: p2p-rpc/1"));
+        Error(
+            Errc::upgrade_required,
+            "this URL is only for connections between nodes, and requires the header `Upgrade: p2p-rpc/1`"));
   }
   const std::string& peer = request.caller->subject;
   const Result<std::string> proof = http.settings.prove_identity(request);

@@ -133,7 +133,7 @@ void P2PAdminSystem::Parts::listen_on_api_socket() {
   const auto folder = state->directory(name.parent_path().native());
   const Result<void> listens = folder ? server.listen_unix(path) : Result<void>(fail(folder.error()));
   if (listens)
-    log.info("Http", "Unix socket {}, for root and this user", path);
+    log.info("Http", "Unix socket {}, for root and the user who runs the node", path);
   else
     log.error("Http", "{}; the API has no Unix socket until this is corrected and the node is restarted",
               listens.error().message());

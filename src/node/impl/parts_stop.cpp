@@ -66,8 +66,8 @@ void P2PAdminSystem::Parts::stop_for_duplicate_id(const Endpoint& to) {
             to.text());
   if (auto undone = restore_node_id(*state, listen.port, settled_id, facts.role); !undone)
     log.warn("Main",
-             "the rejected node id could not be removed from the state directory: {}; start the node again "
-             "with a different --node-id",
+             "the node id, which another node already uses, could not be removed from the state directory: "
+             "{}; start the node again with a different --node-id",
              undone.error().message());
   exit_code = exit_not_startable;
   stop();
