@@ -87,7 +87,8 @@ void OwnCatalogue::update() {
     index->starting_services = std::move(read->starting_services);
   } else {
     log_.error("Cluster",
-               "other nodes cannot call this node's services, because its list of services is invalid: {}",
+               "other nodes cannot call this node's services, because the list of services that this node "
+               "generated for them is invalid: {}",
                read.error().message());
   }
   const auto longest =

@@ -253,9 +253,10 @@ void PeerLinks::add_incoming(const std::string& node, PeerConnection connection)
   PeerState& peer = peer_entry(node).second;
   if (peer.incoming != nullptr)
     close_link(node, peer.incoming,
-               unreachable_error(node, "connection_lost", true,
-                                 "the call was interrupted because the other node replaced its connection "
-                                 "with a new one; the method may have run"));
+               unreachable_error(
+                   node, "connection_lost", true,
+                   "the call was interrupted because the other node replaced its connection "
+                   "with a new one; the method may have run, so check its effect before you call it again"));
   peer.is_draining = false;
   peer.incoming = std::make_unique<PeerLink>(loop_, local_node_, node, std::move(connection), rpc_,
                                              static_cast<PeerLinkListener&>(*this));
@@ -331,7 +332,8 @@ void PeerLinks::on_link_closed(PeerLink& link, const std::string& why) {
   log_.debug("Peer", "connection to {} closed: {}", node, why);
   close_link(node, slot,
              unreachable_error(node, "connection_lost", true,
-                               "the connection was lost before the response; the method may have run"));
+                               "the connection to the called node was lost before its response arrived; the "
+                               "method may have run, so check its effect before you call it again"));
   if (!expected) hooks_.suspect_node(node);
 }
 
@@ -343,9 +345,9 @@ void PeerLinks::update_health(const HealthOf& health_of) {
     for (std::unique_ptr<PeerLink>* link : {&peer.outgoing, &peer.incoming})
       if (*link != nullptr && health_of(node, (*link)->instance()) == PeerHealth::gone)
         close_link(node, *link,
-                   unreachable_error(
-                       node, "node_died", true,
-                       "the called node is gone from the cluster or was restarted; the method may have run"));
+                   unreachable_error(node, "node_died", true,
+                                     "the called node is gone from the cluster or was restarted; the method "
+                                     "may have run, so check its effect before you call it again"));
     const PeerLink* link = peer.open_link();
     const bool stalls = link != nullptr && health_of(node, link->instance()) == PeerHealth::stalled;
     if (stalls && peer.stalled == Instant{}) peer.stalled = loop_.clock().now();

@@ -54,7 +54,8 @@ std::string explain_other_content(const PemFile& file, std::string_view pem, std
     return "is PKCS #7; convert it: openssl pkcs7 -print_certs -in FILE -out NEW";
   if (pem.contains("PRIVATE KEY-----") || pem.contains("BEGIN CERTIFICATE-----"))
     return fmt::format("has no {}; are tls.cert and tls.key swapped?", expected);
-  return fmt::format("has no {} in PEM: a line -----BEGIN … is missing", expected);
+  return fmt::format("has no {} in PEM format; check that tls.cert and tls.key name the right files",
+                     expected);
 }
 
 Owned<BIO> open_pem(std::string_view pem) {

@@ -22,11 +22,11 @@ std::string unchecked_text(const AuditTestimony& testimony) {
         "records deleted from the end of the log could go unnoticed; verify again when it responds",
         fmt::join(testimony.unreachable, ", "));
   if (!testimony.witnesses.empty()) return {};
-  return testimony.has_other_nodes
-             ? "the other nodes are off or run an earlier release, so none keeps the hash of this log's "
-               "latest record, and records deleted from its end would go unnoticed"
-             : "there is no other node to keep the hash of this log's latest record, "
-               "so records deleted from its end would go unnoticed";
+  return testimony.has_other_nodes ? "the other nodes are off or run an earlier release, so none keeps the "
+                                     "hash of this log's latest record, and records deleted from the log's "
+                                     "end would go unnoticed; start or upgrade another node"
+                                   : "there is no other node to keep the hash of this log's latest record, "
+                                     "so records deleted from its end would go unnoticed";
 }
 
 Value with_testimony(Value result, const AuditTestimony& testimony) {
@@ -48,7 +48,7 @@ Result<Value> AuditChecks::verify() {
   if (response.wait_for(2 * AuditWitnesses::timeout) != std::future_status::ready)
     return fail(Errc::unavailable,
                 "the audit log could not be compared with the hashes that other nodes keep: this node is "
-                "blocked or stopping; try again");
+                "stopping, or its main loop is blocked; verify again when p2p_admin nodes shows it as ready");
   const AuditTestimony testimony = response.get();
   Result<AuditVerdict> verdict = parts_.audit.verify(testimony.heads);
   if (!verdict) return fail(std::move(verdict.error()));

@@ -99,7 +99,8 @@ class Reader {
       if (key && !key->empty() && value)
         pairs.emplace_back(*key, *value);
       else  // the text may be a secret
-        warn(name, "an entry is ignored because it does not have the form key=value");
+        warn(name,
+             "one of its comma-separated entries is ignored, because it does not have the form key=value");
     }
     return pairs;
   }
@@ -114,7 +115,7 @@ class Reader {
       else
         warn(name,
              "a header is not sent to the trace collector, because it has characters that HTTP does not "
-             "allow");
+             "allow; check this variable for line breaks, and for spaces in header names");
     }
     return lines;
   }

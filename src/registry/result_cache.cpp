@@ -56,9 +56,10 @@ Result<Invalidation> Invalidation::parse(const Value& request) {
     ++selector_count;
   }
   if (selector_count != 1)
-    return refuse("to select the cached results, give exactly one of method, service, tag and all");
+    return refuse(
+        "to select the cached results, give exactly one of these fields: method, service, tag, all");
   if (invalidation.params && invalidation.method.empty())
-    return refuse("params can only be given with method");
+    return refuse("params selects cached results of one method, so give the field method too");
   return invalidation;
 }
 

@@ -124,8 +124,8 @@ Outcome<std::string> check_caller(int connection) {
   socklen_t size = sizeof caller;
   if (::getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &caller, &size) != 0)
     return errno_failure(
-        "--serve is for p2p-admin-root.socket, and cannot be run by hand; cannot use standard input as a "
-        "socket");
+        "--serve is only for systemd (p2p-admin-root.socket), so omit it to run a command; standard input is "
+        "not a usable socket");
   std::string name = "uid " + std::to_string(caller.uid) + ", pid " + std::to_string(caller.pid);
   if (caller.uid == 0 || owns_socket_file(connection, caller)) return name;
   return std::unexpected(name + ": permission denied; only root and the socket's group may use the helper");
@@ -135,8 +135,8 @@ Outcome<Request> receive_request(int connection, Descriptors& descriptors) {
   const std::optional<char> first = receive_first_byte(connection, descriptors);
   if (!first)
     return std::unexpected(
-        "the command was not run: the request to the root helper must carry 4 descriptors; use the "
-        "p2p_as_root of the installed package");
+        "the command was not run: the request to the root helper did not include the 4 required file "
+        "descriptors; use the p2p_as_root of the installed package");
   std::string header(1, *first), body;
   if (!receive_until(connection, header, header_bytes)) return std::unexpected("request: incomplete");
   const Outcome<std::size_t> size = parse_header(header);

@@ -52,7 +52,9 @@ Outcome<std::size_t> parse_header(std::string_view header) {
   for (std::size_t at = header_bytes; at > magic.size(); --at)
     size = size << 8 | static_cast<unsigned char>(header[at - 1]);
   if (size > max_body_bytes)
-    return std::unexpected("the command was not run: its arguments and environment variables exceed 4 MiB");
+    return std::unexpected(
+        "the command was not run: its arguments and environment variables exceed 4 MiB; pass the data in a "
+        "file instead");
   return size;
 }
 
@@ -62,7 +64,7 @@ Outcome<Request> parse_body(std::string_view body) {
     if (fields == max_fields)
       return std::unexpected(
           "the command was not run: it has too many arguments and environment variables (the limit is about "
-          "262,000 in total)");
+          "262,000 in total); pass them in a file instead");
     const std::size_t end = body.find('\0');
     if (end == 0 || end == body.npos || !add_field(request, body[0], body.substr(1, end - 1)))
       return std::unexpected("request: field " + std::to_string(fields + 1) + " is invalid");

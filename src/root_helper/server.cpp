@@ -39,7 +39,9 @@ Outcome<RunningCommand> receive_and_start(int connection, const std::string& cal
   ::alarm(0);
   if (!request) return std::unexpected(request.error());
   if (!record(notice, "runs " + describe(*request) + " for " + caller))
-    return errno_failure("the command was not run, because it cannot be recorded in the journal");
+    return errno_failure(
+        "the command was not run, because the root helper must log each command and cannot write to the "
+        "systemd journal");
   return start_command(*request, descriptors);
 }
 

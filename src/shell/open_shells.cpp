@@ -12,7 +12,8 @@ namespace {
 constexpr int shell_backlog = 16;
 constexpr std::size_t max_owner_file = std::size_t{64} << 10;
 constexpr std::string_view unrecorded_end =
-    "its end was not recorded, because its process was killed or the disk was full";
+    "its end was not recorded, because the process that recorded the shell was killed or the node's disk was "
+    "full";
 
 }  // namespace
 
@@ -95,7 +96,9 @@ Result<UniqueFd> OpenShells::attach(const std::string& id, const ChannelRequest&
                 "the shell has ended: " + recordings_.end_of(id).value_or(std::string(unrecorded_end)));
   Owner& owner = found->second;
   if (owner.subject != request.caller->subject)
-    return fail(Errc::forbidden, "only the user who opened a shell can attach to it");
+    return fail(
+        Errc::forbidden,
+        "only the user who opened a shell can attach to it; log in as that user, or open a new shell");
   if (is_revoked(owner)) return fail(Errc::not_found, "the shell has ended: the user's access was revoked");
   if (!request.user.empty() && request.user != owner.account)
     return fail(Errc::invalid_params, "--as " + request.user + ": the shell runs under another account");

@@ -13,7 +13,8 @@ constexpr std::chrono::hours prune_interval{1};
 
 Result<std::string> read_shell_id(const Value& params, const char* name) {
   if (params[name].is_string() && is_shell_id(params[name].as_string())) return params[name].as_string();
-  return fail(Errc::invalid_params, "expected the id of a shell, as `p2p_admin audit` shows it");
+  return fail(Errc::invalid_params,
+              "expected the id of a shell; list the ids with: p2p_admin audit --action channel.shell");
 }
 
 class ShellFeature final : public Feature {

@@ -79,9 +79,10 @@ Result<void> write_saved_start(const StateDir& state, std::string_view role, con
   const auto fits = [](const std::string& text) { return text.size() <= max_text_bytes; };
   if (!fits(start.address) || !fits(start.node_id) || !fits(start.advertise) ||
       !std::ranges::all_of(start.coordinators, fits) || start.coordinators.size() > max_coordinators)
-    return fail(Errc::invalid_params,
-                "an address or node name in the start options is over 255 bytes, or there are more than 64 "
-                "coordinator addresses; correct the options");
+    return fail(
+        Errc::invalid_params,
+        "the node's start options were not saved: its name or one of its addresses (--listen, --advertise, "
+        "--coord) is over 255 bytes, or --coord has more than 64 addresses; correct these options");
   return state.update(starts_file, [&](std::string_view text) -> Result<Secret> {
     Result<Value> document = Value{{"format", starts_format}};
     if (!text.empty()) document = parse_starts(state, text);

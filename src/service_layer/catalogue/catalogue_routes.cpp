@@ -257,7 +257,7 @@ void peer_catalogue(ApiContext& api, const Request& request, HttpExchange& excha
         api, request, exchange,
         Error(Errc::not_found,
               "the requested version of this node's list of services no longer exists, probably because its "
-              "services have changed; request the version that the node announces now"));
+              "services have changed; request the list by the hash that this node now announces in gossip"));
   respond_with_etag(api, request, exchange, *text, '"' + std::string(request.path_params[0]) + '"');
 }
 

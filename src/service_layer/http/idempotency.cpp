@@ -90,9 +90,13 @@ class Idempotency::Entry final : public HttpExchange {
     for (std::size_t* sum : {&owner_.bytes_, &usage->second.bytes}) *sum += sign > 0 ? bytes() : 0 - bytes();
   }
 
-  static constexpr std::string_view reason_streamed = "its response was streamed, and streams are not kept";
-  static constexpr std::string_view reason_too_long = "its response was too large to be kept";
-  static constexpr std::string_view reason_no_room = "there was no memory left to keep its response";
+  static constexpr std::string_view reason_streamed =
+      "its response was streamed, and streams are not kept; with a new key, the request would run a second "
+      "time";
+  static constexpr std::string_view reason_too_long =
+      "its response was too large to be kept; with a new key, the request would run a second time";
+  static constexpr std::string_view reason_no_room =
+      "there was no memory left to keep its response; with a new key, the request would run a second time";
 
   const std::string name;
   const Digest request;

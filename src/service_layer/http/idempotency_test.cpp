@@ -138,8 +138,9 @@ TEST_F(IdempotencyTest, a_request_whose_response_was_too_large_to_store_is_not_r
   EXPECT_EQ(
       request_once("alice", "k", "a", 200, std::string(Idempotency::max_response_bytes + 1, 'x')).size(),
       Idempotency::max_response_bytes + 5);
-  EXPECT_TRUE(
-      request_once("alice", "k", "a").ends_with("has run, but its response was too large to be kept"));
+  EXPECT_TRUE(request_once("alice", "k", "a")
+                  .ends_with("has run, but its response was too large to be kept; with a new key, the "
+                             "request would run a second time"));
   AnswerRecorder exchange;
   const auto stream = keys.begin("alice", "s", sha256("a"), exchange, false);
   stream.recorder->begin({});
@@ -147,8 +148,9 @@ TEST_F(IdempotencyTest, a_request_whose_response_was_too_large_to_store_is_not_r
   EXPECT_EQ(stream.recorder->queued(), 7u);
   stream.recorder->end();
   EXPECT_TRUE(exchange.begun && exchange.ended);
-  EXPECT_TRUE(
-      request_once("alice", "s", "a").ends_with("its response was streamed, and streams are not kept"));
+  EXPECT_TRUE(request_once("alice", "s", "a")
+                  .ends_with("its response was streamed, and streams are not kept; with a new key, the "
+                             "request would run a second time"));
 }
 
 TEST_F(IdempotencyTest, the_keys_of_one_subject_leave_room_for_others) {
@@ -179,7 +181,7 @@ TEST_F(IdempotencyTest, stored_responses_are_limited_for_each_subject_and_the_ol
   EXPECT_TRUE(request_once("alice", "19", "a").starts_with("again"));
   EXPECT_EQ(request_once("alice", "0", "a"),
             "conflict: Idempotency-Key: the request with this key has run, but there was no memory left to "
-            "keep its response")
+            "keep its response; with a new key, the request would run a second time")
       << "it does not run twice";
   EXPECT_EQ(request_once("bob", "0", "a", 200, large), "ran " + large);
   EXPECT_TRUE(request_once("bob", "0", "a").starts_with("again"));

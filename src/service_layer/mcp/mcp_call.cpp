@@ -288,7 +288,8 @@ void call_tool(ApiContext& api, const Request& request, HttpExchange& exchange, 
   McpReply reply(api, request, exchange, std::move(id));
   const Value& name = params["name"];
   if (!name.is_string())
-    return reply.send_protocol_error(Error(Errc::invalid_params, "name: expected the name of a tool"));
+    return reply.send_protocol_error(
+        Error(Errc::invalid_params, "name: expected the name of a tool, as tools/list returns it"));
   Result<Value> given = json::with_top_built(params["arguments"]);
   if (!given) return reply.send_protocol_error(given.error());
   Value arguments = given->is_null() ? Value::object() : *std::move(given);

@@ -57,7 +57,8 @@ Result<Envelope> read_message(const Request& request, const json::Limits& limits
   if (auto valid = check_envelope(*message); !valid) return fail(std::move(valid.error()));
   if (!message->method)
     return fail(Errc::invalid_request,
-                "method: missing; this node accepts only requests and notifications, not responses");
+                "method: missing; send a request such as tools/list, because this node does not accept "
+                "JSON-RPC responses");
   if (message->id && message->id->is_null()) return fail(Errc::invalid_request, "id: must not be null");
   if (message->params && !message->params->is_object())
     return fail(Errc::invalid_params, "params: expected an object");

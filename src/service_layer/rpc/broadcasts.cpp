@@ -109,7 +109,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
                                  "method on this node alone"
                            : bytes_ + text.size() > max_total_bytes
                                ? "the results exceed 64 MiB in total, the limit for a broadcast, so this "
-                                 "node's result was dropped; select fewer nodes"
+                                 "node's result was dropped, although the method ran; select fewer nodes"
                                : nullptr;
     if (too_much != nullptr) {
       without = too_large(std::move(without), too_much);

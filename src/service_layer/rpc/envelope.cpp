@@ -160,9 +160,10 @@ Result<void> check_envelope(const Envelope& envelope) {
     return invalid_member("method", "must be a string");
   if (envelope.params && !envelope.params->is_object() && !envelope.params->is_array() &&
       !envelope.params->is_null())
-    return invalid_member(
-        "params", "must be an object of named parameters, or an array of values in the declared order",
-        Errc::invalid_params);
+    return invalid_member("params",
+                          "must be an object of named parameters, or an array of values in the order of the "
+                          "method's parameters",
+                          Errc::invalid_params);
   if (envelope.target && !envelope.target->is_string())
     return invalid_member("target", "must be a string", Errc::invalid_params);
   if (envelope.timeout_ms && (envelope.timeout_ms->kind() != K::integer ||

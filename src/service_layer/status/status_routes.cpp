@@ -165,7 +165,8 @@ std::vector<Route> status_routes() {
                .response = "LocalService", .errors = {Errc::service_not_found}}},
       {.verb = "GET", .pattern = "/config", .handler = &config,
        .policy = {.min_role = Role::admin, .scope = "read:cluster"},
-       .doc = {.id = "getConfig", .tag = "Cluster", .summary = "List this node's settings with their origins",
+       .doc = {.id = "getConfig", .tag = "Cluster",
+               .summary = "List this node's settings and where each value was set",
                .response = R"({"type": "object", "required": ["keys"], "properties": {
                  "keys": {"type": "array", "items": {"type": "object", "required": ["key", "origin"],
                  "properties": {"key": {"type": "string"}, "value": {}, "origin": {"type": "string"},
