@@ -35,14 +35,16 @@ Installed install_jobs(NodeContext& node) { return std::make_unique<JobsFeature>
 
 AuditRecord job_end_record(const JobRecord& job) {
   const Value document = job.to_value(false);
-  Value failed = Value::array(), unknown = Value::array();
+  Value failed = Value::array(), unknown = Value::array(), not_run = Value::array();
   for (const JobNode& node : job.nodes) {
     if (node.has_failed()) failed.push_back(node.id);
+    if (node.has_failed() && node.outcome() == "not_run") not_run.push_back(node.id);
     if (node.outcome() == "unknown") unknown.push_back(node.id);
   }
   Value outcome{
       {"nodes", job.nodes.size()}, {"ok", document["success_count"]}, {"failed", std::move(failed)}};
   if (unknown.size() > 0) outcome.set("unknown", std::move(unknown));
+  if (not_run.size() > 0) outcome.set("not_run", std::move(not_run));
   AuditRecord record;
   set_actor(record, job.by);
   record.action = "job.end";

@@ -10,7 +10,8 @@ namespace p2p {
 namespace {
 
 Error audit_pool_is_busy() {
-  return {Errc::overloaded, "the node is busy reading other files; try again later",
+  return {Errc::overloaded,
+          "cannot read the audit log now: the node is busy with other files; try again in a few seconds",
           Value{{"retry_after", 1}}};
 }
 

@@ -69,7 +69,10 @@ export function textOfAct(entry: AuditEntry): string {
   if (action === 'job.start') return textOfJob(params, object);
   if (action === 'job.read') return `read the output of job ${object}`;
   if (action === 'job.end') {
-    const failed = Array.isArray(params['failed']) && params['failed'].length > 0 ? `, failed on ${params['failed'].join(', ')}` : '';
+    const listOf = (name: string): string[] => (Array.isArray(params[name]) ? params[name].map(String) : []);
+    const phrase = (words: string, nodes: string[]): string => (nodes.length > 0 ? `, ${words} ${nodes.join(', ')}` : '');
+    const notRun = listOf('not_run');
+    const failed = phrase('failed on', listOf('failed').filter((node) => !notRun.includes(node))) + phrase('not run on', notRun);
     return `${String(params['ok'])} of ${String(params['nodes'])} ok${failed}: job ${object}`;
   }
   if (action === 'broadcast' && at >= 0) return `broadcast ${method} on ${object.slice(at + 1)} nodes`;

@@ -30,9 +30,15 @@ std::string with_short_hashes(std::string text) {
 /// "4 of 5 ok, failed on web-3: ", before what the job ran, since long lines are cut at their end.
 std::string text_of_job_end(const Value& parameters) {
   std::string text = fmt::format("{} of {} ok", cell_text(parameters["ok"]), cell_text(parameters["nodes"]));
-  if (const Value& failed = parameters["failed"]; failed.is_array())
-    for (std::size_t at = 0; at < failed.size(); ++at)
-      text += (at == 0 ? ", failed on " : ", ") + cell_text(failed.as_array()[at]);
+  const Value &failed = parameters["failed"], &not_run = parameters["not_run"];
+  std::string ran, did_not_run;  // `failed` lists both
+  for (std::size_t at = 0; failed.is_array() && at < failed.size(); ++at) {
+    const bool has_run = !not_run.is_array() || std::ranges::count(not_run.as_array(), failed[at]) == 0;
+    std::string& list = has_run ? ran : did_not_run;
+    list += (list.empty() ? "" : ", ") + cell_text(failed[at]);
+  }
+  if (!ran.empty()) text += ", failed on " + ran;
+  if (!did_not_run.empty()) text += ", not run on " + did_not_run;
   if (const Value& unknown = parameters["unknown"]; unknown.is_array() && unknown.size() > 0)
     text += fmt::format(" (outcome unknown on {})", cell_text(unknown));
   return text + ": ";

@@ -18,6 +18,14 @@ Value record(const char* action, const char* object, Value params = {}) {
           {"outcome", "ok"}};
 }
 
+TEST(AuditLines, the_end_of_a_job_tells_a_failure_from_a_command_that_did_not_run) {
+  const Value end{{"nodes", 3},
+                  {"ok", 1},
+                  {"failed", Value::array({"db-1", "web-1"})},
+                  {"not_run", Value::array({"db-1"})}};
+  EXPECT_EQ(text_of_act(record("job.end", "j", end)), "1 of 3 ok, failed on web-1, not run on db-1: job j");
+}
+
 TEST(AuditLines, an_act_reads_like_the_command_that_did_it) {
   EXPECT_EQ(text_of_act(record("rpc", "system/execute_command@web-1", {{"command", "apt-get update"}})),
             "run -- apt-get update");
