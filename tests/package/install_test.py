@@ -73,7 +73,7 @@ class Installed(unittest.TestCase):
             {"hello/main.py": PYTHON_SERVICE}, "unshare", "--mount", "sh", "-c", AS_IN_A_CONTAINER, "sh", ROOT, writable,
             env={"XDG_STATE_HOME": str(writable), "JWT_SECRET_KEY_FILE": str(secret)})
         self.assertEqual(node.call("hello.greet"), '"hello world"')
-        self.assertIn("signed with HS256", node.log())
+        self.assertIn("signed with the algorithm HS256", node.log())
 
 
 if __name__ == "__main__":

@@ -105,7 +105,7 @@ class RootHelper(unittest.TestCase):
                 connection.connect(str(self.socket))
                 socket.send_fds(connection, [b"p2proot1" + (len(body) + missing).to_bytes(4, "little") + body], descriptors)
                 connection.shutdown(socket.SHUT_WR)
-                self.assertEqual(connection.recv(9), b"\x7frequest:")
+                self.assertEqual(connection.recv(9), b"\x7fthe comm")
         self.assertFalse((self.folder / "made").exists())
 
     def test_the_command_ends_with_its_caller(self):
