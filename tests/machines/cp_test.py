@@ -68,7 +68,7 @@ class Copying(MachinesTest):
     def test_a_revocation_ends_the_copy_and_leaves_the_old_file(self) -> None:
         web, token = self.webs[0], self.ctl.run("p2p_admin token issue -q --role admin").out.strip()
         web.put("/root/kept", "old")
-        copy = self.ctl.start(f"while echo more; do sleep 0.1; done | P2P_API_TOKEN={token} "
+        copy = self.ctl.start(f"while head -c 100000 /dev/zero; do sleep 0.1; done | P2P_API_TOKEN={token} "
                               "p2p_admin cp - web-1:/root/kept --as root")
         wait_for("the copy to begin", lambda: web.succeeds("ls /root/.p2p-part-*"))
         self.ctl.run(f"p2p_admin token revoke {token}")
