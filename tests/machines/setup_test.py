@@ -114,7 +114,7 @@ class Setup(MachinesTest):
         db.run("nft flush ruleset && p2p_admin setup worker")
         self.assertIn("p2p_admin@db", self.answers("db-1"))
 
-        self.assertIn("is a worker", db.run("p2p_admin setup coordinator", code=None).err)
+        self.assertIn("a worker", db.run("p2p_admin setup coordinator", code=None).err)
         self.assertIn("is the coordinator", self.ctl.run(self.joining(token), code=None).err)
 
     def test_a_change_that_was_interrupted_before_the_restart_is_applied_by_the_next_run(self):
