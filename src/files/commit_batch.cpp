@@ -15,8 +15,6 @@ constexpr std::size_t max_synced_singly = 16;
 /// Large files in a batch. Each costs a descriptor, and needs room on the disk beside its old version.
 constexpr std::size_t max_locked_parts = 8;
 constexpr std::size_t max_batch_changes = 4096, max_batch_text = std::size_t{1} << 20;
-/// The disk starts to write after so many changes, so that the commit has little left to wait for.
-constexpr std::size_t early_sync_step = 512;
 
 }  // namespace
 
@@ -34,26 +32,6 @@ void CommitBatch::add(Change change) {
   if (!syncs_each() && !changes_.back().is_locked) changes_.back().file.reset();
   if (changes_.size() >= max_batch_changes || locked_ >= max_locked_parts || text_bytes_ >= max_batch_text)
     commit();
-  else if (changes_.size() % early_sync_step == 0)
-    start_early_sync();
-}
-
-void CommitBatch::start_early_sync() {
-  if (early_sync_.valid() && early_sync_.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
-    return;
-  if (finish_early_sync(); early_error_ != 0 || file_systems_.empty()) return;
-  try {
-    early_sync_ = std::async(std::launch::async, [fd = file_systems_.begin()->second.get()] {
-      return fd < 0 || ::syncfs(fd) == 0 ? 0 : errno;
-    });
-  } catch (
-      const std::
-          system_error&) {  // NOLINT(bugprone-empty-catch): without a thread, the commit does all the work
-  }
-}
-
-void CommitBatch::finish_early_sync() {
-  if (early_sync_.valid()) early_error_ = early_sync_.get();
 }
 
 void CommitBatch::commit() {
@@ -80,11 +58,8 @@ void CommitBatch::commit() {
   locked_ = text_bytes_ = 0;
 }
 
-Result<void> CommitBatch::sync_file_systems() {
+Result<void> CommitBatch::sync_file_systems() const {
   if (syncs_each()) return {};
-  finish_early_sync();
-  errno = std::exchange(early_error_, 0);  // the kernel reports a failed write only once
-  if (errno != 0) return file_failure(target_.full_path(""), "syncing the file system");
   for (const auto& [device, fd] : file_systems_)
     if (fd && ::syncfs(fd.get()) != 0) return file_failure(target_.full_path(""), "syncing the file system");
   return {};

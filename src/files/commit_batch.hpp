@@ -6,7 +6,6 @@
 // Threads: one at a time. Lifetime: call `commit` before destroying it.
 #pragma once
 
-#include <future>
 #include <map>
 #include <string>
 #include <vector>
@@ -34,9 +33,7 @@ class CommitBatch {
   void commit();
 
  private:
-  [[nodiscard]] Result<void> sync_file_systems();
-  void start_early_sync();
-  void finish_early_sync();
+  [[nodiscard]] Result<void> sync_file_systems() const;
   [[nodiscard]] Result<void> replace(const Change& change);
   [[nodiscard]] Result<void> sync_entry(const Change& change);
   [[nodiscard]] bool syncs_each() const noexcept;
@@ -46,9 +43,6 @@ class CommitBatch {
   std::vector<Change> changes_;
   std::map<dev_t, UniqueFd> file_systems_;
   std::size_t locked_ = 0, text_bytes_ = 0;
-  std::future<int>
-      early_sync_;  // gives its errno; uses a descriptor of file_systems_, so it is declared later
-  int early_error_ = 0;
 };
 
 }  // namespace p2p
