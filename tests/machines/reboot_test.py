@@ -80,7 +80,7 @@ class Reboots(MachinesTest):
         self.assertRegex(said, r"(?s)web-2 +\| back.*coordinator-8001 \| draining.*reconnected.*3 of 3 ok")
         self.assertTrue({own, *before}.isdisjoint([self.ctl.boot_id(), *self.boot_ids()]))
         self.await_states(second="draining")
-        self.ctl.run("p2p_admin resume web-2")
+        wait_for("web-2 to know that the coordinator is back", lambda: self.ctl.succeeds("p2p_admin resume web-2"))
 
 
 if __name__ == "__main__":
