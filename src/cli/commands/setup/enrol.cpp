@@ -1,5 +1,7 @@
 #include "cli/commands/setup/enrol.hpp"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
