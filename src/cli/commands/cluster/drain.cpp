@@ -147,7 +147,7 @@ Command resume_command() {
 
 Command forget_command() {
   return {.name = "forget",
-          .purpose = "remove a machine that is down from the cluster's list of machines",
+          .purpose = "remove a machine that is off from the cluster's inventory",
           .run = &forget_node,
           .arguments = {acted_node},
           .options = {{.names = "--remove",

@@ -139,8 +139,8 @@ Result<int> show_services(const Invocation& args, CliContext& cli) {
   return show_one_or_all(args, cli, "NAME", service_list, "/local/services/", "/services");
 }
 
-constexpr Option sort_option{"--sort", "COL",
-                             "sort by this field of the JSON output; a leading - reverses the order"};
+constexpr Option sort_option{
+    "--sort", "COL", "sort by this field of the JSON output; prefix the field with '-' to reverse the order"};
 
 }  // namespace
 

@@ -134,8 +134,8 @@ void print_logs(CliContext& cli, const BroadcastResults& results) {
   for (std::size_t i = 0; i < std::min(logs.size(), max_logs); ++i)
     cli.terminal.out(fmt::format("\n{}:\n{}", logs[i].first, logs[i].second));
   if (logs.size() > max_logs)
-    cli.terminal.out(
-        fmt::format("\nand {}; use -o json to see all\n", quantity(logs.size() - max_logs, "more log")));
+    cli.terminal.out(fmt::format("\nand {} from other nodes; use -o json to see all logs\n",
+                                 quantity(logs.size() - max_logs, "more log")));
 }
 
 /// Lines such as "hint:  web-1, web-2: ...": each text that `text_of` finds in the rows once, with its nodes.

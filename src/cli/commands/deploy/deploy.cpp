@@ -161,8 +161,8 @@ Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const
   for (const std::string& path : package.private_paths) paths.push_back(cell_text(Value(path)));
   // An older coordinator does not pass on the protocol levels, so all of its nodes look old.
   cli.terminal.err(fmt::format(
-      "warning: an older p2p_admin makes these private files readable by every user: {}\nan older p2p_admin "
-      "may be running on {}; upgrade p2p_admin there first to keep the files private\n",
+      "warning: p2p_admin 1.1.0 or earlier makes these private files readable by every user: {}\n"
+      "such a release may be running on {}; upgrade p2p_admin there first to keep the files private\n",
       fmt::join(paths, ", "), counted_nodes(older)));
   return ", making private files readable on " + quantity(older.size(), "node");
 }
