@@ -58,7 +58,7 @@ constexpr SharedOption shared[] = {
     {selector_options,
      {.names = "--node",
       .value = "GLOB",
-      .purpose = "select nodes by name, 'web-*' or 'web-[1-10]'; !NAME excludes a node",
+      .purpose = "select nodes by name or glob ('web-*', 'web-[1-10]'); !NAME excludes one",
       .value_kind = ValueKind::node,
       .repeatable = true}},
     {selector_options,

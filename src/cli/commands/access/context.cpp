@@ -77,7 +77,7 @@ Result<SavedContext> context_from_arguments(const Invocation& args, const std::s
   context.name = args.text("NAME");
   if (!is_context_name(context.name))
     return fail(Errc::invalid_params, "'" + context.name + "' is not a valid name for a context",
-                Value{{"hint", "use letters, digits, -, _ and ., at most 64 characters"}});
+                Value{{"hint", "use 1 to 64 letters, digits, '-', '_' or '.', and do not start with '.'"}});
   context.coord = complete_address(args.text("coord"));
   if (context.coord.empty())
     return fail(Errc::invalid_params, "context add: --coord is missing",
@@ -207,7 +207,7 @@ Result<int> validate_contexts(const Invocation& args, CliContext& cli) {
 
 constexpr Option context_timeout{"--timeout", "DUR", "time limit for the check", "30s"};
 constexpr Option account_option{"--as", "USER",
-                                "save the Unix account that run, cp and shell use by default"};
+                                "the default Unix account for `run`, `cp` and `shell` in this context"};
 constexpr Argument context_argument{.name = "NAME",
                                     .purpose = "the name of the context, as listed by `context ls`",
                                     .required = true,

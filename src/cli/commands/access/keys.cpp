@@ -61,7 +61,9 @@ Result<int> show_ca(const Invocation& args, CliContext& cli) {
   const std::string authority = target->ca.empty() ? local_authority(cli.environment) : target->ca;
   if (authority.empty())
     return fail(Errc::not_found, "no CA certificate was found on this machine",
-                Value{{"hint", "log in first: p2p_admin login HOST:PORT --claim TOKEN"}});
+                Value{{"hint",
+                       "a cluster in local mode has no CA; in network mode, log in first: p2p_admin login "
+                       "HOST:PORT --claim TOKEN"}});
   cli.terminal.out(is_outdated_ca(authority, cli.clock.wall()) ? refreshed_ca(*target, authority, cli)
                                                                : authority);
   return 0;

@@ -60,7 +60,7 @@ class Claim {
       if (node && node->role == "coordinator") return {};
       is_worker = node.has_value();
       return fail(Errc::unavailable, address + " is a worker; users must log in at the coordinator",
-                  Value{{"hint", "use the address of the coordinator"}});
+                  Value{{"hint", "ask an administrator for the coordinator's address, and log in there"}});
     });
   }
 
@@ -185,7 +185,7 @@ Result<void> check_context_option(const Invocation& args, const Contexts& contex
   const std::string name = args.text("context");
   if (!is_context_name(name))
     return fail(Errc::invalid_params, "'" + name + "' is not a valid name for a context",
-                Value{{"hint", "use letters, digits, -, _ and ., at most 64 characters"}});
+                Value{{"hint", "use 1 to 64 letters, digits, '-', '_' or '.', and do not start with '.'"}});
   const auto saved = contexts.find(name);
   if (!saved || (*saved)->coord == address) return {};
   return fail(Errc::conflict, fmt::format("context '{}' is for {}", name, (*saved)->coord),
@@ -331,7 +331,7 @@ Result<int> log_in(const Invocation& args, CliContext& cli) {
   if (!cli.environment.coord.empty())
     cli.terminal.note(
         "the environment variable P2P_COORD is set, so commands use that address instead of the saved "
-        "context\n");
+        "context; unset it to use the context\n");
   return run_whoami(args, cli, {}, name);
 }
 
@@ -402,7 +402,7 @@ Command login_command() {
             "the user name to create, when you log in as the cluster's first administrator (env USER)"},
            {.names = "--context",
             .value = "NAME",
-            .purpose = "save the cluster's address under this name, for use with --context",
+            .purpose = "save the login under this name, which later commands accept in --context",
             .default_value = "default",
             .value_kind = ValueKind::context},
            {"--timeout", "DUR", "time limit for the login", "30s"}},
