@@ -31,8 +31,10 @@ inline constexpr std::size_t max_environment_bytes = std::size_t{96} << 10;
   if (variables.size() > max_variables) return "env: more than 64 variables";
   std::size_t bytes = 0;
   for (const auto& [name, value] : variables.as_object()) {
+    if (name.empty() || name.size() > max_variable_name)
+      return "env: the name of an environment variable must have 1 to 128 characters";
     if (!is_variable_name(name))
-      return "env: a name must have 1 to 128 letters, digits and underscores, and not begin with a digit";
+      return "env: the name of an environment variable must match [A-Za-z_][A-Za-z0-9_]*";
     if (value.is_null()) continue;
     if (!value.is_string() || value.as_string().contains('\0'))
       return "env: the value of " + name + " must be a string without NUL bytes";

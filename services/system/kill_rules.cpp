@@ -28,11 +28,11 @@ Error not_allowed_error(std::string message, std::string_view hint = {}) {
 }
 
 Error another_process(const std::string& process, double began, double expected_create_time) {
-  return Error(
-      Errc::conflict,
-      process + " is not the expected process: it started at " + seconds(began) + ", not at " +
-          seconds(expected_create_time),
-      Value{{"create_time", began}, {"hint", "list the processes again with system/list_processes"}});
+  return Error(Errc::conflict,
+               process + " is not the expected process: it started at " + seconds(began) + ", not at " +
+                   seconds(expected_create_time),
+               Value{{"create_time", began},
+                     {"hint", "list the processes again with the method system.list_processes"}});
 }
 
 }  // namespace

@@ -77,8 +77,9 @@ void Run::describe() {
                       {"minimum", 1},
                       {"default", 30},
                       {"description",
-                       "in seconds, up to the setting system.execute_timeout_max (590 unless changed); if "
-                       "omitted, the timeout that the caller set for the whole call applies, if any"}});
+                       "the command's time limit in seconds, up to the setting system.execute_timeout_max "
+                       "(590 unless changed); if omitted, the timeout that the caller set for the whole call "
+                       "applies, or else 30 s"}});
       parameter(method, "working_dir", or_null(text(1, 4096), "string"));
     } else if (method.name == "list_processes") {
       parameter(method, "filter_name", or_null(text(1, 255), "string"));

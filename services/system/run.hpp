@@ -215,21 +215,24 @@ class Run : public p2p::BaseService {
                  public = true, role = "admin", idempotent = true, timeout = 600, failed_if = "!success");
   Task<Value> verify_audit();
 
-  SERVICE_METHOD(
-      read_calls, (method = "", errors = false, slow = "", text = "", limit = 100, before = {}, sort = ""),
-      description = "Lists the latest calls that reached the node, newest first unless `sort` names columns",
-      public = true, role = "viewer", idempotent = true);
+  SERVICE_METHOD(read_calls,
+                 (method = "", errors = false, slow = "", text = "", limit = 100, before = {}, sort = ""),
+                 description =
+                     "Lists the latest calls that reached the node, newest first; `sort` sets another order, "
+                     "such as -duration_ms for the slowest first",
+                 public = true, role = "viewer", idempotent = true);
   std::vector<Value> read_calls(std::string method, bool errors, std::string slow, std::string text,
                                 std::int64_t limit, Positions before, std::string sort);
 
   // ---- cached results
 
   // Called by other nodes. Services use `cache.invalidate(...)`, operators `p2p_admin cache invalidate`.
-  SERVICE_METHOD(invalidate_results, (results),
-                 description =
-                     "Invalidates cached results on this node; `results` selects them: {\"method\", "
-                     "\"params\"}, {\"service\"}, {\"tag\"} or {\"all\": true}, or a list of these",
-                 public = true, role = "operator", idempotent = true);
+  SERVICE_METHOD(
+      invalidate_results, (results),
+      description =
+          "Invalidates cached results on this node; `results` is an object, or a list of objects, with one "
+          "of the fields method (optionally with params), service, tag or all (set to true)",
+      public = true, role = "operator", idempotent = true);
   InvalidatedResults invalidate_results(Value results) {
     return {runtime().invalidate_results(results, false).get<std::vector<std::string>>()};
   }

@@ -66,7 +66,7 @@ Task<ProcessInfo> Run::get_process_info(std::int64_t pid) {
       });
   if (!info)
     throw Error(Errc::method_failed, "there is no process " + std::to_string(pid),
-                Value{{"hint", "list the processes again with system/list_processes"}});
+                Value{{"hint", "list the processes again with the method system.list_processes"}});
   info->timestamp = timestamp();
   co_return *std::move(info);
 }

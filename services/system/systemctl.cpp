@@ -78,8 +78,8 @@ std::vector<std::string> journal_lines(const CommandOutcome& outcome) {
       outcome.err.contains("insufficient permissions") || outcome.err.contains("not seeing messages");
   if (lines.empty() && is_refused)
     lines.emplace_back(
-        "(the node's user may not read the journal: add it to the group systemd-journal, and restart the "
-        "node)");
+        "(the node's user may not read the journal: add that user to the group systemd-journal, and restart "
+        "the node)");
   return lines;
 }
 
@@ -95,8 +95,9 @@ void check_systemctl(const CommandOutcome& outcome) {
     case End::ended: break;
     case End::timed_out:
       throw Error(Errc::timeout,
-                  "systemctl did not finish within 20 s; systemd may still complete the action",
-                  Value{{"hint", "check the unit with action \"status\""}});
+                  "systemctl did not answer a query within 20 s; if you requested an action on a unit, "
+                  "systemd may still complete it",
+                  Value{{"hint", "to see the state of a unit: p2p_admin unit status NAME"}});
     case End::stopped: throw Error(Errc::cancelled, "the node is stopping");
     case End::no_directory:
     case End::not_started: throw Error(Errc::method_failed, "cannot start " + outcome.failure);

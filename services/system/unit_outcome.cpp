@@ -20,7 +20,7 @@ std::string end_of_process(const UnitState& state) {
 
 /// By the property Result of systemd.
 std::string reason_of_failure(std::string_view unit, const UnitState& state) {
-  if (state.result == "timeout") return "it was not ready in time";
+  if (state.result == "timeout") return "it exceeded a systemd time limit, such as TimeoutStartSec";
   if (state.result == "watchdog") return "its watchdog timed out";
   if (state.result == "oom-kill") return "it ran out of memory";
   if (state.result == "resources") return "the machine lacks a file or resource that the unit needs";

@@ -109,13 +109,14 @@ std::string AccessFeature::introduction() {
   const Result<Value> token = enrolment_->issue_join_token(Value::object(), {});
   const Result<Secret> claim = enrolment_->issue_claim({}, first_login_lifetime, {});
   const std::string address = node_.advertised().text();
-  if (!token || !claim) return "p2p_admin token join   creates a token with which another machine joins\n";
+  if (!token || !claim) return "to add a machine, create a join token: p2p_admin token join\n";
   return fmt::format(
       "serving https://{0}   cluster {1}\n"
       "add a machine:  p2p_admin worker --coord {0} --join-token {2}\n"
-      "                (one hour, one use; more: p2p_admin token join --uses 40 --ttl 24h)\n"
+      "                (works once, within an hour; for more machines: "
+      "p2p_admin token join --uses 40 --ttl 24h)\n"
       "log in:         p2p_admin login {0} --claim {3}\n"
-      "                (from any machine, as administrator; one hour, one use)\n",
+      "                (from any machine; makes you an administrator; works once, within an hour)\n",
       address, node_.facts.cluster_id.substr(0, 8), (*token)["token"].as_string(), claim->reveal());
 }
 

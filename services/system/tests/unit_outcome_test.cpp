@@ -38,7 +38,7 @@ TEST(UnitOutcome, a_failed_unit_says_how_it_failed) {
   EXPECT_THAT(after("start", failed + "ExecMainStatus=203\n"), HasSubstr("its program cannot be run"));
   EXPECT_THAT(after("start", failed + "Result=signal\nExecMainCode=2\nExecMainStatus=9\n"),
               HasSubstr("signal 9"));
-  EXPECT_THAT(after("start", failed + "Result=timeout\n"), HasSubstr("not ready in time"));
+  EXPECT_THAT(after("start", failed + "Result=timeout\n"), HasSubstr("systemd time limit"));
   EXPECT_THAT(after("start", failed + "Result=start-limit-hit\n"),
               HasSubstr("systemctl reset-failed web.service"));
 }
