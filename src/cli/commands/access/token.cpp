@@ -35,18 +35,18 @@ Result<std::string> id_of(std::string_view text) {
   const Result<TokenParts> parts = split_token(text);
   const Result<RawClaims> claims = parts ? read_token_claims(parts->claims) : fail(parts.error());
   if (claims) return claims->jti;
-  return fail(Errc::invalid_params, "not a valid token: " + claims.error().message(),
+  return fail(Errc::invalid_params, "not a valid token or API key (" + claims.error().message() + ")",
               Value{{"hint", "copy the whole token again, or use its id"}});
 }
 
 /// What to revoke: --user NAME, a whole token or API key (from stdin for "-"), or the id of one.
 Result<Value> revocation(const Invocation& args) {
   if (args.has("user") == args.has("ID"))
-    return fail(Errc::invalid_params,
-                "token revoke: specify exactly one of: a token, a token's id, or --user NAME",
-                Value{{"hint",
-                       "'p2p_admin token ls' shows the ids of join tokens; the audit log has the ids of "
-                       "access tokens"}});
+    return fail(
+        Errc::invalid_params, "token revoke: specify exactly one of: a token, a token's id, or --user NAME",
+        Value{{"hint",
+               "'p2p_admin token ls' shows the ids of join and claim tokens, 'p2p_admin user ls' those of "
+               "API keys, and 'p2p_admin audit --action token.issue' those of access tokens"}});
   if (args.has("user")) return Value{{"subject", args.text("user")}};
   const std::string text = args.text("ID");
   const Result<Secret> token = text == "-" ? read_token_file(text) : without_white_space(text);
@@ -98,12 +98,15 @@ Value with_times(Value claims) {
   return claims;
 }
 
+constexpr std::string_view unreadable_token_advice =
+    "copy the whole token again ('token show' cannot read join tokens, claim tokens or API keys)";
+
 Result<Value> read_part(std::string_view encoded, const char* which) {
   const auto text = from_base64url(encoded);
   Result<Value> part = text ? json::parse(*text) : fail(Errc::invalid_params, "");
   if (part && part->is_object()) return part;
-  return fail(Errc::invalid_params,
-              fmt::format("not a valid token: its {} cannot be read; copy the whole token again", which));
+  return fail(Errc::invalid_params, fmt::format("not a valid access token: its JWT {} cannot be decoded; {}",
+                                                which, unreadable_token_advice));
 }
 
 std::string expiry(const Value& claims, WallTime now) {
@@ -180,7 +183,9 @@ Result<int> show_token(const Invocation& args, CliContext& cli) {
   const Result<Secret> token = selected_token(args, cli.environment);
   if (!token) return fail(token.error());
   const Result<TokenParts> parts = split_token(token->reveal());
-  if (!parts) return fail(Errc::invalid_params, "not a valid token: " + parts.error().message());
+  if (!parts)
+    return fail(Errc::invalid_params, fmt::format("not a valid access token ({}); {}",
+                                                  parts.error().message(), unreadable_token_advice));
   const Result<Value> header = read_part(parts->header, "header"),
                       claims = read_part(parts->claims, "claims");
   if (!header) return fail(header.error());
@@ -284,11 +289,10 @@ Command token_command() {
                    .examples = {"p2p_admin token ls"}};
   const Command revoke{
       .name = "revoke",
-      .purpose = "revoke a join token, access token or API key",
+      .purpose = "revoke a join, claim or access token, or an API key",
       .run = &revoke_token,
       .arguments = {{.name = "ID",
-                     .purpose =
-                         "a join token, access token or API key, or its id; - reads it from standard input",
+                     .purpose = "the token or API key, or its id; - reads it from standard input",
                      .value_kind = ValueKind::token}},
       .options = {{.names = "--user",
                    .value = "NAME",
@@ -315,8 +319,8 @@ Command token_command() {
                    "how long the token is valid; limited by the node's auth.token_ttl setting",
                    "24h; 1h if the cluster uses TLS (network mode)"},
                   {"--subject", "NAME",
-                   "the user name that the audit log records for this token; you can choose another name "
-                   "only when you run the command on the node's machine",
+                   "the user name that the audit log records for this token; to give a name other than your "
+                   "own, run the command on the node's machine",
                    "your user name"},
                   {.names = "--scope",
                    .value = "SCOPE",
@@ -327,7 +331,7 @@ Command token_command() {
       .examples = {"p2p_admin token issue --role viewer --ttl 30m",
                    "p2p_admin token issue --role viewer --ttl 1h --subject dashboard"}};
   const Command show{.name = "show",
-                     .purpose = "print the contents of a token, without its signature",
+                     .purpose = "print the contents of an access token, without its signature",
                      .run = &show_token,
                      .arguments = {{.name = "FILE",
                                     .purpose = "a file that contains the token, or - for standard input",

@@ -26,11 +26,12 @@ std::unexpected<Error> damaged_archive(std::string_view why) {
               Value{{"hint", "use another backup; it must be a tar archive, plain or compressed with gzip"}});
 }
 
-std::unexpected<Error> archive_too_large() {
-  return fail(Errc::invalid_params,
-              fmt::format("the archive has more than {} entries or {} of unpacked data, which exceeds the "
-                          "limit for a backup; check that it is the right file",
-                          max_entries, size_text(max_unpacked_bytes)));
+std::unexpected<Error> archive_too_large(std::string_view limit) {
+  return fail(
+      Errc::invalid_params,
+      fmt::format(
+          "the archive has more than {}, which is the limit for a backup; check that it is the right file",
+          limit));
 }
 
 /// The uncompressed bytes. libarchive has a gzip filter, but that ignores the checksum.
@@ -82,9 +83,12 @@ class GzipInput {
 
 Result<std::string> checked_entry_name(const char* text) {
   const std::string_view given = text == nullptr ? "" : text;
-  if (given.empty() || given.size() > max_name_bytes)
+  if (given.empty())
+    return bad_entry(given, "is an entry without a name; use an archive made by 'p2p_admin backup'");
+  if (given.size() > max_name_bytes)
     return bad_entry(given,
-                     "has a name that is empty or too long; use an archive made by 'p2p_admin backup'");
+                     fmt::format("has a path longer than {} bytes; use an archive made by 'p2p_admin backup'",
+                                 max_name_bytes));
   if (given.starts_with('/'))
     return bad_entry(given, "has an absolute path; use an archive made by 'p2p_admin backup'");
   std::string name;
@@ -144,7 +148,9 @@ class TarReader {
         return unreadable();
       const Result<Entry> entry = entry_of(header);
       if (!entry) return fail(entry.error());
-      if (count == max_entries || entry->size > max_unpacked_bytes - bytes) return archive_too_large();
+      if (count == max_entries) return archive_too_large(fmt::format("{} entries", max_entries));
+      if (entry->size > max_unpacked_bytes - bytes)
+        return archive_too_large(size_text(max_unpacked_bytes) + " of unpacked data");
       bytes += entry->size;
       const auto copy = [&](int file, const std::string& path) { return copy_to(file, path, entry->size); };
       if (auto taken = take(*entry, copy); !taken) return taken;

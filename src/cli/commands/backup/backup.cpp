@@ -53,8 +53,8 @@ Value warn_of_each(CliContext& cli, const Names& names, std::string_view what) {
 }
 
 constexpr std::string_view skipped_file_text =
-    "left out of the backup: it is a special file, or a link that may point outside its service's data "
-    "folder; copy it separately if you need it";
+    "left out: backup and restore skip special files, and links that may point outside a service's data "
+    "folder; copy it yourself if you need it";
 
 struct BackupResult {
   backup::Written written;

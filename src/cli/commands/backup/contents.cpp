@@ -39,7 +39,10 @@ Result<std::string> state_prefix(const std::vector<Entry>& all) {
   for (const std::string& prefix : prefixes | std::views::take(max_candidates)) {
     if ((is_found && prefix.starts_with(found)) || ('/' + prefix).contains("/earlier/") || !has_key(prefix))
       continue;
-    if (is_found) return bad_entry(prefix, "is a second state directory; unpack the one you need with tar");
+    if (is_found)
+      return bad_entry(
+          prefix,
+          "is a second state directory, and only one can be restored; unpack the one you need with tar");
     found = prefix;
     is_found = true;
   }
@@ -54,12 +57,14 @@ Result<void> add_entry(Contents& contents, const std::string& name, Entry entry)
     const auto folder =
         contents.entries.try_emplace(name.substr(0, slash), Entry{.name = {}, .type = Type::folder});
     if (folder.first->second.type != Type::folder)
-      return bad_entry(entry.name, "is inside a file or a link; use an archive made by 'p2p_admin backup'");
+      return bad_entry(entry.name, "has a path that goes through '" +
+                                       shown_name(contents.prefix + folder.first->first) +
+                                       "', which is not a folder; use an archive made by 'p2p_admin backup'");
   }
   if (contents.entries.size() > max_entries)
     return bad_entry(entry.name,
-                     "exceeds the limit on the number of files and folders in a backup; check that you chose "
-                     "the right archive");
+                     "exceeds the limit of " + std::to_string(max_entries) +
+                         " files and folders in a backup; check that you chose the right archive");
   const auto [known, is_new] = contents.entries.try_emplace(name, entry);
   if (!is_new && (known->second.type != Type::folder || entry.type != Type::folder))
     return bad_entry(entry.name, "appears twice; use an archive made by 'p2p_admin backup'");
@@ -75,7 +80,9 @@ Result<void> take_entry(Contents& contents, Entry entry) {
   if (entry.type == Type::file || entry.type == Type::folder)
     return add_entry(contents, name, std::move(entry));
   if (part != Part::service_data)
-    return bad_entry(entry.name, "is a link or a special file; use an archive made by 'p2p_admin backup'");
+    return bad_entry(entry.name,
+                     "is a link or a special file, which only a service's data folder may contain; use an "
+                     "archive made by 'p2p_admin backup'");
   if (entry.type == Type::hard_link) {
     entry.target =
         entry.target.starts_with(contents.prefix) ? entry.target.substr(contents.prefix.size()) : "";
@@ -132,7 +139,9 @@ Result<Contents> read_contents(int archive) {
       if (auto taken = take_entry(contents, std::move(entry)); !taken) return fail(std::move(taken.error()));
     } else if (entry.type != Type::folder) {
       if (contents.prefix.starts_with(entry.name + '/'))
-        return bad_entry(entry.name, "is not a folder; use an archive made by 'p2p_admin backup'");
+        return bad_entry(entry.name,
+                         "is not a folder, but the path of the state directory goes through it; use an "
+                         "archive made by 'p2p_admin backup'");
       contents.outside.insert(entry.name.substr(0, entry.name.find('/', entry.name.find('/') + 1)));
     }
   }
