@@ -190,11 +190,11 @@ Result<void> keep_access_tables(const fs::path& old, const StateDir& state, Rest
     const bool is_usable = AccessStore::verify(document.reveal(), ca->certificate).has_value();
     if (!is_usable || next > max_other_access_files) {
       restored.warnings.push_back(fmt::format(
-          "the access file {} (users, machines and tokens) of the replaced state will not be merged into the "
-          "restored state, because {}; remove again any users, machines or tokens whose removal was recorded "
-          "only in that file",
+          "the replaced state's list of users, machines and tokens ({}) will not be merged into the restored "
+          "state, because {}; check that any that you removed or revoked since the backup are still gone, "
+          "and remove them again if not",
           name,
-          is_usable ? fmt::format("{} access files from earlier restores are already waiting to be merged",
+          is_usable ? fmt::format("earlier restores left {} such lists to merge, which is the limit",
                                   max_other_access_files)
                     : "it is not signed by the restored cluster's CA"));
     } else if (auto written = state.write(other_access_file(next), document.reveal()); !written) {

@@ -43,8 +43,11 @@ ActingAsOwner::ActingAsOwner(const std::filesystem::path& folder)
     nearest = nearest.parent_path();
   if (facts.st_uid == ::geteuid()) return;
   if (was_root_) {
-    if (::setgroups(0, nullptr) != 0 || ::setegid(facts.st_gid) != 0 || ::seteuid(facts.st_uid) != 0)
-      status_ = system_failure(folder.native(), "switching to the user who owns this directory");
+    if (::setgroups(0, nullptr) != 0 || ::setegid(facts.st_gid) != 0 || ::seteuid(facts.st_uid) != 0) {
+      Error error = system_failure(folder.native(), "switching to the user who owns this directory").error();
+      error.with("hint", "run this command as " + user_in_words(facts.st_uid));
+      status_ = fail(error);
+    }
   } else if (nearest == folder) {
     status_ = fail(Errc::forbidden, folder.native() + ": belongs to " + user_in_words(facts.st_uid),
                    Value{{"hint", "run this command as that user or as root"}});

@@ -284,7 +284,7 @@ Command broadcast_command() {
                    "stop calling further nodes when more than N have failed; 0 stops at the first failure"},
                   {"--first", "N", "stop after N nodes have succeeded, and exit with status 0"},
                   {"--quorum", "N|N%|majority",
-                   "stop as soon as N nodes have succeeded, or N successes are no longer possible"},
+                   "like --first, but also stop as soon as N successes are no longer possible"},
                   {"--min-ok", "N", "exit with status 0 if at least N nodes succeeded"},
                   {"--node-timeout", "DUR", "time limit for the call on each node", "the method's timeout"},
                   {.names = "--include-self", .purpose = "also call the node that you are connected to"},
@@ -295,7 +295,7 @@ Command broadcast_command() {
                   {.names = "--dry-run", .purpose = "list the selected nodes without calling them"}},
       .option_sets = fleet_change_options,
       .examples = {"p2p_admin broadcast system.get_system_info --role worker",
-                   "p2p_admin broadcast deploy.run version=1.2 --batch 25% --max-failures 0",
+                   "p2p_admin broadcast shop.upgrade version=1.2 --batch 25% --max-failures 0",
                    "p2p_admin broadcast system.get_system_info -o json | jq '.results[].result.hostname'"},
       .description =
           "Prints one row per node, with its result or error. Without selectors, it calls all nodes except "

@@ -88,14 +88,15 @@ Command cache_command() {
                    .value = "NAME",
                    .purpose = "remove the cached results of all methods of this service",
                    .value_kind = ValueKind::service},
-                  {"--tag", "TAG", "remove the cached results of all methods that declare this cache tag"},
+                  {"--tag", "TAG",
+                   "remove the cached results of all methods that have TAG in their cache_tags"},
                   {.names = "--all", .purpose = "remove all cached results"}},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin cache invalidate prices.get item=tea",
                    "p2p_admin cache invalidate --tag stock"},
       .description =
           "After a cached result is removed, the next call runs the method again. Exits with status 7 if a "
-          "node did not respond, and with status 8 if nothing matched."};
+          "node did not respond, and with status 8 if no node has matching cached results."};
   return {.name = "cache",
           .purpose = "manage cached method results (invalidate)",
           .examples = {"p2p_admin cache invalidate --tag stock"},

@@ -259,7 +259,7 @@ Command call_command() {
           .option_sets = fleet_change_options,
           .examples = {"p2p_admin call system.get_system_info",
                        "p2p_admin call system.execute_command command='uname -a'",
-                       "p2p_admin call deploy.run -d '{\"version\":\"1.2\"}'",
+                       "p2p_admin call shop.upgrade -d '{\"version\":\"1.2\"}'",
                        "p2p_admin call system.get_system_metrics | jq .cpu_percent"},
           .description =
               "Prints the result to stdout as JSON. Prints to stderr which node answered, how the call was "

@@ -19,10 +19,11 @@ inline constexpr Argument parameter_argument{
         "reads a file",
     .takes_rest = true,
     .value_kind = ValueKind::parameter};
-inline constexpr Option data_option{.names = "-d,--data",
-                                    .value = "JSON|@FILE|-",
-                                    .purpose = "pass all parameters as one JSON document",
-                                    .value_kind = ValueKind::file};
+inline constexpr Option data_option{
+    .names = "-d,--data",
+    .value = "JSON|@FILE|-",
+    .purpose = "pass all parameters as one JSON document; @FILE reads it from a file, and - from stdin",
+    .value_kind = ValueKind::file};
 inline constexpr Option no_cache_option{.names = "--no-cache",
                                         .purpose = "run the method even if a result is cached"};
 inline constexpr Option target_option{"--target", "T",

@@ -80,7 +80,7 @@ Command explain_command() {
           .arguments = {method_argument},
           .options = {target_option},
           .option_sets = request_options | selector_options,
-          .examples = {"p2p_admin explain system.ping", "p2p_admin explain deploy.run --target worker"},
+          .examples = {"p2p_admin explain system.ping", "p2p_admin explain shop.upgrade --target worker"},
           .description = "Does not call the method. Exits with status 8 if no node can run it.",
           .any_node = true};
 }

@@ -73,7 +73,7 @@ Result<Value> guess_value(const std::string& name, const std::string& text) {
   if (changed.empty()) return read;
   return fail(Errc::invalid_params, name + ": " + changed,
               Value{{"hint", fmt::format("to keep the number as typed, put it in double quotes, which makes "
-                                         "it a string; to accept the change, write := instead of = after {}",
+                                         "it a string; to accept the change, write {0}:= instead of {0}=",
                                          name)}});
 }
 
@@ -93,9 +93,9 @@ Result<Value> number_of_span(const std::string& name, const std::string& text, c
       unit == "seconds" ? std::chrono::seconds(1) : std::chrono::milliseconds(1);
   if (!unit.empty() && span % one == std::chrono::nanoseconds(0)) return span / one;
   return fail(Errc::invalid_params, fmt::format("{}: '{}' is not a number", name, text),
-              Value{{"hint", unit.empty()
-                                 ? "write a number without a unit; the parameter's description gives the unit"
-                                 : fmt::format("write a whole number of {}", unit)}});
+              Value{{"hint", unit.empty() ? "write a number without a unit; 'p2p_admin methods "
+                                            "SERVICE.METHOD' describes the method's parameters"
+                                          : fmt::format("write a whole number of {}", unit)}});
 }
 
 /// True, yes and on, as other languages and tools write them.
