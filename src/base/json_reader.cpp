@@ -31,10 +31,11 @@ std::string_view describe_syntax_error(std::string_view text, std::size_t at, bo
   if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF"))
     return "the text is UTF-16; JSON is UTF-8";
   if (at == 0 && text.starts_with("\xEF\xBB\xBF"))
-    return "a byte order mark; save the text as UTF-8 without one";
+    return "the text begins with a byte order mark; save it as UTF-8 without one";
   if (in_upper_half(text[at]) || in_upper_half(previous))
     return is_utf8(text) ? "a character outside a string"
-                         : "invalid UTF-8; the text may be ISO 8859-1 or Windows-1252: convert it with iconv";
+                         : "invalid UTF-8; if the text is ISO 8859-1 or Windows-1252, convert it: iconv -f "
+                           "WINDOWS-1252 -t UTF-8";
   if (static_cast<unsigned char>(text[at]) < 0x20) return "a control character in a string";
   if (at > 0 && text[at - 1] == '\\') return "an unknown escape";
   if (previous == '[' || previous == ':' || (previous == ',' && !in_object)) return "expected a value";

@@ -156,13 +156,13 @@ TEST(Json, refuses_invalid_utf8) {
     EXPECT_EQ(refusal("[\""s + bytes + "\"]").substr(0, 7), "line 1,") << bytes;
     EXPECT_FALSE(read("{\""s + bytes + "\":1}").has_value());
   }
-  EXPECT_EQ(
-      refusal("\"ab\xff\""),
-      "line 1, column 4: invalid UTF-8; the text may be ISO 8859-1 or Windows-1252: convert it with iconv");
+  EXPECT_EQ(refusal("\"ab\xff\""),
+            "line 1, column 4: invalid UTF-8; if the text is ISO 8859-1 or Windows-1252, convert it: iconv "
+            "-f WINDOWS-1252 -t UTF-8");
   EXPECT_EQ(refusal("\xFF\xFE{\0}\0"s), "line 1, column 1: the text is UTF-16; JSON is UTF-8");
   EXPECT_EQ(refusal("[\xC3\xA4]"), "line 1, column 2: a character outside a string");
   EXPECT_EQ(refusal("\xEF\xBB\xBF[1]"),
-            "line 1, column 1: a byte order mark; save the text as UTF-8 without one");
+            "line 1, column 1: the text begins with a byte order mark; save it as UTF-8 without one");
 }
 
 TEST(Json, bounds_the_depth) {

@@ -72,10 +72,11 @@ std::vector<LowLimit> low_process_limits(const ReadProcessLimit& read) {
     const bool is_fatal = value < limited.least;
     const std::uint64_t enough = limited.enough / limited.unit;
     low.push_back(
-        {fmt::format("the limit of {} is too low for a node{}: ulimit {} is {}; run ulimit {} {} before the "
-                     "start, or set {}= in the systemd unit",
+        {fmt::format("the limit of {} is too low for a node{}: ulimit {} is {}; run ulimit {} {} before "
+                     "starting the node, or set {}={}{} in the systemd unit",
                      limited.name, is_fatal ? "" : " with services and many clients", limited.flag,
-                     value / limited.unit, limited.flag, enough, limited.systemd),
+                     value / limited.unit, limited.flag, enough, limited.systemd, enough,
+                     limited.unit == kib ? "K" : ""),
          is_fatal});
   }
   return low;

@@ -76,7 +76,7 @@ const char* too_deep(std::string_view text, std::size_t max_dots, TomlPosition& 
       ++position.line;
       dots = 0;
     } else if (c == '.' && ++dots > max_dots) {
-      return "too many dots in one line; split it into several lines";
+      return "too many dots in one line";
     }
   }
   return nullptr;
@@ -162,7 +162,9 @@ Result<TomlNode> read_toml(std::string_view text, const TomlLimits& limits) {
   if (const std::string why = encoding_error(text); !why.empty())
     return fail(error_at(position_at(text, valid_utf8_bytes(text)), "the file " + why));
   TomlPosition position;
-  if (const char* why = too_deep(text, limits.dots, position)) return fail(error_at(position, why));
+  if (const char* why = too_deep(text, limits.dots, position))
+    return fail(error_at(position, std::string(why) + " (the limit is " + std::to_string(limits.dots) +
+                                       "); split it into several lines"));
   const toml::parse_result parsed = toml::parse(text);
   if (!parsed) {
     const toml::parse_error& error = parsed.error();

@@ -107,9 +107,9 @@ TEST(Toml, nesting_is_limited) {
 TEST(Toml, a_key_with_many_parts_does_not_overflow_the_stack) {
   EXPECT_TRUE(read_toml(repeated("a.", 1000) + "a = 1"));
   EXPECT_EQ(refused("x = 1\n" + repeated("a.", 400'000) + "a = 1"),
-            "2:1: too many dots in one line; split it into several lines");
+            "2:1: too many dots in one line (the limit is 2000); split it into several lines");
   EXPECT_EQ(refused("[" + repeated("a.", 400'000) + "a]"),
-            "1:1: too many dots in one line; split it into several lines");
+            "1:1: too many dots in one line (the limit is 2000); split it into several lines");
   std::string deepest = "b = 1";  // the deepest document that both limits permit
   for (int i = 0; i < 7; ++i) deepest = repeated("a.", 1990) + "a = [\n{" + deepest + "}\n]";
   EXPECT_TRUE(read_toml(deepest)) << refused(deepest);

@@ -115,7 +115,7 @@ Result<Names> alternatives_of(std::string_view text, std::size_t most) {
 Result<std::vector<std::string>> expand_ranges(std::string_view pattern, std::size_t most) {
   if (pattern.size() > max_range_pattern) {
     if (pattern.contains('['))
-      return invalid_range("the pattern is too long; a pattern with brackets may have 1024 bytes");
+      return invalid_range("the pattern is too long; a pattern with brackets may have at most 1024 bytes");
     return Names{std::string(pattern)};
   }
   Names names{""};

@@ -19,7 +19,8 @@ Result<Target> Target::parse(std::string_view selector) {
   if (selector == "local") return Target{Kind::local, {}, {}};
   if (selector.find_first_of("*?[") != selector.npos)
     return fail(Errc::invalid_params,
-                "target: a call runs on one node; use a broadcast to call all nodes that match");
+                "target: globs and ranges are not allowed, because a call runs on one node; use a broadcast "
+                "to call all nodes that match");
   if (selector == "coordinator" || selector == "worker") return Target{Kind::role, selector, {}};
   if (selector.starts_with("role:")) {
     const std::string_view role = selector.substr(5);
@@ -37,7 +38,7 @@ Result<Target> Target::parse(std::string_view selector) {
     return Target{Kind::node, selector, {}};
   }
   return fail(Errc::invalid_params,
-              "target: expected auto, local, a node id, coordinator, worker, role:... or tag:key=value");
+              "target: expected auto, local, a node id, coordinator, worker, role:NAME or tag:KEY=VALUE");
 }
 
 bool runs_here(const Target& target, const LocalNode& self) {

@@ -39,8 +39,9 @@ bool read_database(std::string_view text, unsigned& number) {
 }
 
 std::unexpected<Error> invalid_address(const std::string& why) {
-  return fail(Errc::invalid_params, "the URL of Redis " + why,
-              {{"hint", "redis://user:password@host:port/db, rediss://..., unix:///path"}});
+  return fail(
+      Errc::invalid_params, "the URL of Redis " + why,
+      {{"hint", "set REDIS_URL to redis://user:password@host:port/db, rediss://... (TLS) or unix:///path"}});
 }
 
 /// The parts of a URL, still with escapes. They point into it.
@@ -109,7 +110,8 @@ Result<void> read_query(std::string_view query, RedisAddress& address) {
     if (option.empty()) continue;
     const auto equals = option.find('=');
     if (equals == option.npos || equals == 0 || is_end_of_password(option, address))
-      return invalid_address("must have options as in ?db=1&name=value");
+      return invalid_address(
+          "has an invalid option after the ?; write each option as name=value, as in ?db=1");
     if (auto read = read_option(option.substr(0, equals), decoded(option.substr(equals + 1)), address); !read)
       return read;
   }
@@ -135,7 +137,8 @@ Result<RedisAddress> read_parts(const UrlParts& parts) {
   if (is_unix) {
     address.socket = decoded(parts.path);
     if (!parts.place.empty() || address.socket.size() < 2)
-      return invalid_address("lacks the path of the socket");
+      return invalid_address(
+          "must have an absolute socket path after unix://, as in unix:///run/redis/redis.sock");
   } else {
     if (auto read = read_place(parts.place, address); !read) return fail(read.error());
     if (!read_database(parts.path.substr(std::min<std::size_t>(1, parts.path.size())), address.database))
@@ -150,8 +153,8 @@ Result<void> check_scheme(std::string_view scheme) {
     if (equals_ignoring_case(scheme, known)) return {};
   if (scheme.contains("sentinel"))
     return invalid_address(
-        "must point to the data server, not to a Sentinel; use redis:// with a host name that follows the "
-        "master");
+        "must point to the data server, not to a Sentinel; use redis:// with a host name that always "
+        "resolves to the master");
   if (scheme.contains("cluster"))
     return invalid_address(
         "must begin with redis:// even for a cluster; name one of its nodes, and the others are discovered");

@@ -63,9 +63,13 @@ TEST(RedisAddress, an_invalid_address_is_refused) {
   EXPECT_EQ(address("redis://db:port"), "wrong: the URL of Redis has an invalid host or port");
   EXPECT_EQ(address("redis://:p w@db"),
             "wrong: the URL of Redis must not contain spaces or control characters; write a space as %20");
-  EXPECT_EQ(address("unix://redis.sock"), "wrong: the URL of Redis lacks the path of the socket");
+  EXPECT_EQ(address("unix://redis.sock"),
+            "wrong: the URL of Redis must have an absolute socket path after unix://, as in "
+            "unix:///run/redis/redis.sock");
   EXPECT_EQ(address("redis://db?db=x"), "wrong: the URL of Redis must name a database from 0 to 9999");
-  EXPECT_EQ(address("redis://db?db"), "wrong: the URL of Redis must have options as in ?db=1&name=value");
+  EXPECT_EQ(address("redis://db?db"),
+            "wrong: the URL of Redis has an invalid option after the ?; write each option as name=value, as "
+            "in ?db=1");
   EXPECT_TRUE(address("redis+sentinel://db/mymaster").contains("not to a Sentinel"));
   EXPECT_TRUE(address("redis+cluster://db").contains("name one of its nodes"));
 }

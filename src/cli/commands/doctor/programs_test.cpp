@@ -25,7 +25,7 @@ TEST_F(DoctorTest, disabled_redis_is_ok_and_an_invalid_address_fails) {
       "ok redis: switched off (with the settings of this shell, because no node reported its own)\n"
       "FAIL redis: the URL of Redis must begin with redis://, rediss:// or unix:// (with the settings of "
       "this shell, because no node reported its own) -> "
-      "redis://user:password@host:port/db, rediss://..., unix:///path\n");
+      "set REDIS_URL to redis://user:password@host:port/db, rediss://... (TLS) or unix:///path\n");
 }
 
 TEST_F(DoctorTest, what_a_node_says_of_its_redis_is_shown_with_the_remedy) {
