@@ -92,7 +92,7 @@ Result<void> AccessFeature::open_network() {
                          config.advertise};
   if (auto saved = write_saved_start(node_.state, facts.role, start); !saved)
     node_.log.warn("Main",
-                   "network.json: cannot be saved, so this node will not remember its start options: {}; "
+                   "cannot save this node's start options to network.json in its state directory: {}; "
                    "pass the same options again at the next start",
                    saved.error().message());
   if (enrolment_) inventory_->seed(node_.audit.file());

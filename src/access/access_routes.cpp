@@ -131,7 +131,7 @@ std::vector<Route> access_routes(AccessControl* control) {
        .policy = policies::manage_access, .accepts_idempotency_key = true,
        .doc = {.id = "revokeTokens", .tag = "Access",
                .summary = "Revoke a token, or all tokens of a user, on all nodes",
-               .description = "Send exactly one of `token`, `id` and `subject`.",
+               .description = "Send exactly one of `token`, `id` and `subject` (the name of a user).",
                .body = R"({"type": "object", "properties": {"token": {"type": "string"},
                  "id": {"type": "string", "description": "`jti` of a token, or id of an API key"},
                  "subject": {"type": "string"}}})",

@@ -137,7 +137,8 @@ bool AccessSync::survey_before_start() {
       return log_.warn(
           "Access",
           "another machine's access table (users and revocations) could not be applied and is ignored: {}; "
-          "the coordinator keeps its own, so act only if a user or a revocation is missing",
+          "the coordinator keeps its own, so if a user or a revocation is missing, add the user or revoke "
+          "the access again",
           accepted.error().message());
     has_answer = true;
     if (*accepted)
@@ -164,7 +165,8 @@ void AccessSync::ask_machines(std::vector<ServerAddress> machines) {
     if (const Result<bool> accepted = table_.accept(document); !accepted)
       log_.warn("Access",
                 "another machine's access table (users and revocations) could not be applied and is ignored: "
-                "{}; the coordinator keeps its own, so act only if a user or a revocation is missing",
+                "{}; the coordinator keeps its own, so if a user or a revocation is missing, add the user or "
+                "revoke the access again",
                 accepted.error().message());
   };
   survey(peers_, std::move(machines), take, [this] { is_polling_ = false; });

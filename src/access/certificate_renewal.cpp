@@ -99,9 +99,9 @@ void CertificateRenewal::renew_at_coordinator(const ClusterView& view) {
                is_apart = std::chrono::abs(own_time - time) > std::chrono::minutes(5);
     if (is_due_here && !is_due && is_apart && tls_.schedule().may_warn(node_.clock.now()))
       node_.log.warn("Main",
-                     "certificate: renewal is due only by this machine's clock, which is {} compared with "
-                     "the coordinator's; correct the clock that is wrong (timedatectl set-ntp true)",
-                     clock_offset_text(own_time - time));
+                     "certificate: renewal is due only by this machine's clock, which is {} {}the "
+                     "coordinator's; correct the clock that is wrong (timedatectl set-ntp true)",
+                     clock_offset_text(own_time - time), own_time < time ? "" : "of ");
     if (tls_.schedule().decide(is_due, hosts != tls_.certificate().hosts, node_.clock.now()))
       request_certificate();
   };
@@ -116,7 +116,9 @@ void CertificateRenewal::on_renewed() {
 
 void CertificateRenewal::on_failure(const Error& error) {
   if (tls_.schedule().failed(node_.clock.now()))
-    node_.log.warn("Main", "certificate: renewal failed, and it expires at {}: {}; the node keeps retrying",
+    node_.log.warn("Main",
+                   "certificate: cannot renew this node's certificate, which is valid until {}: {}; the node "
+                   "keeps retrying",
                    rfc3339(tls_.certificate().valid_until), error.message());
 }
 

@@ -66,7 +66,9 @@ class HostCheck final : public std::enable_shared_from_this<HostCheck> {
   [[nodiscard]] std::string refusal_of(const Endpoint& address) const {
     if (is_source(address)) return {};
     if (!is_of_this_machine(address)) return address_refusal(address, taken_);
-    return is_on_this_machine_ ? "" : "it is an address of the coordinator";
+    return is_on_this_machine_
+               ? ""
+               : "it is an address of the coordinator; give this node's own address with --advertise";
   }
 
   void check_next_name() {

@@ -92,7 +92,7 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
       {.verb = "POST", .pattern = "/auth/join", .handler = bound(&join, enrolment),
        .policy = policies::credential,
        .doc = {.id = "joinCluster", .tag = "Access", .summary = "Join the cluster with a join token",
-               .description = "`p2p_admin worker --join` sends this request.",
+               .description = "`p2p_admin worker --join-token TOKEN` sends this request.",
                .body = R"({"type": "object"})", .response = R"({"type": "object"})",
                .errors = {Errc::unauthenticated, Errc::conflict, Errc::invalid_params, Errc::rate_limited,
                           Errc::unavailable, Errc::audit_unavailable}}},

@@ -107,7 +107,8 @@ void InventorySync::seed(const std::filesystem::path& audit_file) {
                     "{}; machines that are off may not be listed in the inventory until they return",
                     page ? "the inventory was created from the machines named in the audit log, but only the "
                            "newest part of that log was searched"
-                         : page.error().message());
+                         : "cannot create the inventory from the machines named in the audit log: " +
+                               page.error().message());
   if (!page) return;
   for (const std::string& line : page->lines)  // the newest record of a name comes first, and decides
     if (std::optional<Machine> machine = machine_of_record(line)) inventory_.seed(*std::move(machine));

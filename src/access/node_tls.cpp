@@ -132,15 +132,17 @@ Result<void> NodeTls::set_public_certificate(const PublicCertificate* certificat
 ServerAddress NodeTls::address_of(const Endpoint& endpoint, const std::string& node_id,
                                   const std::string& role) const {
   ServerAddress address(endpoint, client_);
-  address.check_server = [cluster = self_.cluster_id, node_id, role](const TlsPeer& peer) -> Result<void> {
+  address.check_server = [cluster = self_.cluster_id, endpoint, node_id,
+                          role](const TlsPeer& peer) -> Result<void> {
     const Result<CertificateIdentity> identity = CertificateIdentity::parse(peer.uri);
     const bool is_it = identity && identity->cluster_id == cluster &&
                        (node_id.empty() || identity->node_id == node_id) &&
                        (role.empty() || identity->role == role);
     if (is_it) return {};
     return fail(Errc::unauthenticated,
-                "another server is at the address of " + (node_id.empty() ? role : node_id) + ": " +
-                    (peer.uri.empty() ? "its certificate does not name a node" : peer.uri));
+                "another server is at the address of " + (node_id.empty() ? role : node_id) + " (" +
+                    endpoint.address_text() + "): " +
+                    (peer.uri.empty() ? "its certificate is not that of a p2p_admin node" : peer.uri));
   };
   return address;
 }

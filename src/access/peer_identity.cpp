@@ -49,15 +49,15 @@ Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, bool accepts_retur
 
 Result<void> PeerIdentity::check_member(const Caller& peer) const {
   if (peer.subject == node_.facts.node_id)
-    return fail(
-        Errc::forbidden,
-        "request refused: its token was signed by this node itself, but it must come from another node");
+    return fail(Errc::forbidden, "request refused: it was signed by this node itself (" + peer.subject +
+                                     "), but only other nodes may send it");
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* member = view->find(peer.subject);
   if (member == nullptr || member->status == MemberStatus::dead || member->status == MemberStatus::left)
-    return fail(Errc::forbidden,
-                "request refused: the node that signed its token is not a live member of the cluster; try "
-                "again when 'p2p_admin nodes' shows that node as alive");
+    return fail(
+        Errc::forbidden,
+        "request refused: the calling node " + peer.subject +
+            " is not a live member of the cluster; try again when 'p2p_admin nodes' shows it as alive");
   return {};
 }
 
@@ -107,9 +107,10 @@ Result<std::string> PeerIdentity::make_proof(std::string_view peer, std::string_
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* member = view->find(peer);
   if (member == nullptr)
-    return fail(Errc::forbidden,
-                "request refused: the calling node is not a member of the cluster as far as this node knows; "
-                "if it has just joined, try again");
+    return fail(
+        Errc::forbidden,
+        "request refused: the calling node " + std::string(peer) +
+            " is not a member of the cluster as far as this node knows; if it has just joined, try again");
   return sign(proof_request(token), peer, member->tag("inst"));
 }
 
