@@ -20,9 +20,9 @@ Result<AuditHead> read_head(const Value& head) {
   if (!installation.is_string() || installation.as_string().size() > max_installation ||
       seq.kind() != Value::Kind::integer || seq.as_int() < 0 || !hash.is_string() ||
       !is_audit_hash(hash.as_string()))
-    return fail(
-        Errc::invalid_request,
-        "a message about audit hashes between two nodes is malformed; check that both run the same release");
+    return fail(Errc::invalid_request,
+                "a message between a node and a witness of its audit log is malformed; check that both nodes "
+                "run the same release");
   return AuditHead{.installation = installation.as_string(),
                    .link = {.seq = static_cast<std::uint64_t>(seq.as_int()), .hash = hash.as_string()}};
 }

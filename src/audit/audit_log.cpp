@@ -53,9 +53,10 @@ AuditLog::AuditLog(AuditSettings settings, std::unique_ptr<AuditStore> store, Au
   for (const AuditRecord& note : start.notes) {
     if (note.action != audit_moved_action)
       log_.warn(logger,
-                "{}: the end of the audit log was incomplete or changed when the node started; logging "
-                "continues; inspect {} and run 'p2p_admin audit verify'",
-                note.action, note.object);
+                "the audit log ended with {} line when the node started (recorded as {}); logging continues; "
+                "inspect {} in the audit log's folder, and run 'p2p_admin audit verify'",
+                note.action == "audit.torn" ? "an incomplete" : "a damaged or changed", note.action,
+                note.object);
     queue_.push_back(make_item(note, Durability::now, {}));
   }
   thread_ = std::thread([this] { run(); });

@@ -210,9 +210,9 @@ void NodeAudit::record_own(std::string action, std::string object, std::string o
 
 Error NodeAudit::cannot_record(std::string_view consequence) const {
   return {Errc::audit_unavailable,
-          fmt::format("audit log: cannot be written: {}, so {}; fix the cause on that node and try again; "
+          fmt::format("audit log: cannot be written: {}, so {}; fix the cause on node {} and try again; "
                       "GET /readyz shows when it has recovered",
-                      problem(), consequence)};
+                      problem(), consequence, node_id_)};
 }
 
 Error NodeAudit::not_recorded(std::string_view done) const {

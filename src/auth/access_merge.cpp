@@ -118,8 +118,8 @@ void add_keys(MergedTable& merged, User& user, const User& same) {
   user.keys.resize(std::min(user.keys.size(), AccessTable::max_keys));
   user.api_keys.resize(std::min(user.api_keys.size(), AccessTable::max_keys));
   merged.notes.push_back(
-      fmt::format("the user {} had too many keys and keeps at most {} login keys and as many API keys (the "
-                  "others no longer work)",
+      fmt::format("the user {0} has more than the limit of {1} login keys or {1} API keys, so the keys over "
+                  "the limit no longer work",
                   user.name, AccessTable::max_keys));
 }
 

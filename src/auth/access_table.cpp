@@ -239,7 +239,9 @@ void AccessTable::end_user(const std::string& name, WallTime now) {
 
 Result<void> AccessTable::revoke_token(std::string id, WallTime until) {
   if (id.size() < min_revoked_id || id.size() > max_revoked_id || !is_kid(id))
-    return fail(Errc::invalid_params, "id: expected the id of a token, at least its first 8 characters");
+    return fail(Errc::invalid_params,
+                "id: expected a token's id, or at least its first 8 characters (at most 64 letters, digits, "
+                "'_' and '-')");
   if (std::ranges::find(revoked_tokens, id, &RevokedToken::id) != revoked_tokens.end()) return {};
   if (revoked_tokens.size() >= max_revoked)
     return fail(Errc::conflict, fmt::format("the cluster has reached its limit of {} individually revoked "
@@ -252,7 +254,7 @@ Result<void> AccessTable::revoke_token(std::string id, WallTime until) {
 Result<void> AccessTable::revoke_subject(const std::string& subject, WallTime now) {
   if (!is_subject(subject))
     return fail(Errc::invalid_params,
-                "subject: expected the name of the user whose tokens are to be revoked");
+                "subject (user name): expected 1 to 512 bytes without control characters");
   if (find_revoked_subject(subject) == nullptr && revoked_subjects.size() >= max_revoked)
     return full("users whose tokens were revoked; try again tomorrow, when old revocations have expired",
                 max_revoked);

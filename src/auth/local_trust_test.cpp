@@ -53,7 +53,8 @@ TEST(LocalTrust, each_missing_condition_is_named) {
   const std::vector<Case> cases = {
       {[](auto& f) { f.enabled = false; },
        "auth.local_trust is off; send Authorization: Bearer with a token"},
-      {[](auto& f) { f.listeners_loopback = false; }, "this node listens on a network address"},
+      {[](auto& f) { f.listeners_loopback = false; },
+       "this node listens on a network address, so only its Unix socket gives access without a token"},
       {[](auto& f) { f.client_loopback = false; }, "request does not come over a loopback address"},
       {[](auto& f) { f.server_loopback = false; }, "request does not come over a loopback address"},
       {[](auto& f) { f.socket_owner = fail(Errc::not_found, "x"); },

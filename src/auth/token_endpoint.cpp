@@ -66,7 +66,7 @@ void read_subject(const Value& value, TokenRequest& request, ValidationErrors& p
   } else if (!is_subject(request.subject)) {
     problems.add("node_id", "must not contain control characters", value);
   } else if (request.subject.starts_with("service:")) {
-    problems.add("node_id", "must not start with service: (services have identities of their own)", value);
+    problems.add("node_id", "must not start with 'service:', which is reserved for services", value);
   }
 }
 
@@ -85,7 +85,10 @@ void read_scopes(const Value& value, TokenRequest& request, ValidationErrors& pr
   }
   for (const Value& item : value.as_array()) {
     if (!item.is_string() || !is_scope(item.as_string())) {
-      return problems.add("scopes", "must be scopes such as rpc:system/* or read:cluster", item);
+      return problems.add("scopes",
+                          "must each have the form rpc:SERVICE/METHOD, read:NAME or admin:NAME, such as "
+                          "rpc:system/* or read:cluster",
+                          item);
     }
     request.scopes.push_back({item.as_string()});
   }

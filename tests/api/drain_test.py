@@ -165,8 +165,8 @@ class Drain(ClusterCase):
         resource.prlimit(worker.pid, resource.RLIMIT_FSIZE, (file.stat().st_size, hard))
         for reason in (
             "audit log: the command was run, but could not be recorded: File too large",
-            "audit log: cannot be written: File too large, so the command was not run; fix the cause on that node "
-            "and try again; GET /readyz shows when it has recovered",
+            "audit log: cannot be written: File too large, so the command was not run; fix the cause on node "
+            f"{worker.id} and try again; GET /readyz shows when it has recovered",
         ):
             answer = self.act(first, worker, "drain")
             self.assertEqual((answer.status, answer.code), (503, "audit_unavailable"), answer)
