@@ -118,8 +118,7 @@ Result<void> write_template(const std::string& path, bool replace) {
   if (written.error().code() == Errc::conflict)
     return fail(
         Errc::conflict, path + " already exists",
-        Value{{"hint",
-               "overwrite it with p2p_admin config init --force, or check it with p2p_admin config check"}});
+        Value{{"hint", "add --force to overwrite it, or check it with: p2p_admin config check " + path}});
   return fail(Errc::unavailable,
               path + " cannot be written: " + written.error().message().substr(path.size() + 2),
               Value{{"hint", "p2p_admin config init --config ./p2p_admin.toml"}});
@@ -250,7 +249,12 @@ Command config_command() {
   const Command init{.name = "init",
                      .purpose = "write a configuration file with all settings, commented out",
                      .run = &config_init,
-                     .options = {{.names = "--force", .purpose = "overwrite an existing file"}, config_file},
+                     .options = {{.names = "--force", .purpose = "overwrite an existing file"},
+                                 {.names = "--config",
+                                  .value = "FILE",
+                                  .purpose = "the file to write (env P2P_CONFIG)",
+                                  .default_value = "/etc/p2p_admin/config.toml",
+                                  .value_kind = ValueKind::file}},
                      .examples = {"p2p_admin config init --config ./p2p_admin.toml"}};
   const Command path{.name = "path",
                      .purpose = "list the configuration files, highest priority first",

@@ -221,8 +221,10 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
     return check_same_machine(config);
   }
   if (config.role != "worker")
-    return fail(Errc::invalid_params, "a coordinator runs its own cluster and cannot join another",
-                Value{{"hint", "p2p_admin worker --coord HOST:PORT --join-token TOKEN"}});
+    return fail(
+        Errc::invalid_params, "a coordinator runs its own cluster and cannot join another",
+        Value{{"hint",
+               "to join a cluster, start a worker: p2p_admin worker --coord HOST:PORT --join-token TOKEN"}});
   const Result<StateDir> state = StateDir::open(config.state_dir);
   if (!state) return fail(state.error());
   JoinOrder order{config.coordinators, std::move(token), config.node_id, config.join_timeout};
@@ -235,9 +237,11 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
     if (!is_configured(config, "node.id")) order.node_id = machine_name();
   }
   if (order.node_id.empty())
-    return fail(
-        Errc::invalid_params, "this machine's host name is not a valid node id",
-        Value{{"hint", "choose a node id with --node-id NAME, using only a-z, 0-9, '.', '_' and '-'"}});
+    return fail(Errc::invalid_params,
+                "this machine's host name '" + host_name() + "' cannot be used as a node id",
+                Value{{"hint",
+                       "choose one with --node-id NAME: up to 63 characters (a-z, 0-9, '.', '_', '-') "
+                       "beginning with a letter or digit, and not a reserved word such as 'worker'"}});
   const Result<std::optional<Endpoint>> joined = join_cluster(order, *state, cli);
   if (!joined) {
     const Error& error = joined.error();

@@ -117,7 +117,7 @@ Result<int> run_node(const Invocation& args, CliContext& cli) {
 std::vector<Option> node_options() {
   return {
       {"--port", "N", "the TCP and UDP port for HTTP and for gossip between nodes; 0 picks any free port",
-       "8001; worker: first free port from 8001 (local mode: from 8002)"},
+       "8001; for a worker, the first free port from 8001, or from 8002 in local mode"},
       {"--address,--listen", "ADDR",
        "the address to listen on; use 0.0.0.0 to accept other machines, over TLS", "127.0.0.1"},
       {"--node-id,--name", "NAME", "unique node id, kept across restarts", "<role>-<port>"},
@@ -133,7 +133,8 @@ std::vector<Option> node_options() {
        .default_value = "./services",
        .value_kind = ValueKind::folder},
       {"--redis-url", "URL",
-       "also cache method results in this Redis server; an empty value disables Redis (env REDIS_URL)",
+       "cache method results in this Redis server as well as in memory; an empty value disables Redis (env "
+       "REDIS_URL)",
        "redis://localhost:6379"},
       {.names = "--ui-dir",
        .value = "DIR",
@@ -159,7 +160,7 @@ std::vector<Option> node_options() {
        .purpose = "write the log to this file instead of stderr",
        .value_kind = ValueKind::file},
       {"--ready-fd", "N",
-       "for start scripts: write a line of JSON to this file descriptor when the node is ready"},
+       "when the node is ready, write its id, port and pid to this file descriptor as a line of JSON"},
       {.names = "-v,--verbose", .purpose = "same as --log-level debug"}};
 }
 

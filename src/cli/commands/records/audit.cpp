@@ -127,7 +127,7 @@ Result<int> follow_audit(const Invocation& args, CliContext& cli, P2PClient& cli
     if ((*document)["truncated"] == Value(true))
       cli.terminal.err(
           "--- records arrived faster than this command could print them: some may be missing here; list "
-          "them with audit --since ---\n");
+          "them with p2p_admin audit --since TIME ---\n");
     printer.print_new((*document)["audit"]);
   }
   return client.cancelled() ? exit_interrupted : 0;
@@ -272,9 +272,10 @@ Command audit_command() {
       .examples = {"p2p_admin audit verify --node 'web-*'"},
       .description =
           "Each audit record contains the hash of the previous record, and other nodes store the latest "
-          "hash, so changed or removed records can be detected. Files that were removed by audit.max_age, "
-          "audit.max_size or logrotate are listed, but do not count as faults.\n"
-          "Exits with status 7 if a log fails the check."};
+          "hash, so changed or removed records can be detected. Old records that were deleted by logrotate "
+          "or because of the settings audit.max_age and audit.max_size are reported, but do not fail the "
+          "check.\n"
+          "Exits with status 7 if a node's log fails the check, or with status 1 if FILE does."};
   const Command acknowledge{
       .name = "acknowledge",
       .purpose = "accept the missing or changed records that `audit verify` reported",
@@ -287,8 +288,9 @@ Command audit_command() {
       .option_sets = request_options,
       .examples = {"p2p_admin audit acknowledge web-1 --reason 'restored from the backup of 3 May'"},
       .description =
-          "Records your name, the reason and the faults in the node's audit log. After that, `audit verify` "
-          "passes and mentions the gap. Any later change to the log is reported as a new fault."};
+          "Adds a record to the node's audit log with your name, the reason and the problems that were "
+          "found. After that, `audit verify` passes and mentions the acknowledgement. It fails again if more "
+          "records are changed or removed."};
   return {.name = "audit",
           .purpose = "show who did what on all nodes (also: verify, acknowledge)",
           .run = &show_audit,
@@ -308,8 +310,8 @@ Command audit_command() {
           .subcommands = {verify, acknowledge},
           .description =
               "Prints one line for each action that requires the operator or admin role, such as running a "
-              "command or restarting a unit. The newest record is last. -o wide adds the role, address and "
-              "trace id.\n"
+              "command or restarting a unit. The newest record is last. -o wide adds the user's role and "
+              "address, and the trace id.\n"
               "Exits with status 7 if the records of a selected node could not be fetched."};
 }
 
