@@ -50,14 +50,13 @@ struct P2PClient::Impl final : HttpResponseListener {
   /// Every connection sets and checks the URI, also those that others make with this address.
   static ServerAddress check_identity(ServerAddress server, std::shared_ptr<ServerIdentity> identity) {
     if (server.tls == nullptr) return server;
-    server.check_server = [identity = std::move(identity),
+    server.check_server = [identity = std::move(identity), address = server.text(),
                            check = server.check_server](const TlsPeer& peer) -> Result<void> {
       identity->uri = peer.uri;
       if (auto right = check ? check(peer) : Result<void>(); !right) return right;
       if (!identity->is_other()) return {};
-      return fail(Errc::unauthenticated,
-                  "a different node now responds at this address, so your access token was not sent to it; "
-                  "check the address");
+      return fail(Errc::unauthenticated, "a different node now responds at " + address +
+                                             ", so your access token was not sent to it; check the address");
     };
     return server;
   }
@@ -166,11 +165,9 @@ struct P2PClient::Impl final : HttpResponseListener {
         .with("hint", "allow more time: --timeout 2m");
   }
   Error too_large_error() const {
-    return Error(
-        Errc::too_large,
-        fmt::format(
-            "the response of {} is over {} MiB, which is the limit of the command line; request less data",
-            settings.address, settings.response_limit / (1024 * 1024)));
+    return Error(Errc::too_large, fmt::format("the response from {} is larger than {} MiB, the most that "
+                                              "this command accepts; request less data",
+                                              settings.address, settings.response_limit / (1024 * 1024)));
   }
   Error unreachable_error(const Error& why) const {
     const Value& reason = why.detail()["reason"];

@@ -10,7 +10,7 @@ namespace p2p {
 
 inline constexpr Option as_option{
     "--as", "USER", "act as this Unix user on the node's machine, outside the node's systemd sandbox",
-    "the account saved with `context add --as`"};
+    "the account saved with `context add --as`, or else the node's user"};
 
 /// The account named by --as, else by the context. Empty, also for `--as ''`: the node's own, inside its sandbox.
 [[nodiscard]] inline std::string as_user(const Invocation& args, const NodeSession& session) {

@@ -144,7 +144,8 @@ std::string unreachable_hint(const std::string& coord) {
   if (!place || host_kind(coord) != HostKind::loopback) return doctor;
   const std::string start = fmt::format("p2p_admin coordinator --port {}", place->port);
   if (coord == NodeTarget().coord)  // nobody has named a node
-    return "p2p_admin coordinator     or, for a cluster elsewhere: p2p_admin login HOST:PORT --claim TOKEN";
+    return "start a node on this machine: p2p_admin coordinator; or log in to a cluster elsewhere: p2p_admin "
+           "login HOST:PORT --claim TOKEN";
   return start + "     or     " + doctor;
 }
 

@@ -52,7 +52,7 @@ Command shell_command() {
                      .value_kind = ValueKind::node}},
       .options = {as_option,
                   {"--attach", "ID", "take over a shell of yours that is still open"},
-                  {"--replay", "ID", "play the recording of this shell; `audit` shows the id"},
+                  {"--replay", "ID", "play the recording of the shell with this id, which `audit` shows"},
                   {"--speed", "N", "with --replay: play N times as fast", "1"},
                   {.names = "--save",
                    .value = "FILE",

@@ -73,8 +73,9 @@ Result<void> ShellClient::take_welcome(const Value& welcome) {
                                      received = read_count(welcome["received"]);
   if (!position || !received || !welcome["id"].is_string() || !is_shell_id(welcome["id"].as_string()))
     return fail(Errc::parse_error,
-                "shell: the node's first message is not valid, so the connection was closed; check that the "
-                "node runs the same version of p2p_admin");
+                fmt::format("{} sent an invalid response to the request for a shell; check that it runs the "
+                            "same version of p2p_admin as this machine",
+                            to_.node));
   is_welcomed_ = true;
   if (!id_.empty()) {
     terminal_.say("reconnected");
@@ -86,7 +87,9 @@ Result<void> ShellClient::take_welcome(const Value& welcome) {
   stream_ = ShellStream(*position, *received);
   if (terminal_.is_raw())
     cli_.terminal.note(
-        fmt::format("shell {}; its output is recorded; to close it, press Enter and type ~.\r\n", id_));
+        fmt::format("connected to shell {}; its output is recorded; to close it, press Enter and type ~. "
+                    "(tilde, dot)\r\n",
+                    id_));
   return {};
 }
 
@@ -205,9 +208,10 @@ void ShellClient::explain_end(const Error& why) {
                       "run: p2p_admin shell {} --attach {}",
                       to_.node, to_.node, id_);
   else if (!is_welcomed_)
-    text +=
-        "; your last keystrokes may not have arrived, and the last output is only in the shell's recording "
-        "(see `shell --replay`)";
+    text += fmt::format(
+        "; your last keystrokes may not have arrived; to see the last output, run: p2p_admin shell {} "
+        "--replay {}",
+        to_.node, id_);
   if (terminal_.is_raw()) terminal_.reset_screen();
   terminal_.say(text);
 }
