@@ -346,9 +346,10 @@ Result<int> show_logs(const Invocation& given, CliContext& cli) {
   const bool truncated = std::cmp_greater(logs->lines.size(), *tail);
   if (truncated) logs->lines.erase(logs->lines.begin(), logs->lines.end() - *tail);
   if (truncated && !args.has("tail"))
-    cli.terminal.err(
-        fmt::format("older lines are not shown, only the last {}; {}\n", *tail,
-                    *tail < max_lines ? "use --tail N or --since to see more" : "narrow the filters"));
+    cli.terminal.err(fmt::format("older lines are not shown, only the last {}; {}\n", *tail,
+                                 *tail < max_lines
+                                     ? "use --tail N or --since to see more"
+                                     : "filter with --node, --level or --grep to see older ones"));
   if (is_name && logs->lines.empty())  // the log may have lines of a removed service
     if (auto found = find_service(client, service); !found) return fail(found.error());
   const int code = logs->is_complete ? 0 : exit_partial;

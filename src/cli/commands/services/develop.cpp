@@ -141,9 +141,9 @@ Command lint_command() {
           .option_sets = message_options | output_options,
           .examples = {"p2p_admin lint services/hello", "p2p_admin lint . -o json"},
           .description =
-              "Checks the service's names, the owners and modes of its files, whether it compiles, and the "
-              "methods that it declares. C++ is compiled as on a node, but in a temporary folder. The "
-              "service is loaded in a separate process and is not initialized.\n"
+              "Checks the names of the service and its files, their owners and modes, whether the service "
+              "compiles, and the methods that it declares. C++ is compiled as on a node, but in a temporary "
+              "folder. The service is loaded in a separate process, and its initialize() is not called.\n"
               "Exits with status 1 if a node would reject the service, and with status 0 if there are only "
               "warnings.",
           .label = "lint DIR"};

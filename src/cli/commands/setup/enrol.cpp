@@ -61,7 +61,7 @@ Result<void> plan_coordinator(const StateDir& state, const Config& config, Enrol
   if (membership_of(state) == Membership::worker)
     return fail(
         Errc::conflict,
-        "setup coordinator: this machine is already a worker in a cluster, so it cannot become a coordinator",
+        "setup coordinator: this machine is a worker in a cluster, so it cannot become a coordinator",
         Value{{"hint", "to start a new cluster here, stop the worker and delete " + config.state_dir}});
   if (config.origins.contains("node.address")) {
     if (const Result<Endpoint> at = Endpoint::parse(config.address, 0); !at || !at->is_loopback()) return {};
@@ -96,10 +96,11 @@ Result<void> check_changes_of_member(const StateDir& state, const Config& config
   const std::string id = config.node_id.empty() && last ? last->node_id : config.node_id;
   if (certificate_text(state, id).empty()) {
     if (!is_given("node.id")) return {};
-    return fail(
-        Errc::invalid_params,
-        "--node-id: this machine has not joined the cluster as " + id + "; nothing was changed",
-        Value{{"hint", "to join under that id, add --join-token with a token from `p2p_admin token join`"}});
+    return fail(Errc::invalid_params,
+                "--node-id: this machine has not joined the cluster as " + id + "; nothing was changed",
+                Value{{"hint",
+                       "to join under that id, create a token on the coordinator with `sudo p2p_admin token "
+                       "join`, and pass it with --join-token"}});
   }
   if (!is_given("join.coordinators") || was_removed({config.coordinators, {}, id}, state, clock).has_value())
     return {};

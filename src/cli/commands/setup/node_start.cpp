@@ -55,8 +55,8 @@ Result<void> check_both_directions(P2PClient& client, const Value& coordinators)
     tested = std::ranges::find_if(rows, [](const Value& row) { return row["back"].is_object(); });
   if (tested == rows.end())
     return fail(Errc::node_unreachable,
-                "no other node has responded to this worker; check the firewalls for TCP and UDP on the "
-                "nodes' ports, and run p2p_admin doctor");
+                "no other node has responded to this worker; check that the firewalls allow TCP and UDP on "
+                "each node's port (8001 by default), and run `sudo p2p_admin doctor`");
   Value one = Value::array();
   one.push_back(*tested);
   found->set("nodes", std::move(one));
@@ -75,7 +75,9 @@ Error not_joined_yet(P2PClient& client) {
   const Value& checks = status["ready_checks"];
   for (std::size_t i = 0; i < checks.size(); ++i)
     if (checks[i]["ok"] == Value(false)) error.with("cause", cell_text(checks[i]["text"]));
-  return error.with("hint", "check --coord, the coordinator and the firewall; the worker keeps trying");
+  return error.with("hint",
+                    "check that the coordinator is running, that --coord is its address, and that no "
+                    "firewall blocks its port; the worker keeps trying");
 }
 
 Result<StartedNode> check_joined(const PackagedUnit& unit, const std::string& state_dir, const Clock& clock) {

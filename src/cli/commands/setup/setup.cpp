@@ -120,17 +120,17 @@ std::vector<Option> with_setup_options(std::vector<Option> own, std::string_view
 }  // namespace
 
 Command setup_command() {
-  const Command coordinator{.name = "coordinator",
-                            .purpose = "make this machine the coordinator of a new cluster",
-                            .run = &set_up_node,
-                            .options = with_setup_options({}, "coordinator-8001"),
-                            .option_sets = message_options | output_options,
-                            .examples = {"sudo p2p_admin setup coordinator --allow-root"},
-                            .description =
-                                "Makes the node listen on the network, enables and starts "
-                                "p2p-admin@coordinator, and prints how to log in and "
-                                "add machines. Other settings in /etc/p2p_admin/config.toml are kept, and it "
-                                "is safe to run the command again."};
+  const Command coordinator{
+      .name = "coordinator",
+      .purpose = "make this machine the coordinator of a new cluster",
+      .run = &set_up_node,
+      .options = with_setup_options({}, "coordinator-8001"),
+      .option_sets = message_options | output_options,
+      .examples = {"sudo p2p_admin setup coordinator --allow-root"},
+      .description =
+          "Makes the node listen on the network, enables and starts the systemd unit p2p-admin@coordinator, "
+          "and prints how to log in and add machines. Other settings in /etc/p2p_admin/config.toml are kept, "
+          "and it is safe to run the command again."};
   const Command worker{
       .name = "worker",
       .purpose = "join this machine to a cluster as a worker",
@@ -155,13 +155,11 @@ Command setup_command() {
       .examples = {"sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token p2pj1... --allow-root",
                    "sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token-file - < join.token"},
       .description =
-          "Joins the cluster, enables and starts p2p-admin@worker, and waits until the worker and the "
-          "coordinator reach "
-          "each other. The token is not stored. Other settings in /etc/p2p_admin/config.toml are kept, and "
-          "it is safe to "
-          "run the command again."};
+          "Joins the cluster, enables and starts the systemd unit p2p-admin@worker, and waits until the "
+          "worker and the coordinator reach each other. The token is not stored. Other settings in "
+          "/etc/p2p_admin/config.toml are kept, and it is safe to run the command again."};
   return {.name = "setup",
-          .purpose = "start the packaged node as a system service (coordinator, worker)",
+          .purpose = "run a coordinator or worker under systemd (needs the Debian package)",
           .examples = {"sudo p2p_admin setup coordinator",
                        "sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token p2pj1..."},
           .subcommands = {coordinator, worker}};
