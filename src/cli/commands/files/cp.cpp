@@ -70,12 +70,11 @@ Result<int> run_cp(const Invocation& args, CliContext& cli) {
     return exit_nothing_matched;
   }
   if (plan->direction != CopyPlan::Direction::to_nodes && !plan->has_node_folders && nodes->size() > 1)
-    return fail(
-        Errc::invalid_params,
-        fmt::format(
-            "cp: {} are selected, but the target is a single file, which can be copied from only one node",
-            quantity(nodes->size(), "node")),
-        Value{{"hint", "select one node, or copy to a folder, such as logs/"}});
+    return fail(Errc::invalid_params,
+                fmt::format("cp: {} are selected, but the target is not a folder, so it can receive the file "
+                            "of only one node",
+                            quantity(nodes->size(), "node")),
+                Value{{"hint", "select one node, or copy to a folder, such as logs/"}});
   if (auto allowed = session.client().channel_access(nodes->front().id); !allowed)
     return fail(allowed.error());
   if (auto agreed = confirm_copy(args, cli, session, *plan, *nodes); !agreed) return fail(agreed.error());
@@ -97,15 +96,16 @@ Command cp_command() {
                      .required = true,
                      .takes_rest = true,
                      .value_kind = ValueKind::file}},
-      .options = {as_option,
-                  {"--owner", "USER:GROUP",
-                   "the owner and group of the copies; USER or :GROUP alone sets only that part",
-                   "that of the replaced file"},
-                  {"--mode", "MODE", "the permissions of the files, such as 0640",
-                   "those of the replaced file, or of the source if the file is new"},
-                  {.names = "--dry-run", .purpose = "list what would change, and write nothing"},
-                  {.names = "--diff", .purpose = "show the changed lines of text files"},
-                  {"--timeout", "DUR", "time limit for the whole copy", "none"}},
+      .options =
+          {as_option,
+           {"--owner", "USER:GROUP",
+            "the owner and group of the copies; USER alone sets only the owner, and :GROUP only the group",
+            "those of the replaced file"},
+           {"--mode", "MODE", "the permissions of the files, such as 0640",
+            "those of the replaced file, or of the source if the file is new"},
+           {.names = "--dry-run", .purpose = "list what would change, and write nothing"},
+           {.names = "--diff", .purpose = "show the changed lines of text files"},
+           {"--timeout", "DUR", "time limit for the whole copy", "none"}},
       .option_sets = fleet_change_options,
       .examples = {"p2p_admin cp nginx.conf :/etc/nginx/ --node 'web-*' --as root --dry-run --diff",
                    "p2p_admin cp :/var/log/syslog logs/ --node 'web-*' --as root",
@@ -119,7 +119,7 @@ Command cp_command() {
           "and an "
           "interrupted copy resumes when you run it again. -o wide lists the changed files. Exits with "
           "status 7 if "
-          "a node has failed. Requires the admin role."};
+          "the copy failed on any node. Requires the admin role."};
 }
 
 }  // namespace p2p

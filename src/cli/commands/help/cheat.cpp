@@ -106,13 +106,16 @@ Result<int> show_cheat(const Invocation& args, CliContext& cli) {
 std::span<const Recipe> cheat_sheet() noexcept { return recipes; }
 
 Command cheat_command() {
-  return {.name = "cheat",
-          .purpose = "show short examples by topic",
-          .run = &show_cheat,
-          .arguments = {{.name = "TOPIC",
-                         .purpose = "the topic: start, look, run, call, broadcast, logs, nodes, services, "
-                                    "contexts, access or scripts"}},
-          .examples = {"p2p_admin cheat run"}};
+  return {
+      .name = "cheat",
+      .purpose = "show short examples by topic",
+      .run = &show_cheat,
+      .arguments =
+          {{.name = "TOPIC",
+            .purpose =
+                "the topic: start, look (inspect the cluster), run, call, broadcast, logs, nodes, services, "
+                "contexts, access or scripts"}},
+      .examples = {"p2p_admin cheat run"}};
 }
 
 }  // namespace p2p

@@ -18,6 +18,7 @@ namespace {
 constexpr std::size_t input_piece = std::size_t{64} << 10;  // each node's thread holds two
 constexpr std::uint64_t max_input_lead = std::uint64_t{4} << 20, input_free_step = std::uint64_t{1} << 20;
 constexpr const char* input_buffer_name = "the temporary copy of standard input";
+constexpr const char* input_spool_name = "the temporary copy of standard input in $TMPDIR (default /var/tmp)";
 
 Result<UniqueFd> open_input_spool() {
   const char* const chosen = std::getenv("TMPDIR");  // NOLINT(concurrency-mt-unsafe): a client sets none
@@ -84,7 +85,8 @@ Result<bool> InputSource::copy_piece(std::string& piece) {
   if (got < 0 && errno != EINTR && errno != EAGAIN) return system_failure("standard input", "reading");
   if (got <= 0) return got != 0;
   const std::string_view bytes(piece.data(), static_cast<std::size_t>(got));
-  if (auto written = write_all(buffer_.get(), bytes, input_buffer_name); !written)
+  if (auto written = write_all(buffer_.get(), bytes, has_batches_ ? input_spool_name : input_buffer_name);
+      !written)
     return fail(written.error());
   const std::lock_guard lock(mutex_);
   end_ += bytes.size();

@@ -228,10 +228,11 @@ Result<void> check_raw_view(const Invocation& args, const CliContext& cli, const
                 Value{{"hint", "p2p_admin run --node NAME --raw -- COMMAND"}});
   const Value& node = job["nodes"][0];
   if (node["protocol_level"].get<int>(1) >= 2 || node["was_off"] == Value(true)) return {};
-  return fail(Errc::invalid_params,
-              fmt::format("--raw: {} is unknown or runs an earlier release, which sends only lines of text; "
-                          "check the node's name, upgrade the node, or omit --raw",
-                          cell_text(node["node_id"])));
+  return fail(
+      Errc::invalid_params,
+      fmt::format("--raw: node {} is unknown, or runs an earlier release that lacks --raw; look for it in "
+                  "`p2p_admin nodes`, and if it is listed, upgrade it or omit --raw",
+                  cell_text(node["node_id"])));
 }
 
 Result<Value> await_job(P2PClient& client, const std::string& job, std::chrono::milliseconds longest) {

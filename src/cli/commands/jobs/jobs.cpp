@@ -80,9 +80,11 @@ Result<JobRetry> plan_retry(P2PClient& client, const std::string& typed, bool in
   const Result<Value> job = id ? client.get(job_path(*id) + "?request=1") : fail(id.error());
   if (!job) return fail(job.error());
   if (!(*job)["request"].is_object())
-    return fail(Errc::invalid_request,
-                "jobs retry: the node that you are connected to, or the one that stores the job, runs an "
-                "earlier release, which cannot retry jobs; upgrade p2p_admin there");
+    return fail(
+        Errc::invalid_request,
+        fmt::format("jobs retry: the node that you are connected to ({}) or the one that stores the job ({}) "
+                    "runs an earlier release, which cannot retry jobs; upgrade p2p_admin there",
+                    client.address(), cell_text((*job)["node_id"])));
   const std::string first = (*job)["retry_of"].get<std::string>(*id);
   const Result<std::vector<std::string>> attempts = attempts_of(client, first, *id);
   if (!attempts) return fail(attempts.error());
@@ -337,7 +339,8 @@ Command jobs_command() {
                    .purpose = "also retry on nodes where it is unknown whether the command ran; the command "
                               "may then run twice"},
                   {.names = "--stdin",
-                   .purpose = "send standard input; required if the job was started with --stdin"},
+                   .purpose =
+                       "send standard input to the command; required if the job was started with --stdin"},
                   plan_job_option,
                   group_option,
                   raw_option,

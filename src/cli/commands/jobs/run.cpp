@@ -165,7 +165,7 @@ Error with_start_hint(Error error, const Value& body) {
                  "the node that you are connected to runs an earlier release, which lacks one of the options "
                  "that you used; nothing "
                  "was started")
-        .with("cause", error.message())
+        .with("cause", fmt::format("the node rejected the request: {}", error.message()))
         .with("hint", "upgrade the node");
   const bool is_response_lost = error.code() == Errc::timeout || error.code() == Errc::cancelled ||
                                 (error.code() == Errc::node_unreachable && error.detail()["hint"].is_null());
@@ -410,35 +410,36 @@ Command run_command() {
       .arguments = {{.name = "COMMAND",
                      .purpose = "the command that each node's shell runs; put -- before it",
                      .takes_rest = true}},
-      .options =
-          {as_option,
-           {.names = "--stdin", .purpose = "send standard input to the command on every node"},
-           {"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0", "all"},
-           {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
-           {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed"},
-           plan_job_option,
-           {.names = "--exec",
-            .purpose = "pass the arguments exactly as given, without shell interpretation"},
-           group_option,
-           raw_option,
-           {"--timeout", "DUR", "time limit on each node, such as 10m or 2h", "none"},
-           detach_job_option,
-           {.names = "--script",
-            .value = "FILE|-",
-            .purpose = "run this local script with the interpreter in its #! line; the words of COMMAND "
+      .options = {as_option,
+                  {.names = "--stdin", .purpose = "send standard input to the command on every node"},
+                  {"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0", "all"},
+                  {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
+                  {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed"},
+                  plan_job_option,
+                  {.names = "--exec",
+                   .purpose = "pass the arguments exactly as given, without shell interpretation"},
+                  group_option,
+                  raw_option,
+                  {"--timeout", "DUR", "time limit on each node, such as 10m or 2h", "none"},
+                  detach_job_option,
+                  {.names = "--script",
+                   .value = "FILE|-",
+                   .purpose =
+                       "run this local script with the interpreter in its #! line; the words of COMMAND "
                        "become the script's arguments",
-            .value_kind = ValueKind::file},
-           {.names = "--line-endings",
-            .value = "auto|lf|keep",
-            .purpose =
-                "how to treat the script's line endings; auto converts CRLF to LF and rejects mixed endings",
-            .default_value = "auto",
-            .choices = "auto|lf|keep"},
-           {.names = "--env",
-            .value = "NAME",
-            .purpose = "pass this environment variable to the command; its value is not stored with the job",
-            .repeatable = true},
-           {"--dir", "PATH", "the working directory on each node", "/"}},
+                   .value_kind = ValueKind::file},
+                  {.names = "--line-endings",
+                   .value = "auto|lf|keep",
+                   .purpose = "the script's line endings: auto converts CRLF to LF and rejects CR or mixed "
+                              "endings, lf converts all to LF, and keep sends the exact bytes",
+                   .default_value = "auto",
+                   .choices = "auto|lf|keep"},
+                  {.names = "--env",
+                   .value = "NAME",
+                   .purpose =
+                       "pass this environment variable to the command; its value is not stored with the job",
+                   .repeatable = true},
+                  {"--dir", "PATH", "the working directory on each node", "/"}},
       .option_sets = fleet_change_options,
       .examples =
           {"p2p_admin run --node 'web-*' -- systemctl is-active nginx",

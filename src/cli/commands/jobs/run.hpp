@@ -14,7 +14,8 @@ namespace p2p {
 inline constexpr Option group_option{.names = "--group", .purpose = "group nodes that have identical output"};
 inline constexpr Option raw_option{
     .names = "--raw",
-    .purpose = "write the command's output byte for byte, without a prefix; requires exactly one node"};
+    .purpose =
+        "write the command's output byte for byte, without the node's name; requires exactly one node"};
 inline constexpr Option detach_job_option{.names = "--detach",
                                           .purpose = "print the job id and return without waiting"};
 inline constexpr Option plan_job_option{.names = "--dry-run",
