@@ -48,8 +48,8 @@ void LiveConfig::on_read(Result<Config> reloaded) {
   } else {
     for (const std::string& mistake : config_errors(reloaded.error())) log_.error("Config", "{}", mistake);
     log_.error("Config",
-               "reload: the new configuration has errors, so the old one stays in effect; correct it and "
-               "send SIGHUP");
+               "reload: the new configuration has errors, so the old one stays in effect; correct the "
+               "errors and send SIGHUP to the node");
   }
   if (reload_pending_) return reload();
   report_to_systemd();

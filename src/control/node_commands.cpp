@@ -48,13 +48,13 @@ void NodeCommands::run(const std::string& id, const NodeCommandRequest& request,
   if (stopped_ && is_self) return done(fail(Errc::conflict, id + " is stopping"));
   if (stopped_)
     return done(fail(Errc::unavailable, peers_.self() + " is stopping",
-                     Value{{"hint", "repeat the command with --coord HOST:PORT of another node"}}));
+                     Value{{"hint", "repeat the command with another node's address: --coord HOST:PORT"}}));
   if (request.command == NodeCommand::forget) {
     if (!is_self) return forget(*member, std::move(done));
-    return done(fail(
-        Errc::conflict, "a node cannot forget itself: " + id,
-        Value{{"hint",
-               "stop the node (SIGTERM), then repeat the command with --coord HOST:PORT of another node"}}));
+    return done(fail(Errc::conflict, "a node cannot forget itself: " + id,
+                     Value{{"hint",
+                            "stop the node (SIGTERM), then repeat the command with another node's address: "
+                            "--coord HOST:PORT"}}));
   }
   is_self ? run_here(request, std::move(done)) : forward(id, request, std::move(done));
 }
@@ -169,10 +169,9 @@ void NodeCommands::stop() {
   for (auto& [number, order] : orders)
     order.done(fail(Errc::unavailable,
                     peers_.self() + " is stopping; " + order.id + " may or may not have run the command",
-                    Value{{"hint",
-                           "through a node that is still running, check whether the command took effect, and "
-                           "repeat it if not: "
-                           "p2p_admin nodes --coord HOST:PORT"}}));
+                    Value{{"hint", "check the state of " + order.id +
+                                       " with 'p2p_admin nodes --coord HOST:PORT' (the address of a running "
+                                       "node), and repeat the command if needed"}}));
 }
 
 }  // namespace p2p

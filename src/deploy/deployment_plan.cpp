@@ -202,12 +202,14 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
                       "canary and dry_run (true or false)");
     }
   }
-  if (!is_service_name(request.service) || request.service == "system")
-    return fail(Errc::invalid_params,
-                "service: expected a service name that matches [a-z][a-z0-9_-]{0,63} and is not 'system'");
+  if (request.service == "system")
+    return fail(Errc::invalid_params, "service: 'system' is the built-in service; choose another name");
+  if (!is_service_name(request.service))
+    return fail(Errc::invalid_params, "service: expected a service name that matches [a-z][a-z0-9_-]{0,63}");
   if (!is_package_hash(request.package))
     return fail(Errc::invalid_params,
-                "package: expected the hash of an uploaded package, 64 lowercase hexadecimal digits");
+                "package: expected the hash of a package uploaded with PUT /packages/{hash} (64 lowercase "
+                "hexadecimal digits)");
   if (options["batch"].is_null()) options.set("batch", "25%");
   options.set("method", "deploy/" + request.service);  // not called, but a broadcast needs one
   Result<BroadcastOptions> read = BroadcastOptions::read(std::move(options));

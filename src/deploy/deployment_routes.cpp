@@ -90,8 +90,10 @@ void remove_deployment(Deployments& deployments, ApiContext& api, const Request&
 void report_services(Deployments& deployments, const PeerCall& call, NodeDone reply) {
   const Value &version = call.body["version"], &service = call.body["service"];
   if (version.kind() != Value::Kind::integer || version.as_int() < 0 || !service.is_string())
-    return reply(fail(Errc::invalid_request,
-                      "body: expected a JSON object with version (a whole number) and service (a string)"));
+    return reply(
+        fail(Errc::invalid_request,
+             "refused a malformed request for deployment status from another node: expected the fields "
+             "version (a whole number) and service (a string); check that both nodes run the same release"));
   deployments.report(call.from.subject, static_cast<std::uint64_t>(version.as_int()),
                      service.as_string().substr(0, 64), std::move(reply));
 }
@@ -113,7 +115,8 @@ void add_deployment_routes(NodeContext& node, Deployments& deployments) {
        .policy = policies::deploy,
        .doc = {.id = "deployService", .tag = "Administration",
                .summary = "Deploy a service to many nodes in batches",
-               .description = "Upload the service's package (a tar archive of its folder) first. "
+               .description = "First upload the service's package (a tar archive of its folder) "
+                              "with `PUT /packages/{hash}`. "
                               "Nodes that are off or join later also receive the service.",
                .body = "DeploymentRequest",
                .example = R"({"service": "web_check",
@@ -130,9 +133,11 @@ void add_deployment_routes(NodeContext& node, Deployments& deployments) {
       {.verb = "POST", .pattern = "/deployments/{service}/rollback", .handler = bound(&roll_back_deployment, deployments),
        .policy = policies::deploy,
        .doc = {.id = "rollBackDeployment", .tag = "Administration",
-               .summary = "Roll back a service's unfinished rollout, its canary deployments, "
-                          "or its last deployment and node selection",
-               .description = "With the body `{\"dry_run\": true}` the response shows what would be "
+               .summary = "Roll back a service's last deployment",
+               .description = "If a rollout is unfinished, it is undone. Otherwise, if there are canary "
+                              "deployments, they are undone. Otherwise, the previous version and node "
+                              "selection are restored. "
+                              "With the body `{\"dry_run\": true}` the response shows what would be "
                               "rolled back, and nothing is changed.",
                .parameters = {{"service", "deployed_service"}}, .response = "Deployment",
                .errors = {Errc::not_found, Errc::conflict, Errc::audit_unavailable}}},

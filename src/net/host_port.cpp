@@ -21,6 +21,12 @@ std::unexpected<Error> invalid_address(std::string_view text) {
               fmt::format("'{}' is not a valid address: write HOST:PORT or [IPV6]:PORT", text.substr(0, 80)));
 }
 
+std::unexpected<Error> invalid_port(std::string_view text) {
+  return fail(
+      Errc::invalid_params,
+      fmt::format("'{}' is not a valid address: the port must be from 1 to 65535", text.substr(0, 80)));
+}
+
 std::optional<std::uint16_t> port_of(std::string_view text) {
   std::uint16_t port = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
@@ -91,9 +97,14 @@ Result<HostPort> split_host_port(std::string_view text, std::uint16_t default_po
     host = text.substr(0, colon);
     port = text.substr(colon);
   }
+  if (host.contains('.') && is_misread_as_address(host))
+    return fail(Errc::invalid_params,
+                fmt::format("'{}' is not a valid address: write the IP address without leading zeros",
+                            text.substr(0, 80)));
   if (!is_host(host)) return invalid_address(text);
   if (!port.empty()) {
     const auto number = port_of(port.substr(1));
+    if (port.front() == ':' && !number && is_number(port.substr(1))) return invalid_port(text);
     if (port.front() != ':' || !number) return invalid_address(text);
     parsed.port = *number;
   }

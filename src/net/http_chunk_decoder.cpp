@@ -31,7 +31,8 @@ HttpChunkDecoder::State HttpChunkDecoder::decode_size_digit(char c) {
   if (value < 0)
     return digits_ == 0 ? refuse("malformed chunked HTTP body: chunk size is not a hexadecimal number")
                         : end_size(c);
-  if (++digits_ > max_digits) return refuse("malformed chunked HTTP body: chunk size is too long");
+  if (++digits_ > max_digits)
+    return refuse("malformed chunked HTTP body: chunk size has more than 16 digits");
   chunk_left_ = chunk_left_ * 16 + static_cast<unsigned>(value);  // 16 digits fill the 64 bits exactly
   position_ = Position::size_digits;
   return State::more;
@@ -56,13 +57,13 @@ HttpChunkDecoder::State HttpChunkDecoder::decode_extension(char c) {
   if (!extensions_.take(c))
     return refuse("malformed chunked HTTP body: invalid character in a chunk extension");
   return ++dropped_bytes_ > max_dropped_bytes
-             ? refuse("malformed chunked HTTP body: chunk extensions are too long")
+             ? refuse("malformed chunked HTTP body: chunk extensions exceed 8 KiB in total")
              : State::more;
 }
 
 HttpChunkDecoder::State HttpChunkDecoder::decode_trailer(char c) {
   if (++dropped_bytes_ > max_dropped_bytes)
-    return refuse("malformed chunked HTTP body: trailers are too long");
+    return refuse("malformed chunked HTTP body: trailers and chunk extensions exceed 8 KiB in total");
   if (c == '\r') {
     if (!trailer_has_name_) return refuse("malformed chunked HTTP body: trailer without a name");
     position_ = Position::trailer_end;

@@ -81,10 +81,11 @@ struct HttpServer::Impl {
     if (paused && (!last_logged || now - *last_logged >= std::chrono::minutes(1))) {
       last_logged = now;
       recovery_log_due = true;
-      context->log.warn("Http",
-                        "out of file descriptors: new connections wait until others close; the limit allows "
-                        "{} connections, and {} are open; raise LimitNOFILE (systemd) or ulimit -n",
-                        max_connections, context->counters.connections.get());
+      context->log.warn(
+          "Http",
+          "out of file descriptors: new connections wait until others close; the open-file "
+          "limit allows at most {} connections, and {} are open; raise LimitNOFILE (systemd) or ulimit -n",
+          max_connections, context->counters.connections.get());
     } else if (!paused && std::exchange(recovery_log_due, false)) {
       context->log.info("Http", "file descriptors are free again: new connections are accepted");
     }

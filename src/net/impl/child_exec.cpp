@@ -159,6 +159,11 @@ std::unexpected<Error> exec_failed(const char* what, int number) {
   return fail(Errc::unavailable, fmt::format("{}: {}", what, system_error_text(number)));
 }
 
+std::unexpected<Error> setup_failed(const ChildPlan& plan, const char* what, int number) {
+  return fail(Errc::unavailable, fmt::format("cannot run {}: cannot set up its {}: {}", plan.program, what,
+                                             system_error_text(number)));
+}
+
 std::unexpected<Error> describe_failure(const ChildFailure& failure, const ChildPlan& plan) {
   const auto reason = system_error_text(failure.number);
   const bool missing = failure.number == ENOENT || failure.number == ENOTDIR;
@@ -169,10 +174,8 @@ std::unexpected<Error> describe_failure(const ChildFailure& failure, const Child
     case ChildFailure::Step::directory:
       return fail(code, fmt::format("cannot run in {}: {}", plan.spec.directory, reason));
     case ChildFailure::Step::exec: return fail(code, fmt::format("cannot run {}: {}", plan.program, reason));
-    case ChildFailure::Step::descriptors:
-      return exec_failed("cannot start a child process: cannot set up its file descriptors", failure.number);
-    case ChildFailure::Step::limits:
-      return exec_failed("cannot start a child process: cannot set its resource limits", failure.number);
+    case ChildFailure::Step::descriptors: return setup_failed(plan, "file descriptors", failure.number);
+    case ChildFailure::Step::limits: return setup_failed(plan, "resource limits", failure.number);
   }
   return exec_failed("cannot start a child process", failure.number);
 }
@@ -219,8 +222,7 @@ Result<void> open_output_file(ChildPlan& plan) {
   if (!opened) return exec_failed(("cannot write " + file).c_str(), errno);
   plan.output = duplicate_above_stderr(opened.get());
   plan.errors = duplicate_above_stderr(opened.get());
-  if (!plan.output || !plan.errors)
-    return exec_failed("cannot start a child process: cannot set up its file descriptors", errno);
+  if (!plan.output || !plan.errors) return setup_failed(plan, "file descriptors", errno);
   return {};
 }
 
@@ -249,13 +251,11 @@ Result<ChildPlanPtr> plan_child(ChildSpec spec, int output) {
   ChildPlanPtr plan(new ChildPlan(std::move(spec), std::move(*program)));
   const UniqueFd null(::open("/dev/null", O_RDWR | O_CLOEXEC));
   plan->null = duplicate_above_stderr(null.get());
-  if (!plan->null)
-    return exec_failed("cannot start a child process: cannot set up its file descriptors", errno);
+  if (!plan->null) return setup_failed(*plan, "file descriptors", errno);
   if (plan->spec.output < 0 && !plan->spec.output_file.empty()) return plan;
   plan->output = duplicate_above_stderr(plan->spec.output >= 0 ? plan->spec.output : output);
   plan->errors = duplicate_above_stderr(plan->spec.errors >= 0 ? plan->spec.errors : plan->output.get());
-  if (!plan->output || !plan->errors)
-    return exec_failed("cannot start a child process: cannot set up its file descriptors", errno);
+  if (!plan->output || !plan->errors) return setup_failed(*plan, "file descriptors", errno);
   return plan;
 }
 
@@ -268,8 +268,7 @@ Result<StartedChild> run_child_plan(ChildPlan& plan) {
   UniqueFd report(ends[1]);
   plan.report = duplicate_above_stderr(report.get());
   report.reset();
-  if (!plan.report)
-    return exec_failed("cannot start a child process: cannot set up its file descriptors", errno);
+  if (!plan.report) return setup_failed(plan, "file descriptors", errno);
   plan.parent = ::getpid();
   return fork_and_exec(plan, report_reader);
 }

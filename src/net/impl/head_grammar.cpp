@@ -71,15 +71,18 @@ std::string_view take_bytes(std::string_view& rest, std::size_t size) {
 /// `rest`: what follows the usable part of the target.
 HttpRefusal invalid_target(std::string_view rest) {
   if (!rest.substr(0, rest.find('\n')).contains(' '))
-    return invalid_head("the HTTP request line lacks the path or the version");
-  return invalid_head("the request's URL is empty or has a character that must be percent-encoded");
+    return invalid_head("the HTTP request line is incomplete: expected METHOD /PATH HTTP/1.1");
+  if (rest.starts_with(' '))
+    return invalid_head("the HTTP request line has more than one space after the method");
+  return invalid_head(
+      "the request's URL has a #, a control character or a non-ASCII character; percent-encode it");
 }
 
 /// method SP target SP HTTP/1.x CRLF
 std::optional<HttpRefusal> read_request_line(std::string_view& rest, HttpRequestHead& head) {
   head.method = take_bytes(rest, token_size(rest));
   if (head.method.empty() || !skip_expected(rest, " "))
-    return invalid_head("the HTTP method is empty or has a forbidden character");
+    return invalid_head("the HTTP request line must begin with a method, such as GET, followed by a space");
   head.target = take_bytes(rest, target_size(rest));
   if (head.target.empty() || !skip_expected(rest, " ")) return invalid_target(rest);
   if (skip_expected(rest, "HTTP/1.1\r\n")) return std::nullopt;
@@ -92,7 +95,8 @@ std::optional<HttpRefusal> read_request_line(std::string_view& rest, HttpRequest
 std::optional<HttpRefusal> read_field(std::string_view& rest, HttpRequestHead& head) {
   const std::string_view name = take_bytes(rest, token_size(rest));
   if (name.empty() || !skip_expected(rest, ":"))
-    return invalid_head("an HTTP header's name is invalid or not directly followed by a colon");
+    return invalid_head(
+        "each HTTP header must begin with a name, such as Content-Type, directly followed by a colon");
   const std::string_view value = take_bytes(rest, text_size(rest));
   if (!skip_expected(rest, "\r\n")) return invalid_head("a header's value has a forbidden character");
   head.fields.push_back({name, trimmed(value)});

@@ -27,8 +27,9 @@ std::unexpected<Error> listen_error(const Endpoint& at, int number) {
   const auto where = at.text();
   switch (number) {
     case EADDRINUSE:
-      return fail(Errc::conflict,
-                  fmt::format("port {} is already in use: cannot listen on {}", at.port, where));
+      return fail(Errc::conflict, fmt::format("cannot listen on {}: port {} is already in use; stop the "
+                                              "process that uses it, or choose another port",
+                                              where, at.port));
     case EADDRNOTAVAIL:
       return fail(
           Errc::invalid_params,
