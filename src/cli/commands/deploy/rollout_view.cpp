@@ -41,8 +41,8 @@ class RolloutView {
                             (read.error().code() == Errc::not_found && !at_.empty());
       if (!may_pass || cli_.clock.now() - heard_at_ > longest_silence_of_node)
         return read ? fail(Errc::timeout,
-                           "the node that you are connected to has no record of this rollout; to see which "
-                           "version runs where: p2p_admin deploy ls")
+                           "the node that you are connected to has no record of this rollout of " + service_ +
+                               "; to see which version runs where: p2p_admin deploy ls")
                     : fail(read.error());
       if (!client_.wait(before_next_try)) return leave();
     }

@@ -104,9 +104,11 @@ void report_members(const Value& nodes, const Value& status, DoctorReport& repor
     else if (!version.empty() && version != own_version)
       add_finding(findings, id, {}, fmt::format("version {}, this node runs {}", version, own_version));
     else if (!version.empty() && level != own_level)
-      add_finding(findings, id, {},
-                  fmt::format("{} release (protocol level {}, this node has {})",
-                              level < own_level ? "an older" : "a newer", level, own_level));
+      add_finding(
+          findings, id, {},
+          fmt::format("{} build of version {}, which has {} features (protocol level {}, this node has {})",
+                      level < own_level ? "an older" : "a newer", version,
+                      level < own_level ? "fewer" : "more", level, own_level));
   }
   for (const Finding& finding : findings) report_finding(finding, max_names, report);
   problems += findings.size();

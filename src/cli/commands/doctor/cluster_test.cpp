@@ -52,9 +52,9 @@ TEST_F(DoctorTest, a_member_with_the_same_version_but_another_protocol_level_is_
   Value self = node("b", "alive");
   self.set("self", true).set("metadata", Value{{"version", "1.0.0"}, {"protocol_level", 2}});
   report_members(nodes({node("a", "alive"), self}), status(false), report);
-  EXPECT_EQ(
-      output(),
-      "warn cluster: a runs an older release (protocol level 1, this node has 2) -> p2p_admin nodes a\n");
+  EXPECT_EQ(output(),
+            "warn cluster: a runs an older build of version 1.0.0, which has fewer features (protocol level "
+            "1, this node has 2) -> p2p_admin nodes a\n");
 }
 
 }  // namespace

@@ -202,8 +202,8 @@ Command doctor_command() {
           .examples = {"p2p_admin doctor", "p2p_admin doctor --coord 127.0.0.1:9001 -o json"},
           .description =
               "Checks this machine and the node without changing anything. Exits with status 1 if any check "
-              "reports FAIL.\nWith the Debian package, run it as root: it then checks the files of the "
-              "packaged node as the user p2p_admin sees them."};
+              "reports FAIL.\nWith the Debian package, run it as root: it then checks the node's files with "
+              "the permissions of the user p2p_admin."};
 }
 
 }  // namespace p2p

@@ -78,11 +78,12 @@ void report_own_port(const Value& found, const std::string& self, DoctorReport& 
   if (from.empty()) return;
   const std::string address = string_or_empty(found["address"]);
   const Closed closed(missing);
-  report.fail(
-      "network", fmt::format("{} at {} does not respond to {} {}", self, address, from, closed.text()),
-      open_port_on(self, address, closed) +
-          (closed.tcp && closed.udp ? "; if the address is wrong, restart that node with --advertise ADDRESS"
-                                    : ""));
+  report.fail("network",
+              fmt::format("{} at {} does not respond to {} {}", self, address, from, closed.text()),
+              open_port_on(self, address, closed) +
+                  (closed.tcp && closed.udp
+                       ? "; if the address is wrong, restart " + self + " with --advertise ADDRESS"
+                       : std::string()));
 }
 
 struct ClockOf {
@@ -162,7 +163,7 @@ void report_certificates(const Value& found, WallTime now, DoctorReport& report)
     report.fail(
         name,
         fmt::format("the certificate of {} expired on {}; other nodes refuse its calls", self, day(*own)),
-        "check the node's clock; the node renews its certificate as soon as it reaches a coordinator");
+        "check the node's clock; the node renews its certificate as soon as it reaches the coordinator");
   else if (now >= renewal_deadline(*own - certificate_lifetime, *own))
     report.warn(
         name, fmt::format("the certificate of {} expires on {} and could not be renewed", self, day(*own)),
@@ -178,9 +179,9 @@ void report_certificates(const Value& found, WallTime now, DoctorReport& report)
     report.warn(name, fmt::format("the certificate for browsers expires on {}", day(*browsers)),
                 "renew the certificate in the tls.cert file");
   if (report.lines().size() == lines)
-    report.ok(name, fmt::format("the certificate of {} is valid until {}, that of the CA until {}{}", self,
-                                day(*own), day(*ca),
-                                browsers ? ", the browser certificate until " + day(*browsers) : ""));
+    report.ok(name,
+              fmt::format("the certificate of {} is valid until {}, that of the CA until {}{}", self,
+                          day(*own), day(*ca), browsers ? ", that in tls.cert until " + day(*browsers) : ""));
 }
 
 void check_network(P2PClient& node, const Value& nodes, DoctorReport& report) {

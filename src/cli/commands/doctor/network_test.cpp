@@ -121,7 +121,7 @@ TEST_F(DoctorTest, certificates_are_reported_before_they_end) {
   EXPECT_EQ(
       output(),
       "ok certificates: the certificate of web1 is valid until 2026-12-20, that of the CA until 2036-12-20, "
-      "the browser certificate until 2026-12-01\n"
+      "that in tls.cert until 2026-12-01\n"
       "warn certificates: the certificate of web1 expires on 2026-11-29 and could not be renewed -> start "
       "the coordinator if it is down; otherwise, find the reason with p2p_admin logs --level warn\n"
       "warn certificates: the cluster's CA certificate expires on 2027-01-01 -> the coordinator renews it 30 "
@@ -130,7 +130,7 @@ TEST_F(DoctorTest, certificates_are_reported_before_they_end) {
       "warn certificates: the certificate for browsers expires on 2026-12-01 -> renew the certificate in the "
       "tls.cert file\n"
       "FAIL certificates: the certificate of web1 expired on 2026-11-21; other nodes refuse its calls -> "
-      "check the node's clock; the node renews its certificate as soon as it reaches a coordinator\n");
+      "check the node's clock; the node renews its certificate as soon as it reaches the coordinator\n");
 }
 
 }  // namespace

@@ -62,7 +62,7 @@ void report_health(const Value& health, const std::string& coord, DoctorReport& 
   if (version != product_version)
     return report.warn(name, fmt::format("{}; this program has version {}", text, product_version),
                        "if you have upgraded p2p_admin, restart the node; otherwise, install the same "
-                       "version on this machine and on the node's");
+                       "version on this machine and on the node's machine");
   report.ok(name, text);
 }
 
@@ -73,7 +73,7 @@ void report_clock(const Value& health, WallTime sent_at, std::chrono::nanosecond
   if (!node_time)
     return report.warn(name, "the node does not report its time, so its clock cannot be checked",
                        "the node may run another release; run p2p_admin version on this machine and on the "
-                       "node's, and compare");
+                       "node's machine, and compare the versions");
   const double apart = seconds(*node_time - sent_at) -
                        seconds(took) / 2;  // the node took its time about halfway through the request
   const std::string text =
@@ -129,15 +129,15 @@ void report_services(const Value& services, DoctorReport& report) {
     }
     if (status != "failed" && status != "error" && update == nullptr) continue;
     ++problems;
-    report.warn(
-        name,
-        service.first +
-            (update == nullptr ? " is in the state " + status
-                               : " runs its old version because the new one fails") +
-            ": " + text_of_reason(reason),
-        names_transient_error(text_of_reason(reason))
-            ? "fix the reported error; the node then loads the service automatically"
-            : "fix the service's files, which the node reloads immediately; p2p_admin lint lists all errors");
+    report.warn(name,
+                service.first +
+                    (update == nullptr ? " is in the state " + status
+                                       : " runs its old version because the new one fails") +
+                    ": " + text_of_reason(reason),
+                names_transient_error(text_of_reason(reason))
+                    ? "fix the reported error; the node then loads the service automatically"
+                    : "fix the service's files, which the node reloads immediately; to list all errors, run "
+                      "p2p_admin lint on the service's folder");
   }
   const Value& of_folder = services["problems"];
   for (std::size_t i = 0; i < of_folder.size(); ++i) {  // of the folder as a whole

@@ -28,8 +28,11 @@ Result<void> check_operands(const std::vector<CopyOperand>& sources, const CopyO
   std::set<std::string> names;
   for (const CopyOperand& source : sources) {
     if (source.is_remote == target.is_remote)
-      return wrong_copy("either the sources or the target must be on the nodes, but not both",
-                        "write a path on the nodes as :PATH, and a local name with a colon as ./NAME");
+      return wrong_copy(
+          target.is_remote
+              ? "a source and the target are both on the nodes; one side must be on this machine"
+              : "a source and the target are both on this machine; one side must be on the nodes",
+          "write a path on the nodes as :PATH, and a local name with a colon as ./NAME");
     if (source.node != sources[0].node)
       return wrong_copy("the sources name different nodes",
                         "write each source as :PATH, and select the nodes with --node");
@@ -53,9 +56,10 @@ Result<void> plan_upload(const Invocation& args, const std::vector<CopyOperand>&
   for (const CopyOperand& source : sources) {
     if (source.path == "-") {
       if (plan.request.kind == CopyTarget::Kind::folder)
-        return wrong_copy(
-            "standard input (-) must be the only source, and the target must be a file name, not a folder",
-            "p2p_admin cp - :/etc/motd");
+        return wrong_copy(sources.size() > 1
+                              ? "standard input (-) must be the only source"
+                              : "standard input (-) has no name, so the target must be a file, not a folder",
+                          "for example: p2p_admin cp - :/etc/motd");
       plan.request.kind = CopyTarget::Kind::file;
       plan.sources.push_back({"stdin", STDIN_FILENO});
     } else if (struct stat facts{}; ::stat(source.path.c_str(), &facts) == 0) {
@@ -75,9 +79,10 @@ Result<void> plan_download(const Invocation& args, const std::vector<CopyOperand
     plan.direction = CopyPlan::Direction::to_stdout;
     if (sources.size() > 1 || plan.is_dry_run || args.has("diff") || args.has("owner") || args.has("mode"))
       return wrong_copy(
-          "only one file can be copied to standard output (-), and not with --dry-run, --diff, --owner or "
-          "--mode",
-          "copy to a folder");
+          sources.size() > 1
+              ? "only one file can be copied to standard output (-)"
+              : "--dry-run, --diff, --owner and --mode cannot be used when the target is standard output (-)",
+          "copy to a folder instead");
     return {};
   }
   const Result<WantedAttributes> attributes = WantedAttributes::read(args.text("owner"), args.text("mode"));

@@ -167,7 +167,8 @@ class CopyRun {
       return fail(
           Errc::forbidden,
           "not copied: the node's id cannot be used as a folder name, because it is . or .. or contains a "
-          "slash; give the node another id, or copy one file to standard output with - as the target");
+          "slash; give the node another id with --node-id, or copy one file to standard output with - as the "
+          "target");
     return receive_tree(channel, options, &listener);
   }
 
