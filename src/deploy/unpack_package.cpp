@@ -132,8 +132,14 @@ class PackageLister {
     } else if (entry.type == S_IFLNK) {
       const char* const target = ::archive_entry_symlink(from);
       entry.content = target == nullptr ? "" : target;
-      if (entry.content.empty() || entry.content.starts_with('/') || entry.content.size() > max_package_path)
-        return bad_package(name, "is a symbolic link that leads outside the service's folder");
+      if (entry.content.empty()) return bad_package(name, "is a symbolic link with an empty target");
+      if (entry.content.starts_with('/'))
+        return bad_package(name,
+                           "is a symbolic link to an absolute path, outside the service's folder; use a "
+                           "relative link, or replace it with a copy");
+      if (entry.content.size() > max_package_path)
+        return bad_package(name, fmt::format("is a symbolic link whose target path is longer than {} bytes",
+                                             max_package_path));
     } else if (entry.type != S_IFDIR) {
       return bad_package(name, "is neither a file, a folder nor a symbolic link");
     }
@@ -161,7 +167,9 @@ class PackageLister {
   Result<void> add(PackageEntry entry, bool is_listed) {
     const auto [known, is_new] = entries_.try_emplace(entry.path, entry);
     if (!is_new && (known->second.type != S_IFDIR || entry.type != S_IFDIR))
-      return bad_package(entry.path, "is in the archive twice, or is both a folder and a file or link");
+      return bad_package(entry.path, known->second.type == S_IFDIR || entry.type == S_IFDIR
+                                         ? "is in the archive both as a folder and as a file or link"
+                                         : "is in the archive twice");
     if (is_listed) known->second.mode = entry.mode;
     if (entries_.size() - 1 > max_package_files)
       return bad_package("the archive", fmt::format("contains more than {} files", max_package_files));

@@ -53,7 +53,9 @@ Result<PieceTicket> TicketGate::admit(const TableSigner& signer, std::string_vie
                 "not signed by the coordinator");
   if (ticket->source != self_ || ticket->receiver != caller)
     return fail(Errc::forbidden,
-                "copy between nodes refused: its ticket (the coordinator's permission) names other nodes");
+                "copy between nodes refused: its ticket (the coordinator's permission) is for a copy from " +
+                    ticket->source + " to " + ticket->receiver + ", not from " + self_ + " to " +
+                    std::string(caller));
   if (ticket->expires < ticket_time(now))
     return fail(Errc::forbidden,
                 "copy between nodes refused: its ticket (the coordinator's permission) has expired; check "

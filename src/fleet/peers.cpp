@@ -118,9 +118,10 @@ Value forwarded_actor(const Caller& by) { return {{"subject", by.subject}, {"rol
 Result<AuditEvent> forwarded_event(const PeerCall& call, std::string action, std::string object) {
   const Value &subject = call.body["actor"]["subject"], &role = call.body["actor"]["role"];
   if (!subject.is_string() || !role.is_string() || !is_subject(subject.as_string()))
-    return fail(Errc::invalid_request,
-                "refused a malformed request from another node: actor must be an object with subject and "
-                "role; check that both nodes run the same release");
+    return fail(
+        Errc::invalid_request,
+        "refused a malformed request from node " + call.from.subject +
+            ": actor must be an object with subject and role; check that both nodes run the same release");
   auto by = std::make_shared<Caller>();
   by->subject = subject.as_string();
   by->role = role_of(role.as_string());

@@ -151,10 +151,9 @@ void Replication::fetch(const std::string& node, Peers::TextDone done) {
         if (!*alive) return;
         const Result<bool> accepted = document ? accept(*document) : fail(document.error());
         if (accepted) return done(std::move(document));
-        log_.warn(
-            spec_.logger,
-            "the {} of node {} could not be applied on this node: {}; this node continues with its own copy",
-            spec_.format.name, node, accepted.error().message());
+        log_.warn(spec_.logger,
+                  "cannot update the {} from node {}: {}; this node continues with its own copy",
+                  spec_.format.name, node, accepted.error().message());
         done(fail(accepted.error()));
       });
 }
@@ -228,13 +227,13 @@ void Replication::notify(const std::shared_ptr<Notice>& notice, const std::strin
     };
     if (is_same(notice->version) || is_same(own_version())) return done((*answer)["save_error"]);
     // It has a table from in between, or one that this node does not know.
-    fetch(node, [this, notice, save_error = (*answer)["save_error"], before = own_version(),
+    fetch(node, [this, notice, node, save_error = (*answer)["save_error"], before = own_version(),
                  done = std::move(done)](const Result<std::string>& document) mutable {
       if (document && store_.includes(*document, notice->document.reveal())) return done(save_error);
       notice->has_learnt = notice->has_learnt || (document && own_version() != before);
-      done(fail(Errc::conflict,
-                "that node has not applied the change: its copy of the cluster's data still differs from "
-                "this node's; see that node's log"));
+      done(fail(Errc::conflict, fmt::format("{} has not applied the change: its copy of the {} still differs "
+                                            "from that of {}; see the log of {}",
+                                            node, spec_.format.name, peers_.self(), node)));
     });
   };
   peers_.request(spec_.notice_route(), {.node = node, .body = notice->version, .timeout = confirm_timeout},
@@ -256,9 +255,10 @@ void Replication::on_notice(const PeerCall& call, NodeDone reply) {
   };
   if (document.is_string()) return respond(accept(document.as_string()));
   if (version.kind() != Value::Kind::integer || version.as_int() < 0)
-    return respond(Result<void>(fail(Errc::invalid_request,
-                                     "ignored a malformed update from another node: version must be a "
-                                     "number; check that both nodes run the same release")));
+    return respond(
+        Result<void>(fail(Errc::invalid_request,
+                          "ignored a malformed update from node " + call.from.subject +
+                              ": version must be a number; check that both nodes run the same release")));
   const bool has_it = hash.get<std::string>("").empty()
                           ? std::cmp_less_equal(version.as_int(), store_.version())
                           : hash.as_string() == store_.hash();

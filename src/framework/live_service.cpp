@@ -64,10 +64,10 @@ std::optional<FailureReason> LiveService::prepare() {
   std::vector<std::string> rejected;
   generation_ = make_generation(settings_.methods, &rejected);
   for (const std::string& method : rejected)
-    dependencies_.log.warn("Registry",
-                           "{}: method {} is not registered: its name is reserved (initialize, cleanup) or "
-                           "does not match [A-Za-z][A-Za-z0-9_]{{0,63}}; rename the method",
-                           name_, method);
+    dependencies_.log.warn(
+        "Registry", "{}: method {} is not registered: its name {}; rename the method", name_, method,
+        method == "initialize" || method == "cleanup" ? "is reserved"
+                                                      : "does not match [A-Za-z][A-Za-z0-9_]{0,63}");
   return std::nullopt;
 }
 

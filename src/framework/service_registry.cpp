@@ -157,8 +157,8 @@ void ServiceRegistry::mark_pending(const std::string& folder) {
   if (found == slots_.end() || std::exchange(found->second->pending, true)) return;
   log_.info("Registry",
             "{}: its folder has changed, but reload = \"manual\" is set; load the new version with "
-            "`p2p_admin service reload`",
-            found->second->service);
+            "`p2p_admin service reload {}`",
+            found->second->service, found->second->service);
   notify_changed(*found->second);
 }
 

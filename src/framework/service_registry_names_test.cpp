@@ -173,7 +173,8 @@ TEST_F(ServiceNamesTest, two_folders_may_hold_the_service_that_the_other_is_name
 
 TEST_F(ServiceNamesTest, the_name_system_is_reserved_for_the_built_in_service) {
   node.offer("system", "s1");
-  EXPECT_EQ(node.reason("system"), "the name system belongs to the built-in service");
+  EXPECT_EQ(node.reason("system"),
+            "the name system belongs to the built-in service; choose another service name");
   node.offer("x", "No Name", "x1");
   EXPECT_TRUE(node.reason("x").starts_with("'No Name' is not a valid service name")) << node.reason("x");
 }

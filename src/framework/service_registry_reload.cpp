@@ -52,7 +52,7 @@ void ServiceRegistry::make_candidate(Slot& at, ServiceOffer offer) {
   if (!is_service_name(name))
     problem = "'" + name + "' is not a valid service name: it must match [a-z][a-z0-9_-]{0,63}";
   else if (name == "system" && !builtin)
-    problem = "the name system belongs to the built-in service";
+    problem = "the name system belongs to the built-in service; choose another service name";
   else if (at.running != nullptr && at.service != name)
     problem = "the service is now named " + name + "; to rename it, remove the folder, then add it again";
   if (!problem.empty()) {
