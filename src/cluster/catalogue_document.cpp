@@ -141,17 +141,17 @@ Result<std::int64_t> seconds_as_ms(const Value& value) {
   if (value.is_null()) return 0;
   const bool number = value.kind() == Value::Kind::integer || value.kind() == Value::Kind::real;
   if (!number || !(value.as_double() >= 0 && value.as_double() * 1000 <= static_cast<double>(year_ms)))
-    return invalid_catalogue("a method's cache_ttl is not a number of seconds from 0 to one year");
+    return invalid_catalogue("cache_ttl is not a number of seconds from 0 to one year");
   return static_cast<std::int64_t>(std::llround(value.as_double() * 1000));
 }
 
 Result<MethodPolicy> read_policy(const Value& value) {
-  if (!value.is_object()) return invalid_catalogue("a method has no policy");
+  if (!value.is_object()) return invalid_catalogue("it has no policy");
   MethodPolicy policy;
   if (!value["role"].is_string()) return invalid_catalogue("policy.role is not a string");
   policy.role = role_of(value["role"].as_string());
   if (policy.role != Role::viewer && policy.role != Role::operator_ && policy.role != Role::admin)
-    return invalid_catalogue("the role that a method requires is not viewer, operator or admin");
+    return invalid_catalogue("its required role is not viewer, operator or admin");
   const auto timeout = read_whole_number(value, "timeout_ms", year_ms);
   const auto concurrency = read_whole_number(value, "max_concurrency", 1'000'000);
   const auto ttl = seconds_as_ms(value["cache_ttl"]);
@@ -181,10 +181,10 @@ Result<MethodPolicy> read_policy(const Value& value) {
 /// The parameters of the schema, in the order declared by the method if it declares one.
 Result<std::vector<std::string>> read_parameters(const Value& method) {
   std::vector<std::string> sorted = member_names(method["params"]["properties"]);
-  if (sorted.size() > max_parameters || !std::ranges::all_of(sorted, is_parameter_name))
+  if (sorted.size() > max_parameters) return invalid_catalogue("it has more than 100 parameters");
+  if (!std::ranges::all_of(sorted, is_parameter_name))
     return invalid_catalogue(
-        "a method has more than 100 parameters, or one whose name is not 1 to 128 letters, digits and '_' "
-        "with no digit first");
+        "a parameter name is invalid; use 1 to 128 letters, digits and '_', and do not begin with a digit");
   std::ranges::sort(sorted);
   const Value& parameters = method["parameters"];
   if (parameters.is_null()) return sorted;
@@ -194,8 +194,7 @@ Result<std::vector<std::string>> read_parameters(const Value& method) {
       if (name.is_string()) ordered.push_back(name.as_string());
   std::vector<std::string> sorted_order = ordered;
   std::ranges::sort(sorted_order);
-  if (sorted_order != sorted)
-    return invalid_catalogue("a method's parameter names differ from those in its schema");
+  if (sorted_order != sorted) return invalid_catalogue("its parameter names differ from those in its schema");
   return ordered;
 }
 
@@ -211,12 +210,13 @@ Result<OfferedMethod> read_method(const std::string& service, Value value) {
   for (const char* schema : {"params", "result"})
     if (!value[schema].is_object())
       return invalid_catalogue(std::string(schema) + " of " + method.path + " is not a schema");
+  const std::string subject = "method " + service + '.' + method.name + ": ";
   auto policy = read_policy(value["policy"]);
-  if (!policy) return fail(std::move(policy.error()));
+  if (!policy) return fail(policy.error().code(), subject + policy.error().message());
   method.policy = *policy;
   remove_control_characters(value);
   auto parameters = read_parameters(value);
-  if (!parameters) return fail(std::move(parameters.error()));
+  if (!parameters) return fail(parameters.error().code(), subject + parameters.error().message());
   method.parameters = *std::move(parameters);
   method.params = canonical_json(value["params"]);
   method.result = canonical_json(value["result"]);
@@ -379,8 +379,9 @@ Result<CatalogueIndex> read_catalogue_index(std::string_view text) {
     return invalid_catalogue("the list of services has more than 10,000 services");
   CatalogueIndex index;
   for (const auto& [name, hash] : documents.as_object()) {
-    if (!is_service_name(name) || !hash.is_string() || !is_catalogue_hash(hash.as_string()))
-      return invalid_catalogue("a service in the list has no valid name or hash");
+    if (!is_service_name(name)) return invalid_catalogue("a service in the list has an invalid name");
+    if (!hash.is_string() || !is_catalogue_hash(hash.as_string()))
+      return invalid_catalogue("the checksum of service " + name + " is malformed");
     index.documents.emplace_back(name, hash.as_string());
   }
   std::ranges::sort(index.documents);

@@ -151,14 +151,18 @@ TEST(CatalogueDocument, an_invalid_policy_is_refused) {
     return refusal(written);
   };
   EXPECT_EQ(with("role", "admin"), "taken");
-  EXPECT_EQ(with("role", "node"), "the role that a method requires is not viewer, operator or admin");
-  EXPECT_EQ(with("role", "king"), "the role that a method requires is not viewer, operator or admin");
-  EXPECT_EQ(with("role", 3), "policy.role is not a string");
-  EXPECT_EQ(with("timeout_ms", -1), "policy.timeout_ms is not an integer from 0 to 31536000000");
-  EXPECT_EQ(with("timeout_ms", 1.5), "policy.timeout_ms is not an integer from 0 to 31536000000");
-  EXPECT_EQ(with("cache_ttl", 1e300), "a method's cache_ttl is not a number of seconds from 0 to one year");
-  EXPECT_EQ(with("cache_ttl", "5"), "a method's cache_ttl is not a number of seconds from 0 to one year");
-  EXPECT_EQ(with("stream", 1), "policy.stream is not a boolean");
+  EXPECT_EQ(with("role", "node"), "method prices.get: its required role is not viewer, operator or admin");
+  EXPECT_EQ(with("role", "king"), "method prices.get: its required role is not viewer, operator or admin");
+  EXPECT_EQ(with("role", 3), "method prices.get: policy.role is not a string");
+  EXPECT_EQ(with("timeout_ms", -1),
+            "method prices.get: policy.timeout_ms is not an integer from 0 to 31536000000");
+  EXPECT_EQ(with("timeout_ms", 1.5),
+            "method prices.get: policy.timeout_ms is not an integer from 0 to 31536000000");
+  EXPECT_EQ(with("cache_ttl", 1e300),
+            "method prices.get: cache_ttl is not a number of seconds from 0 to one year");
+  EXPECT_EQ(with("cache_ttl", "5"),
+            "method prices.get: cache_ttl is not a number of seconds from 0 to one year");
+  EXPECT_EQ(with("stream", 1), "method prices.get: policy.stream is not a boolean");
 }
 
 TEST(CatalogueDocument, members_of_a_wrong_type_are_refused) {
@@ -179,12 +183,12 @@ TEST(CatalogueDocument, parameters_are_those_of_the_schema) {
   EXPECT_EQ((*read_catalogue(written.text()))->services[0].methods[0].parameters,
             (std::vector<std::string>{"a", "b"}));
   written.method.set("parameters", Value::array({"b", "c"}));
-  EXPECT_EQ(refusal(written), "a method's parameter names differ from those in its schema");
+  EXPECT_EQ(refusal(written), "method prices.get: its parameter names differ from those in its schema");
   written.method.set("parameters", nullptr);
   written.method.set("params", Value{{"properties", Value{{"a\x1b", Value::object()}}}});
   EXPECT_EQ(refusal(written),
-            "a method has more than 100 parameters, or one whose name is not 1 to 128 letters, digits and "
-            "'_' with no digit first");
+            "method prices.get: a parameter name is invalid; use 1 to 128 letters, digits and '_', and do "
+            "not begin with a digit");
 }
 
 TEST(CatalogueDocument, control_characters_are_removed_from_texts) {

@@ -94,8 +94,9 @@ void CatalogueStore::set_own(const CatalogueDocumentPtr& document, Instant now) 
 
 Result<void> CatalogueStore::add(const std::string& hash, std::string_view text, Instant now) {
   if (catalogue_hash(text) != hash)
-    return fail(Errc::invalid_params,
-                "the received description of services does not have the requested hash");
+    return fail(
+        Errc::invalid_params,
+        "the received description of services is damaged, or is not the one that this node requested");
   if (!is_missing(hash)) return {};
   std::vector<std::pair<std::string, std::string>> names;
   CatalogueDocumentPtr document;

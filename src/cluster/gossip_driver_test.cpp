@@ -394,7 +394,7 @@ TEST_F(GossipDriverTest, key_changes_by_another_member_are_stored_and_logged_as_
   ASSERT_TRUE(becomes({new_key, old_key})) << a.log.text();
   ASSERT_TRUE(udp->send(a.at, keys.seal(key_query("_serf_remove-key", old_key, 3))));
   ASSERT_TRUE(becomes({new_key})) << a.log.text();
-  EXPECT_EQ(a.log.count("another member changed the cluster's keys"), 3U);
+  EXPECT_EQ(a.log.count("another node or a Serf agent changed the cluster's keys"), 3U);
 }
 
 TEST_F(GossipDriverTest, a_flood_of_joins_does_not_fill_the_log) {

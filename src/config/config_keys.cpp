@@ -122,10 +122,11 @@ constexpr ConfigKey with_effect(ConfigKey key, std::string_view effect, std::str
 
 // In the order in which they are shown. The effect is one line for someone who wants to change the setting.
 constexpr std::array keys = std::to_array<ConfigKey>({
-    with_effect(text<AT(node_id)>("node.id", &is_node_id,
-                                  "1 to 63 characters (a-z, 0-9, '.', '_', '-') beginning with a letter or "
-                                  "digit, except auto, local, all, coordinator, worker, client"),
-                "the node's unique name; if you change it, the cluster sees a new node", "<role>-<port>"),
+    with_effect(
+        text<AT(node_id)>("node.id", &is_node_id,
+                          "1 to 63 characters (a-z, 0-9, '.', '_', '-') beginning with a letter or digit "
+                          "(the names auto, local, all, coordinator, worker and client are reserved)"),
+        "the node's unique name; if you change it, the cluster sees a new node", "<role>-<port>"),
     with_effect(integer<AT(port)>("node.port", 0, 65535),
                 "the port to listen on, which the firewall must allow; 0 uses any free port",
                 "8001; for a worker, the first free port from 8001 (in local mode, 8002) to 8101"),
@@ -159,7 +160,7 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                 "time between exchanges of the full cluster state with another node; a shorter time recovers "
                 "sooner from a network partition but causes more traffic"),
     with_effect(duration<AT(gossip.failure_timeout)>("gossip.failure_timeout", 32s, 600s),
-                "time until a node that has stopped responding is considered dead by all nodes; a shorter "
+                "the longest time until all nodes consider a node dead after it stops responding; a shorter "
                 "time causes false alarms on busy machines"),
     with_effect(duration<AT(gossip.probe_interval)>("gossip.probe_interval", 100ms, 25s),
                 "time between the probes that check whether another node is alive; a shorter interval "
@@ -238,9 +239,10 @@ constexpr std::array keys = std::to_array<ConfigKey>({
     reloadable(with_effect(
         integer<AT(http.connections_per_ip)>("http.per_ip", 1, 1'000'000),
         "maximum number of open HTTP connections per client address; loopback clients have no limit")),
-    reloadable(with_effect(integer<AT(rate_per_user)>("http.rate_per_user", 0, 1'000'000),
-                           "maximum number of requests per second for each user on other machines, with "
-                           "bursts of twice as many; further requests get status 429; 0 means no limit")),
+    reloadable(with_effect(
+        integer<AT(rate_per_user)>("http.rate_per_user", 0, 1'000'000),
+        "maximum number of requests per second for each user who connects from another machine, with "
+        "bursts of twice as many; further requests get status 429; 0 means no limit")),
     reloadable(
         with_effect(duration<AT(http.header_timeout)>("http.header_timeout", 1s, 10min),
                     "time limit for a client to send the headers of a request; a longer limit helps clients "
@@ -283,19 +285,19 @@ constexpr std::array keys = std::to_array<ConfigKey>({
     reloadable(with_effect(duration<AT(system.sample_interval)>("system.sample_interval", 250ms, 60s),
                            "time between measurements of the machine's metrics; a shorter interval gives "
                            "more detail but uses more CPU time")),
-    reloadable(with_effect(
-        boolean<AT(system.execute)>("system.execute"),
-        "if false, the methods system.execute_command and system.execute_simple_test are removed")),
+    reloadable(with_effect(boolean<AT(system.execute)>("system.execute"),
+                           "if false, the methods system.execute_command and system.execute_simple_test are "
+                           "removed; this does not disable `p2p_admin run`")),
     reloadable(with_effect(duration<AT(system.execute_timeout_max)>("system.execute_timeout_max", 1s, 590s),
-                           "the longest timeout that a caller may request for a shell command; only 8 "
-                           "commands can run at once, so long ones can keep others from running")),
+                           "the longest timeout that a caller of system.execute_command may request; only 8 "
+                           "of its commands can run at once, so long ones can keep others from running")),
     reloadable(with_effect(size<AT(system.output_max)>("system.output_max", KiB, 16 * MiB),
-                           "how much of a shell command's stdout, and of its stderr, is kept in memory; "
-                           "further output is counted and dropped")),
+                           "how much of a command's stdout, and of its stderr, methods such as "
+                           "system.execute_command keep in memory; further output is counted and dropped")),
     reloadable(with_effect(
         list<AT(system.services_allow)>("system.services_allow", &is_unit_glob, "unit names or globs"),
         "the systemd units that `p2p_admin unit` and the method system.service_action may start and stop; if "
-        "empty, they can only report the status of units")),
+        "empty, no unit can be changed, but the status of any unit can still be queried")),
     reloadable(with_effect(
         word<AT(system.processes_kill), &kill_of, &kill_name>("system.processes_kill", "own|any|none"),
         "which processes the method system.terminate_process may terminate (own: only those of the node's "
@@ -303,7 +305,8 @@ constexpr std::array keys = std::to_array<ConfigKey>({
 
     reloadable(with_effect(
         list<AT(forward_allow)>("forward.allow", &is_host_port_glob, "HOST:PORT, where * matches any text"),
-        "the addresses that `forward` may reach through this node, besides the node's loopback addresses")),
+        "the addresses that `p2p_admin forward` may reach through this node, besides the node's loopback "
+        "addresses")),
 
     with_effect(text<AT(audit_file)>("audit.file", &is_optional_path, "a path"),
                 "the audit log; each call of a method that requires the admin role waits until its record "

@@ -117,7 +117,7 @@ void GossipLoop::act(const gossip::JoinResult& result) {
   }
   if (phase_ == Phase::joining && joiner_.joined()) {
     phase_ = Phase::joined;
-    dependencies_.log.info("Gossip", "joined through {}: the cluster has {} members", result.seed.text(),
+    dependencies_.log.info("Gossip", "joined through {}: the cluster has {} nodes", result.seed.text(),
                            core_.swim().members().size());
   }
   publish_soon();
@@ -157,9 +157,9 @@ void GossipLoop::save_members_when_due() {
 void GossipLoop::keys_changed(std::string_view what) {
   dependencies_.log.warn(
       "Gossip",
-      "another member changed the cluster's keys for gossip: a key was {}; keys in use: {}{}; this is "
-      "expected if someone ran HashiCorp Serf's `serf keys` command; otherwise, find out who else has the "
-      "gossip key (the file gossip.keys in the state directory)",
+      "another node or a Serf agent changed the cluster's keys for gossip: a key was {}; keys in use: {}{}; "
+      "this is expected if someone ran HashiCorp Serf's `serf keys` command; otherwise, find out who else "
+      "has the gossip key (the file gossip.keys in the state directory)",
       what, keys_.keys().size(), settings_.save_keys ? "" : "; the change is lost when this node restarts");
   save_keys_due_ = settings_.save_keys != nullptr;
   save_keys();
@@ -252,7 +252,7 @@ void GossipLoop::clear_stale_endpoint_if_pinged(const std::vector<gossip::Messag
   });
   if (!has_ping) return;
   dependencies_.log.info("Gossip",
-                         "the other members know the new address of this node ({}); the old one was {}",
+                         "the other nodes now reach this node, {}, at its new address instead of {}",
                          settings_.node_id, stale_endpoint_->text());
   stale_endpoint_.reset();
   publish_soon();

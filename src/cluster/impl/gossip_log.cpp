@@ -8,13 +8,13 @@ constexpr std::size_t max_warned_sources = 1'024;  // above that all are forgott
 std::string_view describe_event_kind(gossip::MemberEventKind kind) {
   using Kind = gossip::MemberEventKind;
   switch (kind) {
-    case Kind::joined: return "a member joins";
-    case Kind::updated: return "a member changes its tags or address";
-    case Kind::suspected: return "a member is suspected";
-    case Kind::alive_again: return "a suspected member is alive";
-    case Kind::failed: return "a member dies";
-    case Kind::left: return "a member leaves";
-    case Kind::forgotten: return "a member is forgotten";
+    case Kind::joined: return "a node joins";
+    case Kind::updated: return "a node changes its tags or address";
+    case Kind::suspected: return "a node is suspected";
+    case Kind::alive_again: return "a suspected node is alive";
+    case Kind::failed: return "a node dies";
+    case Kind::left: return "a node leaves";
+    case Kind::forgotten: return "a node is forgotten";
     case Kind::user_event: return "an event arrives";
     case Kind::conflict: return "two nodes have the same name";
   }
@@ -71,8 +71,7 @@ void GossipLog::write(const gossip::MemberEvent& event) const {
     case Kind::left:
       if (event.node->name == self_) return log_.info("Gossip", "this node has left the cluster");
       return log_.info("Gossip", "{} has left", node);
-    case Kind::forgotten:
-      return log_.info("Gossip", "{} is forgotten: it was removed from the list of members", node);
+    case Kind::forgotten: return log_.info("Gossip", "{} was removed from the list of nodes", node);
     case Kind::user_event: return log_.debug("Gossip", "event {}", event.name);
     case Kind::conflict:
       return log_.warn("Gossip",

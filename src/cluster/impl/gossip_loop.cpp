@@ -341,7 +341,7 @@ void GossipLoop::update_detached() {
     case PartitionDetector::Change::began:
       dependencies_.log.warn("Gossip",
                              "this node has lost contact with many nodes (detached): {} of the last 10 "
-                             "probes failed, {} of {} members died within a minute; check whether those "
+                             "probes failed, {} of {} nodes died within a minute; check whether those "
                              "nodes are down or this machine has lost its network",
                              failed, observation.recently_dead, observation.members);
       break;
@@ -358,7 +358,7 @@ void GossipLoop::warn_of_forged_incarnations() {
     dependencies_.log.warn(
         "Gossip",
         "received {} gossip messages with an impossibly high incarnation (the version "
-        "number of a member's state), most recently about {}; their sender, which can be "
+        "number of a node's state), most recently about {}; their sender, which can be "
         "a different node, has the gossip key and is faulty or hostile; if this "
         "continues, remove any machine that you do not trust with `p2p_admin forget --remove NODE`, "
         "then run `p2p_admin keys rotate gossip`",
