@@ -79,10 +79,11 @@ void P2PServiceLayer::on_request(const HttpRequest& http, HttpExchange& exchange
   const LogScope scope({request.trace, request.span});
   if (api_.log.enabled(LogLevel::debug)) request.started = api_.clock.now();
   if (!is_allowed_host(request))
-    return respond_error(api_, request, exchange,
-                         Error(Errc::wrong_host, "Host: does not match a name or address of this node",
-                               Value{{"hint", "use http://" + api_.settings.listen_address + ':' +
-                                                  std::to_string(api_.settings.port)}}));
+    return respond_error(
+        api_, request, exchange,
+        Error(Errc::wrong_host, "the Host header does not match a name or address of this node",
+              Value{{"hint", "use http://" + api_.settings.listen_address + ':' +
+                                 std::to_string(api_.settings.port)}}));
   if (!request.headers.origin.empty()) {
     exchange.set_extra_headers(api_.cross_origin.headers_for(request.headers.origin));
     if (http.method == "OPTIONS" && respond_preflight(request, exchange)) return;

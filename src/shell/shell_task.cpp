@@ -16,7 +16,9 @@ Result<std::string> read_term(const Value& term) {
   if (term.is_string() && term.as_string().size() <= max_term_size &&
       std::ranges::all_of(term.as_string(), is_allowed))
     return term.as_string();
-  return fail(Errc::invalid_params, "TERM: expected the name of a terminal, such as xterm-256color");
+  return fail(
+      Errc::invalid_params,
+      "your environment variable TERM is not a valid terminal type; set it to one such as xterm-256color");
 }
 
 /// Nothing runs before the client's first message, so a client that never arrives leaves no shell behind.

@@ -15,10 +15,9 @@ constexpr std::size_t max_coordinators = 64;
 constexpr json::Limits small_file{.depth = 4, .values = 1000, .string = max_text_bytes, .number = 32};
 
 std::unexpected<Error> unusable_starts(const StateDir& state, const std::string& reason) {
-  return fail(
-      Errc::unavailable,
-      (state.path() / starts_file).native() + ": " + reason +
-          "; delete it and pass the flags again at the next start (the file holds nothing but those flags)");
+  return fail(Errc::unavailable, (state.path() / starts_file).native() + ": " + reason +
+                                     "; delete it and pass the node's addresses, port, id and coordinator as "
+                                     "options at the next start (the file holds nothing else)");
 }
 
 Result<Value> parse_starts(const StateDir& state, std::string_view text) {
@@ -77,12 +76,13 @@ Result<std::optional<SavedStart>> read_saved_start(const StateDir& state, std::s
 
 Result<void> write_saved_start(const StateDir& state, std::string_view role, const SavedStart& start) {
   const auto fits = [](const std::string& text) { return text.size() <= max_text_bytes; };
-  if (!fits(start.address) || !fits(start.node_id) || !fits(start.advertise) ||
-      !std::ranges::all_of(start.coordinators, fits) || start.coordinators.size() > max_coordinators)
-    return fail(
-        Errc::invalid_params,
-        "the node's start options were not saved: its name or one of its addresses (--listen, --advertise, "
-        "--coord) is over 255 bytes, or --coord has more than 64 addresses; correct these options");
+  if (!fits(start.address)) return fail(Errc::invalid_params, "--listen is longer than 255 bytes");
+  if (!fits(start.node_id)) return fail(Errc::invalid_params, "the node id is longer than 255 bytes");
+  if (!fits(start.advertise)) return fail(Errc::invalid_params, "--advertise is longer than 255 bytes");
+  if (!std::ranges::all_of(start.coordinators, fits))
+    return fail(Errc::invalid_params, "an address in --coord is longer than 255 bytes");
+  if (start.coordinators.size() > max_coordinators)
+    return fail(Errc::invalid_params, "--coord has more than 64 addresses");
   return state.update(starts_file, [&](std::string_view text) -> Result<Secret> {
     Result<Value> document = Value{{"format", starts_format}};
     if (!text.empty()) document = parse_starts(state, text);

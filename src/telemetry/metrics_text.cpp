@@ -90,7 +90,7 @@ void MetricsText::process_metrics() {
   gauge("process_start_time_seconds", "Start time of the process, in seconds since the Unix epoch",
         boot + number(22) / ticks);
   gauge("process_virtual_memory_bytes", "Virtual memory size, in bytes", number(23));
-  gauge("process_virtual_memory_max_bytes", "Limit of virtual memory, -1 when there is none",
+  gauge("process_virtual_memory_max_bytes", "Virtual memory limit, in bytes; -1 if unlimited",
         as.rlim_cur == RLIM_INFINITY ? -1.0 : static_cast<double>(as.rlim_cur));
   gauge("process_resident_memory_bytes", "Resident memory size, in bytes",
         number(24) * static_cast<double>(sysconf(_SC_PAGESIZE)));

@@ -84,7 +84,7 @@ std::vector<Route> broadcast_routes() {
       {.verb = "POST", .pattern = "/admin/broadcast", .handler = &broadcast, .policy = policies::broadcast,
        .accepts_idempotency_key = true,
        .doc = {.id = "broadcast", .tag = "Administration", .summary = "Call a method on many nodes",
-               .description = "The status is 200 even if calls fail; check each row.",
+               .description = "The HTTP status is 200 even if calls fail; check the outcome of each node.",
                .body = "BroadcastRequest",
                .example = R"({"method": "system/ping", "select": {"nodes": ["*"]}})", .response = "Broadcast",
                .streams = true,

@@ -41,8 +41,8 @@ std::vector<Route> cache_routes() {
        .policy = policies::broadcast, .accepts_idempotency_key = true,
        .doc = {.id = "invalidateCache", .tag = "Administration",
                .summary = "Remove cached results on all nodes",
-               .description = "Removes the results of a method (all, or for given parameters), of a "
-                              "service, of all methods with a tag, or all results.",
+               .description = "The body selects the results to remove: those of one `method` (add `params` "
+                              "for one result), of one `service`, of the methods with a `tag`, or `all`.",
                .body = R"({"type": "object", "properties": {"method": {"type": "string"},
                  "params": {"type": "object"}, "service": {"type": "string"}, "tag": {"type": "string"},
                  "all": {"type": "boolean"}}})",

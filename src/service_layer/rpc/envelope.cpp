@@ -132,8 +132,10 @@ Result<std::vector<Result<Envelope>>> read_batch(std::string_view array, std::si
     if (!batch.back() && batch.back().error().code() == Errc::parse_error) broken = &batch.back().error();
   });
   if (end == array.npos || array[end] != ']' || !trimmed(array.substr(end + 1), blanks).empty())
-    return fail(broken != nullptr ? *broken
-                                  : Error(Errc::parse_error, "the batch is not a complete JSON array"));
+    return fail(broken != nullptr
+                    ? *broken
+                    : Error(Errc::parse_error,
+                            "the batch is not a valid JSON array: it must end with its closing ]"));
   if (count == 1 && trimmed(array.substr(open + 1, end - open - 1), blanks).empty())
     return fail(Errc::invalid_request, "body: expected a request object or a non-empty array of them");
   if (broken != nullptr) return fail(*broken);

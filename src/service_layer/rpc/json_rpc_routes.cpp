@@ -250,8 +250,8 @@ std::vector<Route> json_rpc_routes() {
   return {
       {.verb = "POST", .pattern = "/rpc", .handler = &json_rpc, .policy = policies::call,
        .doc = {.id = "callJsonRpc", .tag = "Calls", .summary = "JSON-RPC 2.0",
-               .description = "Single requests, notifications and batches of up to 100. The status is 200 "
-                              "even if calls fail.",
+               .description = "Accepts single requests, notifications, and batches of up to 100 requests. "
+                              "The HTTP status is 200 even if calls fail.",
                .body = R"({"anyOf": [{"$ref": "#/components/schemas/JsonRpcRequest"}, {"type": "array",
                  "minItems": 1, "items": {"$ref": "#/components/schemas/JsonRpcRequest"}}]})",
                .example = R"({"jsonrpc": "2.0", "method": "system/ping", "id": 1})",
