@@ -34,7 +34,8 @@ Result<void> OpenChannels::check(const Opening& opening) const {
     return fail(Errc::invalid_request,
                 node_.peers.self() + " has no channels of the kind " + opening.kind.substr(0, 64));
   if (!request.user.empty() && !is_account_name(request.user))
-    return fail(Errc::invalid_params, "as: expected the name of a Unix account, such as root");
+    return fail(Errc::invalid_params,
+                "--as (the query parameter as): expected the name of a Unix account, such as root");
   if (!request.params.is_object()) return fail(Errc::invalid_params, "params: expected a JSON object");
   if (node_.peers.revocations().is_revoked(request.caller->credential))
     return fail(Errc::forbidden, "the access of " + request.caller->subject + " has been revoked");

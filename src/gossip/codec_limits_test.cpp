@@ -84,15 +84,15 @@ TEST(CodecLimits, invalid_version_ranges_are_refused) {
 
 TEST(CodecLimits, names_tags_addresses_and_numbers_have_their_bounds) {
   EXPECT_EQ(datagram_refusal(Fields{.name = ""}.alive()),
-            "alive: malformed gossip message: a node name in it is empty or over 255 bytes");
+            "alive: malformed gossip message: a node name in it is empty");
   EXPECT_EQ(datagram_refusal(Fields{.name = Bytes(256, 'n')}.alive()),
-            "alive: malformed gossip message: a node name in it is empty or over 255 bytes");
+            "alive: malformed gossip message: a node name in it is over 255 bytes");
   EXPECT_EQ(datagram_refusal(Fields{.meta = Bytes(513, 'm')}.alive()),
             "alive: malformed gossip message: a node's tags in it exceed 512 bytes");
   EXPECT_EQ(datagram_refusal(Fields{.port = 65'536}.alive()),
-            "alive: a number in the gossip message is out of range");
+            "alive: malformed gossip message: a node's port in it is over 65535");
   EXPECT_EQ(datagram_refusal(Fields{.incarnation = 1ULL << 32}.alive()),
-            "alive: a number in the gossip message is out of range");
+            "alive: malformed gossip message: its field Incarnation exceeds 32 bits");
   for (const std::size_t size : {0U, 3U, 5U, 15U, 17U})
     EXPECT_EQ(datagram_refusal(Fields{.address = Bytes(size, '\x01')}.alive()),
               "alive: an address in the gossip message is neither IPv4 nor IPv6");
@@ -204,9 +204,9 @@ TEST(CodecLimits, message_types_are_checked_for_datagrams_and_streams) {
   EXPECT_EQ(datagram_refusal("\x0d\x80"), "a datagram holds a gossip message of the unexpected type 13");
   EXPECT_EQ(datagram_refusal("\xc8\x80"), "a datagram holds a gossip message of the unexpected type 200");
   EXPECT_EQ(stream_refusal(""), "the gossip connection carried no data");
-  EXPECT_EQ(stream_refusal("\x04\x80"), "a stream holds a gossip message of the unexpected type 4");
-  EXPECT_EQ(stream_refusal("\x07\x80"), "a stream holds a gossip message of the unexpected type 7");
-  EXPECT_EQ(stream_refusal("\x0a\x80"), "the gossip message is encrypted with an unknown key");
+  EXPECT_EQ(stream_refusal("\x04\x80"), "a TCP connection holds a gossip message of the unexpected type 4");
+  EXPECT_EQ(stream_refusal("\x07\x80"), "a TCP connection holds a gossip message of the unexpected type 7");
+  EXPECT_EQ(stream_refusal("\x0a\x80"), "malformed gossip message: it is still encrypted after decryption");
   EXPECT_EQ(datagram_refusal(Bytes(packet_limit + 1, '\x08')), "the gossip packet is larger than 64 KiB");
   EXPECT_EQ(decode_stream(Bytes(101, '\x02'), 100).error().code(), Errc::too_large);
 }

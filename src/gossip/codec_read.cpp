@@ -124,10 +124,11 @@ Result<Message> decode_stream(std::string_view message, std::size_t limit, Skipp
   SkippedParts ignored;
   SkippedParts& counted = skipped != nullptr ? *skipped : ignored;
   if (message.size() > limit)
-    return fail(Errc::too_large, "a gossip message received over TCP exceeds the size limit");
+    return fail(Errc::too_large, "a gossip message received over TCP exceeds the limit of " +
+                                     std::to_string(limit) + " bytes");
   if (auto fine = reject_label(message); !fine) return fail(std::move(fine.error()));
   if (is(message, MessageType::encrypt))
-    return fail(Errc::unauthenticated, "the gossip message is encrypted with an unknown key");
+    return fail(Errc::unauthenticated, "malformed gossip message: it is still encrypted after decryption");
   if (!is(message, MessageType::compress)) return read_stream_message(message, counted);
   const auto inflated = inflate(message, limit);
   if (!inflated) return fail(inflated.error());

@@ -117,7 +117,7 @@ Bytes Keyring::seal_frame(std::string_view message) {
 Result<Bytes> Keyring::open_frame(std::string_view frame) {
   const std::size_t payload = frame.size() < frame_header_size ? 0 : frame.size() - frame_header_size;
   if (payload > stream_limit)
-    return fail(Errc::too_large, "an encrypted gossip message exceeds the size limit");
+    return fail(Errc::too_large, "an encrypted gossip message exceeds the limit of 4 MiB");
   const std::string_view header = frame.substr(0, frame_header_size);
   if (header != frame_header(payload))
     return fail(Errc::parse_error, "an encrypted gossip message does not have its declared length");

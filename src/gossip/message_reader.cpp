@@ -65,15 +65,16 @@ bool NodeRecord::read(MsgpackReader& in, std::string_view key, std::string_view 
 }
 
 std::string_view NodeRecord::validation_error() const {
-  if (node.empty() || node.size() > name_limit)
-    return "malformed gossip message: a node name in it is empty or over 255 bytes";
+  if (node.empty()) return "malformed gossip message: a node name in it is empty";
+  if (node.size() > name_limit) return "malformed gossip message: a node name in it is over 255 bytes";
   if (!make_endpoint(address, 0)) return "an address in the gossip message is neither IPv4 nor IPv6";
   if (meta.size() > meta_limit) return "malformed gossip message: a node's tags in it exceed 512 bytes";
   if (version_count < versions.size())
     return "malformed gossip message: its list of protocol versions (Vsn) is incomplete";
   if (versions[0] == 0 || versions[1] == 0 || versions[0] > versions[1])
     return "malformed gossip message: its range of protocol versions (Vsn) is invalid";
-  if (port > 0xffff || incarnation > 0xffff'ffff) return "a number in the gossip message is out of range";
+  if (port > 0xffff) return "malformed gossip message: a node's port in it is over 65535";
+  if (incarnation > 0xffff'ffff) return "malformed gossip message: its field Incarnation exceeds 32 bits";
   if (state > static_cast<unsigned>(NodeState::left))
     return "the gossip message gives a node an unknown status";
   return {};
@@ -320,7 +321,7 @@ Result<Message> read_stream_message(std::string_view bytes, SkippedParts& skippe
     case MessageType::has_crc:
     case MessageType::label: break;
   }
-  return no_message("a stream", bytes.front());
+  return no_message("a TCP connection", bytes.front());
 }
 
 }  // namespace p2p::gossip

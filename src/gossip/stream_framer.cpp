@@ -36,7 +36,9 @@ Result<std::size_t> StreamFramer::encrypted_size(std::string_view received) cons
   if (received.size() < frame_header_size) return frame_header_size;
   std::size_t size = 0;
   for (const char byte : received.substr(1, 4)) size = size << 8 | static_cast<unsigned char>(byte);
-  if (size > limit_) return fail(Errc::too_large, "an encrypted gossip message exceeds the size limit");
+  if (size > limit_)
+    return fail(Errc::too_large,
+                fmt::format("an encrypted gossip message exceeds the limit of {} bytes", limit_));
   return frame_header_size + size;
 }
 
@@ -46,7 +48,8 @@ Result<std::size_t> StreamFramer::plain_size(std::string_view received, bool has
   while (true) {
     const std::uint64_t least = next_value_ + values_left_ + trailing_bytes_;
     if (least > limit_)
-      return fail(Errc::too_large, "a gossip message received over TCP exceeds the size limit");
+      return fail(Errc::too_large,
+                  fmt::format("a gossip message received over TCP exceeds the limit of {} bytes", limit_));
     if (values_left_ == 0 && (header_read_ || !has_header)) return least;
     if (next_value_ + std::min<std::uint64_t>(values_left_, 1) > received.size()) return least;
     if (values_left_ == 0) {

@@ -63,8 +63,10 @@ TEST(StreamFramer, an_encrypted_message_starts_with_its_length) {
   EXPECT_EQ(framer_refusal("\x0a\x00\x00\x01"sv), "needs 5");
   EXPECT_EQ(framer_refusal("\x0a\x00\x00\x01\x00"sv), "needs 261");
   EXPECT_EQ(framer_refusal("\x0a\x00\x40\x00\x00"sv), "needs 4194309");
-  EXPECT_EQ(framer_refusal("\x0a\x00\x40\x00\x01"sv), "an encrypted gossip message exceeds the size limit");
-  EXPECT_EQ(framer_refusal("\x0a\xff\xff\xff\xff"sv), "an encrypted gossip message exceeds the size limit");
+  EXPECT_EQ(framer_refusal("\x0a\x00\x40\x00\x01"sv),
+            "an encrypted gossip message exceeds the limit of 4194304 bytes");
+  EXPECT_EQ(framer_refusal("\x0a\xff\xff\xff\xff"sv),
+            "an encrypted gossip message exceeds the limit of 4194304 bytes");
 }
 
 TEST(StreamFramer, a_length_over_the_limit_is_refused_before_the_content_arrives) {
@@ -76,13 +78,13 @@ TEST(StreamFramer, a_length_over_the_limit_is_refused_before_the_content_arrives
   EXPECT_EQ(framer_refusal("\x09\x81\xa3"
                            "Buf\xda\x00\x5c"sv,
                            100),
-            "a gossip message received over TCP exceeds the size limit");
+            "a gossip message received over TCP exceeds the limit of 100 bytes");
   EXPECT_EQ(framer_refusal("\x09\xdf\xff\xff\xff\xff"sv),
-            "a gossip message received over TCP exceeds the size limit");
+            "a gossip message received over TCP exceeds the limit of 4194304 bytes");
   EXPECT_EQ(framer_refusal("\x06\x81\xacUserStateLen\xcf\xff\xff\xff\xff\xff\xff\xff\xff"sv),
-            "a gossip message received over TCP exceeds the size limit");
+            "a gossip message received over TCP exceeds the limit of 4194304 bytes");
   EXPECT_EQ(framer_refusal("\x08\x81\xaaUserMsgLen\xcf\xff\xff\xff\xff\xff\xff\xff\xff"sv),
-            "a gossip message received over TCP exceeds the size limit");
+            "a gossip message received over TCP exceeds the limit of 4194304 bytes");
   EXPECT_EQ(framer_refusal("\x06\x81\xa5Nodes\xce\xff\xff\xff\xff"sv),
             "a number in the gossip message is out of range");
 }

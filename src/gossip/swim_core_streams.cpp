@@ -60,7 +60,9 @@ void SwimCore::on_response(TimePoint now, const OpenedStream& opened, const Mess
                                                    "gossip; run the same release on both");
   const auto* refusal = std::get_if<ErrorReply>(&response);
   finish_join(now, opened, Errc::node_unreachable,
-              refusal != nullptr ? refusal->error : "no response to the request to join");
+              refusal != nullptr
+                  ? refusal->error
+                  : "it responded to the request to join with a gossip message of an unexpected type");
 }
 
 void SwimCore::on_stream_failed(TimePoint now, StreamId id, Errc why) {

@@ -18,10 +18,9 @@ Result<Bytes> encode_tags(const Tags& tags) {
   out.map(tags.size());
   for (const auto& [key, value] : tags) out.key(key).raw(value);
   if (meta.size() > meta_limit) {
-    return fail(
-        Errc::too_large,
-        fmt::format("the tags of this node take {} bytes; at most {} are allowed, so remove or shorten some",
-                    meta.size(), meta_limit));
+    return fail(Errc::too_large, fmt::format("the tags of this node are too long, so remove or shorten some: "
+                                             "at most {} bytes are allowed, and they take {}",
+                                             meta_limit, meta.size()));
   }
   return meta;
 }

@@ -21,7 +21,8 @@ TEST(Tags, over_the_limit_the_error_says_by_how_much) {
   // The mark, the map, two heads of the key's and the value's: 1 + 1 + 2 + 3.
   EXPECT_EQ(encode_tags({{"t", std::string(505, 'x')}}).value().size(), 512U);
   EXPECT_EQ(encode_tags({{"t", std::string(506, 'x')}}).error().message(),
-            "the tags of this node take 513 bytes; at most 512 are allowed, so remove or shorten some");
+            "the tags of this node are too long, so remove or shorten some: at most 512 bytes are allowed, "
+            "and they take 513");
   EXPECT_FALSE(decode_tags(std::string(513, 'x')));
 }
 

@@ -89,8 +89,10 @@ void read_parameters(MethodInfo& method, const std::vector<std::string>& secrets
   if (properties.size() > max_parameters) return reader.add_error("params", "at most 100 parameters");
   for (const auto& [name, schema] : properties.as_object()) {
     if (!is_parameter_name(name))
-      return reader.add_error("parameter " + name.substr(0, 64),
-                              "named with only ASCII letters, digits and _");
+      return reader.add_error(
+          "parameter " + name.substr(0, 64),
+          name.size() > 128 ? "named with at most 128 characters"
+                            : "named with only ASCII letters, digits and _, starting with a letter or _");
     Parameter parameter;
     parameter.name = name;
     const Value* fallback = schema.find("default");

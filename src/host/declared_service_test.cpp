@@ -83,7 +83,8 @@ TEST(DeclaredService, an_invalid_member_is_named) {
   EXPECT_EQ(trouble(R"([{"name":"a","timeout":1e9}])"), "a: timeout must be a number from 0 to 600");
   EXPECT_EQ(trouble(R"([{"name":"a","secret":"key"}])"), "a: secret must be a list of strings");
   EXPECT_EQ(trouble(R"([{"name":"a","params":{"properties":{"first-name":{}}}}])"),
-            "a: parameter first-name must be named with only ASCII letters, digits and _");
+            "a: parameter first-name must be named with only ASCII letters, digits and _, starting with a "
+            "letter or _");
 }
 
 TEST(DeclaredService, names_and_types_of_arguments_are_checked_before_calling_the_process) {

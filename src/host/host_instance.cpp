@@ -57,7 +57,8 @@ ServiceInstance::Recreated HostInstance::recreate() {
     if (declared && !same_methods(*declared, declared_))
       host_->kill(
           "has different methods than before because the service's files have changed; load the new version "
-          "with `p2p_admin service reload`");
+          "with `p2p_admin service reload " +
+          declared_.name + "`");
   });
   return {};
 }

@@ -63,7 +63,8 @@ void ServiceHost::start(Declared declared) {
   acceptor_ = *std::move(listener);
   if (!launch_.manual_file.empty()) {
     log_.info(name(),
-              "the service waits for its process to be started by hand, with the environment variables in {}",
+              "the service waits for you to start its process by hand; the command and its environment "
+              "variables are in {}",
               launch_.manual_file);
     return;
   }
@@ -176,8 +177,9 @@ Result<std::int64_t> ServiceHost::send_request(HostCall& call, std::string_view 
   if (method == "invoke" && (full || channel_->queued() > max_queued_bytes))
     return fail(
         Errc::overloaded,
-        full ? fmt::format("{} calls are already running in {}, the most that limits.in_flight in its "
-                           "service.toml allows; try again when some have finished, or raise the limit",
+        full ? fmt::format("{} calls are already running or waiting in {}, which accepts at most twice "
+                           "limits.in_flight in its service.toml; try again when some have finished, or "
+                           "raise that limit",
                            calls_.size() + abandoned_calls_.size(), service_)
              : service_ +
                    " does not read its requests fast enough, so the call was refused; try again in a second",
@@ -251,11 +253,12 @@ void ServiceHost::start_nested_call(std::int64_t id, bool is_broadcast, Value pa
         "the service reused the id of a running call; each of its running calls needs its own JSON-RPC id");
   if (launch_.limits.in_flight > 0 && nested_.size() >= 2 * most)
     return channel_->send_response(
-        id, fail(Errc::overloaded,
-                 fmt::format("the call was refused: this service already has {} outgoing calls running, the "
-                             "most that limits.in_flight in its service.toml allows; wait for some to "
-                             "finish, or raise the limit",
-                             nested_.size())));
+        id,
+        fail(Errc::overloaded,
+             fmt::format(
+                 "the call was refused: this service already has {} outgoing calls running, which is twice "
+                 "limits.in_flight in its service.toml; wait for some to finish, or raise that limit",
+                 nested_.size())));
   const Context* inside = nullptr;
   if (const Value& parent = params["parent"]; !parent.is_null()) {
     const auto call = parent.kind() == Value::Kind::integer ? calls_.find(parent.as_int()) : calls_.end();
