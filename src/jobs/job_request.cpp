@@ -49,10 +49,13 @@ Result<void> check_reboot(const Value& body) {
     if (!body[name].is_null()) return invalid(std::string(name) + ": not valid with reboot");
   if (!body["reboot"].is_object()) return invalid("reboot: expected an object, which may be empty");
   for (const auto& [name, value] : body["reboot"].as_object()) {
-    if (name == "check" && text_in(value).size() <= max_command) {
+    if (name == "check") {
+      if (text_in(value).size() > max_command) return invalid("reboot.check: longer than 96 KiB");
       if (auto checked = check_text(value, "reboot.check"); !checked) return checked;
-    } else if (name != "if_needed" || value.kind() != Value::Kind::boolean) {
-      return invalid("reboot: expected only check (a command of at most 96 KiB) and if_needed (a boolean)");
+    } else if (name != "if_needed") {
+      return invalid("reboot: unknown member " + name.substr(0, 64) + "; expected check or if_needed");
+    } else if (value.kind() != Value::Kind::boolean) {
+      return invalid("reboot.if_needed: expected true or false");
     }
   }
   if (body["timeout_ms"] == Value(0)) return invalid("timeout_ms: a reboot needs a time limit");
@@ -69,19 +72,20 @@ void add_reboot_defaults(Value& body) {
 Result<void> check_what_runs(const Value& body) {
   if (!body["reboot"].is_null()) return check_reboot(body);
   if (const Value& user = body["as"]; !user.is_null() && !is_account_name(text_in(user)))
-    return invalid("as: expected the name of an account");
+    return invalid("as: expected the name of a Unix account, such as root");
   if (const Value& input = body["stdin"]; !input.is_null() && input.kind() != Value::Kind::boolean)
     return invalid("stdin: expected true or false");
   const Value &command = body["command"], &script = body["script"], &exact = body["script_base64"];
   if (std::ranges::count(std::array{command.is_null(), script.is_null(), exact.is_null()}, false) != 1)
-    return invalid("command: expected either command or script, but not both");
+    return invalid("command: expected exactly one of command, script and script_base64");
   if (!script.is_null()) return check_text(script, "script");
   if (!exact.is_null()) {
     std::string bytes;
     if (detail::append_from_base64(text_in(exact), bytes) && !bytes.empty()) return {};
     return invalid("script_base64: expected a script in base64");
   }
-  if (text_in(command).size() > max_command) return invalid("command: longer than 96 KiB; send it as script");
+  if (text_in(command).size() > max_command)
+    return invalid("command: longer than 96 KiB; send it as a script instead");
   return check_text(command, "command");
 }
 
@@ -128,7 +132,8 @@ Result<JobRequest> JobRequest::read(Value body) {
   const Value &timeout = body["timeout_ms"], &folder = body["working_dir"];
   if (!timeout.is_null() &&
       (timeout.kind() != Value::Kind::integer || timeout.as_int() < 0 || timeout.as_int() > max_timeout_ms))
-    return invalid("timeout_ms: expected milliseconds, at most a year, or 0 for no limit");
+    return invalid(
+        "timeout_ms: expected a time limit of at most a year, in whole milliseconds, or 0 for no limit");
   if (!folder.is_null() && !text_in(folder).starts_with('/'))
     return invalid("working_dir: expected a path that starts with /");
   Value selection{{"method", "system/start_command"}};

@@ -202,7 +202,7 @@ void job_output(ApiContext& api, const Request& request, HttpExchange& exchange)
   if (!format.empty() && format != "lines" && format != "chunks" && (format != "bytes" || !follows))
     return respond_error(
         api, request, exchange,
-        Error(Errc::invalid_request, "format: expected lines or chunks, or with follow=1 also bytes"));
+        Error(Errc::invalid_request, "format: expected lines, chunks or bytes; bytes requires follow=1"));
   if (!format.empty() && format != "lines") params.set("format", format);
   const ReadRecord record(request, params);
   if (!follows)

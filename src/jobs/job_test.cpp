@@ -28,9 +28,9 @@ std::string wrong(const Value& body) {
 
 TEST(JobRequest, names_the_member_that_is_wrong) {
   EXPECT_EQ(wrong({{"command", "uptime"}, {"batch", "25%"}, {"timeout_ms", 36'000'000}}), "accepted");
-  EXPECT_EQ(wrong(Value::object()), "command: expected either command or script, but not both");
+  EXPECT_EQ(wrong(Value::object()), "command: expected exactly one of command, script and script_base64");
   EXPECT_EQ(wrong({{"command", "a"}, {"script", "b"}}),
-            "command: expected either command or script, but not both");
+            "command: expected exactly one of command, script and script_base64");
   EXPECT_EQ(wrong({{"command", "  "}}), "command: expected a non-empty string");
   EXPECT_EQ(wrong({{"command", "a"}, {"arguments", Value::array({"b"})}}),
             "arguments: only valid with a script");

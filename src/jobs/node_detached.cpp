@@ -49,7 +49,7 @@ Value NodeDetached::saved_reboot() const {
   if (!record && record.error().code() != Errc::not_found)
     node_.log.error("Jobs",
                     "the record of the last reboot (reboot.json) cannot be read: {}; if a reboot job was "
-                    "running, check this machine yourself",
+                    "running, check yourself that this machine has rebooted and is healthy",
                     record.error().message());
   return record.value_or(Value());
 }

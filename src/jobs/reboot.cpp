@@ -105,9 +105,9 @@ Result<void> Reboot::start(const std::string& job, const Value& options, std::ch
     enter(Phase::preparing, {});
   } else if (record_.is_unchecked) {
     machine_.set_drained(true);
-    enter(
-        Phase::checking,
-        "no reboot needed, but an earlier job rebooted the machine and no --check command has passed since");
+    enter(Phase::checking,
+          "no reboot needed, but the machine has not passed a check since an earlier job rebooted it; "
+          "running the --check command, if there is one");
   } else {
     end(Value{{"status", "done"}}, "no reboot needed: /run/reboot-required does not exist");
   }

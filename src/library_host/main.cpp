@@ -10,8 +10,10 @@
 
 int main(int argc, char** argv) {
   if (argc != 4) {
-    std::fputs("usage: p2p_service_host LIBRARY FOLDER SOCKET   (started by the node, with P2P_TOKEN)\n",
-               stderr);
+    std::fputs(
+        "usage: p2p_service_host LIBRARY FOLDER SOCKET\n"
+        "A node starts this program to run a C++ service in its own process; do not start it yourself.\n",
+        stderr);
     return 2;
   }
   try {

@@ -24,8 +24,8 @@ constexpr std::array table{
                "`public = true`."},
     ErrorEntry{Errc::service_not_found, "service_not_found", "Service not found", -32601, 404, 5, false,
                "No available node runs a service of this name.",
-               "GET /local/services lists the services, and shows why a service in the services folder "
-               "failed to load."},
+               "GET /services lists the services of the cluster. On the node that should run the service, "
+               "GET /local/services shows whether it failed to load, and why."},
     ErrorEntry{
         Errc::invalid_params, "invalid_params", "Invalid parameters", -32602, 422, 2, false,
         "The method exists, but at least one parameter is missing, unknown, or of the wrong type or range.",
@@ -46,7 +46,7 @@ constexpr std::array table{
         "the same time and the same JWT_SECRET_KEY."},
     ErrorEntry{Errc::forbidden, "forbidden", "Forbidden", -32002, 403, 4, false,
                "The token is valid, but its role or scopes do not allow this request.",
-               "Use a token with the role that the message names; an administrator can issue one."},
+               "Use a token with the role or scope that the message names; an administrator can issue one."},
     ErrorEntry{Errc::node_not_found, "node_not_found", "Node not found", -32003, 404, 5, false,
                "The cluster has no node with this id.",
                "GET /cluster/nodes lists the nodes; a node that was removed has to join again."},
@@ -59,7 +59,8 @@ constexpr std::array table{
     ErrorEntry{Errc::timeout, "timeout", "Timeout", -32005, 504, 6, false,
                "The deadline passed before the method returned. The method may still have taken effect.",
                "Repeat the call only if the method is idempotent. If the method is merely slow, give the "
-               "call a longer timeout; if it hangs, look at the service in /local/services."},
+               "call a longer timeout; if it hangs, check the service's state with GET /local/services on "
+               "the node that runs it."},
     ErrorEntry{Errc::overloaded, "overloaded", "Overloaded", -32006, 503, 3, true,
                "The node or the method has reached a limit on calls, connections or memory.",
                "Retry after the time in Retry-After; retry a call that changes something only if `sent` is "
@@ -77,8 +78,8 @@ constexpr std::array table{
                "request if it is still needed."},
     ErrorEntry{Errc::too_large, "too_large", "Too large", -32009, 413, 2, false,
                "The request body or the method's result exceeds its size limit.",
-               "Send or request less at a time; for the body, raise http.max_body, or the method's own limit "
-               "if it declares one."},
+               "Send or request less at a time. To allow a larger body, raise the setting http.max_body, or "
+               "the method's option max_body if it declares one."},
     ErrorEntry{
         Errc::cancelled, "cancelled", "Cancelled", -32010, 499, 1, false,
         "The caller disconnected or cancelled before the method returned. The method may still have taken "
@@ -91,9 +92,9 @@ constexpr std::array table{
                "The service cannot run methods now: it failed to load, crashed during this call, is "
                "restarting, or waits for a service it depends on; or this node does not know yet which "
                "services the other nodes offer.",
-               "GET /local/services shows the service's state and last error, and the path of its build log "
-               "if it did not compile. Retry a call that changes something only if `sent` is false in the "
-               "response."},
+               "On the node that runs the service, GET /local/services shows its state and last error, and "
+               "the path of its build log if it did not compile. Retry a call that changes something only if "
+               "`sent` is false in the response."},
     ErrorEntry{
         Errc::audit_unavailable, "audit_unavailable", "Audit log unavailable", -32013, 503, 3, false,
         "The call must be recorded in the audit log, which cannot be written. The call was not run, unless "
@@ -102,7 +103,8 @@ constexpr std::array table{
         "still work."},
     ErrorEntry{Errc::not_found, "not_found", "Not found", 0, 404, 5, false,
                "The path does not exist, or what the request names, such as a job or a user, does not exist.",
-               "GET /methods lists what can be called; the guide to the HTTP API lists the routes."},
+               "Check the path and any name or id in the request. GET /openapi.json lists the routes, and "
+               "GET /methods lists the methods."},
     ErrorEntry{Errc::method_not_allowed, "method_not_allowed", "Method not allowed", 0, 405, 2, false,
                "The route exists, but not for this HTTP method.",
                "Use one of the methods in the Allow header."},
