@@ -100,7 +100,8 @@ class Reader {
         pairs.emplace_back(*key, *value);
       else  // the text may be a secret
         warn(name,
-             "one of its comma-separated entries is ignored, because it does not have the form key=value");
+             "one of its comma-separated entries is ignored, because it does not have the form key=value or "
+             "has an invalid % escape; write a literal % as %25");
     }
     return pairs;
   }
@@ -170,7 +171,9 @@ Result<void> read_url(std::string_view url, bool is_common, OtlpSettings& settin
   if (!settings.target.starts_with('/')) settings.target.insert(0, "/");
   if (is_common) settings.target += settings.target.ends_with('/') ? "v1/traces" : "/v1/traces";
   if (!std::ranges::all_of(settings.target, [](char c) { return c > ' ' && c <= '~'; }))
-    return fail(Errc::invalid_params, "the path must not contain spaces or control characters");
+    return fail(Errc::invalid_params,
+                "the path of the URL has a space, a control character or a non-ASCII character; "
+                "percent-encode it, such as %20 for a space");
   settings.url = name + "://" + settings.host + settings.target.substr(0, settings.target.find('?'));
   return {};
 }

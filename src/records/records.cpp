@@ -45,7 +45,7 @@ void add_trace_export(MetricsText& text, const TraceExporter::Stats& stats) {
 
 void add_refusals(MetricsText& text, const NodeAudit::Refusals& refusals) {
   for (const auto& [reason, count] : refusals)
-    text.counter("p2p_auth_failures_total", "Requests and calls refused for lack of permission",
+    text.counter("p2p_auth_failures_total", "Requests and calls that failed authentication or authorisation",
                  static_cast<double>(count), {{"reason", reason}});
 }
 

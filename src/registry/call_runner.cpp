@@ -117,9 +117,10 @@ P2P_HOT void CallRunner::begin(CallRecord& record, const MethodEntry& method, st
   Context& context = record.context;
   const std::int64_t now = ns_of(executor_.clock().coarse_now());
   if (context.deadline_ns <= now)
-    throw Error(Errc::timeout,
-                "the deadline of the call has passed, so the method was not started; try again with a longer "
-                "timeout");
+    throw Error(
+        Errc::timeout,
+        std::string(method.path) +
+            " was not started, because the deadline of the call has passed; try again with a longer timeout");
   if (method.limiter != nullptr) method.limiter->check_capacity(method.path);
   record.method = &method;
   method.generation->pins().add(slot_);

@@ -141,7 +141,9 @@ void CallRunner::cancel_calls_of(const Generation& generation) {
   for (const auto& [record, serial] : waiting)  // completing one call may end others
     if (record->serial == serial && record->is_queued)
       fail_early(*record, Errc::cancelled,
-                 "the call was cancelled while it waited in the method's queue, so the method was not run");
+                 path_of(*record) +
+                     " was not run: its service was stopped or reloaded while the call waited in the "
+                     "method's queue");
 }
 
 void CallRunner::fail_all() {

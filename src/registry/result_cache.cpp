@@ -24,9 +24,9 @@ bool contains_name(std::string_view names, std::string_view wanted) {
 
 Result<Invalidation> Invalidation::parse(const Value& request) {
   const auto refuse = [](std::string why) {
-    return fail(
-        Errc::invalid_params, std::move(why),
-        Value{{"hint", R"({"method":"prices/get"}, {"service":"prices"}, {"tag":"stock"} or {"all":true})"}});
+    return fail(Errc::invalid_params, std::move(why),
+                Value{{"hint", R"(select results like this: {"method":"prices/get"}, {"service":"prices"}, )"
+                               R"({"tag":"stock"} or {"all":true})"}});
   };
   if (!request.is_object()) return refuse("name the results to invalidate");
   std::size_t selector_count = 0;

@@ -139,11 +139,13 @@ Outcome<Request> receive_request(int connection, Descriptors& descriptors) {
         "descriptors; use the p2p_as_root of the installed package");
   std::string header(1, *first), body;
   if (!receive_until(connection, header, header_bytes))
-    return std::unexpected("the command was not run: the request to the root helper is incomplete");
+    return std::unexpected(
+        "the command was not run: the connection to the root helper ended before the whole request arrived");
   const Outcome<std::size_t> size = parse_header(header);
   if (!size) return std::unexpected(size.error());
   if (!receive_until(connection, body, *size))
-    return std::unexpected("the command was not run: the request to the root helper is incomplete");
+    return std::unexpected(
+        "the command was not run: the connection to the root helper ended before the whole request arrived");
   return parse_body(body);
 }
 

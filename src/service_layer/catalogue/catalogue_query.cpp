@@ -41,9 +41,10 @@ Result<CatalogueQuery> read_catalogue_query(ApiContext& api, const Query& query,
   for (std::string& word : query.all("status")) {
     const bool of_service = std::ranges::find(service_states, word) != std::ranges::end(service_states);
     if (!of_service && !NodeFilter::is_status(word))
-      return fail(
-          Errc::invalid_request,
-          "status: unknown value; use a service state (running, failed, ...) or a node status (alive, ...)");
+      return fail(Errc::invalid_request,
+                  "status: unknown value " + word.substr(0, 64) +
+                      "; use a service state (starting, running, stopping, stopped, error, failed, pending) "
+                      "or a node status or state (alive, suspected, dead, left, draining, degraded)");
     (of_service ? result.status : of_nodes).push_back(std::move(word));
   }
   Result<NodeFilter> nodes = NodeFilter::read(query, of_nodes, NodeFilter::ServiceParameter::filters_rows);

@@ -170,8 +170,8 @@ Error Idempotency::limit_reached(const std::list<Entry*>& oldest) const {
   const auto left = oldest.empty() ? std::chrono::nanoseconds(kept_for)
                                    : oldest.front()->completed_at + kept_for - clock_.now();
   return {Errc::overloaded,
-          "Idempotency-Key: the request was refused because the node has reached its limit of keys for the "
-          "last 10 minutes; try again after the time in the Retry-After header",
+          "Idempotency-Key: the request was refused because too many keys were used on this node in the last "
+          "10 minutes, by you or by all users together; try again after the time in the Retry-After header",
           Value{{"retry_after", std::chrono::ceil<std::chrono::seconds>(left).count()}}};
 }
 

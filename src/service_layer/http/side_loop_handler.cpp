@@ -10,7 +10,7 @@ void SideLoopHandler::on_request(const HttpRequest& request, HttpExchange& excha
     layer_.reject(request, exchange,
                   Error(Errc::overloaded,
                         "the request was refused because too many requests are waiting for the node's main "
-                        "thread; try again in a second",
+                        "event loop; try again in a second",
                         Value{{"retry_after", 1}, {"sent", false}}));
 }
 

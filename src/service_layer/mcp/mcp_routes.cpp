@@ -42,10 +42,9 @@ Result<void> check_headers(const ApiContext& api, const Request& request) {
     return fail(Errc::invalid_request, "MCP-Protocol-Version: " + std::string(version.substr(0, 32)) +
                                            " is not supported; use 2025-11-25 or 2025-06-18");
   if (!request.headers.target.empty() || !request.headers.timeout.empty())
-    return fail(
-        Errc::invalid_request,
-        "X-P2P-Target and X-P2P-Timeout are for /rpc/{service}/{method}; here the argument _node of a tool "
-        "chooses the node");
+    return fail(Errc::invalid_request,
+                "/mcp does not accept the headers X-P2P-Target and X-P2P-Timeout; omit them, and choose the "
+                "node with the tool's argument _node");
   return {};
 }
 
