@@ -38,8 +38,8 @@ void add_calls(MetricsText& text, const CallStatsTable& calls, const char* path)
     for (std::size_t i = 1; i < method.by_outcome.size(); ++i) ended(path, i, method.by_outcome[i]);
     if (method.timed > 0)
       text.call_durations("p2p_rpc_request_duration_seconds",
-                          "Duration of method calls; of those that run on this node, the first 1000 per "
-                          "second are measured, then one in 64",
+                          "Duration of method calls; after the first 1000 local calls in a second, only "
+                          "one local call in 64 is measured",
                           method, {{"service", method.service}, {"method", method.method}, {"path", path}});
   }
 }

@@ -88,7 +88,7 @@ void OwnCatalogue::update() {
   } else {
     log_.error("Cluster",
                "other nodes cannot call this node's services, because the list of services that this node "
-               "generated for them is invalid: {}",
+               "generated for them is invalid: {}; report this as a bug in p2p_admin",
                read.error().message());
   }
   const auto longest =
@@ -195,7 +195,9 @@ OwnCatalogue::Written OwnCatalogue::write(const std::string& called, const std::
   if (document)
     service.document = *std::move(document);
   else if (document.error().code() == Errc::too_large)
-    service.problem = "the description of its methods is over 1 MiB; shorten it, or split the service";
+    service.problem =
+        "the names, descriptions, parameters and result types of its public methods take more than 1 MiB; "
+        "shorten them, or split the service";
   else
     service.problem = document.error().message();
   return service;

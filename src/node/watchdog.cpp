@@ -148,14 +148,17 @@ void Watchdog::update_degraded(Instant at, DegradedReasons reasons) {
   announced_.store(announced.bits(), std::memory_order_relaxed);
   hooks_.degraded_changed(announced.text());
   if (announced.empty()) return log_.info("Watchdog", "this node is no longer degraded");
-  std::string why = announced.text();
+  std::string why;  // each reason is preceded by ", "
+  if (announced.has(DegradedReason::loop)) why += ", loop (an event loop is blocked)";
   if (announced.has(DegradedReason::mem))
-    why += fmt::format(", {:.1f} % of memory is free", 100 * room_.memory_free.value_or(0));
+    why += fmt::format(", mem ({:.1f} % of memory is free)", 100 * room_.memory_free.value_or(0));
   if (announced.has(DegradedReason::fd))
-    why += fmt::format(", {} of {} file descriptors are in use", room_.descriptors, room_.descriptor_limit);
-  if (announced.has(DegradedReason::sampler)) why += ", its measurements of CPU and memory are out of date";
+    why +=
+        fmt::format(", fd ({} of {} file descriptors are in use)", room_.descriptors, room_.descriptor_limit);
+  if (announced.has(DegradedReason::sampler))
+    why += ", sampler (its measurements of CPU and memory are out of date)";
   log_.warn("Watchdog", "this node is degraded: {}; other nodes will send it fewer calls until it recovers",
-            why);
+            why.substr(2));
 }
 
 void Watchdog::exit_if_stalled(Instant at) {

@@ -81,7 +81,7 @@ class Watchdog(unittest.TestCase):
         self.assertEqual((row["state"], row["status"]), ("degraded", "alive"))
         kept.wait_log("WARN  | Watchdog | the main loop has been blocked for ")
         kept.wait_log(": it is running spin/until_there, called by 'client'; everything else on it is waiting")
-        kept.wait_log("this node is degraded: loop; other nodes will send it fewer calls")
+        kept.wait_log("this node is degraded: loop (an event loop is blocked); other nodes will send it fewer calls")
         until(lambda: kept.log().count("the main loop has been blocked for ") == 2, "it is said again later", 60)
         self.assertFalse(call.done())
         self.file.touch()

@@ -115,14 +115,16 @@ void P2PAdminSystem::Parts::report_data_at_other_port() {
   const std::string choice =
       is_running
           ? fmt::format(
-                "another node '{}' is running on the old port; start this one with a different --node-id", id)
+                "another node with the id '{}' is running on port {}; start this one with a different "
+                "--node-id",
+                id, other->port)
           : fmt::format(
                 "to use the existing data, start the node with --port {}, or stop the node and move the "
-                "files to the empty folder",
+                "files to the empty directory",
                 other->port);
   log.warn("Main",
-           "data_dir: node '{}' has service data in {}, written when it ran on port {}; on port {} it uses "
-           "{}, which is empty; {}",
+           "a service's data directory (data_dir) depends on the node's port: node '{}' stored files in {} "
+           "when it ran on port {}, but on port {} the service uses {}, which is empty; {}",
            id, other->expected, other->port, listen.port, other->used, choice);
 }
 

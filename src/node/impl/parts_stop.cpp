@@ -54,7 +54,9 @@ void P2PAdminSystem::Parts::server_is_empty() {
 }
 
 void P2PAdminSystem::Parts::give_up_joining() {
-  log.error("Cluster", "no coordinator responded within {} (join.timeout), so this worker exits; {}",
+  log.error("Cluster",
+            "no coordinator responded within {} (join.timeout), so this worker exits; check that the "
+            "coordinator is running and reachable; last error: {}",
             duration_text(live.current().join_timeout), cluster->view()->join_status);
   exit_code = exit_no_coordinator;
   stop();
@@ -66,9 +68,9 @@ void P2PAdminSystem::Parts::stop_for_duplicate_id(const Endpoint& to) {
             to.text());
   if (auto undone = restore_node_id(*state, listen.port, settled_id, facts.role); !undone)
     log.warn("Main",
-             "the node id, which another node already uses, could not be removed from the state directory: "
-             "{}; start the node again with a different --node-id",
-             undone.error().message());
+             "the duplicate node id \"{}\" could not be removed from the state directory: {}; the node will "
+             "use it again unless you start it with a different --node-id",
+             facts.node_id, undone.error().message());
   exit_code = exit_not_startable;
   stop();
 }
@@ -81,9 +83,8 @@ void P2PAdminSystem::Parts::stop_beside_other_coordinator(const ClusterView& vie
     const bool is_other = !member.is_self && member.role() == "coordinator" && member.is_living();
     if (!is_other || !started_before(member.tag("inst"), facts.instance)) continue;
     log.error("Cluster",
-              "{} at {} is the coordinator of this cluster, and there can be only one: start this node as a "
-              "worker, or "
-              "stop the other one first",
+              "{} at {} is already the coordinator of this cluster, and there can be only one, so this node "
+              "exits; start it as a worker, or stop the other coordinator first",
               member.id, member.endpoint.text());
     exit_code = exit_not_startable;
     return stop();
