@@ -25,7 +25,8 @@ HostingResult<Digest> digest_of_file(const std::string& path, std::size_t& total
     return failure("cannot be read: " + std::generic_category().message(errno));
   };
   const UniqueFd file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
-  if (!file && errno == ENOENT) return failure("was removed while the service was compiled");
+  if (!file && errno == ENOENT)
+    return failure("is included by the service, but was removed during compilation");
   struct stat facts{};
   if (!file || ::fstat(file.get(), &facts) != 0) return unreadable();
   if (!S_ISREG(facts.st_mode)) return failure("is not a regular file; a service cannot include it");

@@ -76,7 +76,8 @@ TEST_F(BuildKey, changes_with_system_headers) {
   machine.write("stdio.h", "two");
   EXPECT_NE(key(), before);
   std::filesystem::remove(machine.path("stdio.h"));
-  EXPECT_EQ(key(), machine.path("stdio.h") + " was removed while the service was compiled");
+  EXPECT_EQ(key(),
+            machine.path("stdio.h") + " is included by the service, but was removed during compilation");
 }
 
 TEST_F(BuildKey, refuses_devices_pipes_and_huge_files) {

@@ -214,7 +214,8 @@ ExaminationResult examine_sources(const ExaminationRequest& request, const std::
   const std::string& folder = request.listing.name;
   if (request.setup.sdk_include.empty())
     return failed({"compile",
-                   "the SDK for C++ is not installed; install the package p2p-admin-dev of the same version",
+                   "the SDK for C++ is not installed; install the package p2p-admin-dev in the same version "
+                   "as p2p_admin",
                    {},
                    0,
                    0,
@@ -279,8 +280,8 @@ ExaminationResult examine_all(const ExaminationRequest& request) {
   const bool in_node = !settings.process.own_process;
   if (in_node && settings.process != ProcessSettings())  // do not silently ignore a limit
     return failed({"settings",
-                   "the keys `limits`, `env`, `start` and `python` need a separate process; add `isolation = "
-                   "\"process\"` or remove them",
+                   "the keys `limits`, `env`, `start` and `python` apply only to a service that runs in its "
+                   "own process; add `isolation = \"process\"` or remove them",
                    settings.file,
                    0,
                    0,

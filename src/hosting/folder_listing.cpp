@@ -66,9 +66,11 @@ class Lister {
     listing_.folders.push_back(inside);
     for (const std::string& name : names_in(folder, FolderListing::max_files)) {
       if (listing_.files.size() >= FolderListing::max_files || level > FolderListing::max_levels)
-        return add_problem(path,
-                           "the service's folder has too many files or levels: the limit is 1000 files and 8 "
-                           "levels of folders; move some elsewhere");
+        return add_problem(path, level > FolderListing::max_levels
+                                     ? "is nested too deeply: a service can have up to 8 levels of folders; "
+                                       "move its files to a higher level"
+                                     : "the service has too many files: the limit is 1000, including those "
+                                       "in subfolders; move some out of the service's folder");
       struct stat facts{};
       if (::fstatat(folder.get(), name.c_str(), &facts, AT_SYMLINK_NOFOLLOW) != 0)
         continue;  // gone meanwhile

@@ -63,7 +63,9 @@ class LibraryInstance final : public ServiceInstance {
     Recreated again{.left = library_.reopen(name_, std::exchange(abandoned_, {}))};
     entry_ = library_.loaded() ? library_.entry() : nullptr;
     if (entry_ == nullptr) {
-      again.problem = "the service was not restarted, because its shared library could not be loaded again";
+      again.problem =
+          "the node cannot load a new copy of the service's .so file; check that the state directory is "
+          "writable and has free space";
     } else if (auto object = create_object(*entry_)) {
       object_ = *object;
     } else {
@@ -136,7 +138,7 @@ std::string entry_problem(const PluginEntry& entry) {
     return "the library's plugin entry table has " + std::to_string(entry.size) +
            " bytes, but this node expects " + std::to_string(sizeof(PluginEntry)) + "; rebuild it";
   if (entry.create == nullptr || entry.destroy == nullptr || entry.layout == nullptr)
-    return "the library's plugin entry table has no functions; rebuild the service";
+    return "the library's entry point, which EXPORT_SERVICE defines, is incomplete; rebuild the service";
   if (entry.layout() != detail::layout_print<BaseService>())
     return "built with SDK headers that differ from this node's, although their ABI is also " +
            std::to_string(P2P_ABI) + "; rebuild it with those in sdk/include beside the program";

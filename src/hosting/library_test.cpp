@@ -45,7 +45,8 @@ TEST(Library, a_library_with_another_abi_version_is_refused_with_both_numbers) {
             "the library's plugin entry table has 40 bytes, but this node expects 56; rebuild it");
   entry = entry_of<Counted>("x");
   entry.create = nullptr;
-  EXPECT_EQ(entry_problem(entry), "the library's plugin entry table has no functions; rebuild the service");
+  EXPECT_EQ(entry_problem(entry),
+            "the library's entry point, which EXPORT_SERVICE defines, is incomplete; rebuild the service");
 }
 
 struct Grown : BaseService {

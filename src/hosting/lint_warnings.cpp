@@ -18,7 +18,7 @@ class DescriptionChecker {
       add_finding("the service is named " + name + ", but its folder is " + folder + ": call it as " + name +
                   "/...");
     if (description_["description"].as_string().empty())
-      add_finding("info.description is empty: lists of services show no description");
+      add_finding("the service has no description; set info.description in its constructor");
     if (const Value& warning = description_["warning"]; warning.is_string() && !warning.as_string().empty())
       add_finding(warning.as_string());
   }
@@ -53,7 +53,8 @@ class DescriptionChecker {
           "@service_method(...) in Python");
     if (public_count == 0)
       add_finding(
-          "no method is public: only services on the same node can call this service; add public = true to "
+          "no method is public: only services on the same node can call this service; add public = true "
+          "(public=True in Python) to "
           "the methods that others may call");
   }
 

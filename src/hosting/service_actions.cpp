@@ -104,7 +104,7 @@ Result<void> ServiceActions::begin(ServiceAction action, const ServiceSlot& slot
       if (builtin)
         return fail(Errc::conflict,
                     "the system service is built in and other services need it, so it cannot be disabled; "
-                    "single methods can be disabled in the node's configuration with `enabled = false`");
+                    "to restrict it, use the settings under [system] in the node's config.toml");
       return folder_.disable(folder);
     case ServiceAction::enable: return builtin ? Result<void>() : folder_.enable(folder);
     case ServiceAction::reload: return force_load(folder, service);

@@ -182,7 +182,8 @@ TEST_F(ServicesFolderWithLibrary, a_folder_that_cannot_be_loaded_has_a_reason) {
       "load: there are main.cpp and both.so: keep only one of them, or name the one to run as `entry` in "
       "service.toml");
   EXPECT_EQ(node.reason_of("limited"),
-            "settings: the keys `limits`, `env`, `start` and `python` need a separate process; add "
+            "settings: the keys `limits`, `env`, `start` and `python` apply only to a service that runs in "
+            "its own process; add "
             "`isolation = \"process\"` or remove them");
 }
 

@@ -70,9 +70,10 @@ HostingResult<void> Snapshot::read(const UniqueFd& services, const std::string& 
     return failed_step("folder", "is larger than " + std::to_string(limit / 1024 / 1024) + " MiB", path);
   size_ += read.bytes.size();
   if (size_ > total_limit)
-    return failed_step(
-        "folder", "the folder contains more than 64 MiB, the limit for a service; move large files elsewhere",
-        path);
+    return failed_step("folder",
+                       "the service's files are larger than 64 MiB in total, which is the limit; move large "
+                       "files out of the service's folder",
+                       path);
   files_.push_back(std::move(read));
   return {};
 }

@@ -108,8 +108,10 @@ std::vector<JobFiles::Loaded> JobFiles::load(Log& log) const {
   for (const std::string& id : ids) {
     Result<JobRecord> job = read_record(id);
     if (!job) {
-      log.warn("Jobs", "the job file {} cannot be read, so this job is not listed or resumed: {}",
-               record_of(id), job.error().message());
+      log.warn(
+          "Jobs",
+          "the job file {} in the state directory cannot be read, so this job is not listed or resumed: {}",
+          record_of(id), job.error().message());
       continue;
     }
     std::ranges::sort(pieces[id]);

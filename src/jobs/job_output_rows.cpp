@@ -27,8 +27,8 @@ void skip_to(std::uint64_t offset, JobNode& node, std::string& rows) {
   if (offset <= node.output_bytes) return;
   const std::uint64_t count = offset - std::exchange(node.output_bytes, offset);
   add_dropped_row(node, count,
-                  fmt::format("{} {} missing here: the output was not collected in time, and the buffer on "
-                              "the command's node overflowed",
+                  fmt::format("{} {} missing here: the node that ran the command could not deliver its "
+                              "output in time, and kept only the most recent part",
                               count, count == 1 ? "byte of output is" : "bytes of output are"),
                   rows);
 }
@@ -65,7 +65,7 @@ void add_chunks(const Value& item, JobNode& node, bool has_room, std::string& ro
   if (item["ended"]["output_dropped"] == Value(true))
     add_dropped_row(node, 0,
                     "output may be missing here: a background process that read the command's output, such "
-                    "as tee, was silent for too long and was terminated",
+                    "as tee, was silent for too long after the command ended, and was terminated",
                     rows);
 }
 
@@ -73,8 +73,8 @@ void add_chunks(const Value& item, JobNode& node, bool has_room, std::string& ro
 void add_lines(const Value& item, JobNode& node, bool has_room, std::string& rows) {
   if (const std::uint64_t dropped = unsigned_in(item["dropped"]); dropped > 0)
     add_dropped_row(node, dropped,
-                    fmt::format("{} {} missing here: the output was not collected in time, and the buffer on "
-                                "the command's node overflowed",
+                    fmt::format("{} {} missing here: the node that ran the command could not deliver its "
+                                "output in time, and kept only the most recent part",
                                 dropped, dropped == 1 ? "line is" : "lines are"),
                     rows);
   const Value& lines = item["lines"];
