@@ -181,9 +181,9 @@ Result<void> IncomingCalls::start_call(const Frame& frame) {
   };
   const CallerPtr& caller = callers_.find(call->caller);
   if (caller == nullptr)
-    return refuse(Errc::unauthenticated,
-                  "the call was refused: the node that forwarded it did not identify the calling user "
-                  "correctly; check that both nodes run the same release");
+    return refuse(Errc::unauthenticated, "the call was refused: " + node_ +
+                                             ", which forwarded it, did not identify the calling user "
+                                             "correctly; check that both nodes run the same release");
   if (const WallTime now = loop_.clock().wall();
       caller->expires != WallTime::max() && caller->expires + expiry_leeway <= now) {
     refuse_expired(frame.id, *caller, now);
@@ -194,11 +194,13 @@ Result<void> IncomingCalls::start_call(const Frame& frame) {
         Errc::timeout,
         "the deadline of the call has passed, so the method was not run; try again with a longer timeout");
   if (running_.size() >= max_running)
-    return refuse(Errc::overloaded,
-                  "too many calls are already running on this connection between two nodes; try again when "
-                  "some have finished");
+    return refuse(Errc::overloaded, "the called node is already running " + std::to_string(max_running) +
+                                        " calls from " + node_ +
+                                        ", which is the limit; try again when some have finished");
   const Result<MethodPath> path = MethodPath::parse(call->path);
-  if (!path) return refuse(Errc::method_not_found, "invalid method path: expected service/method");
+  if (!path)
+    return refuse(Errc::method_not_found,
+                  "the call from " + node_ + " was refused: its method name is invalid; use service.method");
   Value params;
   if (!call->params.empty()) {
     Result<Value> parsed = json::parse(call->params, params_limits, 1);

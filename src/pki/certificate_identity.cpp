@@ -41,7 +41,8 @@ Result<CertificateIdentity> CertificateIdentity::parse(std::string_view uri) {
   }
   return fail(Errc::invalid_params,
               "certificate: does not identify a node as p2p://<cluster id>/<role>/<node id>; use one that "
-              "the cluster's coordinator has issued");
+              "the cluster's coordinator has issued (a node keeps it as tls/node-<node id>.pem in its state "
+              "directory)");
 }
 
 }  // namespace p2p

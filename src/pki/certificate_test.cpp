@@ -99,7 +99,8 @@ TEST(Certificate, with_another_kind_of_key_is_refused) {
   for (EVP_PKEY* const key : {rsa.get(), p384.get(), curve_spelled_out.get()}) {
     const std::string pem = strange_certificate(key, ("URI:" + worker().uri()).c_str());
     EXPECT_EQ(problem(read_certificate(pem)),
-              "certificate: has no P-256 key; restore it from a backup, or join the cluster again");
+              "certificate: has no P-256 key; restore its file in the state directory's tls folder from a "
+              "backup, or join the cluster again");
     EXPECT_FALSE(public_key_hash(pem));
   }
 }

@@ -87,13 +87,15 @@ Result<ClusterCa> ClusterCa::renewed(WallTime now) const {
 Result<ClusterCa> ClusterCa::load(std::string certificate_pem, Secret private_key_pem) {
   const pki::ErrorQueue errors;
   if (auto checked = check_key_matches(private_key_pem, certificate_pem); !checked)
-    return fail(std::move(checked.error()));
+    return fail(
+        checked.error().code(),
+        "the cluster's CA (tls/ca.pem and tls/ca.key in the state directory): " + checked.error().message());
   const auto certificate = pki::read_certificate_pem(certificate_pem);
   if (!certificate) return fail(certificate.error());
   if (!is_intact_ca(certificate->get(), X509_get0_pubkey(certificate->get()))) {
     return fail(Errc::invalid_params,
-                "certificate: is not a cluster CA certificate, or is damaged; restore it from a backup of "
-                "the coordinator");
+                "certificate: is not a cluster CA certificate, or is damaged; restore tls/ca.pem in the "
+                "state directory from a backup of the coordinator");
   }
   auto hash = public_key_hash(certificate_pem);
   if (!hash) return fail(std::move(hash.error()));
@@ -168,9 +170,9 @@ Result<void> verify_ca_signature(std::string_view certificate_pem, std::string_v
       EVP_DigestVerify(context.get(), bytes_of(signature), signature.size(), bytes_of(whole), whole.size()) ==
           1)
     return {};
-  return fail(
-      Errc::unauthenticated,
-      "the data received from another node is ignored, because it was not signed by this cluster's CA");
+  return fail(Errc::unauthenticated,
+              "the data is rejected, because it was not signed by this cluster's CA: it was changed, or "
+              "belongs to another cluster");
 }
 
 }  // namespace p2p

@@ -125,7 +125,8 @@ TEST(ClusterCa, refuses_a_request_for_another_kind_of_key) {
   const pki::Owned<EVP_PKEY> p384(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-384"));
   for (EVP_PKEY* const key : {rsa.get(), p384.get()}) {
     EXPECT_EQ(problem(new_ca().issue(request_with(key), worker(), {}, now())),
-              "certificate request: has no P-256 key; use the same version of p2p_admin on both machines");
+              "certificate request: has no P-256 key; use the same version of p2p_admin on the worker and "
+              "the coordinator");
   }
 }
 

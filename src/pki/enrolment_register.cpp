@@ -69,9 +69,10 @@ std::optional<EnrolmentEntry> token_of(const Value& row) {
 }
 
 std::unexpected<Error> damaged_register(std::string_view reason) {
-  return fail(Errc::invalid_params, fmt::format("list of issued tokens: {}; restore it from a backup, or "
-                                                "delete it, which invalidates all unused tokens",
-                                                reason));
+  return fail(Errc::invalid_params,
+              fmt::format("list of issued tokens: {}; restore it from a backup, or "
+                          "delete it, which invalidates all unused join and claim tokens",
+                          reason));
 }
 
 std::unexpected<Error> refuse_token(EnrolmentToken::Purpose purpose, const std::string& reason) {

@@ -101,7 +101,8 @@ TEST_F(EnrolmentRegisterTest, damaged_text_is_refused_with_the_place) {
     std::string other = text;
     return problem(EnrolmentRegister::parse(other.replace(text.find(from), from.size(), to)));
   };
-  const std::string hint = "; restore it from a backup, or delete it, which invalidates all unused tokens";
+  const std::string hint =
+      "; restore it from a backup, or delete it, which invalidates all unused join and claim tokens";
   EXPECT_EQ(changed("\"format\":1", "\"format\":2"), "list of issued tokens: has an unknown format" + hint);
   const std::string damaged = "list of issued tokens: token 1 is damaged" + hint;
   EXPECT_EQ(changed("\"uses_left\":1", "\"uses_left\":-1"), damaged);

@@ -100,7 +100,7 @@ std::string TakenHosts::refusal(const std::string& host) const {
 
 std::string address_refusal(const Endpoint& address, const TakenHosts& taken) {
   if (address.is_loopback() || address.is_unspecified() || is_multicast_or_reserved(address))
-    return "other machines cannot connect to this address";
+    return "other machines cannot connect to this address; set node.advertise to one that they can reach";
   return taken.refusal(address.address_text());
 }
 

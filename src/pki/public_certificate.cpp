@@ -137,7 +137,7 @@ Result<PublicCertificate> read_public_certificate(const PemFile& chain, const Pe
   if (!private_key) return fail(private_key.error());
   if (auto fits = check_pair(*certificates, private_key->get(), chain, key); !fits) return fail(fits.error());
   const auto validity = pki::validity_of(*certificates->front());
-  if (!validity) return refuse_file(chain, validity.error().message());
+  if (!validity) return refuse_file(chain, "the certificate has invalid dates; replace it");
   if (validity->until <= now)
     return refuse_file(chain,
                        fmt::format("the certificate expired at {}; renew it", rfc3339(validity->until)));

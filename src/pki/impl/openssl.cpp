@@ -31,7 +31,8 @@ Result<Validity> validity_of(const X509& certificate) {
   const auto until = wall_time_of(X509_get0_notAfter(&certificate));
   if (from && until) return Validity{*from, *until};
   return fail(Errc::invalid_params,
-              "certificate: has invalid dates; restore it from a backup, or join the cluster again");
+              "certificate: has invalid dates; restore its file in the state directory's tls folder from a "
+              "backup, or join the cluster again");
 }
 
 std::string first_openssl_error(std::string_view otherwise) {
@@ -41,9 +42,11 @@ std::string first_openssl_error(std::string_view otherwise) {
 }
 
 std::unexpected<Error> openssl_failed(std::string_view what) {
-  return fail(Errc::internal, fmt::format("{}: OpenSSL cannot create it ({}); check the machine's OpenSSL 3 "
-                                          "and the file that OPENSSL_CONF names",
-                                          what, first_openssl_error("no reason given")));
+  return fail(
+      Errc::internal,
+      fmt::format("{}: OpenSSL cannot create it ({}); check that OpenSSL 3 is installed correctly and that "
+                  "its configuration (openssl.cnf, or the file that OPENSSL_CONF names) is valid",
+                  what, first_openssl_error("no reason given")));
 }
 
 }  // namespace p2p::pki

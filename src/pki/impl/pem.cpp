@@ -14,11 +14,12 @@ namespace {
 struct Kind {
   std::string_view label, name, remedy;
 };
-constexpr std::string_view restore = "restore it from a backup, or join the cluster again";
+constexpr std::string_view restore =
+    "restore its file in the state directory's tls folder from a backup, or join the cluster again";
 constexpr Kind certificate_kind{"CERTIFICATE", "certificate", restore};
 constexpr Kind private_key_kind{"PRIVATE KEY", "private key", restore};
 constexpr Kind request_kind{"CERTIFICATE REQUEST", "certificate request",
-                            "use the same version of p2p_admin on both machines"};
+                            "use the same version of p2p_admin on the worker and the coordinator"};
 
 std::unexpected<Error> refuse_pem(const Kind& kind, std::string_view reason) {
   return fail(Errc::invalid_params, fmt::format("{}: {}; {}", kind.name, reason, kind.remedy));
