@@ -16,7 +16,7 @@ using p2p::Value;
 
 Error no_process(std::int64_t pid) {
   return Error(Errc::method_failed, "there is no process " + std::to_string(pid),
-               Value{{"hint", "list the processes again with system/list_processes"}});
+               Value{{"hint", "list the processes again with the method system.list_processes"}});
 }
 
 Error failed(const std::string& what, std::int64_t pid, int number) {

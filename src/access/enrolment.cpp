@@ -104,9 +104,8 @@ Result<Enrolment> Enrolment::open(ClusterCa ca, Parts parts) {
   if (!text && text.error().code() != Errc::not_found) return fail(text.error());
   Result<EnrolmentRegister> tokens = text ? EnrolmentRegister::parse(text->reveal()) : EnrolmentRegister();
   if (!tokens)
-    return fail(Errc::unavailable, (parts.state.path() / register_file).native() + ": " +
-                                       tokens.error().message() +
-                                       "; if you delete it, unused join tokens are lost");
+    return fail(Errc::unavailable,
+                (parts.state.path() / register_file).native() + ": " + tokens.error().message());
   return Enrolment(std::move(ca), *std::move(tokens), std::move(parts));
 }
 

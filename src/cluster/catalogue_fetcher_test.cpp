@@ -53,8 +53,8 @@ TEST_F(CatalogueFetcherTest, a_document_with_a_wrong_hash_is_logged_and_fetched_
   loop_.advance(10ms);
   respond(text_ + " ");
   EXPECT_TRUE(
-      log_.has("the list of methods from web-1 was rejected: the received description of services does not "
-               "have the requested hash"))
+      log_.has("the list of methods from web-1 was rejected: the received description of services is "
+               "damaged, or is not the one that this node requested"))
       << log_.text();
   loop_.advance(1s);
   ASSERT_EQ(requests_.size(), 1U);

@@ -163,10 +163,10 @@ Result<void> CatalogueTracker::on_fetched(const FetchRequest& request, const Res
     rest.remove_prefix(std::min(rest.size(), line.size() + 1));
     const std::string hash = catalogue_hash(line);
     const bool is_requested = std::ranges::find(request.hashes, hash) != request.hashes.end();
-    const Result<void> added =
-        is_requested ? store_.add(hash, line, now)
-                     : fail(Errc::invalid_params,
-                            "the received description of services does not have the requested hash");
+    const Result<void> added = is_requested ? store_.add(hash, line, now)
+                                            : fail(Errc::invalid_params,
+                                                   "the received description of services is damaged, or is "
+                                                   "not the one that this node requested");
     if (!added) result = added;
     made_progress = made_progress || added;
   }

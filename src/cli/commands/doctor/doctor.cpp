@@ -26,7 +26,7 @@ void check_program(const Config& config, DoctorReport& report) {
   const std::string text = "p2p_admin " + std::string(product_version);
   if (config.sdk_include.empty())
     return report.warn("program", text + ", without the SDK for C++: C++ services cannot be compiled",
-                       "install the package p2p-admin-dev of the same version");
+                       "install the package p2p-admin-dev in the same version as p2p_admin");
   report.ok("program", text + ", SDK in " + config.sdk_include);
 }
 

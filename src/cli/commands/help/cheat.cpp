@@ -34,8 +34,8 @@ constexpr Recipe recipes[] = {
     {"call", R"(Call a method
   p2p_admin call system.get_system_info
   p2p_admin call system.execute_command command='uname -a'
-  p2p_admin call deploy.run version=007 tags:='["a","b"]' notes=@notes.txt
-  p2p_admin call deploy.run -d @parameters.json
+  p2p_admin call shop.upgrade version=007 tags:='["a","b"]' notes=@notes.txt
+  p2p_admin call shop.upgrade -d @parameters.json
   p2p_admin call system.get_system_metrics | jq .cpu_percent
   p2p_admin call system.ping --target worker                choose a node, role or tag:KEY=VALUE
   p2p_admin explain system.ping                             show which node would run it, and why
@@ -45,8 +45,8 @@ constexpr Recipe recipes[] = {
     {"broadcast", R"(Call many nodes
   p2p_admin broadcast system.get_system_info                call every other node
   p2p_admin broadcast system.ping --role worker --min-ok 2
-  p2p_admin broadcast deploy.run version=1.2 --batch 25% --max-failures 0
-  p2p_admin broadcast deploy.run version=1.2 --dry-run      list the nodes it would call
+  p2p_admin broadcast shop.upgrade version=1.2 --batch 25% --max-failures 0
+  p2p_admin broadcast shop.upgrade version=1.2 --dry-run    list the nodes it would call
 )"},
     {"logs", R"(Read logs
   p2p_admin logs --since 5m --level warn
