@@ -119,7 +119,7 @@ void add_keys(MergedTable& merged, User& user, const User& same) {
   user.api_keys.resize(std::min(user.api_keys.size(), AccessTable::max_keys));
   merged.notes.push_back(
       fmt::format("the user {0} has more than the limit of {1} login keys or {1} API keys, so the keys over "
-                  "the limit no longer work",
+                  "the limit no longer work; 'p2p_admin user ls' shows the remaining ones",
                   user.name, AccessTable::max_keys));
 }
 

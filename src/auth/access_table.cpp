@@ -190,7 +190,9 @@ Result<void> AccessTable::add_key(std::string_view user, std::string public_key)
   if (public_key.size() != 32)
     return fail(Errc::invalid_params, "public_key: expected an Ed25519 key, base64url of 32 bytes");
   if (find_user_of_key(public_key) != nullptr)
-    return fail(Errc::conflict, "public_key: already belongs to a user; use another key");
+    return fail(Errc::conflict,
+                "public_key: this login key already belongs to a user; run 'p2p_admin login' again, which "
+                "creates a new key");
   if (found->keys.size() >= max_keys)
     return fail(
         Errc::conflict,

@@ -114,7 +114,8 @@ TEST(AccessTable, users_have_a_valid_name_a_role_and_keys_of_their_own) {
   EXPECT_EQ(table_problem(table.add_user({.name = "alice", .role = Role::viewer})),
             "the user alice already exists");
   EXPECT_EQ(table_problem(table.add_key("eve@example.com", std::string(32, 'a'))),
-            "public_key: already belongs to a user; use another key");
+            "public_key: this login key already belongs to a user; run 'p2p_admin login' again, which "
+            "creates a new key");
   EXPECT_TRUE(table_problem(table.add_key("alice", "short")).starts_with("public_key: expected"));
 }
 

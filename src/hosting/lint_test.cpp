@@ -109,7 +109,8 @@ TEST_F(Lint, a_python_service_is_checked_like_a_cpp_one) {
       text_of("prices"),
       "services/prices/service.toml:1:9: error: methods.gett: the service has no such method; did you mean "
       "get?\n"
-      "warning: the service has no description; set info.description in its constructor\n"
+      "warning: the service has no description; set info.description in its constructor, as in "
+      "services/templates\n"
       "services/prices/main.py:4:11: warning: get has no description\n"
       "METHOD  PARAMETERS  ROLE      DESCRIPTION\n"
       "get     id          operator  -\n"

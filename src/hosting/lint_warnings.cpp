@@ -18,7 +18,9 @@ class DescriptionChecker {
       add_finding("the service is named " + name + ", but its folder is " + folder + ": call it as " + name +
                   "/...");
     if (description_["description"].as_string().empty())
-      add_finding("the service has no description; set info.description in its constructor");
+      add_finding(
+          "the service has no description; set info.description in its constructor, as in "
+          "services/templates");
     if (const Value& warning = description_["warning"]; warning.is_string() && !warning.as_string().empty())
       add_finding(warning.as_string());
   }

@@ -158,7 +158,8 @@ TEST(ClusterCa, refuses_invalid_identities_and_hosts) {
               "certificate: '" + host + "' is neither an IP address nor a DNS name; correct it");
   }
   EXPECT_EQ(problem(ca.issue(request, worker(), std::vector<std::string>(65, "web2"), now())),
-            "certificate: 65 host names and addresses are too many; specify at most 64");
+            "a node's certificate was not issued: it was requested for 65 host names and addresses, but the "
+            "limit is 64; a node asks for at most three by itself, so check what sent the request");
 }
 
 TEST(ClusterCa, is_loaded_from_its_certificate_and_key) {

@@ -39,9 +39,12 @@ bool add_address(GENERAL_NAMES* names, const Endpoint& endpoint) {
 Result<Owned<GENERAL_NAMES>> alternative_names(const CertificateIdentity& identity,
                                                const std::vector<std::string>& hosts) {
   if (hosts.size() > max_hosts) {
-    return fail(Errc::invalid_params,
-                fmt::format("certificate: {} host names and addresses are too many; specify at most {}",
-                            hosts.size(), max_hosts));
+    return fail(
+        Errc::invalid_params,
+        fmt::format(
+            "a node's certificate was not issued: it was requested for {} host names and addresses, but the "
+            "limit is {}; a node asks for at most three by itself, so check what sent the request",
+            hosts.size(), max_hosts));
   }
   Owned<GENERAL_NAMES> names(GENERAL_NAMES_new());
   bool is_complete = names && add_name(names.get(), GEN_URI, V_ASN1_IA5STRING, identity.uri());
