@@ -40,6 +40,7 @@ bool MetricsCalculator::update(const ProcTexts& texts, std::int64_t now_ns) {
   const auto load = parse_loadavg(texts.loadavg);
   metrics.load_average.assign(load.begin(), load.end());
   sample_.boot_time = now_.boot_time;
+  sample_.cpu = now_.total;
   sample_.at_ns = now_ns;
   std::swap(now_, last_);
   return true;

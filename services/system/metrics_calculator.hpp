@@ -21,6 +21,7 @@ namespace system_service {
 struct Sample {
   std::int64_t at_ns = 0;      ///< steady time of the reading
   std::int64_t boot_time = 0;  ///< seconds since the epoch
+  CpuTimes cpu;                ///< of all cores
   SystemMetrics metrics;       ///< without timestamp, sample_age_ms and limits, which are set for each call
 };
 
