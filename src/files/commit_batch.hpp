@@ -1,11 +1,13 @@
 // CommitBatch: makes the changes of a copy durable, and only then reports them. It syncs the new files, renames each over
 // its target, and syncs the folders. So after a crash a target has its old or its new contents.
 //
-// A few files are synced one by one. For many, their file systems are synced, which takes one wait for the disk.
+// A few files are synced one by one. For many, their file systems are synced, which takes one wait for the disk. A long
+// copy does that on a second thread while it receives the next files.
 //
-// Threads: one at a time. Lifetime: call `commit` before destroying it.
+// Threads: one at a time; the listener is called on that thread. Lifetime: call `commit` before destroying it.
 #pragma once
 
+#include <future>
 #include <map>
 #include <string>
 #include <vector>
@@ -30,19 +32,30 @@ class CommitBatch {
 
   /// Commits when the batch is full.
   void add(Change change);
+  /// Returns when all changes have been reported.
   void commit();
 
  private:
-  [[nodiscard]] Result<void> sync_file_systems() const;
-  [[nodiscard]] Result<void> replace(const Change& change);
-  [[nodiscard]] Result<void> sync_entry(const Change& change);
-  [[nodiscard]] bool syncs_each() const noexcept;
+  struct Pending {
+    std::vector<Change> changes;
+    std::map<dev_t, UniqueFd> file_systems;
+    std::size_t locked = 0, text_bytes = 0;
+
+    [[nodiscard]] bool syncs_each() const noexcept;
+    [[nodiscard]] bool is_full() const noexcept;
+    [[nodiscard]] Result<void> sync_file_systems(const ConfinedFolder& root) const;
+    /// Gives the changes, of which some may have the result `failed` now.
+    [[nodiscard]] std::vector<Change> make_durable(ConfinedFolder& root) &&;
+  };
+
+  void commit_in_background();
+  void finish_background();
+  void report(const std::vector<Change>& changes) const;
 
   TargetFolder& target_;
   const CopyListener& listener_;
-  std::vector<Change> changes_;
-  std::map<dev_t, UniqueFd> file_systems_;
-  std::size_t locked_ = 0, text_bytes_ = 0;
+  Pending pending_;
+  std::future<std::vector<Change>> background_;
 };
 
 }  // namespace p2p

@@ -29,6 +29,12 @@ Result<ConfinedFolder> ConfinedFolder::open(const std::string& path) {
   return ConfinedFolder(path, std::move(root));
 }
 
+Result<ConfinedFolder> ConfinedFolder::duplicate() const {
+  UniqueFd root(::fcntl(root_.get(), F_DUPFD_CLOEXEC, 0));
+  if (!root) return file_failure(path_, "opening the folder");
+  return ConfinedFolder(path_, std::move(root));
+}
+
 Result<int> ConfinedFolder::folder(const std::string& path) {
   if (path.empty()) return root_.get();
   if (path == last_path_) return last_.get();

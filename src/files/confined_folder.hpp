@@ -29,6 +29,9 @@ class ConfinedFolder {
   /// Links in `path` itself are followed, because the user has named it. Empty: the working directory.
   [[nodiscard]] static Result<ConfinedFolder> open(const std::string& path);
 
+  /// The same folder, for another thread.
+  [[nodiscard]] Result<ConfinedFolder> duplicate() const;
+
   /// An O_PATH descriptor of a folder below, which is valid until the next call. Empty: this folder.
   [[nodiscard]] Result<int> folder(const std::string& path);
   [[nodiscard]] Result<OpenedFile> open_file(const std::string& path);

@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "channel/sockets.hpp"
+#include "files/commit_batch.hpp"
 #include "files/pieces.hpp"
 #include "files/tree_receiver.hpp"
 #include "files/tree_sender.hpp"
@@ -99,11 +100,34 @@ TEST_F(Copying, more_files_than_can_be_offered_at_once_arrive_and_are_then_skipp
   for (std::size_t i = 0; i < count; ++i) put("from/" + std::to_string(i), std::to_string(i));
   ASSERT_TRUE(copy("from/"));
   for (std::size_t i = 0; i < count; ++i) ASSERT_EQ(contents("to/" + std::to_string(i)), std::to_string(i));
+  EXPECT_EQ(std::ranges::count(results, Op::changed, &CopyMessage::op), count);
+  EXPECT_EQ(entries("to"), count);
   results.clear();
   sent = 0;
   ASSERT_TRUE(copy("from/"));
   EXPECT_EQ(std::ranges::count(results, Op::unchanged, &CopyMessage::op), count + 1);
   EXPECT_EQ(sent, 0);
+}
+
+TEST_F(Copying, a_file_that_cannot_be_renamed_in_a_long_copy_is_reported_and_the_others_arrive) {
+  const std::size_t count = 3000;
+  TargetFolder target(writing.target, false);
+  ASSERT_TRUE(target.place({.op = Op::folder}));
+  std::filesystem::create_directory(at("to/7"));
+  CommitBatch batch(target, listener);
+  for (std::size_t i = 0; i < count; ++i) {
+    const std::string name = std::to_string(i);
+    put("to/part-" + name, name);
+    batch.add({.path = name, .result = {.op = Op::changed, .path = name}, .part = "part-" + name});
+  }
+  batch.commit();
+  ASSERT_EQ(results.size(), count);
+  for (std::size_t i = 0; i < count; ++i) {
+    ASSERT_EQ(results[i].path, std::to_string(i));
+    ASSERT_EQ(results[i].op, i == 7 ? Op::failed : Op::changed);
+  }
+  EXPECT_EQ(contents("to/2999"), "2999");
+  EXPECT_EQ(entries("to"), count);
 }
 
 TEST_F(Copying, a_path_that_leaves_the_target_ends_the_copy) {

@@ -37,6 +37,8 @@ class TargetFolder {
   [[nodiscard]] Result<int> parent(const std::string& path);
   [[nodiscard]] Result<OpenedFile> open_file(const std::string& path);
   [[nodiscard]] std::string full_path(const std::string& path) const;
+  /// Null before the first `place`, and in a dry run when the root is missing.
+  [[nodiscard]] ConfinedFolder* root() noexcept { return root_ ? &*root_ : nullptr; }
   /// Whether the root was missing.
   [[nodiscard]] bool is_new() const noexcept { return is_new_; }
 
