@@ -12,6 +12,7 @@ Machines share the host's kernel and are root there: they protect the host from 
 To run one file by hand: P2P_TREE=build/release python3 tests/machines/setup_test.py
 """
 
+import contextlib
 import shlex
 import signal
 import subprocess
@@ -21,7 +22,7 @@ import threading
 import time
 import unittest
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
@@ -55,6 +56,18 @@ def wait_for(what: str, condition: Callable[[], T], seconds: float = 90) -> T:
 def in_cgroup(cgroup: Path, *command: str | Path) -> list[str | Path]:
     cgroup.mkdir(parents=True, exist_ok=True)
     return ["sh", "-c", 'echo 0 >"$0/cgroup.procs" && exec "$@"', cgroup, *command]
+
+
+def move_processes(source: Path, target: Path) -> list[str]:
+    """Moves the processes in and below the cgroup `source`, and returns their pids."""
+    pids = []
+    for listing in source.rglob("cgroup.procs"):
+        with contextlib.suppress(OSError):   # its unit has just ended
+            pids += listing.read_text().split()
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            (target / "cgroup.procs").write_text(pid)
+    return pids
 
 
 class Ran(NamedTuple):
@@ -118,6 +131,30 @@ class Machine:
         """Installs or upgrades the package of the build tree, or another one. A copy stays in /var/cache/p2p-admin.deb."""
         self.put("/var/cache/p2p-admin.deb", (package or images.package()).read_bytes())
         self.run("dpkg --force-unsafe-io --install /var/cache/p2p-admin.deb")
+
+    @contextlib.contextmanager
+    def little_memory(self, mib: int) -> Iterator[None]:
+        """Limits the memory of the machine's services, so that the kernel kills a process that takes more."""
+        if "memory" in self.read("/sys/fs/cgroup/cgroup.controllers"):
+            self.run(f"systemctl set-property --runtime system.slice MemoryMax={mib}M MemorySwapMax=0")
+            try:
+                yield
+            finally:
+                self.run("systemctl set-property --runtime system.slice MemoryMax=infinity")
+            return
+        # The host has the memory controller in a hierarchy of version 1. The new group is below that of the test.
+        own = [line.split(":", 2)[2] for line in Path("/proc/self/cgroup").read_text().splitlines() if ":memory:" in line]
+        if not own:
+            raise unittest.SkipTest("the host has no memory controller")
+        group = Path(tempfile.mkdtemp(prefix="p2p-machine-", dir="/sys/fs/cgroup/memory" + own[0]))
+        try:
+            (group / "memory.limit_in_bytes").write_text(f"{mib}M")
+            (group / "memory.swappiness").write_text("0")
+            move_processes(self._cgroup, group)
+            yield
+        finally:
+            wait_for("the memory limit to be removed", lambda: not move_processes(group, group.parent))
+            group.rmdir()
 
     def small_disk(self, path: str, mib: int) -> None:
         """Mounts an empty file system of that size, until the next boot."""

@@ -55,15 +55,6 @@ class RunAs(MachinesTest):
         self.ctl.run(f"p2p_admin token revoke {token}")
         wait_for("the command to end", lambda: not self.web.succeeds("pgrep --uid nobody sleep"), 30)
 
-    def test_a_kill_for_lack_of_memory_is_reported(self):
-        if self.web.succeeds("grep -qw memory /sys/fs/cgroup/cgroup.controllers"):
-            self.skipTest("it imitates the counter that is used without the memory controller")
-        self.web.run(r"printf 'pgfault 1\noom_kill 0\n' > /run/vmstat; mount --bind /run/vmstat /proc/vmstat")
-        self.addCleanup(self.web.run, "umount /proc/vmstat")
-        self.assertNotIn("out of memory", self.on_web("--as root -- 'kill -KILL $$'", code=7).err)
-        self.assertIn("out of memory", self.on_web("--as root --script -", code=7,
-                                                   stdin=r"printf 'pgfault 1\noom_kill 1\n' > /run/vmstat; kill -KILL $$").err)
-
     def test_a_package_installation_survives_a_restart_of_the_node(self):
         self.web.run(SLOW_PACKAGE)
         run = self.ctl.start("p2p_admin run --node web-1 --as root -- dpkg --install /root/slow.deb",

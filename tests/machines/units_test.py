@@ -87,11 +87,15 @@ class Units(MachinesTest):
     def test_an_out_of_memory_kill_stops_neither_the_node_nor_a_root_command(self):
         for unit in (UNIT, "p2p-admin-root@any"):
             self.assertEqual(self.show("OOMPolicy", unit), "continue")
-        if "memory" not in self.ctl.read("/sys/fs/cgroup/cgroup.controllers"):
-            return print("the host gives machines no memory controller, so only the policy was checked")
         pid = self.show("MainPID")
-        self.ctl.run(f"systemctl set-property --runtime {UNIT} MemoryMax=400M MemorySwapMax=0")
-        self.assertIn("137", self.ctl.run("p2p_admin run --node coordinator-8001 -- 'tail /dev/zero; echo $?'").out)
+        run = "p2p_admin run --node coordinator-8001 "
+        self.ctl.run("systemctl start p2p-admin-root.socket")
+        self.addCleanup(self.ctl.run, "systemctl stop p2p-admin-root.socket")
+        with self.ctl.little_memory(500):
+            self.assertIn("137", self.ctl.run(run + "-- 'tail /dev/zero; echo $?'").out)
+            self.assertIn("137", self.ctl.run(run + "--as root -- 'tail /dev/zero; echo $?'").out)
+            self.assertIn("out of memory", self.ctl.run(run + "--as root -- tail /dev/zero", code=7).err)
+            self.assertNotIn("out of memory", self.ctl.run(run + "--as root -- 'kill -KILL $$'", code=7).err)
         self.assertEqual((self.show("MainPID"), self.show("ActiveState")), (pid, "active"))
 
     def test_the_node_reports_disks_that_its_sandbox_hides(self):
