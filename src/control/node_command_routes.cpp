@@ -100,7 +100,7 @@ void add_node_command_routes(NodeContext& node, NodeCommands& commands) {
                           Errc::audit_unavailable}}},
       {.verb = "DELETE", .pattern = "/admin/nodes/{id}", .handler = bound(&forget, commands),
        .policy = policies::manage_nodes,
-       .doc = {.id = "forgetNode", .tag = "Administration", .summary = "Remove a dead node from the cluster's list of nodes",
+       .doc = {.id = "forgetNode", .tag = "Administration", .summary = "Remove a node that is dead or has left from the inventory",
                .response = R"({"type": "object"})",
                .errors = {Errc::node_not_found, Errc::conflict, Errc::audit_unavailable}}},
   });
