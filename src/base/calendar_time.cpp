@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/lower_case.hpp"
+#include "base/units.hpp"
 
 namespace p2p {
 namespace {
@@ -43,6 +44,45 @@ bool read_time_of_day(std::string_view text, std::tm& fields) {
   return fields.tm_hour < 24 && fields.tm_min < 60 && fields.tm_sec < 60;
 }
 
+/// Parses exactly `digits` digits and removes them from the text.
+bool parse_digits(std::string_view& text, std::size_t digits, int& number) {
+  if (text.size() < digits) return false;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + digits, number);
+  if (error != std::errc() || end != text.data() + digits || text.front() == '-') return false;
+  text.remove_prefix(digits);
+  return true;
+}
+bool skip_char(std::string_view& text, char wanted) {
+  if (!text.starts_with(wanted)) return false;
+  text.remove_prefix(1);
+  return true;
+}
+
+/// Parses an optional fraction such as ".637".
+bool parse_fraction(std::string_view& text, std::chrono::nanoseconds& fraction) {
+  if (!skip_char(text, '.')) return true;
+  std::int64_t value = 0, unit = 1'000'000'000;
+  std::size_t digits = 0;
+  for (; digits < text.size() && text[digits] >= '0' && text[digits] <= '9'; ++digits) {
+    if (digits == 9) return false;
+    value += (text[digits] - '0') * (unit /= 10);
+  }
+  text.remove_prefix(digits);
+  fraction = std::chrono::nanoseconds(value);
+  return digits > 0;
+}
+
+bool parse_utc_offset(std::string_view& text, std::chrono::minutes& offset) {
+  if (skip_char(text, 'Z')) return true;
+  const bool west = text.starts_with('-');
+  if (!west && !text.starts_with('+')) return false;
+  text.remove_prefix(1);
+  int hours = 0, minutes = 0;
+  if (!parse_digits(text, 2, hours) || !skip_char(text, ':') || !parse_digits(text, 2, minutes)) return false;
+  offset = std::chrono::minutes((hours * 60 + minutes) * (west ? -1 : 1));
+  return hours < 24 && minutes < 60;
+}
+
 }  // namespace
 
 std::optional<WallTime> parse_calendar_time(std::string_view text, WallTime now, TimeZone zone) {
@@ -63,6 +103,34 @@ std::optional<WallTime> parse_calendar_time(std::string_view text, WallTime now,
   fields.tm_isdst = -1;  // that of the day, not of today
   const std::time_t at = zone == TimeZone::utc ? ::timegm(&fields) : std::mktime(&fields);
   return WallTime(std::chrono::seconds(std::max<std::time_t>(at, 0)));
+}
+
+std::optional<WallTime> read_rfc3339(std::string_view text) {
+  int year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0;
+  std::chrono::nanoseconds fraction{0};
+  std::chrono::minutes offset{0};
+  const bool is_valid = parse_digits(text, 4, year) && skip_char(text, '-') && parse_digits(text, 2, month) &&
+                        skip_char(text, '-') && parse_digits(text, 2, day) && skip_char(text, 'T') &&
+                        parse_digits(text, 2, hour) && skip_char(text, ':') &&
+                        parse_digits(text, 2, minute) && skip_char(text, ':') &&
+                        parse_digits(text, 2, second) && parse_fraction(text, fraction) &&
+                        parse_utc_offset(text, offset) && text.empty();
+  if (!is_valid || year < 1970 || year > 2200 || hour > 23 || minute > 59 || second > 60) return std::nullopt;
+  const std::chrono::year_month_day date{std::chrono::year(year),
+                                         std::chrono::month(static_cast<unsigned>(month)),
+                                         std::chrono::day(static_cast<unsigned>(day))};
+  if (!date.ok()) return std::nullopt;
+  return WallTime(std::chrono::sys_days(date)) + std::chrono::hours(hour) + std::chrono::minutes(minute) +
+         std::chrono::seconds(second) + std::chrono::duration_cast<WallTime::duration>(fraction) - offset;
+}
+
+Result<WallTime> read_since(std::string_view text, WallTime now) {
+  if (const auto ago = parse_duration(text)) return now - *ago;
+  if (const auto at = read_rfc3339(text)) return *at;
+  if (const auto at = parse_calendar_time(text, now, TimeZone::utc)) return *at;
+  return fail(Errc::invalid_request,
+              "since: expected a duration such as 5m or 1h30m, today, yesterday, a date such as 2026-11-22, "
+              "or a time such as 2026-11-22T05:52:35Z");
 }
 
 }  // namespace p2p

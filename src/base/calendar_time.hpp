@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/clock.hpp"
+#include "base/result.hpp"
 
 namespace p2p {
 
@@ -16,5 +17,11 @@ enum class TimeZone : std::uint8_t { utc, local };
 
 /// Nothing for other text, a date that does not exist, and years outside 1970 to 2200.
 [[nodiscard]] std::optional<WallTime> parse_calendar_time(std::string_view text, WallTime now, TimeZone zone);
+
+/// Parses a time such as "2026-11-22T05:52:35Z", with up to 9 decimals of a second, or with an offset in
+/// place of Z.
+[[nodiscard]] std::optional<WallTime> read_rfc3339(std::string_view text);
+/// Parses since=: such a time, or a duration before `now` ("5m"); invalid_request for anything else.
+[[nodiscard]] Result<WallTime> read_since(std::string_view text, WallTime now);
 
 }  // namespace p2p

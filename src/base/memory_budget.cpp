@@ -21,7 +21,7 @@ void free_part_of_reserve() {
   throw std::bad_alloc();
 }
 
-std::string size_text(std::size_t bytes) {
+std::string budget_size_text(std::size_t bytes) {
   return bytes < (std::size_t{1} << 20) ? std::to_string(bytes >> 10) + " KiB"
                                         : std::to_string(bytes >> 20) + " MiB";
 }
@@ -44,13 +44,14 @@ void MemoryBudget::set_limit(std::size_t limit) noexcept {
 Error MemoryBudget::refuse(std::size_t message) {
   count_refusal();
   if (can_fit(message))
-    return {Errc::overloaded,
-            "not enough memory for a message of " + size_text(message) + " at the moment; try again later",
-            Value{{"retry_after", 1}, {"reason", "memory"}}};
+    return {
+        Errc::overloaded,
+        "not enough memory for a message of " + budget_size_text(message) + " at the moment; try again later",
+        Value{{"retry_after", 1}, {"reason", "memory"}}};
   return {Errc::too_large,
-          "a message of " + size_text(message) +
+          "a message of " + budget_size_text(message) +
               " does not fit into the memory of this process, which has room for " +
-              size_text(highest_limit_.load(std::memory_order_relaxed)),
+              budget_size_text(highest_limit_.load(std::memory_order_relaxed)),
           Value{{"reason", "memory"}}};
 }
 

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/calendar_time.hpp"
 #include "base/log_line.hpp"
 #include "base/result.hpp"
 #include "service_layer/http/query.hpp"
@@ -37,11 +38,5 @@ struct LogQuery {
   std::string q;     ///< searched in message, logger and fields, ignoring case; lower case here
   std::string grep;  ///< searched in the message, with case
 };
-
-/// Parses a time such as "2026-11-22T05:52:35Z", with up to 9 decimals of a second, or with an offset in
-/// place of Z.
-[[nodiscard]] std::optional<WallTime> read_rfc3339(std::string_view text);
-/// Parses since=: such a time, or a duration before `now` ("5m"); invalid_request for anything else.
-[[nodiscard]] Result<WallTime> read_since(std::string_view text, WallTime now);
 
 }  // namespace p2p
