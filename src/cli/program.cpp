@@ -45,10 +45,15 @@ Result<void> apply_common_options(const Invocation& args, CliContext& cli) {
     if (!output)
       return fail(Errc::invalid_params,
                   "P2P_OUTPUT: '" + cli.environment.output + "' is not an output format",
-                  Value{{"hint", "set P2P_OUTPUT to table, wide, json, yaml, ndjson or name"}});
+                  Value{{"hint", "set P2P_OUTPUT to table, wide, json, yaml, ndjson, name or csv"}});
     cli.output = *output;
   }
-  return {};
+  if (cli.output != OutputFormat::csv || args.command->prints_list) return {};
+  cli.output = OutputFormat::table;  // P2P_OUTPUT is a preference for all commands
+  if (!has_option(args, "output")) return {};
+  return fail(Errc::invalid_params,
+              fmt::format("-o csv: the command {} does not print a list", full_name(*args.command)),
+              Value{{"hint", "use -o json"}});
 }
 
 /// The result may not be what somebody expects who has named a node.

@@ -20,20 +20,6 @@ std::optional<double> number_of(const Value& value) {
   return value.as_double();
 }
 
-std::string plain_text(const Value& value) {
-  if (value.is_string()) return value.as_string();
-  if (value.is_object()) {
-    std::string text;
-    for (const auto& [name, member] : value.as_object())
-      text += (text.empty() ? "" : ",") + name + '=' + plain_text(member);
-    return text;
-  }
-  if (!value.is_array()) return json::dump(value);
-  std::string text;
-  for (const Value& item : value.as_array()) text += (text.empty() ? "" : ",") + plain_text(item);
-  return text;
-}
-
 std::string elapsed_text(const Value& value, WallTime now, std::string_view suffix) {
   const auto then = value.is_string() ? parse_wall_time(value.as_string()) : std::nullopt;
   if (!then) return "-";
@@ -71,6 +57,27 @@ bool skip(std::string_view& text, char c) {
 }
 
 }  // namespace
+
+std::string plain_text(const Value& value) {
+  if (value.is_string()) return value.as_string();
+  if (value.is_object()) {
+    std::string text;
+    for (const auto& [name, member] : value.as_object())
+      text += (text.empty() ? "" : ",") + name + '=' + plain_text(member);
+    return text;
+  }
+  if (!value.is_array()) return json::dump(value);
+  std::string text;
+  for (const Value& item : value.as_array()) text += (text.empty() ? "" : ",") + plain_text(item);
+  return text;
+}
+
+std::string escape_control_in_lines(std::string_view text) {
+  std::string escaped;
+  for (std::size_t end = 0; (end = text.find_first_of("\n\t")) != text.npos; text.remove_prefix(end + 1))
+    escaped.append(escape_control(text.substr(0, end))).push_back(text[end]);
+  return escaped + escape_control(text);
+}
 
 std::string cell_text(const Value& value) { return cell_text(Cell::text, value, {}); }
 
@@ -172,7 +179,10 @@ std::optional<WallTime> parse_wall_time(std::string_view text) {
                         read_digits(text, 2, hour) && skip(text, ':') && read_digits(text, 2, minute) &&
                         skip(text, ':') && read_digits(text, 2, second);
   if (!is_valid) return std::nullopt;
-  if (skip(text, '.') && !read_digits(text, 3, fraction)) return std::nullopt;
+  if (skip(text, '.')) {
+    if (!read_digits(text, 3, fraction)) return std::nullopt;
+    if (unsigned microseconds = 0; text.size() == 4) (void)read_digits(text, 3, microseconds);
+  }
   const std::chrono::year_month_day date{std::chrono::year(year), std::chrono::month(month),
                                          std::chrono::day(day)};
   if (text != "Z" || !date.ok() || hour > 23 || minute > 59 || second > 60) return std::nullopt;

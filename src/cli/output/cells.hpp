@@ -33,6 +33,11 @@ enum class Cell {
 [[nodiscard]] std::string cell_text(Cell cell, const Value& value, WallTime now);
 [[nodiscard]] std::string cell_text(const Value& value);  ///< as Cell::text
 
+/// A string as it is, a list joined with commas, an object as key=value pairs. Not escaped.
+[[nodiscard]] std::string plain_text(const Value& value);
+/// Escapes control characters, except line feeds and tabs.
+[[nodiscard]] std::string escape_control_in_lines(std::string_view text);
+
 /// The member at a dotted path such as "metadata.version", or the null Value.
 [[nodiscard]] const Value& member_at(const Value& row, std::string_view path);
 
@@ -51,7 +56,7 @@ enum class Cell {
 /// step, file, line, column and message: "compile: hello/main.cpp:3:1: expected ';'". Empty for null.
 [[nodiscard]] std::string text_of_reason(const Value& reason);
 
-/// Parses "2026-11-22T05:52:35.637Z"; none for anything else.
+/// Parses "2026-11-22T05:52:35.637Z", also with microseconds, which it drops; none for anything else.
 [[nodiscard]] std::optional<WallTime> parse_wall_time(std::string_view text);
 
 /// The number of characters (UTF-8 code points); each is taken as one column wide.

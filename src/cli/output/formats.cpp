@@ -103,6 +103,7 @@ std::optional<OutputFormat> parse_output_format(std::string_view word) {
   if (word == "yaml") return OutputFormat::yaml;
   if (word == "ndjson") return OutputFormat::ndjson;
   if (word == "name") return OutputFormat::name;
+  if (word == "csv") return OutputFormat::csv;
   return std::nullopt;
 }
 

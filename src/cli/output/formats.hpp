@@ -11,8 +11,8 @@ namespace p2p {
 
 class Terminal;
 
-enum class OutputFormat { table, wide, json, yaml, ndjson, name };
-inline constexpr std::string_view output_format_names = "table|wide|json|yaml|ndjson|name";
+enum class OutputFormat { table, wide, json, yaml, ndjson, name, csv };
+inline constexpr std::string_view output_format_names = "table|wide|json|yaml|ndjson|name|csv";
 
 [[nodiscard]] std::optional<OutputFormat> parse_output_format(std::string_view word);
 /// json, yaml and ndjson: in these formats errors are documents too.

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/watch.hpp"
 
@@ -21,6 +22,7 @@ constexpr Column node_columns[] = {
     {.title = "SERVICES", .member = "services", .cell = Cell::count, .drop_order = 1},
     {.title = "RTT", .member = "rtt_ms", .cell = Cell::milliseconds, .drop_order = 4},
     {.title = "SEEN", .member = "last_seen", .cell = Cell::ago},
+    {.title = "LABELS", .member = "labels", .min_width = 20, .drop_order = 5, .hides_if_empty = true},
     {.title = "UPTIME", .member = "metadata.started_at", .cell = Cell::age, .wide = true},
     {.title = "VERSION", .member = "metadata.version", .wide = true},
     {.title = "TAGS", .member = "tags", .wide = true},
@@ -61,6 +63,7 @@ constexpr Column token_columns[] = {
     {.title = "PURPOSE", .member = "purpose"},
     {.title = "USES LEFT", .member = "uses_left", .cell = Cell::count},
     {.title = "EXPIRES", .member = "expires"},
+    {.title = "LABELS", .member = "labels", .hides_if_empty = true},
 };
 
 std::string count_summary(const Value& rows, std::string_view noun, std::string_view member,
@@ -163,6 +166,7 @@ void print_list(CliContext& cli, const ListLayout& layout, const Value& document
     case OutputFormat::name:
       for (std::size_t i = 0; i < rows.size(); ++i) cli.terminal.out(row_name(layout, rows[i]) + '\n');
       return;
+    case OutputFormat::csv: return cli.terminal.out(csv_heading(layout) + csv_rows(layout, rows));
     case OutputFormat::table:
     case OutputFormat::wide: cli.terminal.out(table_text(layout, document, table_style(cli))); return;
   }

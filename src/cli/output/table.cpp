@@ -63,6 +63,8 @@ std::vector<ColumnCells> column_cells_of(const ListLayout& layout, const Value& 
     for (std::size_t i = 0; i < rows.size(); ++i)
       strip.cells.push_back(cell_text(column.cell, member_at(rows[i], column.member), style.now));
     strip.measure();
+    const auto is_empty = [](const std::string& cell) { return cell == "-"; };
+    if (column.hides_if_empty && !style.wide && std::ranges::all_of(strip.cells, is_empty)) strips.pop_back();
   }
   if (!style.wide && style.columns < uncut_columns) fit_to_width(strips, style.columns);
   return strips;

@@ -18,9 +18,10 @@ struct Column {
   std::string_view title;
   std::string_view member;  ///< path in a row: "cpu_percent", "metadata.version"; empty: the whole row
   Cell cell = Cell::text;
-  bool wide = false;          ///< with -o wide only
-  std::size_t min_width = 0;  ///< least width when a wide table is cut to fit; 0: never cut
-  int drop_order = 0;         ///< if cutting is not enough, columns are omitted, highest first; 0: never
+  bool wide = false;            ///< with -o wide only
+  std::size_t min_width = 0;    ///< least width when a wide table is cut to fit; 0: never cut
+  int drop_order = 0;           ///< if cutting is not enough, columns are omitted, highest first; 0: never
+  bool hides_if_empty = false;  ///< without -o wide, shown only if some row has a value
 };
 
 struct ListLayout {

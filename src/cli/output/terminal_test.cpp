@@ -100,7 +100,7 @@ TEST(ProgramOutput, reads_the_format_from_the_environment_and_refuses_an_invalid
   EXPECT_EQ(ran.code, 2);
   EXPECT_EQ(ran.err,
             "error: P2P_OUTPUT: 'xml' is not an output format\nhint:  set P2P_OUTPUT to table, wide, json, "
-            "yaml, ndjson or name\n");
+            "yaml, ndjson, name or csv\n");
   EXPECT_EQ(run({"help"}, {.output = "xml"}).code, 0) << "help has no format";
 }
 

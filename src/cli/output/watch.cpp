@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/json.hpp"
+#include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
 #include "net/fd_watch.hpp"
 
@@ -157,6 +158,8 @@ class ChangePrinter {
       if (cli_.output == OutputFormat::yaml) cli_.terminal.out("---\n");
       return print_list(cli_, layout_, document);
     }
+    if (cli_.output == OutputFormat::csv)
+      return cli_.terminal.out((first_ ? csv_heading(layout_) : "") + csv_rows(layout_, changed));
     Value part = Value::object();
     part.set(layout_.member, std::move(changed));
     if (cli_.output == OutputFormat::ndjson || cli_.output == OutputFormat::name)

@@ -240,7 +240,8 @@ Command context_command() {
                    .purpose = "list the contexts (cluster addresses and tokens saved under a name)",
                    .run = &list_contexts,
                    .option_sets = message_options | output_options,
-                   .examples = {"p2p_admin context ls"}};
+                   .examples = {"p2p_admin context ls"},
+                   .prints_list = true};
   const Command use{.name = "use",
                     .purpose = "test a saved cluster address and make it the default for later commands",
                     .run = &use_context,
@@ -259,7 +260,8 @@ Command context_command() {
       .arguments = {{.name = "NAME", .purpose = "check only this context", .value_kind = ValueKind::context}},
       .options = {context_timeout},
       .option_sets = message_options | output_options,
-      .examples = {"p2p_admin context validate"}};
+      .examples = {"p2p_admin context validate"},
+      .prints_list = true};
   return {.name = "context",
           .purpose = "manage saved cluster addresses (add, ls, use, rm, validate)",
           .examples = {"p2p_admin context use prod"},

@@ -112,7 +112,8 @@ Command user_command() {
                    .purpose = "list the users, and the ids of their API keys",
                    .run = &connected<list_users>,
                    .option_sets = request_options,
-                   .examples = {"p2p_admin user ls"}};
+                   .examples = {"p2p_admin user ls"},
+                   .prints_list = true};
   const Command rm{.name = "rm",
                    .purpose = "remove a user and revoke their login keys, API keys and tokens",
                    .run = &connected<remove_user>,

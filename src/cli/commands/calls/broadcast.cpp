@@ -12,6 +12,7 @@
 #include "cli/commands/calls/call_arguments.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_selection.hpp"
+#include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 #include "client/response_error.hpp"
@@ -87,6 +88,7 @@ class BroadcastPrinter {
   void finish() {
     if (live_) return block_.show(results.final_text(table_style(cli_), cli_.terminal.info().lines));
     if (readable_) return cli_.terminal.out(results.count_text() + '\n');
+    if (cli_.output == OutputFormat::csv) return print_csv();
     if (cli_.output == OutputFormat::json || cli_.output == OutputFormat::yaml)
       print_document(cli_.terminal, cli_.output, results.document());
   }
@@ -98,6 +100,17 @@ class BroadcastPrinter {
   void show(std::size_t at) {
     if (readable_ && !live_) cli_.terminal.out(results.row_text(at, table_style(cli_)) + '\n');
     if (cli_.output == OutputFormat::name) cli_.terminal.out(cell_text(results.row(at)["node_id"]) + '\n');
+  }
+  void print_csv() {
+    cli_.terminal.out(csv_line({"NODE", "OUTCOME", "TOOK", "RESULT", "ERROR"}));
+    for (std::size_t at = 0; at < results.total(); ++at) {
+      const Value& row = results.row(at);
+      const Value& result = row["result"];
+      cli_.terminal.out(
+          csv_line({row["node_id"], row["outcome"], row["duration_ms"],
+                    result.is_array() || result.is_object() ? Value(json::dump(result)) : result,
+                    row["error"]["message"]}));
+    }
   }
   void draw_soon() {
     timer_ = loop_.post_at(std::max(loop_.clock().now(), drawn_ + redraw_interval), [this] {
@@ -301,7 +314,8 @@ Command broadcast_command() {
           "Prints one row per node, with its result or error. Without selectors, it calls all nodes except "
           "the one you are connected to. The command returns after the last response, or after --timeout if "
           "you set it. Ctrl-C cancels the calls that are still running.\n"
-          "Exits with status 7 if a node failed, and with status 8 if no node matched."};
+          "Exits with status 7 if a node failed, and with status 8 if no node matched.",
+      .prints_list = true};
 }
 
 }  // namespace p2p

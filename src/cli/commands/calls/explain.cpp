@@ -82,7 +82,8 @@ Command explain_command() {
           .option_sets = request_options | selector_options,
           .examples = {"p2p_admin explain system.ping", "p2p_admin explain shop.upgrade --target worker"},
           .description = "Does not call the method. Exits with status 8 if no node can run it.",
-          .any_node = true};
+          .any_node = true,
+          .prints_list = true};
 }
 
 }  // namespace p2p

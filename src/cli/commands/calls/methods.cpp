@@ -117,6 +117,8 @@ Result<int> show_method(CliContext& cli, P2PClient& client, const MethodPath& pa
     cli.terminal.out(method_page(*method));
   else if (cli.output == OutputFormat::name)
     cli.terminal.out(row_name(method_list, *method) + '\n');
+  else if (cli.output == OutputFormat::csv)
+    print_list(cli, method_list, Value{{"methods", Value::array({*method})}});
   else
     print_document(cli.terminal, cli.output, *method);
   return 0;
@@ -201,7 +203,8 @@ Command methods_command() {
       .option_sets = request_options,
       .examples = {"p2p_admin methods system", "p2p_admin methods system.execute_command"},
       .any_node = true,
-      .label = "methods [METHOD]"};
+      .label = "methods [METHOD]",
+      .prints_list = true};
 }
 
 }  // namespace p2p

@@ -187,7 +187,7 @@ std::string unit_summary(const Value& document) {
 constexpr ListLayout unit_list{"units", "unit ls", unit_columns, &unit_summary, nullptr, false};
 
 /// One row for each unit and state, with the nodes that have it.
-Value grouped_units(const Value& document) {
+Value grouped_units(const Value& document, bool names_all_nodes) {
   struct Group {
     std::string description, nodes;
     std::size_t count = 0;
@@ -203,18 +203,18 @@ Value grouped_units(const Value& document) {
       names[name] = true;
       Group& group =
           groups[{name, fmt::format("{} ({})", cell_text(unit["active"]), cell_text(unit["sub"]))}];
-      group.description = cell_text(unit["description"]);
+      group.description = string_or_empty(unit["description"]);
       group.nodes += (group.count++ == 0 ? "" : ", ") + cell_text(row["node_id"]);
     }
   }
   Value rows = Value::array();
   for (const auto& [key, group] : groups)
-    rows.push_back(
-        Value{{"unit", key.first},
-              {"state", key.second},
-              {"nodes",
-               group.count == node_count && node_count > 1 ? fmt::format("all {}", node_count) : group.nodes},
-              {"description", group.description}});
+    rows.push_back(Value{{"unit", key.first},
+                         {"state", key.second},
+                         {"nodes", group.count == node_count && node_count > 1 && !names_all_nodes
+                                       ? fmt::format("all {}", node_count)
+                                       : group.nodes},
+                         {"description", group.description}});
   return Value{{"units", std::move(rows)}, {"unit_count", names.size()}, {"node_count", node_count}};
 }
 
@@ -276,7 +276,7 @@ Result<int> list_units(const Invocation& args, CliContext& cli, NodeSession& ses
   if (cli.output == OutputFormat::json || cli.output == OutputFormat::yaml)
     print_document(cli.terminal, cli.output, *document);
   else
-    print_list(cli, unit_list, grouped_units(*document));
+    print_list(cli, unit_list, grouped_units(*document, cli.output == OutputFormat::csv));
   note_truncated_lists(cli, *document);
   if (note_failures(cli, *document) > 0 || !left_out->empty()) return exit_partial;
   if ((*document)["results"].size() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
@@ -326,7 +326,8 @@ Command unit_command() {
                    .arguments = {{.name = "PATTERN",
                                   .purpose = "list only matching units, such as 'nginx*' or '*.timer'"}},
                    .option_sets = request_options | selector_options,
-                   .examples = {"p2p_admin unit ls 'nginx*'"}};
+                   .examples = {"p2p_admin unit ls 'nginx*'"},
+                   .prints_list = true};
   return {
       .name = "unit",
       .purpose = "manage systemd units on many nodes (status, restart, enable, ls and more)",

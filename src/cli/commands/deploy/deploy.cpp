@@ -340,7 +340,7 @@ Result<int> list_deployments(const Invocation&, CliContext& cli, NodeSession& se
     notes += deployment_notes(deployment);
   }
   print_list(cli, deployment_list, Value{{"deployments", std::move(rows)}});
-  cli.terminal.out(notes);
+  cli.output == OutputFormat::csv ? cli.terminal.err(notes) : cli.terminal.out(notes);
   return 0;
 }
 
@@ -427,7 +427,8 @@ Command deploy_command() {
                    .run = &connected<list_deployments>,
                    .option_sets = request_options,
                    .examples = {"p2p_admin deploy ls"},
-                   .any_node = true};
+                   .any_node = true,
+                   .prints_list = true};
   const Command watch{
       .name = "watch",
       .purpose = "show the progress of a deployment until it ends",

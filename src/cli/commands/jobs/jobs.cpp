@@ -310,7 +310,8 @@ Command jobs_command() {
                    .run = &list_jobs,
                    .options = {jobs_ls_options},
                    .option_sets = request_options,
-                   .examples = {"p2p_admin jobs ls -o wide"}};
+                   .examples = {"p2p_admin jobs ls -o wide"},
+                   .prints_list = true};
   const Command attach{.name = "attach",
                        .purpose = "print a job's output from the beginning and follow it",
                        .run = &attach_job,
@@ -365,7 +366,8 @@ Command jobs_command() {
           .options = {jobs_ls_options},
           .option_sets = request_options,
           .examples = {"p2p_admin jobs", "p2p_admin jobs attach k7m2xq"},
-          .subcommands = {ls, attach, cancel, retry, log}};
+          .subcommands = {ls, attach, cancel, retry, log},
+          .prints_list = true};
 }
 
 }  // namespace p2p

@@ -9,6 +9,7 @@
 #include "base/staged_file.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/doctor/package.hpp"
+#include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/settings/config_sources.hpp"
 #include "config/config_text.hpp"
@@ -55,6 +56,13 @@ std::string config_lines(const std::vector<const ConfigKey*>& keys, const Config
     }
     text += line + '\n';
   }
+  return text;
+}
+
+std::string config_csv(const std::vector<const ConfigKey*>& keys, const Config& config) {
+  std::string text = csv_line({"KEY", "VALUE", "ORIGIN"});
+  for (const ConfigKey* key : keys)
+    text += csv_line({key->name, config_key_document(*key, config)["value"], origin_of(config, *key)});
   return text;
 }
 
@@ -134,6 +142,8 @@ Result<int> config_show(const Invocation& args, CliContext& cli) {
     cli.terminal.note(checked.error().message() + '\n');
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, document_of(*keys, *config));
+  else if (cli.output == OutputFormat::csv)
+    cli.terminal.out(config_csv(*keys, *config));
   else if (keys->size() == 1 && !args.has("origin"))
     cli.terminal.out(bare_value(*keys->front(), *config));
   else
@@ -235,7 +245,8 @@ Command config_command() {
       .options = {{.names = "--origin", .purpose = "show where each value comes from"}, config_file},
       .option_sets = message_options | output_options,
       .examples = {"p2p_admin config show --origin", "p2p_admin config show http",
-                   "p2p_admin config show node.port"}};
+                   "p2p_admin config show node.port"},
+      .prints_list = true};
   const Command check{
       .name = "check",
       .purpose = "check the configuration and list all errors with their file and line",

@@ -83,6 +83,7 @@ class AuditPrinter {
       last = std::max(last, record["seq"].as_int());
       if (record["ts"].as_string() <= soon) newest_ = std::max(newest_, record["ts"].as_string());
     }
+    if (cli_.output == OutputFormat::csv) return cli_.terminal.out(lines_.csv(records));
     if (cli_.output == OutputFormat::table || cli_.output == OutputFormat::wide)
       return cli_.terminal.out(lines_.text(records, table_style(cli_)));
     for (const Value& record : records.as_array())
@@ -312,7 +313,8 @@ Command audit_command() {
               "Prints one line for each action that requires the operator or admin role, such as running a "
               "command or restarting a unit. The newest record is last. -o wide adds the user's role and "
               "address, and the trace id.\n"
-              "Exits with status 7 if the records of a selected node could not be fetched."};
+              "Exits with status 7 if the records of a selected node could not be fetched.",
+          .prints_list = true};
 }
 
 }  // namespace p2p

@@ -6,6 +6,7 @@
 
 #include "base/json.hpp"
 #include "base/log.hpp"
+#include "cli/output/csv.hpp"
 #include "cli/output/log_lines.hpp"
 #include "state/ownership.hpp"
 
@@ -175,12 +176,29 @@ bool AuditLines::is_told_by_job(const Value& record) const {
          jobs_.contains(cell_text(record["params"]["job"]));
 }
 
+void AuditLines::remember_jobs(const Value& records) {
+  for (const Value& record : records.as_array())
+    if (record["action"] == Value("job.start")) jobs_[cell_text(record["object"])] = text_of_act(record);
+}
+
+std::string AuditLines::csv(const Value& records) {
+  remember_jobs(records);
+  std::string lines;
+  if (!std::exchange(has_heading_, true))
+    lines = csv_line(
+        {"TIME", "WHO", "NODE", "OUTCOME", "WHAT", "ROLE", "FROM", "TRACE", "ACTION", "OBJECT", "PARAMS"});
+  for (const Value& record : records.as_array())
+    lines += csv_line({record["ts"], who_did(record), record["node"], text_of_outcome(record), what(record),
+                       record["role"], record["peer"], record["trace_id"], record["action"], record["object"],
+                       record["params"].is_null() ? Value() : Value(json::dump(record["params"]))});
+  return lines;
+}
+
 std::string AuditLines::text(const Value& all_records, const TableStyle& style) {
   const auto widen = [](std::size_t& width, const std::string& text) {
     width = std::max(width, text_width(text));
   };
-  for (const Value& record : all_records.as_array())
-    if (record["action"] == Value("job.start")) jobs_[cell_text(record["object"])] = text_of_act(record);
+  remember_jobs(all_records);
   Value records = Value::array();
   for (const Value& record : all_records.as_array())
     if (style.wide || !is_told_by_job(record)) records.push_back(record);

@@ -20,7 +20,11 @@ class AuditLines {
   /// started on each of its nodes has lines of its own only in a wide table.
   [[nodiscard]] std::string text(const Value& all_records, const TableStyle& style);
 
+  /// The same for -o csv, with all records.
+  [[nodiscard]] std::string csv(const Value& records);
+
  private:
+  void remember_jobs(const Value& records);
   [[nodiscard]] bool is_told_by_job(const Value& record) const;
   [[nodiscard]] std::string what(const Value& record) const;
 

@@ -155,7 +155,8 @@ Command trace_command() {
           .examples = {"p2p_admin trace --slow 100ms",
                        "p2p_admin trace --errors --limit 1 -o name | xargs p2p_admin trace"},
           .any_node = true,
-          .label = "trace [ID]"};
+          .label = "trace [ID]",
+          .prints_list = true};
 }
 
 }  // namespace p2p
