@@ -93,6 +93,8 @@ void Run::describe() {
     } else if (method.name == "read_log") {
       parameter(method, "level", one_of({"trace", "debug", "info", "warn", "error"}).set("default", "trace"));
       parameter(method, "tail", integer(0, 10'000, 100));
+    } else if (method.name == "read_journal") {
+      parameter(method, "tail", integer(0, 10'000, 100));
     } else if (method.name == "read_audit" || method.name == "read_calls") {
       parameter(method, "limit", integer(1, 1000, 100));
     } else if (method.name == "list_services") {
@@ -128,6 +130,7 @@ Task<> Run::initialize() {
   } catch (const Error& error) {
     logger.warning("disk usage is not available yet: {}; it is measured again every 30 s", error.message());
   }
+  report_load();
   every("disk usage", 30_s, &Run::refresh_disks);
   every("sampler", 5_s, &Run::check_sampler);
   every("readers of commands", 5_s, &Run::wake_command_readers);
@@ -200,7 +203,24 @@ bool Run::is_sampler_late(std::int64_t age_ms) {
 /// Detects a sampler that hangs even when no method asks for metrics.
 Task<> Run::check_sampler() {
   (void)is_sampler_late(sample_age_ms());
+  report_load();
   co_return;
+}
+
+void set_load_listener(BaseService& system, LoadListener listener) {
+  static_cast<Run&>(system).set_load_listener(std::move(listener));
+}
+
+void Run::report_load() const {
+  if (!load_listener_) return;
+  const Sample sample = sampler_.newest();
+  load_listener_({.read_at = std::chrono::nanoseconds(sample.at_ns),
+                  .cpu_busy = sample.cpu.busy,
+                  .cpu_total = sample.cpu.all,
+                  .memory_percent = sample.metrics.memory_percent,
+                  .disk_io = sample.metrics.disk_io,
+                  .network_io = sample.metrics.network_io,
+                  .disks = disks_.usage()});
 }
 
 /// Each mount has two seconds: the wait starts again with each result and ends when no query is pending.

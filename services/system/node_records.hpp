@@ -47,6 +47,29 @@ class LogLines {
   virtual void notify(std::function<void()> callback) = 0;
 };
 
+/// Which entries of the machine's systemd journal to read. What is empty filters nothing.
+struct JournalFilter {
+  std::vector<std::string> units{};  ///< names or globs
+  std::string priority{};            ///< the least severe one: "warning" or "4"
+  std::string grep{};                ///< in the message, with case
+  std::string since{}, until{};      ///< "5m", by this node's clock, or RFC 3339
+  std::int64_t tail = 100;           ///< this and the rest as in LogFilter
+  std::string before{};
+  bool follow = false;
+  std::string after{};
+};
+
+/// Its rows are those of GET /cluster/journal: the oldest first with `follow`, otherwise the newest first. Besides the
+/// positions of LogLines there are:
+///   {"notice", "reason"}    entries are missing: "partial", "cut" or "gap"
+///   {"more": true}          the page is full before `tail` rows, because they are large
+/// `next` throws Error when the journal cannot be read.
+class JournalLines : public LogLines {
+ public:
+  /// Whether `next` has returned all rows; never with `follow`.
+  [[nodiscard]] virtual bool is_finished() const = 0;
+};
+
 struct AuditFilter {
   std::string text{};    ///< in the record, ignoring case
   std::string user{};    ///< glob of who did it
@@ -71,6 +94,8 @@ class NodeRecords {
  public:
   /// Throws Error invalid_params. The result must not outlive this object.
   [[nodiscard]] virtual std::unique_ptr<LogLines> read_log(const LogFilter& filter) = 0;
+  /// Throws Error. The result must not outlive this object.
+  [[nodiscard]] virtual std::unique_ptr<JournalLines> read_journal(const JournalFilter& filter) = 0;
   /// Rows of GET /audit, the latest time first. Throws Error. Any thread; it reads files.
   [[nodiscard]] virtual std::vector<p2p::Value> read_audit(const AuditFilter& filter) const = 0;
   /// {"success", "records", "reason"}: whether no record of the audit log was changed or removed. `removed`: which ones

@@ -80,6 +80,28 @@ Stream<Value> Run::read_log(std::string level, std::vector<std::string> logger,
   }
 }
 
+Stream<Value> Run::read_journal(std::vector<std::string> unit, std::string priority, std::string grep,
+                                std::string since, std::string until, std::int64_t tail, Positions before,
+                                bool follow, std::string after) {
+  check("tail", tail, 0, 10'000);
+  const std::unique_ptr<JournalLines> entries = records().read_journal({.units = std::move(unit),
+                                                                        .priority = std::move(priority),
+                                                                        .grep = std::move(grep),
+                                                                        .since = std::move(since),
+                                                                        .until = std::move(until),
+                                                                        .tail = tail,
+                                                                        .before = position_in(before),
+                                                                        .follow = follow,
+                                                                        .after = std::move(after)});
+  while (true) {
+    std::vector<Value> rows = entries->next();
+    for (Value& row : rows) co_yield std::move(row);
+    if (entries->is_finished()) co_return;
+    const NewLines wait(*this, *entries);
+    co_await wait.arrived();
+  }
+}
+
 Task<std::vector<Value>> Run::read_audit(std::string text, std::int64_t limit, Positions before,
                                          std::string user, std::string action, std::string since) {
   check("limit", limit, 1, 1000);

@@ -1,6 +1,7 @@
 #include "records/cluster_follow.hpp"
 
 #include "service_layer/api_context.hpp"
+#include "service_layer/lists/read_nodes.hpp"
 
 namespace p2p {
 namespace {
@@ -15,7 +16,7 @@ class ClusterLogStream final : public FollowedStream {
   Next next(std::string& text) override {
     const std::optional<ClusterLog::Row> row = log_.next();
     if (!row) return Next::nothing;
-    constexpr std::string_view events[] = {"log", "dropped", "node"};  // by Row::Kind
+    constexpr std::string_view events[] = {"log", "dropped", "node", "notice"};  // by Row::Kind
     add_object(events[static_cast<std::size_t>(row->kind)], row->json, {}, text);
     return Next::piece;
   }
@@ -25,9 +26,29 @@ class ClusterLogStream final : public FollowedStream {
 
 }  // namespace
 
-void follow_cluster_log(ApiContext& api, HttpExchange& exchange, ClusterLog::Query query,
-                        FollowedStream::Format format, const Caller& caller) {
-  api.streams.add(std::make_unique<ClusterLogStream>(api, exchange, std::move(query), format), caller);
+std::optional<FollowedStream::Format> begin_log_stream(ApiContext& api, const Request& request,
+                                                       HttpExchange& exchange, const StreamKind& kind) {
+  if (const auto admitted = api.streams.admit(kind); !admitted) {
+    respond_error(api, request, exchange, admitted.error());
+    return std::nullopt;
+  }
+  const bool events = request.headers.accept.find("text/event-stream") != std::string_view::npos;
+  begin_stream(api, request, exchange, events ? "text/event-stream" : "application/x-ndjson");
+  if (request.http.method != "HEAD")
+    return events ? FollowedStream::Format::event_stream : FollowedStream::Format::ndjson;
+  exchange.end();
+  return std::nullopt;
+}
+
+void follow_cluster_log(ApiContext& api, const Request& request, HttpExchange& exchange,
+                        ClusterLog::Query query) {
+  const auto format = begin_log_stream(api, request, exchange, cluster_log_streams);
+  if (!format) return;
+  query.caller = cluster_reader(request, query.method);
+  query.peer = request.http.client_name().text();
+  query.options = cluster_read_options(request);
+  api.streams.add(std::make_unique<ClusterLogStream>(api, exchange, std::move(query), *format),
+                  *request.caller);
 }
 
 }  // namespace p2p

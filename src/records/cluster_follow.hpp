@@ -1,7 +1,9 @@
-// The streams of GET /cluster/logs?follow=1. Each reads a ClusterLog as fast as its client does.
+// The streams of GET /cluster/logs and /cluster/journal with follow=1. Each reads a ClusterLog as fast as its client does.
 //
 // Threads: its own loop.
 #pragma once
+
+#include <optional>
 
 #include "records/cluster_log.hpp"
 #include "service_layer/http/followed_stream.hpp"
@@ -11,8 +13,13 @@ namespace p2p {
 /// Each costs a call on every node.
 inline constexpr StreamKind cluster_log_streams{32, "{} log streams are already open, which is the limit"};
 
-/// `exchange` has begun its response; the stream ends it.
-void follow_cluster_log(ApiContext& api, HttpExchange& exchange, ClusterLog::Query query,
-                        FollowedStream::Format format, const Caller& caller);
+/// Begins the response. None: it has been sent already, with an error when there are too many streams.
+[[nodiscard]] std::optional<FollowedStream::Format> begin_log_stream(ApiContext& api, const Request& request,
+                                                                     HttpExchange& exchange,
+                                                                     const StreamKind& kind);
+
+/// Responds with the stream. The caller, peer and options of `query` are taken from `request`.
+void follow_cluster_log(ApiContext& api, const Request& request, HttpExchange& exchange,
+                        ClusterLog::Query query);
 
 }  // namespace p2p

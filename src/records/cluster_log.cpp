@@ -17,7 +17,7 @@ namespace {
 constexpr std::chrono::seconds look_interval{1};  // for new nodes, and until an ended call is made again
 constexpr std::chrono::seconds max_pause{60};     // between calls that fail: each doubles the pause
 constexpr std::chrono::seconds max_since{24 * 3600};
-constexpr std::size_t max_tail = 10'000;  // as in system.read_log
+constexpr std::size_t max_tail = 10'000;  // as in the methods
 
 /// By its row of /cluster/nodes: the outcome that a call would have; empty: it takes calls.
 std::string_view why_not_callable(const Value& row) {
@@ -47,10 +47,12 @@ class ClusterLog::Source final : public RpcCall {
   [[nodiscard]] Row take() { return *std::exchange(row_, std::nullopt); }
   [[nodiscard]] const std::string& time() const noexcept { return time_; }
 
-  void report(std::string_view outcome) {
+  void report(std::string_view outcome, std::string_view reason = {}) {
     if (reported_ == outcome) return;
     reported_ = outcome;
-    log_.reports_.push_back({Row::Kind::node, json::dump(Value{{"node", node}, {"outcome", outcome}})});
+    Value row{{"node", node}, {"outcome", outcome}};
+    if (!reason.empty() && log_.reads_journal()) row.set("reason", reason);
+    log_.reports_.push_back({Row::Kind::node, json::dump(row)});
   }
 
   /// The node takes no calls, as the cluster knows. It is called again as soon as it does.
@@ -68,7 +70,7 @@ class ClusterLog::Source final : public RpcCall {
     pause_ = is_live ? look_interval : Backoff{look_interval, max_pause}.after(pause_);
     start_at = log_.api_.clock.now() + pause_;
     const bool is_time_over = is_live && outcome == "timeout";  // of the method: the next call goes on there
-    if (!is_time_over && outcome != "ok") report(outcome);
+    if (!is_time_over && !result) report(outcome, result.error().message());
     log_.wake();
   }
   [[nodiscard]] std::string peer() const override { return log_.query_.peer; }
@@ -82,7 +84,7 @@ class ClusterLog::Source final : public RpcCall {
 
  private:
   void read(const Value& row) {
-    position = text_of(row["position"]);
+    if (row["position"].is_string()) position = row["position"].as_string();
     if (reported_.empty()) report("ok");
     if (row.find("message") != nullptr) {  // a line, which may have any other member
       time_ = text_of(row["timestamp"]);
@@ -90,6 +92,13 @@ class ClusterLog::Source final : public RpcCall {
     } else if (row["live"] == Value(true)) {
       is_live = true;
       report("ok");
+    } else if (row["notice"].is_string()) {
+      time_.clear();
+      Row notice{Row::Kind::notice, json::dump(Value(row).set("node", node))};
+      if (log_.is_gathering_)
+        log_.reports_.push_back(std::move(notice));  // `past_` would drop it
+      else
+        row_ = std::move(notice);
     } else if (const Value& dropped = row["dropped"]; !dropped.is_null()) {
       time_.clear();
       row_ = Row{Row::Kind::dropped, json::dump(Value{{"dropped", dropped}, {"node", node}})};
@@ -153,7 +162,7 @@ void ClusterLog::start(Source& source) {
   else if (is_late && params.find("since") == nullptr)
     params.set("since", std::to_string(std::min(age + look_interval, max_since).count()) + "s");
   CallRequest request;
-  request.path = {"system", "read_log"};
+  request.path = {"system", std::string(query_.method)};
   request.target = source.node;
   request.params = std::move(params);
   request.caller = query_.caller;
@@ -170,14 +179,22 @@ void ClusterLog::gather() {
     while (source->fetch()) {
       std::string time = source->time();
       past_.emplace(std::move(time), source->take());
-      if (past_.size() > query_.tail) past_.erase(past_.begin());
+      if (past_.size() <= query_.tail) continue;
+      past_.erase(past_.begin());
+      has_cut_past_ = true;
     }
     is_complete = is_complete && (source->is_live || !source->is_running);
   }
   if (!is_complete && api_.clock.now() < started_ + cluster_read_timeout) return;
   is_gathering_ = false;
+  if (has_cut_past_ && reads_journal() && query_.filters.find("since") != nullptr) {
+    const std::string reason = "older entries are not shown, only the last " + std::to_string(query_.tail);
+    reports_.push_back(
+        {Row::Kind::notice, json::dump(Value{{"notice", "cut"}, {"reason", reason}, {"node", nullptr}})});
+  }
   for (const auto& [node, source] : sources_)
-    if (source->is_running && !source->is_live) source->report("timeout");
+    if (source->is_running && !source->is_live)
+      source->report("timeout", "it is slow to respond; its entries follow when they arrive");
 }
 
 /// The one whose next row is the oldest of those that have arrived.

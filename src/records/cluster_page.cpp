@@ -1,6 +1,7 @@
 #include "records/cluster_page.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include "records/merged_rows.hpp"
 
@@ -18,11 +19,27 @@ struct PageRows {
     const bool has_rows = row.ok() && row.result.is_array();
     (has_rows ? responded : missed).push_back(row.node);
     if (!has_rows) return;
-    if (page.method == read_log) std::ranges::reverse(row.result.make_array());
-    rows.add(row.node, std::move(row.result.make_array()));
+    Array& found = row.result.make_array();
+    if (page.method == read_log) std::ranges::reverse(found);
+    const bool has_more = page.method == "read_journal" && take_remarks(row.node, found);
+    rows.add(row.node, std::move(found), has_more);
+  }
+
+  /// Removes the rows that are no entries (see JournalLines). Returns whether the node has more entries than it sent.
+  bool take_remarks(const std::string& node, Array& found) {
+    bool has_more = false;
+    for (const Value& row : found) {
+      has_more = has_more || row["more"] == Value(true);
+      if (row["reason"].is_string()) warnings[node] = row["reason"];
+    }
+    std::erase_if(found, [](const Value& row) { return !row["timestamp"].is_string(); });
+    return has_more;
   }
 
   [[nodiscard]] Value document(Array accounts) {
+    for (Value& account : accounts)
+      if (const auto warning = warnings.find(account["node_id"].as_string()); warning != warnings.end())
+        account.set("warning", warning->second);
     Value next;
     if (const std::optional<PageEnd> end = rows.end()) {
       cursor.advance(page.order, *end, responded, missed);
@@ -48,6 +65,7 @@ struct PageRows {
   ClusterCursor cursor;
   MergedRows rows;
   std::vector<std::string> responded, missed;
+  std::map<std::string, Value> warnings;  // by node
 };
 
 }  // namespace
@@ -74,14 +92,15 @@ void respond_cluster_page(ApiContext& api, const Request& request, HttpExchange&
   if (!cursor) return respond_error(api, request, exchange, cursor.error());
   std::vector<std::string> chosen = nodes.choose(api.node.known_nodes());
   Value params = page.params;
-  params.set(page.method == read_log ? "tail" : "limit", page.limit).set("before", cursor->before(chosen));
+  params.set(page.limit_parameter, page.limit).set("before", cursor->before(chosen));
   const auto rows = std::make_shared<PageRows>(std::move(page), *std::move(cursor));
   read_nodes(
       api, request, rows->page.method, std::move(params), std::move(chosen),
       [rows](FanOutRow& row) { rows->add(row); },
       [rows, respond = responder(api, request, exchange)](Array accounts) {
         respond(rows->document(std::move(accounts)));
-      });
+      },
+      rows->page.timeout);
 }
 
 }  // namespace p2p

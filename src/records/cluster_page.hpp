@@ -5,6 +5,7 @@
 // Threads: the main loop.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -23,10 +24,12 @@ struct ClusterPage {
   RowOrder order{};           ///< in which `method` returns its rows
   Value params{};             ///< of the method, without those for the page
   std::size_t limit = 100;
-  std::string query_digest{};         ///< of the filters, for the cursor
-  std::string position{};             ///< from the cursor; empty: the first page
-  std::vector<std::string> fields{};  ///< empty: all
-  bool reversed = false;              ///< in the response: the last row of the page comes first
+  std::string query_digest{};                  ///< of the filters, for the cursor
+  std::string position{};                      ///< from the cursor; empty: the first page
+  std::vector<std::string> fields{};           ///< empty: all
+  bool reversed = false;                       ///< in the response: the last row of the page comes first
+  std::string_view limit_parameter = "limit";  ///< its name in `method`
+  std::chrono::milliseconds timeout = cluster_read_timeout;
 
   /// Reads limit=, cursor= and fields=. `list` tells the cursors of this list from others.
   [[nodiscard]] static Result<ClusterPage> read(const Query& query, const ListShape& shape,

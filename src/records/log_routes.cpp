@@ -113,21 +113,6 @@ void list_lines(ApiContext& api, const Request& request, HttpExchange& exchange,
   respond_with_etag(api, request, exchange, body, text_etag(body));
 }
 
-/// Begins the response. None: it has been sent already, with an error when there are too many streams.
-std::optional<FollowedStream::Format> begin_log_stream(ApiContext& api, const Request& request,
-                                                       HttpExchange& exchange, const StreamKind& kind) {
-  if (const auto admitted = api.streams.admit(kind); !admitted) {
-    respond_error(api, request, exchange, admitted.error());
-    return std::nullopt;
-  }
-  const bool events = request.headers.accept.find("text/event-stream") != std::string_view::npos;
-  begin_stream(api, request, exchange, events ? "text/event-stream" : "application/x-ndjson");
-  if (request.http.method != "HEAD")
-    return events ? FollowedStream::Format::event_stream : FollowedStream::Format::ndjson;
-  exchange.end();
-  return std::nullopt;
-}
-
 void follow(ApiContext& api, const Request& request, HttpExchange& exchange, LogQuery query,
             bool includes_self) {
   if (!includes_self)
@@ -173,19 +158,6 @@ Value filters_of(const Query& query, const LogQuery& read) {
   return params;
 }
 
-void follow_cluster(ApiContext& api, const Request& request, HttpExchange& exchange, NodeFilter nodes,
-                    Value filters, std::size_t tail) {
-  const auto format = begin_log_stream(api, request, exchange, cluster_log_streams);
-  if (!format) return;
-  ClusterLog::Query query{.caller = cluster_reader(request, "read_log"),
-                          .peer = request.http.client_name().text(),
-                          .filters = std::move(filters),
-                          .tail = tail,
-                          .nodes = std::move(nodes),
-                          .options = cluster_read_options(request)};
-  follow_cluster_log(api, exchange, std::move(query), *format, *request.caller);
-}
-
 void cluster_logs(ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
@@ -195,7 +167,9 @@ void cluster_logs(ApiContext& api, const Request& request, HttpExchange& exchang
       NodeFilter::read(*query, query->all("status"), NodeFilter::ServiceParameter::filters_rows);
   if (!nodes) return respond_error(api, request, exchange, nodes.error());
   if (log_query->follow)
-    return follow_cluster(api, request, exchange, *nodes, filters_of(*query, *log_query), log_query->tail);
+    return follow_cluster_log(
+        api, request, exchange,
+        {.filters = filters_of(*query, *log_query), .tail = log_query->tail, .nodes = *nodes});
   ClusterPage page{.name = "logs",
                    .method = "read_log",
                    .order = RowOrder("-timestamp"),
@@ -203,6 +177,7 @@ void cluster_logs(ApiContext& api, const Request& request, HttpExchange& exchang
   page.limit = log_query->limit;
   page.query_digest = log_query->query_digest;
   page.position = log_query->cursor;
+  page.limit_parameter = "tail";
   page.fields = log_query->fields;
   page.reversed = !log_query->newest_first;
   respond_cluster_page(api, request, exchange, *nodes, std::move(page));

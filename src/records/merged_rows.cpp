@@ -10,7 +10,19 @@ bool MergedRows::comes_before(const std::string& node, const Value& row, const R
   return which != 0 ? which < 0 : node < other.node;
 }
 
-void MergedRows::add(const std::string& node, Array rows) {
+void MergedRows::add(const std::string& node, Array rows, bool has_more) {
+  if (has_more && !rows.empty() && (!last_ || comes_before(node, rows.back(), *last_)))
+    last_ = Row{node, rows.back()};
+  merge(node, std::move(rows));
+  if (!last_) return;
+  const Row& last = *last_;
+  has_more_ = true;
+  rows_.erase(
+      std::ranges::find_if(rows_, [&](const Row& row) { return comes_before(last.node, last.value, row); }),
+      rows_.end());
+}
+
+void MergedRows::merge(const std::string& node, Array rows) {
   if (rows.size() >= limit_) has_more_ = true;
   if (rows_.size() == limit_) {  // most rows of many nodes end here
     const auto late =

@@ -12,6 +12,7 @@
 #include "base/lower_case.hpp"
 #include "records/audit_match.hpp"
 #include "records/cluster_cursor.hpp"
+#include "records/journal_readers.hpp"
 #include "records/log_query.hpp"
 #include "records/log_reading.hpp"
 #include "records/trace_rows.hpp"
@@ -93,6 +94,11 @@ std::unique_ptr<system_service::LogLines> OwnRecords::read_log(const system_serv
   if (!filter.follow) return std::make_unique<LogPage>(sources_.log, std::move(origin), filter, now);
   return std::make_unique<LogReading>(LogReading::Source{sources_.log, std::move(origin), log_readers_},
                                       filter, now);
+}
+
+std::unique_ptr<system_service::JournalLines> OwnRecords::read_journal(
+    const system_service::JournalFilter& filter) {
+  return sources_.journal->open(filter);
 }
 
 void OwnRecords::end_log_readers() {

@@ -19,6 +19,7 @@
 
 namespace p2p {
 
+class JournalReaders;
 class LogReading;
 
 class OwnRecords final : public system_service::NodeRecords {
@@ -31,6 +32,7 @@ class OwnRecords final : public system_service::NodeRecords {
     const Clock& clock;
     std::function<Value()> problems = {};
     std::function<Result<Value>()> verify_audit = {};  ///< blocks
+    JournalReaders* journal = nullptr;
   };
   OwnRecords(Sources sources, std::string node_id)
       : sources_(std::move(sources)), node_id_(std::move(node_id)), started_(sources_.clock.wall()) {}
@@ -40,6 +42,8 @@ class OwnRecords final : public system_service::NodeRecords {
 
   [[nodiscard]] std::unique_ptr<system_service::LogLines> read_log(
       const system_service::LogFilter& filter) override;
+  [[nodiscard]] std::unique_ptr<system_service::JournalLines> read_journal(
+      const system_service::JournalFilter& filter) override;
   [[nodiscard]] std::vector<Value> read_audit(const system_service::AuditFilter& filter) const override;
   [[nodiscard]] Value verify_audit() const override;
   [[nodiscard]] std::vector<Value> read_calls(const system_service::CallFilter& filter) const override;

@@ -1,8 +1,11 @@
 #include "records/records.hpp"
 
+#include <cstdlib>
+
 #include "pki/certificate.hpp"
 #include "records/cluster_follow.hpp"
 #include "records/event_follow.hpp"
+#include "records/journal_readers.hpp"
 #include "records/log_follow.hpp"
 #include "records/own_records.hpp"
 #include "records/trace_exporter.hpp"
@@ -76,9 +79,14 @@ void add_streams(MetricsText& text, const FollowedStreams& streams) {
                static_cast<double>(streams.counts(log_streams).missed));
 }
 
+std::string program_path() {
+  const char* const path = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe)
+  return path != nullptr ? path : "/usr/bin:/bin";
+}
+
 class RecordsFeature final : public Feature {
  public:
-  RecordsFeature(NodeContext& node, std::string installation)
+  RecordsFeature(NodeContext& node, Loop& loop, std::string installation)
       : node_(node),
         traces_(node.traces),
         witnesses_(
@@ -89,11 +97,13 @@ class RecordsFeature final : public Feature {
              .head = [&node] { return node.audit.head(); },
              .contains = [&audit = node.audit](const AuditLink& link) { return audit.contains(link); }}),
         checks_({node.loop, node.state, node.audit, witnesses_, node.peers, node.home + "/witnessed"}),
+        journal_(loop, node.facts.node_id, program_path()),
         records_(
             {node.log.ring(), node.audit, node.traces, [&node] { return node.view.own_load(); }, node.clock,
-             [&node] { return node.view.own_problems(); }, [this] { return checks_.verify(); }},
+             [&node] { return node.view.own_problems(); }, [this] { return checks_.verify(); }, &journal_},
             node.facts.node_id) {
-    for (const auto& routes : {log_routes(), event_routes(node), audit_routes()}) node.add_routes(routes);
+    for (const auto& routes : {log_routes(), journal_routes(), event_routes(node), audit_routes()})
+      node.add_routes(routes);
     add_audit_check_routes(node, checks_);
     add_trace_routes(node);
     export_traces();
@@ -104,7 +114,10 @@ class RecordsFeature final : public Feature {
 
   void attach(BaseService& system) override { system_service::set_node_records(system, records_); }
   void tick() override { witnesses_.tick(); }
-  void begin_stop() override { records_.end_log_readers(); }
+  void begin_stop() override {
+    records_.end_log_readers();
+    journal_.end_all();
+  }
   void finish(Job done) override {
     witnesses_.flush([last = std::make_shared<Job>(std::move(done))] { (*last)(); });
   }
@@ -144,15 +157,16 @@ class RecordsFeature final : public Feature {
   std::optional<TraceExporter> exporter_;
   AuditWitnesses witnesses_;
   AuditChecks checks_;
+  JournalReaders journal_;
   OwnRecords records_;
 };
 
 }  // namespace
 
-Installed install_records(NodeContext& node) {
+Installed install_records(NodeContext& node, Loop& loop) {
   Result<std::string> installation = installation_of(node);
   if (!installation) return fail(std::move(installation.error()));
-  return std::make_unique<RecordsFeature>(node, *std::move(installation));
+  return std::make_unique<RecordsFeature>(node, loop, *std::move(installation));
 }
 
 }  // namespace p2p

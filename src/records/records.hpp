@@ -1,5 +1,5 @@
-// The feature `records` lets users read what nodes have recorded: logs, audit logs, traces and live events, of one node or
-// merged from all. It also has other nodes witness this node's audit log, and exports traces to OpenTelemetry.
+// The feature `records` lets users read what nodes have recorded: logs, systemd journals, audit logs, traces and live events,
+// of one node or merged from all. It also has other nodes witness this node's audit log, and exports traces to OpenTelemetry.
 #pragma once
 
 #include "feature/feature.hpp"
@@ -7,9 +7,10 @@
 
 namespace p2p {
 
-[[nodiscard]] Installed install_records(NodeContext& node);
+[[nodiscard]] Installed install_records(NodeContext& node, Loop& loop);
 
 [[nodiscard]] std::vector<Route> log_routes();
+[[nodiscard]] std::vector<Route> journal_routes();
 [[nodiscard]] std::vector<Route> audit_routes();
 [[nodiscard]] std::vector<Route> event_routes(NodeContext& context);
 void add_audit_check_routes(NodeContext& node, AuditChecks& checks);

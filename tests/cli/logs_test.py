@@ -81,7 +81,7 @@ class Logs(CliCase):
             self.block(self.cli("logs", "--service", "talkr", *words), 5, "no service talkr",
                        "did you mean talker?   (p2p_admin services)")
         self.block(self.cli("logs", "-o", "name"), 2, "log lines cannot be printed with -o name",
-                   "use -o table, json, yaml or ndjson")
+                   "use -o table, json, yaml, ndjson or csv")
         self.assertEqual(self.cli("logs", "--since", "lately").code, 2)
         self.assertEqual(self.cli("logs", "--tail", "many").code, 2)
 

@@ -18,6 +18,7 @@ using p2p::Value;
 class FakeRecords final : public NodeRecords {
  public:
   std::unique_ptr<LogLines> read_log(const LogFilter&) override { return nullptr; }
+  std::unique_ptr<JournalLines> read_journal(const JournalFilter&) override { return nullptr; }
   std::vector<Value> read_audit(const AuditFilter& filter) const override {
     audit = filter;
     return {Value{{"seq", 1}}};

@@ -45,11 +45,12 @@ TEST(System, declares_its_methods_with_their_roles) {
   EXPECT_EQ(shape("list_services"), std::tuple(true, Role::operator_, 5, 0));
   EXPECT_EQ(shape("service_action"), std::tuple(true, Role::admin, 0, 300));
   EXPECT_EQ(shape("read_log"), std::tuple(true, Role::operator_, 0, 600));
+  EXPECT_EQ(shape("read_journal"), std::tuple(true, Role::admin, 0, 600));
   EXPECT_EQ(shape("read_audit"), std::tuple(true, Role::admin, 0, 0));
   EXPECT_EQ(shape("read_calls"), std::tuple(true, Role::viewer, 0, 0));
   EXPECT_EQ(shape("get_activity"), std::tuple(true, Role::viewer, 0, 0));
   EXPECT_EQ(shape("get_problems"), std::tuple(true, Role::viewer, 0, 0));
-  EXPECT_EQ(system.service().declared_methods().size(), 27U);  // including the two that every service has
+  EXPECT_EQ(system.service().declared_methods().size(), 28U);  // including the two that every service has
 }
 
 TEST(System, all_but_those_that_act_on_one_machine_may_be_broadcast) {

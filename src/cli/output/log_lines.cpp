@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -14,6 +15,12 @@ Colour colour_of_log_level(std::string_view level) {
   if (level == "ERROR") return Colour::red;
   if (level == "WARN") return Colour::yellow;
   return level == "DEBUG" || level == "TRACE" ? Colour::dim : Colour::none;
+}
+
+Colour colour_of_priority(std::string_view priority) {
+  if (priority == "info" || priority == "notice") return Colour::none;
+  if (priority == "warning") return Colour::yellow;
+  return priority == "debug" ? Colour::dim : Colour::red;
 }
 
 std::tm local_time(WallTime time) {
@@ -56,9 +63,42 @@ std::string log_line_text(const Value& line, const Terminal& terminal) {
       fmt::format("{} | {} | {} | {} | {}", cell_text(line["node"]), local_time_text(line["timestamp"]),
                   terminal.paint_out(colour_of_log_level(level), fmt::format("{:<5}", level)),
                   cell_text(line["logger"]), cell_text(line["message"]));
+  const Value fields = log_line_fields(line);
+  for (const auto& [name, value] : fields.as_object())
+    text += fmt::format("  {}={}", cell_text(Value(name)), cell_text(value));
+  return text + '\n';
+}
+
+Value log_line_fields(const Value& line) {
+  Value fields = Value::object();
   if (line.is_object())
     for (const auto& [name, value] : line.as_object())
-      if (!is_standard_field(name)) text += fmt::format("  {}={}", cell_text(Value(name)), cell_text(value));
+      if (!is_standard_field(name)) fields.set(name, value);
+  return fields;
+}
+
+std::string journal_message(const Value& entry) {
+  const std::string message = string_or_empty(entry["message"]);
+  if (entry["message_bytes"].is_null()) return message;
+  return fmt::format("{}... [cut; the message has {} bytes]", message, cell_text(entry["message_bytes"]));
+}
+
+std::string journal_entry_text(const Value& entry, WallTime now, const Terminal& terminal) {
+  const std::string node = cell_text(entry["node"]), priority = cell_text(entry["priority"]);
+  const std::string time = local_day_and_time_text(entry["timestamp"], now);
+  std::string source = cell_text(entry[entry["identifier"].is_null() ? "unit" : "identifier"]);
+  if (!entry["pid"].is_null()) source += '[' + cell_text(entry["pid"]) + ']';
+  std::string text =
+      fmt::format("{} | {} | {} | {} | ", node, time,
+                  terminal.paint_out(colour_of_priority(priority), fmt::format("{:<7}", priority)), source);
+  const std::string message = escape_control_in_lines(journal_message(entry));
+  bool is_first = true;
+  for (const std::string_view line : split_text(message, '\n')) {
+    if (!std::exchange(is_first, false))
+      text +=
+          fmt::format("\n{} | {:{}} | {:7} | {:{}} | ", node, "", time.size(), "", "", text_width(source));
+    text += line;
+  }
   return text + '\n';
 }
 

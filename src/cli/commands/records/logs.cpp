@@ -11,13 +11,14 @@
 #include "auth/access_table.hpp"
 #include "cli/cli_context.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/commands/records/log_requests.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/log_lines.hpp"
-#include "client/response_error.hpp"
 #include "net/local_address.hpp"
 
 namespace p2p {
@@ -38,30 +39,6 @@ QueryBuilder log_query(const Invocation& args, std::string_view path) {
   for (const char* key : {"level", "logger", "grep", "since"})
     for (const std::string& value : args.all(key)) query.add(key, value);
   return query;
-}
-
-/// At most `wanted` lines, oldest first, in the member "logs". Other members are those of the last page, but "nodes" is
-/// that of the first.
-Result<Value> fetch_log_pages(const Invocation& args, P2PClient& client, std::string_view path,
-                              std::int64_t wanted) {
-  constexpr std::int64_t page_size = 1000;
-  Array lines;
-  Value nodes, cursor;
-  while (wanted > 0) {
-    QueryBuilder query = log_query(args, path);
-    query.add("sort", "-timestamp").add("limit", std::to_string(std::min(wanted, page_size)));
-    if (cursor.is_string()) query.add("cursor", cursor.as_string());
-    Result<Value> document = client.get(query.text());
-    if (!document) return document;
-    if (nodes.is_null() && (*document)["nodes"].is_array()) nodes = (*document)["nodes"];
-    const Value& rows = (*document)["logs"];
-    for (std::size_t i = 0; i < rows.size(); ++i) lines.push_back(rows[i]);
-    wanted -= static_cast<std::int64_t>(rows.size());
-    cursor = (*document)["next_cursor"];
-    if (!cursor.is_string() || rows.size() == 0) break;
-  }
-  std::ranges::reverse(lines);
-  return Value{{"logs", Value(std::move(lines))}, {"nodes", std::move(nodes)}};
 }
 
 /// How to reach these nodes, which are rows of /cluster/nodes. An access token is for the connected node alone; each of the
@@ -89,8 +66,9 @@ DirectLogs fetch_direct_logs(std::vector<NodeTarget> nodes, const Invocation& ar
   DirectLogs logs;
   for (NodeTarget& node : nodes) {
     const auto session = NodeSession::open_at(args, cli, std::move(node));
-    Result<Value> log =
-        session ? fetch_log_pages(args, (*session)->client(), "/logs", wanted) : fail(session.error());
+    Result<Value> log = session
+                            ? fetch_log_pages((*session)->client(), log_query(args, "/logs"), "logs", wanted)
+                            : fail(session.error());
     if (log)
       std::ranges::copy((*log)["logs"].as_array(), std::back_inserter(logs.lines));
     else
@@ -108,12 +86,18 @@ void merge_log_lines(Array& lines, std::int64_t wanted) {
   if (std::cmp_greater(lines.size(), wanted)) lines.erase(lines.begin(), lines.end() - wanted);
 }
 
-constexpr std::int64_t max_lines = 10'000, default_lines = 100;
+void print_log_heading(CliContext& cli) {
+  if (cli.output == OutputFormat::csv)
+    cli.terminal.out(csv_line({"TIME", "NODE", "LEVEL", "LOGGER", "MESSAGE", "FIELDS"}));
+}
 
 void print_log_line(CliContext& cli, const Value& line) {
   if (cli.output == OutputFormat::table || cli.output == OutputFormat::wide ||
       cli.output == OutputFormat::name)
     cli.terminal.out(log_line_text(line, cli.terminal));
+  else if (cli.output == OutputFormat::csv)
+    cli.terminal.out(csv_line({line["timestamp"], line["node"], line["level"], line["logger"],
+                               line["message"], log_line_fields(line)}));
   else
     print_document(cli.terminal, OutputFormat::ndjson, line);
 }
@@ -121,16 +105,12 @@ void print_log_line(CliContext& cli, const Value& line) {
 /// Whether the connected node is of a version without GET /cluster/logs.
 bool has_no_cluster_log(const Error& error) { return error.code() == Errc::not_found; }
 
-Error no_node_matches() {
-  return {Errc::node_not_found, "no node matches", Value{{"hint", "p2p_admin nodes"}}};
-}
-
 /// Rows of /cluster/nodes of the nodes to read when the connected node cannot read them: the selected ones, and without
 /// selectors that node itself.
 Result<Array> select_nodes(const Invocation& args, P2PClient& client) {
   QueryBuilder query("/cluster/nodes");
   bool selects = false;
-  for (const char* key : {"node", "role", "tag", "status"})
+  for (const char* key : {"node", "role", "tag", "status", "label", "where"})
     for (const std::string& value : args.all(key)) {
       query.add(key, value);
       selects = true;
@@ -198,7 +178,7 @@ void report_silent_nodes(const Invocation& args, CliContext& cli, NodeLogs& logs
 /// The newest `wanted` lines of the chosen nodes, oldest first.
 Result<NodeLogs> fetch_logs(const Invocation& args, CliContext& cli, P2PClient& client, std::int64_t wanted) {
   NodeLogs logs;
-  Result<Value> found = fetch_log_pages(args, client, "/cluster/logs", wanted);
+  Result<Value> found = fetch_log_pages(client, log_query(args, "/cluster/logs"), "logs", wanted);
   if (!found && !has_no_cluster_log(found.error())) return fail(found.error());
   if (!found) {
     const Result<Array> nodes = select_nodes(args, client);
@@ -206,7 +186,7 @@ Result<NodeLogs> fetch_logs(const Invocation& args, CliContext& cli, P2PClient& 
     if (auto added = add_direct_logs(*nodes, args, cli, wanted, logs); !added) return fail(added.error());
     return logs;
   }
-  logs.accounts = (*found)["nodes"].is_array() ? (*found)["nodes"] : Value::array();
+  logs.accounts = (*found)["nodes"];
   logs.lines = std::move((*found).make_object().front().second.make_array());
   if (wanted == 0) return logs;
   if (logs.accounts.size() == 0 && !args.has("allow-empty")) return fail(no_node_matches());
@@ -261,34 +241,9 @@ class LogPrinter {
 
 Result<int> follow_logs(const Invocation& args, CliContext& cli, NodeSession& session,
                         std::string_view path) {
-  QueryBuilder query = log_query(args, path);
-  query.add("follow", "1");
-  if (args.has("tail")) query.add("tail", args.text("tail"));
-  std::optional<Error> broken;
-  const ClientRequest request{.target = query.text(), .headers = "Accept: application/x-ndjson\r\n"};
   LogPrinter printer(cli);
-  bool is_revoked = false;
-  const Result<ClientResponse> response =
-      session.client().stream(request, "application/x-ndjson", [&](std::string_view text) {
-        const Result<Value> row = parse_response_body(text);
-        is_revoked = row && (*row)["end"] == Value("token_revoked");
-        if (!row)
-          broken = row.error();
-        else
-          printer.show(*row);
-        return row && !cli.terminal.reader_has_gone();
-      });
-  if (cli.terminal.reader_has_gone()) return 0;
-  if (!response && response.error().code() == Errc::timeout)
-    return fail(Errc::timeout, "stopped after --timeout");
-  if (!response) return fail(response.error());
-  if (response->status >= 400) return fail(parse_response(*response, session.client().address()).error());
-  if (broken) return fail(*broken);
-  if (is_revoked) return fail(Errc::unauthenticated, "the token was revoked");
-  return fail(
-      Errc::node_unreachable,
-      session.client().address() +
-          " ended the stream: the node was stopped, or your access token has expired; run the command again");
+  return follow_log_rows(args, cli, session, log_query(args, path),
+                         [&printer](const Value& row) { printer.show(row); });
 }
 
 /// For a connected node that cannot follow others.
@@ -315,6 +270,7 @@ Result<int> follow(const Invocation& args, CliContext& cli, NodeSession& session
   if (!service.empty())
     if (auto found = find_service(session.client(), service); !found) return fail(found.error());
   session.cancel_without_reader(cli.terminal);
+  print_log_heading(cli);
   Result<int> ended = follow_logs(args, cli, session, "/cluster/logs");
   if (ended || !has_no_cluster_log(ended.error())) return ended;
   return follow_one(args, cli, session.client());
@@ -329,11 +285,16 @@ Invocation for_any_release(Invocation args, WallTime now) {
 
 Result<int> show_logs(const Invocation& given, CliContext& cli) {
   const Invocation args = for_any_release(given, cli.clock.wall());
-  const auto tail = args.number("tail", args.has("since") ? max_lines : default_lines, 0, max_lines);
+  const auto tail =
+      args.number("tail", args.has("since") ? max_log_lines : default_log_lines, 0, max_log_lines);
   if (!tail) return fail(tail.error());
   if (cli.output == OutputFormat::name && args.has("output"))
     return fail(Errc::invalid_params, "log lines cannot be printed with -o name",
-                Value{{"hint", "use -o table, json, yaml or ndjson"}});
+                Value{{"hint", "use -o table, json, yaml, ndjson or csv"}});
+  if (asks_for_journal(args)) return show_journal(args, cli, *tail);
+  if (args.has("until"))
+    return fail(Errc::invalid_params, "--until applies only to the journal",
+                Value{{"hint", "add --unit NAME or --journal"}});
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, !args.has("follow"));
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
@@ -347,13 +308,14 @@ Result<int> show_logs(const Invocation& given, CliContext& cli) {
   if (truncated) logs->lines.erase(logs->lines.begin(), logs->lines.end() - *tail);
   if (truncated && !args.has("tail"))
     cli.terminal.err(fmt::format("older lines are not shown, only the last {}; {}\n", *tail,
-                                 *tail < max_lines
+                                 *tail < max_log_lines
                                      ? "use --tail N or --since to see more"
                                      : "filter with --node, --level or --grep to see older ones"));
   if (is_name && logs->lines.empty())  // the log may have lines of a removed service
     if (auto found = find_service(client, service); !found) return fail(found.error());
   const int code = logs->is_complete ? 0 : exit_partial;
   if (cli.output != OutputFormat::json && cli.output != OutputFormat::yaml) {
+    print_log_heading(cli);
     for (const Value& line : logs->lines) print_log_line(cli, line);
     return code;
   }
@@ -369,7 +331,7 @@ Result<int> show_logs(const Invocation& given, CliContext& cli) {
 Command logs_command() {
   return {
       .name = "logs",
-      .purpose = "show or follow the logs of all nodes",
+      .purpose = "show or follow the nodes' logs or the machines' journals",
       .run = &show_logs,
       .options =
           {{.names = "-f,--follow", .purpose = "keep printing new lines until Ctrl-C"},
@@ -384,14 +346,28 @@ Command logs_command() {
             .value = "GLOB",
             .purpose =
                 "show only lines from these components (loggers), such as Http or 'Service.*'; repeatable",
-            .repeatable = true}},
+            .repeatable = true},
+           {.names = "-u,--unit",
+            .value = "GLOB",
+            .purpose = "show the systemd journal of this unit, such as nginx or 'php*'; repeatable",
+            .repeatable = true},
+           {.names = "--journal", .purpose = "show the whole systemd journal"},
+           {"--priority", "LEVEL",
+            "show journal entries of this priority or a more severe one: emerg, alert, crit, err, warning, "
+            "notice, info, debug"},
+           {"--until", "DUR|TIME", "show journal entries up to this time"}},
       .option_sets = request_options | selector_options,
       .examples = {"p2p_admin logs --since 5m --level warn",
                    "p2p_admin logs -f --node 'web-*' --grep timeout",
-                   "p2p_admin logs -f --service hello -o ndjson"},
+                   "p2p_admin logs -f --service hello -o ndjson",
+                   "p2p_admin logs --unit nginx --since 1h --label env=prod",
+                   "p2p_admin logs -f --priority err"},
       .description =
-          "Merges the lines of all nodes by time. With --follow, nodes that join later are included.",
-      .any_node = true};
+          "Merges the lines of all nodes by time. With --follow, nodes that join later are included.\n"
+          "With --unit, --journal or --priority, it reads the machines' systemd journals instead of the "
+          "nodes' own logs. That requires the admin role or the rule `logs`.",
+      .any_node = true,
+      .prints_list = true};
 }
 
 }  // namespace p2p
