@@ -62,6 +62,24 @@ export async function post<T>(path: string, body: unknown = {}, options?: Option
   return (await send('POST', path, body, options)).json() as Promise<T>;
 }
 
+/** A list with the rows of all its pages in `member`. */
+export async function getAll<T>(path: string, member: keyof T, options?: Options): Promise<T> {
+  type Page = T & { next_cursor?: string | null };
+  const first = `${path}${path.includes('?') ? '&' : '?'}limit=1000`;
+  const all = await get<Page>(first, options);
+  for (let cursor = all.next_cursor; cursor; ) {
+    const page = await get<Page>(`${first}&${query({ cursor })}`, options);
+    (all[member] as unknown[]).push(...(page[member] as unknown[]));
+    cursor = page.next_cursor;
+  }
+  return all;
+}
+
+/** A query string without the empty parameters. A list repeats its parameter. */
+export function query(parameters: Record<string, string | string[]>): string {
+  return Object.entries(parameters).flatMap(([name, values]) => [values].flat().filter(Boolean).map((value) => `${name}=${encodeURIComponent(value)}`)).join('&');
+}
+
 /** The lines of a streamed response, as they come. */
 export async function* lines(response: Response): AsyncGenerator<Json> {
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();

@@ -71,13 +71,13 @@ function alternatives(text: string): string[] | null {
   return numbers;
 }
 
-function globTest(glob: string): RegExp {
+export function globTest(glob: string, flags = 'i'): RegExp {
   const text = glob.replace(/\[[!^]?[\w.-]+\]|\W/g, (part) => {
     if (part.length > 1) return part.replace('!', '^');
     return part === '*' ? '.*' : part === '?' ? '.' : `\\${part}`;
   });
   try {
-    return new RegExp(`^${text}$`, 'i');
+    return new RegExp(`^${text}$`, flags);
   } catch {
     return /(?!)/; // a descending class such as [z-a] matches nothing
   }

@@ -1,5 +1,6 @@
 // Commands on many nodes: a job goes on without this page, which reads its output from the beginning and follows it.
 import { ApiError, get, type Json, lines, path, send } from './api.ts';
+import { withoutEscapes } from './escapes.ts';
 import { groupsBy } from './groups.ts';
 import type { Account } from './model.ts';
 import { append } from './ring.ts';
@@ -57,12 +58,6 @@ export interface Output {
 export const emptyOutput: Output = { lines: [], ofNode: new Map(), isCut: false, hasGap: false, hashes: new Map() };
 const mostLines = 5000;
 const mostOfNode = 1000;
-
-/** ECMA-48: control strings, control sequences and other escape sequences, in their 7-bit and 8-bit forms. */
-const escapeSequences = new RegExp(
-  ['(?:\x1b[\\]PX^_]|[\x90\x98\x9d-\x9f])[^\x07\x1b\x80-\x9f]*(?:\x07|\x1b\\\\|\x9c)', '(?:\x1b\\[|\x9b)[ -?]*[@-~]?', '\x1b[ -/]*[0-~]?', '[\x80-\x9f]'].join('|'),
-  'g',
-);
 
 /** FNV-1a. */
 function withHashOf(hash: number, line: OutputLine): number {
@@ -124,7 +119,7 @@ export async function followJob(id: string, update: (news: News) => void, signal
         else if (row['node']) {
           if (!hasEnded) news.nodes.push(row['node'] as unknown as JobNode); // else the job tells how each has ended
         } else if (row['text'] !== undefined) {
-          news.lines.push({ ...(row as unknown as OutputLine), text: String(row['text']).replace(escapeSequences, '') });
+          news.lines.push({ ...(row as unknown as OutputLine), text: withoutEscapes(String(row['text'])) });
           after = Number(row['position']);
         }
         if (row['job']) return flush();

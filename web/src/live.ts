@@ -4,12 +4,13 @@
 // shown.
 import { effect, signal } from '@preact/signals';
 
-import { get } from './api.ts';
+import { get, getAll } from './api.ts';
 import type { Activity, ClusterEvent, Node, Service } from './model.ts';
 import { append } from './ring.ts';
 import { begin, session } from './session.ts';
 
 const mostSamples = 1800; // an hour
+const mostActivities = 100_000; // in all samples together, so that a large cluster keeps fewer samples
 const mostEvents = 500;
 const listInterval = 10_000; // what no event tells: when a node was seen last
 
@@ -30,7 +31,7 @@ let stream: EventSource | null = null;
 let retry = 0;
 
 async function loadNodes(): Promise<void> {
-  nodes.value = (await get<{ nodes: Node[] }>('/cluster/nodes?limit=1000')).nodes;
+  nodes.value = (await getAll<{ nodes: Node[] }>('/cluster/nodes', 'nodes')).nodes;
 }
 async function loadServices(): Promise<void> {
   const list = await get<{ services: Service[]; problems?: string[] }>('/services?limit=1000');
@@ -49,7 +50,7 @@ function soon(load: () => Promise<void>): () => void {
     }, 200);
   };
 }
-const reloadNodes = soon(loadNodes);
+export const reloadNodes = soon(loadNodes);
 export const reloadServices = soon(loadServices);
 
 function on<T>(name: string, act: (data: T) => void): void {
@@ -80,12 +81,34 @@ function open(): void {
   });
   on<{ at: string; nodes: Record<string, Activity> }>('samples', (sample) => {
     const at = new Date(sample.at).getTime() / 1000;
-    samples.value = append(samples.value, [{ at, nodes: sample.nodes }], mostSamples);
+    const most = Math.min(mostSamples, Math.ceil(mostActivities / Object.keys(sample.nodes).length));
+    samples.value = append(samples.value, [{ at, nodes: sample.nodes }], most);
   });
   on<never>('reset', () => {
     reloadNodes();
     reloadServices();
   });
+}
+
+/** Runs `load` when somebody logs in, and then regularly while the page is seen. Errors are left to the next run. */
+export function poll(milliseconds: number, load: () => Promise<void>): void {
+  effect(() => {
+    if (!session.value) return;
+    const run = () => void load().catch(() => {});
+    const first = setTimeout(run);
+    const timer = setInterval(() => !document.hidden && run(), milliseconds);
+    return () => {
+      clearTimeout(first);
+      clearInterval(timer);
+    };
+  });
+}
+
+/** Where other machines reach this node. The page itself may come through `p2p_admin ui`, from another address. */
+export function ownAddress(): string {
+  const self = nodes.value?.find((node) => node.self);
+  if (!self || location.protocol === 'https:') return location.host;
+  return `${self.address.includes(':') ? `[${self.address}]` : self.address}:${self.port}`;
 }
 
 /** Opens the stream as soon as somebody is logged in. */

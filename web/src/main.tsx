@@ -22,7 +22,6 @@ import { Run } from './pages/run.tsx';
 import { ServiceFrame } from './pages/service_frame.tsx';
 import { ServicePage, Services } from './pages/services.tsx';
 import { Settings, theme } from './pages/settings.tsx';
-import { ShellPage } from './pages/shell.tsx';
 import { TracePage, Traces } from './pages/traces.tsx';
 import { UnitPage } from './pages/unit.tsx';
 import { Units } from './pages/units.tsx';
@@ -64,13 +63,13 @@ function Page() {
   const [page = 'overview', name, method] = route.value.parts;
   switch (page) {
     case 'overview': return <Overview />;
-    case 'nodes': return name ? <NodePage key={name} id={name} /> : <Nodes />;
+    case 'nodes': return name ? <NodePage key={name} id={name} tab={method ?? ''} /> : <Nodes />;
     case 'services': return method ? <MethodPage key={`${name}/${method}`} service={name!} name={method} /> : name ? <ServicePage key={name} name={name} /> : <Services />;
     case 'pages': return <ServiceFrame key={name} service={name ?? ''} />;
     case 'run': return name ? <JobPage key={name} id={name} /> : <Run />;
     case 'units': return name ? <UnitPage key={name} name={name} /> : <Units />;
     case 'deployments': return name ? <DeploymentPage key={name} service={name} /> : <Deployments />;
-    case 'shell': return <ShellPage key={name} node={name ?? ''} />;
+    case 'shell': return <NodePage key={name} id={name ?? ''} tab="shell" />;
     case 'recordings': return <RecordingPage key={`${name}/${method}`} node={name ?? ''} id={method ?? ''} />;
     case 'broadcast': return <Broadcast />;
     case 'audit': return <Audit />;

@@ -16,11 +16,14 @@ export interface Node {
   ephemeral?: boolean;
   metadata: { started_at?: string; version?: string };
   tags: Record<string, string>;
+  labels?: Record<string, string>;
   services: string[];
   rtt_ms: number | null;
   cpu_percent: number | null;
   memory_percent: number | null;
 }
+
+export const isOff = (node: { status: string }): boolean => node.status === 'dead' || node.status === 'left';
 
 export interface Service {
   name: string;
@@ -102,6 +105,7 @@ export interface Account {
   node_id: string;
   outcome: string;
   error?: { message: string };
+  warning?: string;
 }
 
 export interface ClusterEvent {

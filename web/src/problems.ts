@@ -1,11 +1,12 @@
 // What needs attention, the worst first: the first thing that an administrator wants to know.
-import { computed, effect, signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
 
-import { get } from './api.ts';
+import { get, getAll } from './api.ts';
+import { factsPath, factText, listOf, type MachineFacts } from './facts.ts';
 import { failures } from './failures.ts';
-import { nodes, serviceProblems, services } from './live.ts';
+import { nodes, poll, serviceProblems, services } from './live.ts';
+import { isOff } from './model.ts';
 import { link } from './route.ts';
-import { session } from './session.ts';
 import { texts } from './texts.ts';
 import { ago } from './units.ts';
 
@@ -34,11 +35,17 @@ const t = texts({
   },
 });
 
+/** The kinds of trouble that have a list of their own in the overview. */
+export type Topic = 'missing' | 'disks' | 'units' | 'reboots';
+
 export interface Trouble {
   level: 'bad' | 'warn';
   text: string;
   href: string;
   place: 'nodes' | 'services';
+  topic?: Topic;
+  /** Why the fact behind it may be out of date. */
+  stale?: string | undefined;
 }
 
 interface Reported {
@@ -47,39 +54,53 @@ interface Reported {
   nodes: string[];
 }
 
-const reportInterval = 30_000; // each request is a call on every node
+const reportInterval = 30_000; // each request for problems is a call on every node
 
 /** What only the nodes themselves know, and no event tells: a refused configuration, an unsaved or diverged table. */
 const reported = signal<Reported[]>([]);
+/** The facts that say what needs attention on each machine. */
+export const conditions = signal<MachineFacts[] | null>(null);
+export const conditionsError = signal<unknown>(null);
 
-async function loadReported(): Promise<void> {
+poll(reportInterval, async () => {
   const { problems: all } = await get<{ problems: Reported[] }>('/cluster/problems');
-  reported.value = all.filter(({ kind }) => ['config', 'inventory', 'access'].includes(kind));
-}
-
-effect(() => {
-  if (!session.value) return;
-  const load = () => {
-    if (!document.hidden) loadReported().catch(() => {}); // the page already shows when the node is unreachable
-  };
-  const first = setTimeout(load, 200);
-  const timer = setInterval(load, reportInterval);
-  return () => {
-    clearTimeout(first);
-    clearInterval(timer);
-  };
+  reported.value = all.filter(({ kind }) => ['config', 'inventory', 'access', 'history'].includes(kind));
 });
 
+export async function loadConditions(): Promise<void> {
+  try {
+    const path = factsPath(['disks.full', 'disks.*.used_percent', 'units.failed', 'reboot.*']);
+    conditions.value = (await getAll<{ machines: MachineFacts[] }>(path, 'machines')).machines;
+    conditionsError.value = null;
+  } catch (error) {
+    conditionsError.value = error;
+  }
+}
+poll(reportInterval, loadConditions);
+
+/** What the live machines report. A machine that is off is listed as missing instead. */
+export const machineTroubles = computed<Trouble[]>(() =>
+  (conditions.value ?? []).filter((machine) => !isOff(machine)).flatMap(({ node_id: name, facts, stale = {} }): Trouble[] => {
+    const trouble = (topic: Topic, key: string, what: string, tab: string[] = []): Trouble =>
+      ({ level: topic === 'reboots' ? 'warn' : 'bad', place: 'nodes', topic, text: what ? `${name}: ${what}` : name, href: link(['nodes', name, ...tab]), stale: stale[key] });
+    const usage = (mount: string) => `disks.${mount}.used_percent`;
+    return [
+      ...listOf(facts['disks.full']).map((mount) => trouble('disks', 'disks.full', `${mount} (${factText(usage(mount), facts[usage(mount)])})`)),
+      ...listOf(facts['units.failed']).map((unit) => trouble('units', 'units.failed', unit, ['units'])),
+      ...(facts['reboot.pending'] === true ? [trouble('reboots', 'reboot.pending', String(facts['reboot.reason'] ?? ''))] : []),
+    ];
+  }),
+);
+
+/** As `p2p_admin status` counts them: a pending reboot is not a problem. */
 export const problems = computed<Trouble[]>(() => {
-  const found: Trouble[] = [];
+  const found = machineTroubles.value.filter((one) => one.topic !== 'reboots');
   const add = (level: Trouble['level'], place: Trouble['place'], text: string, ...parts: string[]) =>
     found.push({ level, place, text, href: link([place, ...parts]) });
   for (const node of nodes.value ?? []) {
     const name = node.node_id;
-    const when = ago(node.last_seen);
     if (node.status === 'dead' ? node.ephemeral : node.status === 'left' && !node.in_inventory) continue;
-    if (node.status === 'dead' || node.status === 'left') add('bad', 'nodes', t(node.status, { name, when }), name);
-    else if (node.status === 'suspected') add('bad', 'nodes', t('suspected', { name, when }), name);
+    if (node.status !== 'alive') found.push({ level: 'bad', place: 'nodes', topic: 'missing', text: t(node.status, { name, when: ago(node.last_seen) }), href: link(['nodes', name]) });
     else if (node.degraded) add('warn', 'nodes', t('degraded', { name, why: node.degraded }), name);
     else if (node.state === 'draining') add('warn', 'nodes', t('draining', { name }), name);
   }

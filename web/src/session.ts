@@ -11,13 +11,14 @@ export interface Session {
   role: Role;
   expires_at: string;
   trust?: string;
+  network_mode?: boolean;
 }
-
-/** Whether the cluster runs on this machine alone: others reach a node over TLS only. */
-export const isLocal = location.protocol === 'http:';
 
 /** undefined: not known yet; null: nobody is logged in. */
 export const session = signal<Session | null | undefined>(undefined);
+
+/** Whether the cluster runs on one machine alone. */
+export const isLocal = (): boolean => !(session.value?.network_mode ?? location.protocol === 'https:');
 
 const ranks: Role[] = ['viewer', 'operator', 'admin'];
 export const role = computed<Role>(() => session.value?.role ?? 'viewer');

@@ -13,7 +13,7 @@ export interface Unit {
   description: string;
   states: UnitState[];
 }
-interface ListedUnit {
+export interface ListedUnit {
   name: string;
   active: string;
   sub: string;

@@ -3,7 +3,7 @@
 /** A text that a spreadsheet would run as a formula gets an apostrophe, with which it stays text. */
 function cell(value: unknown): string {
   const text = value == null ? '' : typeof value === 'string' ? value : JSON.stringify(value);
-  const safe = typeof value === 'string' && /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
+  const safe = typeof value === 'string' && /^(?:[\t\r\n]|\s*[=+\-@＝＋－＠])/.test(text) ? `'${text}` : text;
   return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 }
 

@@ -47,6 +47,8 @@ export function fill(text: string, values: Values): string {
   });
 }
 
+const numberFormats: Record<string, Intl.NumberFormat> = {}; // creating one takes far longer than using it
+
 export function number(value: number, digits = 0): string {
-  return value.toLocaleString(language(), { maximumFractionDigits: digits });
+  return (numberFormats[language() + digits] ??= new Intl.NumberFormat(language(), { maximumFractionDigits: digits })).format(value);
 }

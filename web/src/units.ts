@@ -22,19 +22,33 @@ export function ago(when: string | number, now = Date.now()): string {
 
 const timeOfDay = { hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' } as const;
 
-export function clock(when: string | number): string {
-  return new Date(when).toLocaleTimeString(locale(), timeOfDay);
+const dateFormats: Record<string, Intl.DateTimeFormat> = {}; // creating one takes far longer than using it
+
+function formatted(when: string | number, options: Intl.DateTimeFormatOptions): string {
+  const date = new Date(when);
+  if (Number.isNaN(date.getTime())) return String(when);
+  return (dateFormats[locale() + JSON.stringify(options)] ??= new Intl.DateTimeFormat(locale(), options)).format(date);
 }
+
+export const clock = (when: string | number): string => formatted(when, timeOfDay);
+export const hourAndMinute = (when: number): string => formatted(when, { ...timeOfDay, second: undefined });
+export const day = (when: number): string => formatted(when, { day: 'numeric', month: 'short' });
 
 /** With the month by name: 12/11 is another day in each country. */
 export function dateAndTime(when: string | number): string {
-  const date = new Date(when).toLocaleDateString(locale(), { day: 'numeric', month: 'short', year: 'numeric' });
+  const date = formatted(when, { day: 'numeric', month: 'short', year: 'numeric' });
   return `${date.replace(/\sг\.$/, '')}, ${clock(when)}`; // Russian adds the word for "year"
 }
 
 /** For lists of what has just happened: the date only if it was another day. */
 export function clockOrDate(when: string | number): string {
   return new Date(when).toDateString() === new Date().toDateString() ? clock(when) : dateAndTime(when);
+}
+
+/** 1536 → "1.5 KiB" */
+export function bytes(count: number): string {
+  const power = Math.min(5, Math.floor(Math.log2(Math.max(count, 1)) / 10));
+  return `${number(count / 1024 ** power, 1)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'][power]}`;
 }
 
 export function percent(value: number | null | undefined): string {

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 
 import { path, post, send } from '../api.ts';
+import { ownAddress } from '../live.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { Once } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
@@ -9,22 +10,25 @@ import { useDocument } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { link } from '../route.ts';
+import { ownRules } from '../rules.ts';
 import { isLocal, logOut, may, session } from '../session.ts';
 import { texts } from '../texts.ts';
 import type { User } from '../tokens.ts';
 import { dateAndTime } from '../units.ts';
+import { OwnRules } from './own_rules.tsx';
+import { Rules } from './rules.tsx';
 import { Tokens } from './tokens.tsx';
 
 const t = texts({
   en: {
     title: 'Access', me: 'You are logged in as {name} with the {role} role until {until}.', out: 'Log out', users: 'Users', name: 'Name', role: 'Role', since: 'Created', add: 'Add a user', remove: 'Remove',
-    removeEffect: 'All nodes will reject this user’s tokens.', admin: 'Managing users and tokens requires the admin role.', join: 'Add a machine', joinAbout: 'Run this command on the new machine to start a worker. It can be used once and expires in one hour:',
+    removeEffect: 'All nodes will reject this user’s tokens.', admin: 'Managing users, rules and tokens requires the admin role.', join: 'Add a machine', joinAbout: 'Run this command on the new machine to start a worker. It can be used once and expires in one hour:',
     use: 'User type', person: 'person (logs in)', program: 'program (uses an API key)', apiKey: 'Copy the API key now. It will not be shown again:',
     login: 'Give this login command to the user. It will not be shown again:', audit: 'Audit log', local: 'This cluster runs on one machine. The user who runs the node needs no token. You can issue tokens for other users of this machine.',
   },
   ru: {
     title: 'Доступ', me: 'Вы — {name}, роль {role}, до {until}.', out: 'Выйти', users: 'Пользователи', name: 'Имя', role: 'Роль', since: 'Создан', add: 'Добавить пользователя', remove: 'Удалить',
-    removeEffect: 'Все узлы перестанут принимать токены этого пользователя.', admin: 'Для пользователей и токенов нужна роль admin.', join: 'Добавить машину', joinAbout: 'Выполните эту команду на новой машине, чтобы запустить worker. Она одноразовая и действует один час:',
+    removeEffect: 'Все узлы перестанут принимать токены этого пользователя.', admin: 'Для пользователей, правил и токенов нужна роль admin.', join: 'Добавить машину', joinAbout: 'Выполните эту команду на новой машине, чтобы запустить worker. Она одноразовая и действует один час:',
     use: 'Для кого', person: 'человек, который войдёт', program: 'программа с ключом API', apiKey: 'Ключ API для программы. Он показывается один раз:',
     login: 'Передайте пользователю эту команду для входа. Она показывается один раз:', audit: 'Журнал аудита', local: 'Кластер работает на одной машине, и её пользователю токен не нужен. Другим на ней можно выдать токен.',
   },
@@ -40,18 +44,20 @@ export function Access() {
           {t('me', { name: me.subject, role: me.role, until: dateAndTime(me.expires_at) })} <button type="button" onClick={logOut}>{t('out')}</button>
         </p>
       )}
+      <OwnRules rules={ownRules.value} />
       {may('admin') ? <Administration /> : <p class="note">{t('admin')}</p>}
     </>
   );
 }
 
 function Administration() {
-  const list = useDocument<{ users: User[] }>(isLocal ? null : '/admin/users');
+  const list = useDocument<{ users: User[] }>(isLocal() ? null : '/admin/users');
   return (
     <>
-      {isLocal && <p class="note">{t('local')}</p>}
+      {isLocal() && <p class="note">{t('local')}</p>}
       {list.error !== null && <ProblemBox error={list.error} />}
       {list.data && <Users users={list.data.users} reload={list.reload} />}
+      {list.data && <Rules users={list.data.users} />}
       <Tokens users={list.data?.users ?? noUsers} />
       <p><a href={link(['audit'])}>{t('audit')}</a></p>
     </>
@@ -69,7 +75,7 @@ function Users({ users, reload }: { users: User[]; reload: () => void }) {
     event.preventDefault();
     try {
       const added = await post<{ claim: string; api_key: string }>('/admin/users', { name, role, api_key: isProgram });
-      setLine(isProgram ? { about: t('apiKey'), text: added.api_key } : { about: t('login'), text: `p2p_admin login ${location.host} --claim ${added.claim}` });
+      setLine(isProgram ? { about: t('apiKey'), text: added.api_key } : { about: t('login'), text: `p2p_admin login ${ownAddress()} --claim ${added.claim}` });
       setError(null);
       setName('');
       reload();
@@ -80,7 +86,7 @@ function Users({ users, reload }: { users: User[]; reload: () => void }) {
   const join = async () => {
     try {
       const made = await post<{ token: string }>('/admin/join-tokens');
-      setLine({ about: t('joinAbout'), text: `p2p_admin worker --coord ${location.host} --join-token ${made.token}` });
+      setLine({ about: t('joinAbout'), text: `p2p_admin worker --coord ${ownAddress()} --join-token ${made.token}` });
       setError(null);
     } catch (problem) {
       setError(problem);

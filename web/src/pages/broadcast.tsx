@@ -12,10 +12,10 @@ import { useDocument } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { chosenTargets, TargetPicker } from '../parts/targets.tsx';
+import { TargetPicker, useTargets } from '../parts/targets.tsx';
 import { ValueView } from '../parts/value.tsx';
 import { parameter, setParameters } from '../route.ts';
-import { may } from '../session.ts';
+import { allowedMachines } from '../rules.ts';
 import { csv, download } from '../table_file.ts';
 import { number, texts } from '../texts.ts';
 
@@ -62,9 +62,10 @@ function Sender({ method }: { method: Method }) {
   const running = useRef<AbortController | null>(null);
   const [busy, setBusy] = useState(false);
   const offering = (nodes.value ?? []).filter((node) => node.status !== 'left' && (method.nodes.includes(node.node_id) || node.status !== 'alive'));
-  const targets = chosenTargets(offering);
+  const machines = allowedMachines(method.role === 'admin' ? 'admin' : 'operator', `call:${method.method}`);
+  const targets = useTargets(offering, machines);
   const { nodes: chosen, batch, maxFailures } = targets;
-  const allowed = may('operator') && may(method.role);
+  const allowed = machines?.size !== 0;
 
   const run = async (to: string[]) => {
     running.current = new AbortController();
@@ -90,7 +91,7 @@ function Sender({ method }: { method: Method }) {
         {method.params_schema && <Fields schema={method.params_schema} value={params} change={(value) => setParams((value ?? {}) as Parameters)} pointer="" errors={rows.find((row) => row.problem?.errors)?.problem?.errors ?? []} />}
         <TargetPicker targets={targets} most={64} />
         <div class="row">
-          <button class="primary" disabled={busy || !allowed || chosen.length === 0}>{t('run', { n: chosen.length })}</button>
+          <button class="primary" disabled={busy || !targets.isReady}>{t('run', { n: chosen.length })}</button>
           {busy && <button type="button" onClick={() => running.current?.abort()}>{t('stop')}</button>}
           {!busy && failed.length > 0 && <button type="button" onClick={() => run(failed)}>{t('retry', { n: failed.length })}</button>}
         </div>

@@ -10,7 +10,7 @@ import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { link } from '../route.ts';
-import { may } from '../session.ts';
+import { mayByRoleOrRule } from '../rules.ts';
 import { texts } from '../texts.ts';
 import { dateAndTime, duration } from '../units.ts';
 
@@ -40,7 +40,7 @@ export function Deployments() {
   return (
     <>
       <h1>{t('title')}</h1>
-      {may('operator') ? <List /> : <p class="note warn">{t('role')}</p>}
+      {mayByRoleOrRule('operator', 'deploy') ? <List /> : <p class="note warn">{t('role')}</p>}
     </>
   );
 }
@@ -83,14 +83,15 @@ function List() {
 }
 
 export function DeploymentPage({ service }: { service: string }) {
-  const known = useDocument<Deployment>(may('operator') ? path`/deployments/${service}` : null);
+  const isAllowed = mayByRoleOrRule('operator', `deploy:${service}`);
+  const known = useDocument<Deployment>(isAllowed ? path`/deployments/${service}` : null);
   const deployment = known.data;
   useEvery(deployment && isRolling(deployment) ? intervalOfRollout : interval, known.reload);
   return (
     <>
       <p><a href={link(['deployments'])}>← {t('all')}</a></p>
       <h1>{service} {deployment && <Status of={statusOf(deployment)} />}</h1>
-      {!may('operator') && <p class="note warn">{t('role')}</p>}
+      {!isAllowed && <p class="note warn">{t('role')}</p>}
       {known.error !== null && <ProblemBox error={known.error} />}
       {deployment && <Shown deployment={deployment} reload={known.reload} />}
     </>
@@ -104,6 +105,7 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
   const select = Object.entries(deployment.select).map(([kind, words]) => `${kind}: ${words.join(', ')}`).join('; ');
   const returns = isRolling(deployment) || rollout.status === 'failed'; // then back to what each node had
   const change = (act: () => Promise<unknown>) => () => act().then(reload);
+  const mayChange = mayByRoleOrRule('admin', `deploy:${service}`);
   const [refusal, setRefusal] = useState<unknown>(null);
   const confirmRollback = (plan: Deployment) => {
     const removed = plan.rollout.removes ?? [];
@@ -141,9 +143,9 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
       {rollout.error && <p class="note bad lines">{rollout.error}</p>}
       {(deployment.package !== null || isRolling(deployment)) && (
         <div class="row">
-          <ActButton needs="admin" disabled={!deployment.can_roll_back} onClick={rollBack}>{t('back')}</ActButton>
+          <ActButton needs="admin" byRule={mayChange} disabled={!deployment.can_roll_back} onClick={rollBack}>{t('back')}</ActButton>
           {!returns && !deployment.can_roll_back && <small class="mute">{t('noBefore')}</small>}
-          <ActButton needs="admin" onClick={remove}>{t('remove')}</ActButton>
+          <ActButton needs="admin" byRule={mayChange} onClick={remove}>{t('remove')}</ActButton>
         </div>
       )}
       <Differences deployment={deployment} />

@@ -1,11 +1,11 @@
 // One job: how far each node is, and its output as it comes. The address names the job, so a reload goes on with it.
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 
 import { path, send } from '../api.ts';
 import { emptyOutput, equalOutputs, followJob, type Job, type JobNode, type Output, withLines, withNodes } from '../jobs.ts';
-import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
+import { LogView } from '../parts/log_view.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
@@ -88,7 +88,7 @@ function Overview({ job }: { job: Job }) {
       {job.write_error && <p class="note warn">{job.write_error}</p>}
       {unknown.length > 0 && <p class="note warn">{t('unknown', { names: unknown.map((node) => node.node_id).join(', ') })}</p>}
       <div class="row">
-        {job.status === 'running' && <ActButton needs="admin" onClick={cancel}>{t('cancel')}</ActButton>}
+        {job.status === 'running' && <button type="button" onClick={cancel}>{t('cancel')}</button>}
         {job.status !== 'running' && !job.stdin && !job.reboot && job.command.length < longestCommand && (
           <>
             {failed.length > 0 && <button type="button" onClick={() => again(job, failed)}>{t('failed')}</button>}
@@ -144,22 +144,12 @@ function Together({ output }: { output: Output }) {
   );
 }
 
-/** Stays at the end until one scrolls up. */
 function Lines({ output, only }: { output: Output; only: string }) {
-  const view = useRef<HTMLDivElement>(null);
-  const atEnd = useRef(true);
-  useLayoutEffect(() => {
-    if (atEnd.current) view.current!.scrollTop = view.current!.scrollHeight;
-  }, [output, only]);
-  const onScroll = () => {
-    const { scrollTop, scrollHeight, clientHeight } = view.current!;
-    atEnd.current = scrollTop + clientHeight > scrollHeight - 30;
-  };
   return (
-    <div class="log" ref={view} onScroll={onScroll} tabIndex={0} role="region" aria-label={t('output')}>
+    <LogView label={t('output')}>
       {output.lines.filter((line) => !only || line.node_id === only).map((line) => (
         <div key={line.position} class={`line ${line.stream}`}><i>{line.node_id} |</i> {line.text}</div>
       ))}
-    </div>
+    </LogView>
   );
 }

@@ -8,8 +8,8 @@ import { logIn } from '../session.ts';
 import { texts } from '../texts.ts';
 
 const t = texts({
-  en: { title: 'Log in', about: 'Paste an access token. To create one, run this command on a machine where you are already logged in:', token: 'Token', role: 'Use the admin role to manage users and to see settings and the audit log. Use the viewer role for read-only access.', go: 'Log in' },
-  ru: { title: 'Вход', about: 'Вставьте токен. Его напечатает эта команда там, где вы уже вошли:', token: 'Токен', role: 'Для пользователей, настроек и журнала аудита нужна роль admin, только для просмотра — viewer.', go: 'Войти' },
+  en: { title: 'Log in', ui: 'This command opens the dashboard with you logged in:', about: 'Or paste an access token. To create one, run this command on a machine where you are already logged in:', token: 'Token', role: 'Use the admin role to manage users and to see settings and the audit log. Use the viewer role for read-only access. Such a token has only its role; to use your rules, log in with p2p_admin ui.', go: 'Log in' },
+  ru: { title: 'Вход', ui: 'Эта команда откроет панель без ввода токена:', about: 'Или вставьте токен. Его напечатает эта команда там, где вы уже вошли:', token: 'Токен', role: 'Для пользователей, настроек и журнала аудита нужна роль admin, только для просмотра — viewer. У такого токена есть только роль; для прав по правилам входите через p2p_admin ui.', go: 'Войти' },
 });
 
 export function LogIn() {
@@ -22,6 +22,8 @@ export function LogIn() {
   return (
     <Dialog title={t('title')}>
       <form onSubmit={go}>
+        <p>{t('ui')}</p>
+        <CommandLine command="p2p_admin ui" />
         <p>{t('about')}</p>
         <CommandLine command="p2p_admin token issue --role operator" />
         <p class="mute">{t('role')}</p>

@@ -10,19 +10,21 @@ import { Missing } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { append } from '../ring.ts';
 import { link, parameter, setParameters } from '../route.ts';
+import { rulesFor } from '../rules.ts';
 import { may } from '../session.ts';
 import { download } from '../table_file.ts';
 import { number, texts } from '../texts.ts';
 import { clockOrDate, dateAndTime } from '../units.ts';
+import { Journal } from './journal.tsx';
 
 const t = texts({
   en: {
-    title: 'Logs', level: 'Level', nodes: 'Nodes', logger: 'Logger', text: 'Text', role: 'Viewing logs requires the operator role.', none: 'No lines match.', lines: 'Log lines',
+    title: 'Logs', own: 'p2p_admin', journal: 'Machine logs', source: 'Source', level: 'Level', nodes: 'Nodes', logger: 'Logger', text: 'Text', role: 'Viewing logs requires the operator role.', none: 'No lines match.', lines: 'Log lines',
     later: { one: '{n} new line', other: '{n} new lines' }, end: 'Follow', save: 'Download', dropped: '{n} lines were dropped here',
     earlier: 'Show earlier lines', trace: 'trace',
   },
   ru: {
-    title: 'Логи', level: 'Уровень', nodes: 'Узлы', logger: 'Модуль', text: 'Текст', role: 'Для логов нужна роль operator.', none: 'Нет подходящих строк.', lines: 'Строки лога',
+    title: 'Логи', own: 'p2p_admin', journal: 'Логи машин', source: 'Источник', level: 'Уровень', nodes: 'Узлы', logger: 'Модуль', text: 'Текст', role: 'Для логов нужна роль operator.', none: 'Нет подходящих строк.', lines: 'Строки лога',
     later: { one: '{n} новая строка', few: '{n} новые строки', many: '{n} новых строк', other: '{n} новой строки' }, end: 'Следить', save: 'Скачать',
     dropped: 'Здесь пропущено строк: {n}', earlier: 'Показать более ранние', trace: 'трассировка',
   },
@@ -53,10 +55,16 @@ const matches = (line: Entry, filter: Filter): boolean =>
     line.message.toLowerCase().includes(filter.text.toLowerCase()));
 
 export function Logs() {
+  const source = parameter('source') || (!may('operator') && rulesFor('logs').length > 0 ? 'journal' : 'own');
   return (
     <>
       <h1>{t('title')}</h1>
-      {may('operator') ? <Viewer /> : <p class="note warn">{t('role')}</p>}
+      <div class="tabs" role="group" aria-label={t('source')}>
+        {(['own', 'journal'] as const).map((one) => (
+          <a key={one} href={link(['logs'], { source: one, nodes: parameter('nodes') })} aria-current={one === source ? 'page' : undefined}>{t(one)}</a>
+        ))}
+      </div>
+      {source === 'journal' ? <Journal /> : may('operator') ? <Viewer /> : <p class="note warn">{t('role')}</p>}
     </>
   );
 }

@@ -14,9 +14,9 @@ import { ProblemBox } from '../parts/problem.tsx';
 import { ValueView } from '../parts/value.tsx';
 import { ApiError } from '../api.ts';
 import { link, parameter, setParameters } from '../route.ts';
+import { allowedMachines } from '../rules.ts';
 import { withObjects } from '../schema.ts';
 import { withoutSecrets } from '../secrets.ts';
-import { may } from '../session.ts';
 import { number, texts } from '../texts.ts';
 import { duration } from '../units.ts';
 
@@ -58,8 +58,11 @@ function Caller({ method }: { method: Method }) {
   const [outcome, setOutcome] = useState<Outcome | null>(null);
   const running = useRef<AbortController | null>(null);
   const [busy, setBusy] = useState(false);
-  const target = parameter('target');
-  const allowed = may(method.role);
+  const machines = allowedMachines(method.role, `call:${method.method}`);
+  const allowed = machines?.size !== 0;
+  const byRule = allowed && machines !== null; // then the call must go to one of the rule's machines
+  const offering = (nodes.value ?? []).map((node) => node.node_id).filter((id) => method.nodes.includes(id) && (!byRule || machines.has(id)));
+  const target = parameter('target') || (byRule ? (offering[0] ?? '') : '');
 
   const run = async (event: Event) => {
     event.preventDefault();
@@ -98,10 +101,8 @@ function Caller({ method }: { method: Method }) {
         <div class="field">
           <label for="target">{t('target')}</label>
           <select id="target" value={target} onChange={(event) => setParameters({ target: event.currentTarget.value })}>
-            <option value="">{t('auto')}</option>
-            <option>coordinator</option>
-            <option>worker</option>
-            {nodes.value?.filter((node) => method.nodes.includes(node.node_id)).map((node) => <option key={node.node_id}>{node.node_id}</option>)}
+            {!byRule && <option value="">{t('auto')}</option>}
+            {[...(byRule ? [] : ['coordinator', 'worker']), ...offering].map((name, at) => <option key={at}>{name}</option>)}
           </select>
         </div>
         {hasFields ? (

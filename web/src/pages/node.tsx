@@ -1,34 +1,50 @@
-// One node: what it is, how it does, what runs on it.
+// One machine: a summary, and a tab for each of its parts.
+import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 
 import { path, post, send } from '../api.ts';
+import { listOf } from '../facts.ts';
 import { failures } from '../failures.ts';
 import { series } from '../figures.ts';
 import { nodes } from '../live.ts';
-import type { Node } from '../model.ts';
+import { isOff, type Node } from '../model.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { Chart } from '../parts/chart.tsx';
 import { ask } from '../parts/dialog.tsx';
+import { FactValue, StaleMark } from '../parts/fact.tsx';
+import { LabelForm, Labels, pairsOf } from '../parts/labels.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { link } from '../route.ts';
 import { texts } from '../texts.ts';
 import { ago, dateAndTime } from '../units.ts';
+import { Journal } from './journal.tsx';
+import { AllFacts, Disks, FactsState, Packages, useFacts } from './node_facts.tsx';
+import { History } from './node_history.tsx';
+import { NodeUnits, Processes } from './node_lists.tsx';
 import { stateOf } from './nodes.tsx';
+import { Jobs, maySeeJobs } from './run.tsx';
+import { NodeShell } from './shell.tsx';
 
 const t = texts({
   en: {
     all: 'All nodes', drain: 'Drain', resume: 'Resume', forget: 'Forget', drainEffect: 'The node will finish its running calls and reject new ones until you resume it.',
     resumeEffect: 'The node will accept calls again.', forgetEffect: 'The machine will be removed from the inventory, and its name can be reused. If it reconnects, it will be listed again.',
-    usage: 'CPU and memory', cpu: 'CPU', memory: 'memory', traffic: 'Call rate and duration', calls: 'calls', errors: 'errors', slow: '95th percentile', services: 'Services',
-    address: 'Address', role: 'Role', version: 'Version', started: 'Started', seen: 'Last seen', tags: 'Tags', problem: 'Problem', logs: 'View log', shell: 'Open shell', reach: 'Check connectivity between nodes', about: 'About this node',
+    traffic: 'Call rate and duration', calls: 'calls', errors: 'errors', slow: '95th percentile', services: 'Services',
+    address: 'Address', role: 'Role', version: 'Version', started: 'Started', seen: 'Last seen', tags: 'Tags', problem: 'Problem', logs: 'View log', about: 'About this node',
+    summary: 'Summary', facts: 'Facts', packages: 'Packages', processes: 'Processes', units: 'Units', jobs: 'Jobs', journal: 'Journal', shell: 'Shell', machine: 'Machine', labels: 'Labels', history: 'History',
+    off: 'This is not available while the machine is off. It was last seen {when}.', jobsRole: 'Viewing jobs requires the admin role or a rule.', failed: 'Failed units: {names}', reboot: 'A reboot is pending.',
+    hostname: 'Host name', 'os.name': 'Operating system', kernel: 'Kernel', arch: 'Architecture', 'cpu.model': 'Processor', 'cpu.count': 'CPUs', 'memory.total': 'Memory', virtualization: 'Virtualisation', boot_time: 'Booted', addresses: 'Addresses',
   },
   ru: {
     all: 'Все узлы', drain: 'Вывести', resume: 'Вернуть', forget: 'Забыть', drainEffect: 'Узел закончит текущие вызовы и не примет новых, пока его не вернут.',
     resumeEffect: 'Узел снова принимает вызовы.', forgetEffect: 'Узел удаляется из списка машин, его имя освобождается. Если он вернётся, то появится снова.',
-    usage: 'ЦП и память', cpu: 'ЦП', memory: 'память', traffic: 'Вызовы и их длительность', calls: 'вызовы', errors: 'ошибки', slow: '95-й процентиль', services: 'Сервисы',
-    address: 'Адрес', role: 'Роль', version: 'Версия', started: 'Запущен', seen: 'Последний ответ', tags: 'Теги', problem: 'Проблема', logs: 'Его лог', shell: 'Открыть терминал', reach: 'Видят ли узлы друг друга?', about: 'Об этом узле',
+    traffic: 'Вызовы и их длительность', calls: 'вызовы', errors: 'ошибки', slow: '95-й процентиль', services: 'Сервисы',
+    address: 'Адрес', role: 'Роль', version: 'Версия', started: 'Запущен', seen: 'Последний ответ', tags: 'Теги', problem: 'Проблема', logs: 'Его лог', about: 'Об этом узле',
+    summary: 'Сводка', facts: 'Факты', packages: 'Пакеты', processes: 'Процессы', units: 'Юниты', jobs: 'Задания', journal: 'Логи машины', shell: 'Терминал', machine: 'Машина', labels: 'Метки', history: 'История',
+    off: 'Недоступно, пока машина выключена. Последний ответ: {when}.', jobsRole: 'Для заданий нужна роль admin или правило.', failed: 'Юниты со сбоем: {names}', reboot: 'Требуется перезагрузка.',
+    hostname: 'Имя хоста', 'os.name': 'Операционная система', kernel: 'Ядро', arch: 'Архитектура', 'cpu.model': 'Процессор', 'cpu.count': 'Число ЦП', 'memory.total': 'Память', virtualization: 'Виртуализация', boot_time: 'Загружена', addresses: 'Адреса',
   },
 });
 
@@ -40,13 +56,13 @@ function order(node: Node, what: Order): void {
   ask({ title: t(what), effect: t(`${what}Effect`), nodes: [node_id], command: `p2p_admin ${what} ${node_id}`, run });
 }
 
-export function NodePage({ id }: { id: string }) {
+const tabs = ['summary', 'facts', 'packages', 'processes', 'units', 'jobs', 'journal', 'shell'] as const;
+
+export function NodePage({ id, tab }: { id: string; tab: string }) {
   const known = nodes.value?.find((node) => node.node_id === id);
   const detail = useDocument<Node>(path`/cluster/nodes/${id}`, known?.status, known?.state);
   const node = known ?? detail.data;
-  const usage = useMemo(() => series(['cpu_percent', 'memory_percent'], 3600, id), [id]);
-  const traffic = useMemo(() => series(['calls_per_second', 'errors_per_second', 'p95_ms'], 3600, id), [id]);
-  const gone = node?.status === 'dead' || node?.status === 'left';
+  const current = tabs.find((one) => one === tab) ?? 'summary';
   return (
     <>
       <p><a href={link(['nodes'])}>← {t('all')}</a></p>
@@ -54,54 +70,96 @@ export function NodePage({ id }: { id: string }) {
       {!node && detail.error !== null && <ProblemBox error={detail.error} />}
       {node && (
         <>
-          <div class="row">
-            <ActButton needs="operator" disabled={gone} onClick={() => order(node, node.state === 'draining' ? 'resume' : 'drain')}>
-              {t(node.state === 'draining' ? 'resume' : 'drain')}
-            </ActButton>
-            {gone && <ActButton needs="admin" onClick={() => order(node, 'forget')}>{t('forget')}</ActButton>}
-            <a class="button" href={link(['logs'], { nodes: id })}>{t('logs')}</a>
-            {!gone && <a class="button" href={link(['shell', id])}>{t('shell')}</a>}
+          <div class="tabs" role="group" aria-label={t('about')}>
+            {tabs.map((one) => <a key={one} href={link(one === 'summary' ? ['nodes', id] : ['nodes', id, one])} aria-current={one === current ? 'page' : undefined}>{t(one)}</a>)}
           </div>
-          <Facts node={node} />
-          {!gone && (
-            <div class="charts">
-              <section><Chart label={t('usage')} points={usage} lines={[{ label: t('cpu'), unit: '%', colour: '#2f6feb' }, { label: t('memory'), unit: '%', colour: '#8250df' }]} /></section>
-              <section><Chart label={t('traffic')} points={traffic} lines={[{ label: t('calls'), unit: '1/s', colour: '#2f6feb' }, { label: t('errors'), unit: '1/s', colour: '#cf222e' }, { label: t('slow'), unit: 'ms', colour: '#bc6c00' }]} /></section>
-            </div>
-          )}
-          <section>
-            <h2>{t('services')}</h2>
-            {failures.value.filter((one) => one.nodes.includes(id)).map(({ service, reason }) => (
-              <p key={service} class="note bad"><a href={link(['services', service])}>{service}</a>: {reason}</p>
-            ))}
-            <ul class="names">{node.services.toSorted((a, b) => a.localeCompare(b, undefined, { numeric: true })).map((service) => <li key={service}><a href={link(['services', service])}>{service}</a></li>)}</ul>
-          </section>
+          <Tab node={node} tab={current} />
         </>
       )}
     </>
   );
 }
 
-function Facts({ node }: { node: Node }) {
-  const facts: [string, string | undefined][] = [
+function Tab({ node, tab }: { node: Node; tab: (typeof tabs)[number] }) {
+  const id = node.node_id;
+  const off = isOff(node) && <Off node={node} />;
+  switch (tab) {
+    case 'summary': return <Summary node={node} />;
+    case 'facts': return <AllFacts node={node} />;
+    case 'packages': return <Packages node={node} />;
+    case 'processes': return off || <Processes node={id} />;
+    case 'units': return off || <NodeUnits node={id} />;
+    case 'jobs': return maySeeJobs() ? <Jobs node={id} /> : <p class="note warn">{t('jobsRole')}</p>;
+    case 'journal': return off || <Journal node={id} />;
+    case 'shell': return <>{off}<NodeShell node={id} /></>; // an open shell waits for its node to return
+  }
+}
+
+function Off({ node }: { node: Node }) {
+  return <p class="note warn">{t('off', { when: ago(node.last_seen) })}</p>;
+}
+
+const mainFacts = ['hostname', 'os.name', 'kernel', 'arch', 'cpu.model', 'cpu.count', 'memory.total', 'virtualization', 'boot_time', 'addresses'] as const;
+
+function Summary({ node }: { node: Node }) {
+  const id = node.node_id;
+  const facts = useFacts(node, ['*', '!packages.*']);
+  const { machine } = facts;
+  const failed = listOf(machine?.facts['units.failed']);
+  return (
+    <>
+      {failed.length > 0 && <p class="note bad"><a href={link(['nodes', id, 'units'])}>{t('failed', { names: failed.join(', ') })}</a><StaleMark why={machine?.stale?.['units.failed']} /></p>}
+      {machine?.facts['reboot.pending'] === true && <p class="note warn">{t('reboot')} {machine.facts['reboot.reason']}</p>}
+      <section aria-labelledby="machine">
+        <h2 id="machine">{t('machine')}</h2>
+        <dl class="facts">
+          {mainFacts.filter((key) => machine?.facts[key] !== undefined).map((key) => <div key={key}><dt>{t(key)}</dt><dd><FactValue machine={machine} name={key} /></dd></div>)}
+        </dl>
+        <FactsState node={node} facts={facts} />
+      </section>
+      <section aria-labelledby="labels">
+        <h2 id="labels">{t('labels')}</h2>
+        <Labels node={node} />
+        <LabelForm nodes={[id]} />
+      </section>
+      {machine && !machine.error && <Disks machine={machine} />}
+      <section aria-labelledby="history">
+        <h2 id="history">{t('history')}</h2>
+        {isOff(node) ? <Off node={node} /> : <History node={id} />}
+      </section>
+      <Daemon node={node} />
+    </>
+  );
+}
+
+/** The node as a member of the cluster. */
+function Daemon({ node }: { node: Node }) {
+  const id = node.node_id;
+  const traffic = useMemo(() => series(['calls_per_second', 'errors_per_second', 'p95_ms'], 3600, id), [id]);
+  const change = node.state === 'draining' ? 'resume' : 'drain';
+  const details: [string, ComponentChildren][] = [
     [t('problem'), node.degraded],
     [t('address'), `${node.address}:${node.port}`],
     [t('role'), node.role],
     [t('version'), node.metadata.version],
     [t('started'), node.metadata.started_at && dateAndTime(node.metadata.started_at)],
     [t('seen'), `${ago(node.last_seen)} (${dateAndTime(node.last_seen)})`],
-    [t('tags'), Object.entries(node.tags).map(([key, value]) => `${key}=${value}`).join(', ')],
+    [t('tags'), pairsOf(node.tags).join(', ')],
+    [t('services'), node.services.length > 0 && <ul class="names">{node.services.toSorted((a, b) => a.localeCompare(b, undefined, { numeric: true })).map((service) => <li key={service}><a href={link(['services', service])}>{service}</a></li>)}</ul>],
   ];
   return (
-    <section aria-label={t('about')}>
-      <dl class="facts">
-        {facts.filter(([, value]) => value).map(([name, value]) => (
-          <div key={name}>
-            <dt>{name}</dt>
-            <dd>{value}</dd>
-          </div>
-        ))}
-      </dl>
+    <section aria-labelledby="daemon">
+      <h2 id="daemon">p2p_admin</h2>
+      {failures.value.filter((one) => one.nodes.includes(id)).map(({ service, reason }) => (
+        <p key={service} class="note bad"><a href={link(['services', service])}>{service}</a>: {reason}</p>
+      ))}
+      <dl class="facts">{details.filter(([, value]) => value).map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
+      <div class="row">
+        <ActButton needs="operator" disabled={isOff(node)} onClick={() => order(node, change)}>{t(change)}</ActButton>
+        {isOff(node) && <ActButton needs="admin" onClick={() => order(node, 'forget')}>{t('forget')}</ActButton>}
+        <a class="button" href={link(['logs'], { nodes: id })}>{t('logs')}</a>
+      </div>
+      {!isOff(node) && <Chart label={t('traffic')} points={traffic} lines={[{ label: t('calls'), unit: '1/s', colour: '#2f6feb' }, { label: t('errors'), unit: '1/s', colour: '#cf222e' }, { label: t('slow'), unit: 'ms', colour: '#bc6c00' }]} />}
     </section>
   );
 }

@@ -1,28 +1,37 @@
 // Is all well, what is wrong, and where does one go for it.
-import { useMemo } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 
 import { allServices } from '../failures.ts';
 import { figureOf, series } from '../figures.ts';
 import { events, nodes, samples } from '../live.ts';
+import { isOff } from '../model.ts';
 import { Chart } from '../parts/chart.tsx';
-import { problems } from '../problems.ts';
+import { StaleMark } from '../parts/fact.tsx';
+import { MissingFacts } from '../parts/missing.tsx';
+import { ProblemBox } from '../parts/problem.tsx';
+import { conditions, conditionsError, loadConditions, machineTroubles, problems, type Topic, type Trouble } from '../problems.ts';
 import { link } from '../route.ts';
+import { ownRules } from '../rules.ts';
+import { session } from '../session.ts';
 import { number, texts } from '../texts.ts';
 import { clockOrDate, duration } from '../units.ts';
 import { AddNode, NodeTable, stateOf } from './nodes.tsx';
+import { OwnRules } from './own_rules.tsx';
 
 const t = texts({
   en: {
-    overview: 'Overview', well: 'No problems detected.', attention: { one: '1 problem', other: '{n} problems' }, more: 'and {n} more', nodes: 'Live nodes',
+    overview: 'Overview', well: 'No problems detected.', attention: { one: '1 problem with nodes and services', other: '{n} problems with nodes and services' }, more: 'and {n} more', nodes: 'Live nodes',
     services: 'Running services', calls: 'Calls per second', slow: '95th percentile', median: 'Median', traffic: 'Calls in the last two minutes',
     latency: '95th percentile duration', errors: 'errors', events: 'Recent changes', quiet: 'Nothing has changed since you opened this page.', of: 'of {n}',
-    duration: 'call duration', all: 'All nodes', rate: 'calls',
+    duration: 'call duration', all: 'All nodes', rate: 'calls', worst: '{shown} of {n}, those that are down or busiest first',
+    missing: 'Missing machines', disks: 'Full disks', units: 'Failed units', reboots: 'Pending reboots', unknown: { one: 'Not known for {n} machine', other: 'Not known for {n} machines' },
   },
   ru: {
-    overview: 'Обзор', well: 'Всё в порядке.', attention: { one: '{n} проблема', few: '{n} проблемы', many: '{n} проблем', other: '{n} проблемы' },
+    overview: 'Обзор', well: 'Всё в порядке.', attention: 'Проблемы узлов и сервисов: {n}',
     more: 'и ещё {n}', nodes: 'Узлов работает', services: 'Сервисов работает', calls: 'Вызовов в секунду', slow: '95-й процентиль',
     median: 'Медиана', traffic: 'Вызовы за две минуты', latency: '95-й процентиль длительности', errors: 'ошибки', events: 'Последние изменения',
-    quiet: 'С открытия страницы ничего не менялось.', of: 'из {n}', duration: 'длительность вызовов', all: 'Все узлы', rate: 'вызовы',
+    quiet: 'С открытия страницы ничего не менялось.', of: 'из {n}', duration: 'длительность вызовов', all: 'Все узлы', rate: 'вызовы', worst: '{shown} из {n}, сначала неработающие и самые загруженные',
+    missing: 'Недоступные машины', disks: 'Заполненные диски', units: 'Юниты со сбоем', reboots: 'Ждут перезагрузки', unknown: 'Нет данных для машин: {n}',
   },
 });
 
@@ -37,17 +46,62 @@ function Figure({ title, value, note, tone = '' }: { title: string; value: strin
 }
 
 const shownProblems = 5;
+const shownNodes = 8;
 
-function Problems() {
-  const all = problems.value;
-  if (all.length === 0) return <p class="note ok">{t('well')}</p>;
+function TroubleList({ all }: { all: Trouble[] }) {
+  const [showsAll, setShowsAll] = useState(false);
+  const shown = showsAll ? all : all.slice(0, shownProblems);
+  return (
+    <>
+      <ul>{shown.map((one) => <li key={one.text}><a href={one.href}>{one.text}</a><StaleMark why={one.stale} /></li>)}</ul>
+      {all.length > shown.length && <button type="button" class="small" onClick={() => setShowsAll(true)}>{t('more', { n: all.length - shown.length })}</button>}
+    </>
+  );
+}
+
+/** For each topic: the fact that tells it, and the node table's parameters for the machines concerned. */
+const topics: [Topic, string, Record<string, string>][] = [
+  ['missing', '', { status: 'missing' }],
+  ['disks', 'disks.full', { where: 'disks.full=*', columns: 'disks.full' }],
+  ['units', 'units.failed', { where: 'units.failed=*', columns: 'units.failed' }],
+  ['reboots', 'reboot.pending', { where: 'reboot.pending=true', columns: 'reboot.reason,kernel,boot_time' }],
+];
+
+function Machines() {
+  useEffect(() => {
+    if (session.value && conditions.value) loadConditions(); // back from a page where one of them was fixed
+  }, []);
+  const live = conditions.value?.filter((machine) => !isOff(machine));
+  return (
+    <>
+      <div class="topics">
+        {topics.map(([topic, key, parameters]) => {
+          const all = (key ? machineTroubles : problems).value.filter((one) => one.topic === topic);
+          const unknown = key ? live?.filter((machine) => machine.facts[key] === undefined).length : 0;
+          const isKnown = key ? unknown !== live?.length : nodes.value !== null;
+          return (
+            <section key={topic} class={all[0]?.level ?? (isKnown ? 'ok' : 'mute')} aria-labelledby={`topic-${topic}`}>
+              <h2><strong>{isKnown ? number(all.length) : '–'}</strong> <a id={`topic-${topic}`} href={link(['nodes'], parameters)}>{t(topic)}</a></h2>
+              {all.length > 0 && <TroubleList all={all} />}
+              {unknown ? <small>{t('unknown', { n: unknown })}</small> : null}
+            </section>
+          );
+        })}
+      </div>
+      {conditionsError.value !== null && <ProblemBox error={conditionsError.value} />}
+      <MissingFacts machines={live} />
+    </>
+  );
+}
+
+function OtherProblems() {
+  const all = problems.value.filter((one) => !one.topic);
+  if (problems.value.length === 0 && conditions.value && conditionsError.value === null) return <p class="note ok">{t('well')}</p>;
+  if (all.length === 0) return null;
   return (
     <section class={`note ${all[0]!.level}`} aria-labelledby="problems">
       <h2 id="problems">{t('attention', { n: all.length })}</h2>
-      <ul>
-        {all.slice(0, shownProblems).map((one) => <li key={one.text}><a href={one.href}>{one.text}</a></li>)}
-      </ul>
-      {all.length > shownProblems && <p>{t('more', { n: all.length - shownProblems })}</p>}
+      <TroubleList all={all} />
     </section>
   );
 }
@@ -67,7 +121,14 @@ export function Overview() {
   return (
     <>
       <h1>{t('overview')}</h1>
-      {nodes.value && <Problems />}
+      <Machines />
+      {nodes.value && <OtherProblems />}
+      <OwnRules rules={ownRules.value} />
+      <section>
+        <h2><a href={link(['nodes'])}>{t('all')}</a> {all.length > shownNodes && <small>{t('worst', { shown: shownNodes, n: all.length })}</small>}</h2>
+        {nodes.value && <NodeTable rows={worst.slice(0, shownNodes)} />}
+        {all.length === 1 && <AddNode />}
+      </section>
       <div class="cards">
         <Figure title={t('nodes')} value={nodes.value ? number(alive) : '–'} note={nodes.value && t('of', { n: all.length })} tone={alive < all.length ? 'bad' : ''} />
         <Figure title={t('services')} value={allServices.value ? number(running) : '–'} note={allServices.value && t('of', { n: known.length })} tone={running < known.length ? 'warn' : ''} />
@@ -86,11 +147,6 @@ export function Overview() {
             { label: t('latency'), unit: 'ms', colour: '#bc6c00' },
           ]}
         />
-      </section>
-      <section>
-        <h2><a href={link(['nodes'])}>{t('all')}</a></h2>
-        {nodes.value && <NodeTable rows={worst.slice(0, 8)} />}
-        {all.length === 1 && <AddNode />}
       </section>
       <section>
         <h2>{t('events')}</h2>

@@ -2,9 +2,10 @@
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 
-import { post } from '../api.ts';
+import { post, query } from '../api.ts';
 import { type Job, type JobList, milliseconds } from '../jobs.ts';
 import { nodes } from '../live.ts';
+import { AccountField, accountAmong } from '../parts/account.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { useDocument, useEvery } from '../parts/loaded.ts';
@@ -12,21 +13,21 @@ import { Missing } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { chosenTargets, fleetOf, TargetPicker } from '../parts/targets.tsx';
+import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
 import { link } from '../route.ts';
-import { may } from '../session.ts';
+import { accountsFor, allowedMachines, mayByRoleOrRule } from '../rules.ts';
 import { texts } from '../texts.ts';
 import { ago } from '../units.ts';
 
 const t = texts({
   en: {
     title: 'Run', what: 'Command or script', command: 'Command', script: 'Script', arguments: 'Arguments, one per line', timeout: 'Time limit per node', folder: 'Working directory', account: 'Run as',
-    run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, role: 'Running commands requires the admin role.', jobs: 'Jobs', job: 'Job', status: 'Status', ok: 'Succeeded',
+    run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, role: 'Running commands requires the admin role or a rule.', jobs: 'Jobs', job: 'Job', status: 'Status', ok: 'Succeeded',
     of: '{ok} of {total}', by: 'User', started: 'Started', none: 'No jobs have been run yet.', effect: 'This will run as the node’s user: {text}', effectAs: 'This will run as {account}, outside the node’s sandbox: {text}', about: 'The command runs as the node’s user unless you name another account, and continues if you close this page. Its text is recorded in the audit log.',
   },
   ru: {
     title: 'Команды', what: 'Что выполнить', command: 'Команда', script: 'Скрипт', arguments: 'Аргументы, по одному в строке', timeout: 'Предел времени на каждом узле', folder: 'Рабочий каталог', account: 'От имени',
-    run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, role: 'Команды выполняют только администраторы: нужна роль admin.', jobs: 'Задания', job: 'Задание', status: 'Состояние', ok: 'Успешно',
+    run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, role: 'Для команд нужна роль admin или правило.', jobs: 'Задания', job: 'Задание', status: 'Состояние', ok: 'Успешно',
     of: '{ok} из {total}', by: 'Кто', started: 'Начато', none: 'Пока ничего не выполнялось.', effect: 'Выполнит от имени пользователя узла: {text}', effectAs: 'Выполнит от имени {account}, вне песочницы узла: {text}', about: 'Выполняется от имени пользователя узла, если не указан другой, продолжается и без этой страницы, текст записывается в журнал.',
   },
 });
@@ -40,20 +41,21 @@ export function Run() {
   return (
     <>
       <h1>{t('title')}</h1>
-      {!may('admin') && <p class="note warn">{t('role')}</p>}
+      {!mayByRoleOrRule('admin', 'run') && <p class="note warn">{t('role')}</p>}
       <Starter />
-      {may('admin') && <Jobs />}
+      {maySeeJobs() && <section><h2>{t('jobs')}</h2><Jobs /></section>}
     </>
   );
 }
 
 function Starter() {
-  const { kind, text, words, account = '' } = draft.value;
+  const { kind, text, words } = draft.value;
+  const account = accountAmong(accountsFor('run'), draft.value.account ?? '');
   const [timeout, setTimeLimit] = useState('');
   const [folder, setFolder] = useState('');
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>(null);
-  const targets = chosenTargets(fleetOf(nodes.value), true);
+  const targets = useTargets(fleetOf(nodes.value), allowedMachines('admin', 'run', account), true);
   const { nodes: chosen, batch, maxFailures } = targets;
   const listed = words.split('\n').filter(Boolean);
   const change = (part: Partial<typeof draft.value>) => (draft.value = { ...draft.value, ...part });
@@ -75,6 +77,7 @@ function Starter() {
   const command = ['p2p_admin run', account && `--as ${quoted(account)}`, targets.options, timeout && `--timeout ${timeout}`, folder && `--dir ${quoted(folder)}`, ...what].filter(Boolean).join(' ');
   const submit = async (event: Event) => {
     event.preventDefault();
+    if (busy || !targets.isReady) return; // Ctrl+Enter submits although the button is disabled
     if (!targets.isNamed && chosen.length > 1)
       return ask({ title: t('run', { n: chosen.length }), effect: t(account ? 'effectAs' : 'effect', { account, text: text.length > 200 ? `${text.slice(0, 200)} …` : text }), nodes: chosen, command, run: start });
     setBusy(true);
@@ -106,11 +109,11 @@ function Starter() {
       <TargetPicker targets={targets} />
       <div class="row">
         <label>{t('timeout')} <input class="short" value={timeout} placeholder="10m" pattern="\d+[smhd]" onInput={(event) => setTimeLimit(event.currentTarget.value)} /></label>
-        <label>{t('account')} <input class="short" value={account} pattern="[^ :]+" autocapitalize="off" spellcheck={false} onInput={(event) => change({ account: event.currentTarget.value })} /></label>
+        <AccountField title={t('account')} value={account} choices={accountsFor('run')} change={(name) => change({ account: name })} />
         <label>{t('folder')} <input value={folder} placeholder="/" pattern="/.*" onInput={(event) => setFolder(event.currentTarget.value)} /></label>
       </div>
       <div class="row">
-        <button class="primary" disabled={busy || !may('admin') || chosen.length === 0}>{t('run', { n: chosen.length })}</button>
+        <button class="primary" disabled={busy || !targets.isReady}>{t('run', { n: chosen.length })}</button>
       </div>
       <CommandLine command={command} />
       {error !== null && <ProblemBox error={error} />}
@@ -118,24 +121,30 @@ function Starter() {
   );
 }
 
-function Jobs() {
-  const list = useDocument<JobList>('/jobs?limit=200');
+export const maySeeJobs = (): boolean => mayByRoleOrRule('admin', 'run') || mayByRoleOrRule('admin', 'reboot');
+
+/** `node`: only the jobs that selected this node, each with its result there. */
+export function Jobs({ node = '' }: { node?: string }) {
+  const list = useDocument<JobList>(`/jobs?${query({ limit: '200', node })}`);
+  const statusOf = (job: Job) => {
+    const here = job.nodes?.find((one) => one.node_id === node);
+    return here?.outcome === 'unknown' ? 'unknown' : (here ?? job).status;
+  };
   useEvery(listInterval, list.reload);
   const columns: Column<Job>[] = [
     { id: 'job', title: t('job'), value: (job) => job.job_id, cell: (job) => <a href={link(['run', job.job_id])}>{job.job_id}</a> },
-    { id: 'status', title: t('status'), value: (job) => job.status, cell: (job) => <Status of={job.status} /> },
+    { id: 'status', title: t('status'), value: statusOf, cell: (job) => <Status of={statusOf(job)} /> },
     { id: 'ok', title: t('ok'), value: (job) => job.success_count, cell: (job) => t('of', { ok: job.success_count, total: job.total_count }) },
     { id: 'by', title: t('by'), value: (job) => job.by },
     { id: 'as', title: t('account'), value: (job) => job.as ?? '' },
-    { id: 'started', title: t('started'), value: (job) => -new Date(job.started_at).getTime(), cell: (job) => ago(job.started_at) },
+    { id: 'started', title: t('started'), value: (job) => -new Date(job.started_at).getTime(), cell: (job) => ago(job.started_at), saved: (job) => job.started_at },
     { id: 'command', title: t('command'), value: (job) => job.command, cell: (job) => <code class="short-text">{job.command}</code> },
   ];
   return (
-    <section>
-      <h2>{t('jobs')}</h2>
+    <>
       {list.error !== null && <ProblemBox error={list.error} />}
       <Missing nodes={list.data?.nodes} />
-      {list.data && <Table label={t('jobs')} rows={list.data.jobs} columns={columns} id={(job) => job.job_id} empty={<Empty title={t('none')} />} />}
-    </section>
+      {list.data && <Table label={t('jobs')} rows={list.data.jobs} columns={columns} id={(job) => job.job_id} file="jobs" empty={<Empty title={t('none')} />} />}
+    </>
   );
 }

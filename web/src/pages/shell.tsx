@@ -2,43 +2,39 @@
 import type { Terminal } from '@xterm/xterm';
 import { useEffect, useState } from 'preact/hooks';
 
+import { AccountField, accountAmong } from '../parts/account.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Screen } from '../parts/screen.tsx';
 import { link, parameter, setParameters } from '../route.ts';
+import { accountsFor, mayOn } from '../rules.ts';
 import { may } from '../session.ts';
 import { ShellSession } from '../shell.ts';
 import { texts } from '../texts.ts';
 
 const t = texts({
   en: {
-    title: 'Shell on {node}', role: 'Opening a shell requires the admin role.', account: 'Account', own: "the node's user", start: 'Open shell', attach: 'Attach to the open shell', close: 'Close shell', replay: 'Replay', terminal: 'Terminal',
+    role: 'Opening a shell requires the admin role or a rule for this machine.', account: 'Account', start: 'Open shell', attach: 'Attach to the open shell', close: 'Close shell', replay: 'Replay', terminal: 'Terminal',
     hint: "The shell's output is recorded. Without an account, it runs as the node's user, inside the node's sandbox. Going to another page closes it.",
     connecting: 'Connecting …', open: 'Connected. The output is recorded. Ctrl+F6 moves the focus out of the terminal.', reconnecting: 'The connection was lost. Reconnecting for up to 10 minutes …', closing: 'Closing …', closed: 'The shell was closed.',
     left: 'The node cannot be reached. The shell ends within 10 minutes.', lost: 'The node cannot be reached. Your last keystrokes may not have arrived.', exited: 'The shell exited with status {status}.', failed: 'Not connected.',
   },
   ru: {
-    title: 'Терминал на {node}', role: 'Для терминала нужна роль admin.', account: 'Учётная запись', own: 'как у узла', start: 'Открыть терминал', attach: 'Подключиться к открытому', close: 'Закрыть терминал', replay: 'Запись', terminal: 'Терминал',
+    role: 'Для терминала нужна роль admin или правило для этой машины.', account: 'Учётная запись', start: 'Открыть терминал', attach: 'Подключиться к открытому', close: 'Закрыть терминал', replay: 'Запись', terminal: 'Терминал',
     hint: 'Вывод записывается. Без учётной записи оболочка работает от имени узла, в его песочнице. Переход на другую страницу закрывает её.',
     connecting: 'Подключение …', open: 'Подключено. Вывод записывается. Ctrl+F6 выводит фокус из терминала.', reconnecting: 'Связь потеряна. Повторное подключение, до 10 минут …', closing: 'Закрытие …', closed: 'Терминал закрыт.',
     left: 'Узел недоступен. Оболочка завершится в течение 10 минут.', lost: 'Узел недоступен. Последние нажатия клавиш могли не дойти.', exited: 'Оболочка завершилась с кодом {status}.', failed: 'Нет подключения.',
   },
 });
 
-export function ShellPage({ node }: { node: string }) {
-  return (
-    <>
-      <p><a href={link(['nodes', node])}>← {node}</a></p>
-      <h1>{t('title', { node })}</h1>
-      {may('admin') ? <Shell node={node} /> : <p class="note warn">{t('role')}</p>}
-    </>
-  );
+export function NodeShell({ node }: { node: string }) {
+  return mayOn(node, 'admin', 'shell') ? <Shell node={node} /> : <p class="note warn">{t('role')}</p>;
 }
 
 function Shell({ node }: { node: string }) {
   const [started, setStarted] = useState<{ number: number; attach: string } | null>(null);
   const [session, setSession] = useState<ShellSession | null>(null);
-  const account = parameter('as');
+  const account = accountAmong(accountsFor('shell', node), parameter('as'));
   const state = session?.state.value;
   const isActive = state !== undefined && ['connecting', 'open', 'reconnecting', 'closing'].includes(state.is);
   // The address keeps the id, so that the shell can be attached again after a reload.
@@ -69,12 +65,12 @@ function Shell({ node }: { node: string }) {
   return (
     <>
       <form class="row" onSubmit={submit}>
-        <label>{t('account')} <input class="word" value={account} placeholder={t('own')} disabled={isActive} onInput={(event) => setParameters({ as: event.currentTarget.value.trim() })} /></label>
+        <AccountField title={t('account')} value={account} choices={accountsFor('shell', node)} disabled={isActive} change={(name) => setParameters({ as: name })} />
         {!isActive && <button class="primary">{t('start')}</button>}
         {!isActive && parameter('id') && <button type="button" onClick={() => start(parameter('id'))}>{t('attach')}</button>}
         {isActive && <button type="button" onClick={() => session?.close()}>{t('close')}</button>}
         <span role="status" class={state?.is === 'reconnecting' ? 'warn' : 'mute'}>{state && t(state.is, state.is === 'exited' ? { status: state.status } : {})}</span>
-        {!isActive && session?.id.value && <a href={link(['recordings', node, session.id.value])}>{t('replay')}</a>}
+        {!isActive && may('admin') && session?.id.value && <a href={link(['recordings', node, session.id.value])}>{t('replay')}</a>}
       </form>
       {state?.is === 'failed' && <ProblemBox error={state.error} />}
       {session?.warning.value && <p class="note warn" role="alert">{session.warning.value}</p>}

@@ -41,7 +41,7 @@ const lives = [600, 3600, 8 * 3600, 24 * 3600];
 
 export function Tokens({ users }: { users: User[] }) {
   const log = useDocument<AuditPage>('/cluster/audit?limit=1000&q=token.');
-  const enrolments = useDocument<{ tokens: Enrolment[] }>(isLocal ? null : '/admin/join-tokens', users);
+  const enrolments = useDocument<{ tokens: Enrolment[] }>(isLocal() ? null : '/admin/join-tokens', users);
   const known = [...otherTokens(users, enrolments.data?.tokens ?? []), ...accessTokens(log.data?.audit ?? [])];
   const [done, setDone] = useState('');
   const reload = () => {
@@ -61,17 +61,17 @@ export function Tokens({ users }: { users: User[] }) {
     { id: 'id', title: t('id'), value: (token) => token.id, cell: (token) => <code>{token.id}</code> },
     { id: 'at', title: t('node'), value: (token) => token.node },
   ];
-  if (!isLocal) columns.push({ id: 'revoke', title: '', value: () => '', cell: (token) => <button type="button" onClick={() => revoke('token', token.id)}>{t('revoke')}</button> });
+  if (!isLocal()) columns.push({ id: 'revoke', title: '', value: () => '', cell: (token) => <button type="button" onClick={() => revoke('token', token.id)}>{t('revoke')}</button> });
   return (
     <>
       <Issue onIssued={reload} />
       <section>
         <h2>{t('tokens')}</h2>
-        <p class="mute">{t('about')} {isLocal && t('local')}</p>
+        <p class="mute">{t('about')} {isLocal() && t('local')}</p>
         {log.error !== null && <ProblemBox error={log.error} />}
         <Missing nodes={log.data?.nodes} />
         {log.data && <Table label={t('tokens')} rows={known} columns={columns} id={(token) => token.node + token.id} most={20} />}
-        {!isLocal && <Revoke revoke={revoke} />}
+        {!isLocal() && <Revoke revoke={revoke} />}
         {done && <p class="note ok" role="status">{done}</p>}
       </section>
     </>
@@ -86,7 +86,7 @@ function Issue({ onIssued }: { onIssued: () => void }) {
   const [scopes, setScopes] = useState('');
   const [issued, setIssued] = useState<{ about: string; text: string } | null>(null);
   const [error, setError] = useState<unknown>(null);
-  const name = isLocal ? subject.trim() : me;
+  const name = isLocal() ? subject.trim() : me;
   const chosen = scopes.split(/[\s,]+/).filter(Boolean);
   const issue = async (event: Event) => {
     event.preventDefault();
@@ -105,9 +105,9 @@ function Issue({ onIssued }: { onIssued: () => void }) {
   return (
     <section>
       <h2>{t('issue')}</h2>
-      {!isLocal && <p class="mute">{t('own')}</p>}
+      {!isLocal() && <p class="mute">{t('own')}</p>}
       <form class="row" onSubmit={issue}>
-        <label>{t('subject')} <input required maxLength={128} value={isLocal ? subject : me} disabled={!isLocal} onInput={(event) => setSubject(event.currentTarget.value)} /></label>
+        <label>{t('subject')} <input required maxLength={128} value={isLocal() ? subject : me} disabled={!isLocal()} onInput={(event) => setSubject(event.currentTarget.value)} /></label>
         <label>
           {t('role')}
           <select value={role} onChange={(event) => setRole(event.currentTarget.value)}>

@@ -1,16 +1,16 @@
 // One unit of systemd on all nodes: its state, and actions on it, some nodes at a time.
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import { broadcast, type Order, type Row } from '../broadcast.ts';
+import { broadcast, type Row } from '../broadcast.ts';
 import { nodes } from '../live.ts';
-import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { chosenTargets, fleetOf, TargetPicker } from '../parts/targets.tsx';
+import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
 import { link } from '../route.ts';
+import { allowedMachines } from '../rules.ts';
 import { may } from '../session.ts';
 import { unitLogs, unitResult, unitsOf } from '../systemd.ts';
 import { texts } from '../texts.ts';
@@ -21,14 +21,14 @@ const t = texts({
     restartEffect: 'Restarts the unit {unit}. Each node waits until the unit is running.', startEffect: 'Starts the unit {unit}. Each node waits until the unit is running.', stopEffect: 'Stops the unit {unit}. If it is enabled, it will start again at the next boot.',
     reload: 'Reload', enable: 'Enable', disable: 'Disable', reloadEffect: 'Reloads the configuration of the unit {unit} without restarting it.',
     enableEffect: 'Makes the unit {unit} start at boot. This does not start it now.', disableEffect: 'Prevents the unit {unit} from starting at boot. This does not stop it now.',
-    batches: ' The batch size is {batch}. The action stops if the number of failures exceeds {failures}.', looks: 'Viewing a unit’s failure reason and log requires the admin role.',
+    batches: ' The batch size is {batch}. The action stops if the number of failures exceeds {failures}.', looks: 'Viewing this unit requires the operator role or a rule.', role: 'Changing this unit requires the admin role or a rule.',
   },
   ru: {
     all: 'Все юниты', restart: 'Перезапустить', start: 'Запустить', stop: 'Остановить', status: 'Показать состояние', node: 'Узел', state: 'Состояние', why: 'Причина', nodes: 'Узлы', log: 'Последние строки лога', cancel: 'Отменить',
     restartEffect: 'Перезапускает юнит {unit}. Каждый узел ждёт, пока он заработает.', startEffect: 'Запускает юнит {unit}. Каждый узел ждёт, пока он заработает.', stopEffect: 'Останавливает юнит {unit}. Вместе с машиной он может запуститься снова.',
     reload: 'Перечитать настройки', enable: 'Включить автозапуск', disable: 'Отключить автозапуск', reloadEffect: 'Юнит {unit} перечитает настройки без перезапуска.',
     enableEffect: 'Юнит {unit} будет запускаться при загрузке. Сейчас он не запускается.', disableEffect: 'Юнит {unit} не будет запускаться при загрузке. Сейчас он не останавливается.',
-    batches: ' Одновременно: {batch}; при числе сбоев больше {failures} всё прекращается.', looks: 'Причину и лог юнита видит роль admin.',
+    batches: ' Одновременно: {batch}; при числе сбоев больше {failures} всё прекращается.', looks: 'Для просмотра юнита нужна роль operator или правило.', role: 'Для действий с юнитом нужна роль admin или правило.',
   },
 });
 
@@ -41,23 +41,35 @@ export function UnitPage({ name }: { name: string }) {
   const [busy, setBusy] = useState(false);
   const running = useRef(new AbortController());
   const machines = fleetOf(nodes.value);
-  const targets = chosenTargets(machines, true);
+  const changeable = allowedMachines('admin', `unit:${name}`);
+  const readable = allowedMachines('operator', `unit:${name}`);
+  const visible = machines.map((node) => node.node_id).filter((id) => readable?.has(id) ?? true);
+  const targets = useTargets(machines, changeable, true);
 
   const run = async (action: Action | 'status', to: string[], batch = '', maxFailures = '') => {
     running.current.abort();
     const mine = (running.current = new AbortController());
     setBusy(true);
     setError(null);
-    const update = (row: Row) => !mine.signal.aborted && setRows((before) => [...before.filter((one) => one.node !== row.node), row]);
-    // Looking at the reason and the log takes an administrator; others see the state that the list has.
-    const order: Pick<Order, 'method' | 'params'> = may('admin') ? { method: 'system/service_action', params: { service_name: name, action } } : { method: 'system/list_services', params: { pattern: name } };
-    await broadcast({ ...order, nodes: to, batch, maxFailures, skipOff: true }, update, mine.signal).catch((problem: unknown) => !mine.signal.aborted && setError(problem));
+    const refusing: string[] = [];
+    const update = (row: Row) => {
+      if (row.outcome === 'denied') refusing.push(row.node);
+      if (!mine.signal.aborted) setRows((before) => [...before.filter((one) => one.node !== row.node), row]);
+    };
+    try {
+      await broadcast({ method: 'system/service_action', params: { service_name: name, action }, nodes: to, batch, maxFailures, skipOff: true }, update, mine.signal);
+      // Older releases tell an operator only the state that their list of units has.
+      if (action === 'status' && refusing.length > 0 && may('operator'))
+        await broadcast({ method: 'system/list_services', params: { pattern: name }, nodes: [...refusing] }, update, mine.signal);
+    } catch (problem) {
+      if (!mine.signal.aborted) setError(problem);
+    }
     if (running.current !== mine) return;
     setRows((before) => before.map((row) => (row.outcome === 'calling' ? { ...row, outcome: 'cancelled' } : row)));
     setBusy(false);
   };
-  const known = nodes.value !== null;
-  const lookEverywhere = () => run('status', machines.map((node) => node.node_id));
+  const known = visible.length > 0;
+  const lookEverywhere = () => run('status', visible);
   useEffect(() => {
     if (known) lookEverywhere();
     return () => running.current.abort();
@@ -88,18 +100,18 @@ export function UnitPage({ name }: { name: string }) {
     <>
       <p><a href={link(['units'])}>← {t('all')}</a></p>
       <h1>{name}</h1>
+      {changeable?.size === 0 && <p class="note warn">{t(readable?.size === 0 ? 'looks' : 'role')}</p>}
       <form class="call" onSubmit={(event) => event.preventDefault()}>
         <TargetPicker targets={targets} most={64} />
         <div class="row">
           {actions.map((action) => (
-            <ActButton key={action} needs="admin" disabled={busy || targets.nodes.length === 0} onClick={() => act(action)}>{t(action)}</ActButton>
+            <button key={action} type="button" disabled={busy || !targets.isReady} onClick={() => act(action)}>{t(action)}</button>
           ))}
-          <button type="button" disabled={busy} onClick={lookEverywhere}>{t('status')}</button>
+          <button type="button" disabled={busy || !known} onClick={lookEverywhere}>{t('status')}</button>
           {busy && <button type="button" onClick={() => running.current.abort()}>{t('cancel')}</button>}
         </div>
-        <CommandLine command={`p2p_admin unit status ${quoted(name)}`} />
+        <CommandLine command={`p2p_admin unit status ${quoted(name)}${readable?.size ? ` --node ${quoted(visible.join(','))}` : ''}`} />
       </form>
-      {!may('admin') && <p class="mute">{t('looks')}</p>}
       {error !== null && <ProblemBox error={error} />}
       {sorted.length > 0 && <Table label={t('nodes')} rows={sorted} columns={columns} id={(row) => row.node} />}
       {[...hints].map((hint) => <p key={hint} class="note warn">→ {hint}</p>)}

@@ -4,24 +4,27 @@ import { useCallback, useEffect, useState } from 'preact/hooks';
 import { broadcast, type Row } from '../broadcast.ts';
 import { nodes } from '../live.ts';
 import { CommandLine } from '../parts/copy.tsx';
+import { Missing } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { fleetOf } from '../parts/targets.tsx';
 import { link } from '../route.ts';
+import { rulesFor } from '../rules.ts';
 import { may } from '../session.ts';
 import { truncatedLists, type Unit, unitsOf, type UnitState } from '../systemd.ts';
 import { texts } from '../texts.ts';
+import { OwnRules } from './own_rules.tsx';
 
 const t = texts({
   en: {
-    title: 'Units', role: 'Viewing units requires the operator role.', unit: 'Unit', nodes: 'State and nodes', about: 'Description', every: { one: '{n} node', other: 'all {n} nodes' }, again: 'Refresh', loading: 'Loading units from the nodes …',
-    none: 'No node reported any units.', missing: '{node} did not respond: {why}', truncated: '{node}: only {listed} of {total} units are listed.',
+    title: 'Units', role: 'Listing all units requires the operator role.', unit: 'Unit', nodes: 'State and nodes', about: 'Description', every: { one: '{n} node', other: 'all {n} nodes' }, again: 'Refresh', loading: 'Loading units from the nodes …',
+    none: 'No node reported any units.', truncated: '{node}: only {listed} of {total} units are listed.',
   },
   ru: {
-    title: 'Юниты', role: 'Для юнитов нужна роль operator.', unit: 'Юнит', nodes: 'Состояние и узлы', about: 'Описание',
+    title: 'Юниты', role: 'Для списка всех юнитов нужна роль operator.', unit: 'Юнит', nodes: 'Состояние и узлы', about: 'Описание',
     every: { one: 'все узлы ({n})', few: 'все узлы ({n})', many: 'все узлы ({n})', other: 'все узлы ({n})' }, again: 'Загрузить снова', loading: 'Загрузка юнитов с узлов …',
-    none: 'На узлах не найдено юнитов.', missing: '{node} не отвечает: {why}', truncated: '{node}: показано только {listed} из {total} юнитов.',
+    none: 'На узлах не найдено юнитов.', truncated: '{node}: показано только {listed} из {total} юнитов.',
   },
 });
 
@@ -29,6 +32,7 @@ export function Units() {
   return (
     <>
       <h1>{t('title')}</h1>
+      <OwnRules rules={rulesFor('unit')} />
       {may('operator') ? <List /> : <p class="note warn">{t('role')}</p>}
     </>
   );
@@ -69,11 +73,9 @@ function List() {
     <>
       {error !== null && <ProblemBox error={error} />}
       {!rows && error === null && <p class="mute" role="status">{t('loading')}</p>}
-      {rows?.filter((row) => row.outcome !== 'ok').map((row) => (
-        <p key={row.node} class="note warn">{t('missing', { node: row.node, why: row.problem?.detail ?? row.problem?.title ?? row.outcome })}</p>
-      ))}
+      <Missing nodes={rows?.map((row) => ({ node_id: row.node, outcome: row.outcome, error: { message: row.problem?.detail ?? row.problem?.title ?? row.outcome } }))} />
       {truncatedLists(answered).map((list) => <p key={list.node} class="note warn">{t('truncated', list)}</p>)}
-      {rows && <Table label={t('title')} rows={unitsOf(answered)} columns={columns} id={(unit) => unit.name} empty={<Empty title={t('none')} />} />}
+      {rows && <Table label={t('title')} rows={unitsOf(answered)} columns={columns} id={(unit) => unit.name} file="units" empty={<Empty title={t('none')} />} />}
       <div class="row">
         <button type="button" disabled={!rows && error === null} onClick={() => setTimes(times + 1)}>{t('again')}</button>
       </div>

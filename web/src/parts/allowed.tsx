@@ -6,8 +6,9 @@ import { texts } from '../texts.ts';
 
 const t = texts({ en: { needs: 'requires the {role} role' }, ru: { needs: 'нужна роль {role}' } });
 
-export function ActButton(props: { needs: Role; onClick: () => void; children: ComponentChildren; disabled?: boolean }) {
-  const allowed = may(props.needs);
+/** `byRule`: a rule allows it, whatever the role. */
+export function ActButton(props: { needs: Role; byRule?: boolean; onClick: () => void; children: ComponentChildren; disabled?: boolean }) {
+  const allowed = may(props.needs) || props.byRule;
   return (
     <span class="act">
       <button type="button" disabled={!allowed || props.disabled} onClick={props.onClick}>

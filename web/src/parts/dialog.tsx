@@ -21,6 +21,7 @@ const mostWithoutCount = 5;
 export interface Act {
   title: string;
   effect: string;
+  warnings?: string[];
   nodes: string[];
   command: string;
   run: () => Promise<unknown>;
@@ -76,6 +77,7 @@ function Asked({ act }: { act: Act }) {
     <Dialog title={act.title} onClose={() => (asked.value = null)}>
       <form onSubmit={run}>
         <p>{act.effect}</p>
+        {act.warnings?.map((warning) => <p key={warning} class="note bad" role="alert">▲ {warning}</p>)}
         {n > 0 && <p>{t('nodes', { n, names: act.nodes.join(', ') })}</p>}
         <CommandLine command={act.command} />
         {needsCount && (

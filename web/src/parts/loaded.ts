@@ -1,7 +1,8 @@
 // A document of the API for a component: loaded when it appears, and again when one of `keys` changes or `reload` is called.
 import { useCallback, useEffect, useState } from 'preact/hooks';
 
-import { get } from '../api.ts';
+import { ApiError, get, getAll } from '../api.ts';
+import { callMethod, type Parameters } from '../call.ts';
 
 export interface Loaded<T> {
   data: T | null;
@@ -9,23 +10,43 @@ export interface Loaded<T> {
   reload: () => void;
 }
 
-export function useDocument<T>(path: string | null, ...keys: unknown[]): Loaded<T> {
-  const [state, setState] = useState<{ path: string | null; data: T | null; error: unknown }>({ path, data: null, error: null });
+/** `id` names what is loaded: data of another id is never returned. With null, nothing is loaded. */
+function useLoaded<T>(id: string | null, load: (signal: AbortSignal) => Promise<T>, keys: unknown[]): Loaded<T> {
+  const [state, setState] = useState<{ id: string | null; data: T | null; error: unknown }>({ id, data: null, error: null });
   const [times, setTimes] = useState(0);
   useEffect(() => {
-    if (path === null) return;
+    if (id === null) return;
     const aborter = new AbortController();
-    get<T>(path, { signal: aborter.signal }).then(
-      (data) => setState({ path, data, error: null }),
+    load(aborter.signal).then(
+      (data) => setState({ id, data, error: null }),
       (error: unknown) => {
-        if (!aborter.signal.aborted) setState((before) => ({ path, data: before.path === path ? before.data : null, error }));
+        if (!aborter.signal.aborted) setState((before) => ({ id, data: before.id === id ? before.data : null, error }));
       },
     );
     return () => aborter.abort();
-  }, [path, times, ...keys]);
+  }, [id, times, ...keys]);
   const reload = useCallback(() => setTimes((before) => before + 1), []);
-  const current = state.path === path;
+  const current = state.id === id;
   return { data: current ? state.data : null, error: current ? state.error : null, reload };
+}
+
+export function useDocument<T>(path: string | null, ...keys: unknown[]): Loaded<T> {
+  return useLoaded(path, (signal) => get<T>(path!, { signal }), keys);
+}
+
+/** All pages of a list whose rows are in `member`. */
+export function useList<T>(path: string | null, member: keyof T, ...keys: unknown[]): Loaded<T> {
+  return useLoaded(path, (signal) => getAll<T>(path!, member, { signal }), keys);
+}
+
+/** The result of a method on one node. */
+export function useCall<T>(method: string, params: Parameters, node: string): Loaded<T> {
+  const load = async (signal: AbortSignal) => {
+    const { result, problem } = await callMethod(method, params, node, { signal });
+    if (problem) throw new ApiError(problem);
+    return result as T;
+  };
+  return useLoaded(JSON.stringify([method, params, node]), load, []);
 }
 
 /** Calls `act` again and again while the page is seen. */
@@ -34,4 +55,16 @@ export function useEvery(milliseconds: number, act: () => void): void {
     const timer = setInterval(() => !document.hidden && act(), milliseconds);
     return () => clearInterval(timer);
   }, [milliseconds, act]);
+}
+
+const typingPause = 400;
+
+/** Follows `text` once it has stopped changing, so that typing does not send a request for every key. */
+export function useSettled(text: string): string {
+  const [settled, setSettled] = useState(text);
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(text), typingPause);
+    return () => clearTimeout(timer);
+  }, [text]);
+  return settled;
 }

@@ -3,12 +3,13 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 
 import { parameter, setParameters } from '../route.ts';
+import { csv, download } from '../table_file.ts';
 import { texts } from '../texts.ts';
 import { Empty } from './problem.tsx';
 
 const t = texts({
-  en: { none: 'Nothing matches “{q}”', clear: 'Clear the filter', more: 'Show {n} more' },
-  ru: { none: 'Ничего не найдено: «{q}»', clear: 'Сбросить фильтр', more: 'Показать ещё {n}' },
+  en: { none: 'Nothing matches “{q}”', clear: 'Clear the filter', more: 'Show {n} more', all: 'Show all {n}', save: 'Download CSV' },
+  ru: { none: 'Ничего не найдено: «{q}»', clear: 'Сбросить фильтр', more: 'Показать ещё {n}', all: 'Показать все ({n})', save: 'Скачать CSV' },
 });
 
 export interface Column<Row> {
@@ -17,13 +18,16 @@ export interface Column<Row> {
   value: (row: Row) => string | number | null | undefined;
   cell?: (row: Row) => ComponentChildren;
   numeric?: boolean;
+  /** For CSV files, where `value` only serves sorting. */
+  saved?: (row: Row) => string | undefined;
 }
 
 const pageSize = 100;
+const collator = new Intl.Collator(undefined, { numeric: true });
 
 function compare(a: string | number | null | undefined, b: string | number | null | undefined): number {
   if (a == null || b == null) return Number(a == null) - Number(b == null);
-  return typeof a === 'number' && typeof b === 'number' ? a - b : String(a).localeCompare(String(b), undefined, { numeric: true });
+  return typeof a === 'number' && typeof b === 'number' ? a - b : collator.compare(String(a), String(b));
 }
 
 export function matching<Row>(rows: Row[], columns: Column<Row>[], text: string): Row[] {
@@ -39,11 +43,13 @@ export function Table<Row>(props: {
   id: (row: Row) => string;
   empty?: ComponentChildren;
   most?: number;
+  /** The name under which all matching rows can be downloaded as CSV. */
+  file?: string;
 }) {
   const [shown, setShown] = useState(props.most ?? pageSize);
   const order = parameter('sort');
   const q = parameter('q');
-  const column = props.columns.find((one) => one.id === order.replace('-', ''));
+  const column = props.columns.find((one) => one.id === order.replace(/^-/, ''));
   let rows = matching(props.rows, props.columns, q);
   if (column) rows = rows.toSorted((a, b) => compare(column.value(a), column.value(b)) * (order.startsWith('-') ? -1 : 1));
   if (props.rows.length === 0) return <>{props.empty ?? <Empty />}</>;
@@ -53,33 +59,42 @@ export function Table<Row>(props: {
         <button type="button" onClick={() => setParameters({ q: '' })}>{t('clear')}</button>
       </Empty>
     );
+  const save = () => {
+    const columns = props.columns.filter((one) => one.title);
+    download(`${props.file}.csv`, 'text/csv', csv(columns.map((one) => one.title), rows.map((row) => columns.map((one) => (one.saved ?? one.value)(row)))));
+  };
+  const hidden = rows.length - shown;
   return (
-    <div class="scroll" tabIndex={0} role="region" aria-label={props.label}>
-      <table>
-        <thead>
-          <tr>{props.columns.map((one) => <Head key={one.id} column={one} order={order} />)}</tr>
-        </thead>
-        <tbody>
-          {rows.slice(0, shown).map((row) => (
-            <tr key={props.id(row)}>
-              {props.columns.map((one) => (
-                <td key={one.id} class={one.numeric ? 'number' : ''}>{one.cell ? one.cell(row) : (one.value(row) ?? '–')}</td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-      {rows.length > shown && (
-        <button type="button" class="more" onClick={() => setShown(shown + pageSize)}>
-          {t('more', { n: Math.min(pageSize, rows.length - shown) })}
-        </button>
+    <>
+      <div class="scroll" tabIndex={0} role="region" aria-label={props.label}>
+        <table>
+          <thead>
+            <tr>{props.columns.map((one) => <Head key={one.id} column={one} order={order} />)}</tr>
+          </thead>
+          <tbody>
+            {rows.slice(0, shown).map((row) => (
+              <tr key={props.id(row)}>
+                {props.columns.map((one) => (
+                  <td key={one.id} class={one.numeric ? 'number' : ''}>{one.cell ? one.cell(row) : (one.value(row) ?? '–')}</td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+      {(hidden > 0 || props.file) && (
+        <div class="row">
+          {hidden > 0 && <button type="button" class="small" onClick={() => setShown(shown + pageSize)}>{t('more', { n: Math.min(pageSize, hidden) })}</button>}
+          {hidden > pageSize && <button type="button" class="small" onClick={() => setShown(Infinity)}>{t('all', { n: rows.length })}</button>}
+          {props.file && <button type="button" class="small" onClick={save}>{t('save')}</button>}
+        </div>
       )}
-    </div>
+    </>
   );
 }
 
 function Head<Row>({ column, order }: { column: Column<Row>; order: string }) {
-  const mine = order.replace('-', '') === column.id;
+  const mine = order.replace(/^-/, '') === column.id;
   if (!column.title) return <td />; // of buttons, which have no order
   const direction = order.startsWith('-') ? 'descending' : 'ascending';
   return (
@@ -90,4 +105,9 @@ function Head<Row>({ column, order }: { column: Column<Row>; order: string }) {
       </button>
     </th>
   );
+}
+
+/** The header's filter once more, beside a long table. */
+export function Search({ title, children }: { title: string; children?: ComponentChildren }) {
+  return <p class="row"><input type="search" aria-label={title} placeholder={title} value={parameter('q')} onInput={(event) => setParameters({ q: event.currentTarget.value })} />{children}</p>;
 }

@@ -1,0 +1,66 @@
+// What the user's own rules allow, each with a way to do it.
+import { useState } from 'preact/hooks';
+
+import { Names } from '../parts/names.tsx';
+import { link } from '../route.ts';
+import { fullUnitName, partsOf, type Rule } from '../rules.ts';
+import { texts } from '../texts.ts';
+
+const t = texts({
+  en: { title: 'Your rules', as: 'as {account}', ports: 'ports {ports}', on: 'on', nowhere: 'no machine at present', commandLine: 'use p2p_admin {command}', unit: 'Unit name', open: 'Open' },
+  ru: { title: 'Ваши правила', as: 'от имени {account}', ports: 'порты {ports}', on: 'машины:', nowhere: 'сейчас ни одной', commandLine: 'через p2p_admin {command}', unit: 'Имя юнита', open: 'Открыть' },
+});
+
+const isGlob = (text: string): boolean => /[*?[]/.test(text);
+
+/** The page on which a rule is used; null if there is none. */
+function pageOf({ action, machines, as }: Rule, node: string): string | null {
+  const [kind, object] = partsOf(action);
+  switch (kind) {
+    case 'unit': return isGlob(object) ? null : link(['units', fullUnitName(object)], { nodes: node });
+    case 'run': return link(['run']);
+    case 'logs': return link(['logs'], { source: 'journal' });
+    case 'shell': return machines.length === 1 ? link(['nodes', machines[0]!, 'shell'], { as: as ?? '' }) : link(['nodes']);
+    case 'deploy': return link(['deployments']);
+    case 'call': return link(['services', ...(isGlob(object) ? [] : object.split('/'))]);
+    default: return null;
+  }
+}
+
+/** `node`: the links act on this machine only. */
+export function OwnRules({ rules, node = '' }: { rules: Rule[]; node?: string }) {
+  if (rules.length === 0) return null;
+  return (
+    <section aria-labelledby="own-rules">
+      <h2 id="own-rules">{t('title')}</h2>
+      <ul class="past">
+        {rules.map((rule) => {
+          const href = pageOf(rule, node);
+          return (
+            <li key={rule.id}>
+              {href ? <a href={href}>{rule.action}</a> : <b>{rule.action}</b>} {rule.as && t('as', { account: rule.as })} {rule.ports.length > 0 && t('ports', { ports: rule.ports.join(', ') })}{' '}
+              {t('on')} {rule.machines.length > 0 ? <Names of={rule.machines} /> : t('nowhere')}{' '}
+              {!href && !rule.action.startsWith('unit:') && <small>({t('commandLine', { command: rule.action })})</small>}
+            </li>
+          );
+        })}
+      </ul>
+      {rules.some(({ action }) => action.startsWith('unit:') && isGlob(action)) && <UnitForm node={node} />}
+    </section>
+  );
+}
+
+/** A rule with a glob does not let its user list the units that it matches. */
+function UnitForm({ node }: { node: string }) {
+  const [name, setName] = useState('');
+  const open = (event: Event) => {
+    event.preventDefault();
+    location.hash = link(['units', fullUnitName(name.trim())], { nodes: node });
+  };
+  return (
+    <form class="row" onSubmit={open}>
+      <label>{t('unit')} <input required autocapitalize="off" spellcheck={false} value={name} onInput={(event) => setName(event.currentTarget.value)} /></label>
+      <button>{t('open')}</button>
+    </form>
+  );
+}

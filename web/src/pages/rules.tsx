@@ -1,0 +1,120 @@
+// The rules of all users, for administrators. Before a rule is added, a dry run shows its machines and its warnings.
+import { useState } from 'preact/hooks';
+
+import { path, post, send } from '../api.ts';
+import { wordsOf } from '../globs.ts';
+import { quoted } from '../parts/copy.tsx';
+import { ask } from '../parts/dialog.tsx';
+import { useDocument } from '../parts/loaded.ts';
+import { Names } from '../parts/names.tsx';
+import { ProblemBox } from '../parts/problem.tsx';
+import { type Column, Table } from '../parts/table.tsx';
+import type { Rule } from '../rules.ts';
+import { optionsOf, termsOf } from '../selection.ts';
+import { texts } from '../texts.ts';
+import type { User } from '../tokens.ts';
+
+const t = texts({
+  en: {
+    title: 'Rules', about: 'A rule lets a user do one thing on some machines, in addition to what the user’s role allows.', none: 'There are no rules.', user: 'User', action: 'Action', account: 'Account', ports: 'Ports',
+    selects: 'Selects', machines: 'Machines now', warnings: 'Warnings', nodes: 'Nodes', labels: 'Labels', unit: 'Unit', call: 'Method', deploy: 'Service', add: 'Add rule', remove: 'Remove', removeTitle: 'Remove rule',
+    addEffect: 'Allows {user} the action {action} on every machine that the rule selects, now or later.', removeEffect: 'This rule will no longer allow {user} the action {action}.', nowhere: 'The rule selects no machine at present.',
+    exists: 'This rule exists already.', unreachable: 'These nodes could not be reached, and will be updated when they return:',
+  },
+  ru: {
+    title: 'Правила', about: 'Правило разрешает пользователю одно действие на некоторых машинах в дополнение к его роли.', none: 'Правил нет.', user: 'Пользователь', action: 'Действие', account: 'Учётная запись', ports: 'Порты',
+    selects: 'Выбор', machines: 'Машины сейчас', warnings: 'Предупреждения', nodes: 'Узлы', labels: 'Метки', unit: 'Юнит', call: 'Метод', deploy: 'Сервис', add: 'Добавить правило', remove: 'Удалить', removeTitle: 'Удалить правило',
+    addEffect: 'Разрешает пользователю {user} действие {action} на всех машинах, которые правило выбирает сейчас или выберет позже.', removeEffect: 'Это правило больше не будет разрешать пользователю {user} действие {action}.', nowhere: 'Сейчас правило не выбирает ни одной машины.',
+    exists: 'Такое правило уже есть.', unreachable: 'Эти узлы недоступны и получат изменение, когда вернутся:',
+  },
+});
+
+const kinds = ['unit', 'logs', 'run', 'shell', 'cp', 'forward', 'reboot', 'call', 'deploy'];
+/** The actions that name what they act on, each with an example. */
+const objects: Record<string, string> = { unit: 'nginx', call: 'shop/*', deploy: 'shop' };
+
+interface Change {
+  added?: boolean;
+  unreachable?: string[];
+}
+
+export function Rules({ users }: { users: User[] }) {
+  const list = useDocument<{ rules: Rule[] }>('/admin/rules', users);
+  const [change, setChange] = useState<Change>({});
+  const changed = (result: Change) => {
+    setChange(result);
+    list.reload();
+  };
+  const remove = ({ id, user, action, machines }: Rule) =>
+    ask({ title: t('removeTitle'), effect: t('removeEffect', { user, action }), nodes: machines, command: `p2p_admin allow rm ${id}`, run: async () => changed(await (await send('DELETE', path`/admin/rules/${id}`)).json()) });
+  const columns: Column<Rule>[] = [
+    { id: 'user', title: t('user'), value: (rule) => rule.user },
+    { id: 'action', title: t('action'), value: (rule) => [rule.action, ...rule.ports].join(' ') },
+    { id: 'as', title: t('account'), value: (rule) => rule.as },
+    { id: 'selects', title: t('selects'), value: (rule) => [...rule.nodes, ...rule.labels].join(' '), cell: (rule) => <><code>{rule.nodes.join(' ')}</code> {rule.labels.map((label) => <span key={label} class="chip">{label}</span>)}</> },
+    { id: 'machines', title: t('machines'), value: (rule) => rule.machines.join(' '), cell: (rule) => <span class="wrap">{rule.machines.length > 0 ? <Names of={rule.machines} most={3} /> : '–'}</span> },
+    { id: 'warnings', title: t('warnings'), value: (rule) => rule.warnings.join('\n'), cell: (rule) => <span class="wrap bad">{rule.warnings.map((warning) => `▲ ${warning}`).join('\n')}</span> },
+    { id: 'remove', title: '', value: () => '', cell: (rule) => <button type="button" onClick={() => remove(rule)}>{t('remove')}</button> },
+  ];
+  return (
+    <section>
+      <h2>{t('title')}</h2>
+      <p class="mute">{t('about')}</p>
+      {list.error !== null && <ProblemBox error={list.error} />}
+      {list.data && <Table label={t('title')} rows={list.data.rules} columns={columns} id={(rule) => rule.id} file="rules" empty={<p>{t('none')}</p>} />}
+      <RuleForm users={users} changed={changed} />
+      {change.added === false && <p class="note" role="status">{t('exists')}</p>}
+      {change.unreachable?.length ? <p class="note warn" role="status">{t('unreachable')} <Names of={change.unreachable} /></p> : null}
+    </section>
+  );
+}
+
+function RuleForm({ users, changed }: { users: User[]; changed: (change: Change) => void }) {
+  const [form, setForm] = useState({ user: '', kind: 'unit', object: '', as: '', ports: '', nodes: '', labels: '' });
+  const [error, setError] = useState<unknown>(null);
+  const { user, kind } = form;
+  const takesAccount = ['run', 'shell', 'cp', 'forward'].includes(kind);
+  const rule = {
+    user,
+    action: kind in objects ? `${kind}:${form.object.trim()}` : kind,
+    nodes: wordsOf(form.nodes),
+    labels: termsOf(form.labels),
+    ...(takesAccount && form.as.trim() ? { as: form.as.trim() } : {}),
+    ...(kind === 'forward' ? { ports: wordsOf(form.ports).map(Number) } : {}),
+  };
+  const confirm = ({ rule: { machines, warnings } }: { rule: Rule }) => {
+    const options = [...optionsOf('node', rule.nodes), ...optionsOf('label', rule.labels), ...optionsOf('as', rule.as ? [rule.as] : []), ...optionsOf('port', rule.ports?.map(String) ?? [])];
+    ask({
+      title: t('add'),
+      effect: t('addEffect', { user, action: rule.action }),
+      warnings: machines.length > 0 ? warnings : [...warnings, t('nowhere')],
+      nodes: machines,
+      command: ['p2p_admin allow', quoted(user), quoted(rule.action), ...options].join(' '),
+      run: async () => changed(await post<Change>('/admin/rules', rule)),
+    });
+  };
+  const submit = (event: Event) => {
+    event.preventDefault();
+    setError(null);
+    post<{ rule: Rule }>('/admin/rules', { ...rule, dry_run: true }).then(confirm, setError);
+  };
+  const bound = (name: keyof typeof form) => ({ value: form[name], onInput: (event: { currentTarget: { value: string } }) => setForm({ ...form, [name]: event.currentTarget.value }) });
+  const field = (name: keyof typeof form, title: string, example: string, more = {}) => (
+    <label class="field">{title}<input placeholder={example} autocapitalize="off" spellcheck={false} {...bound(name)} {...more} /></label>
+  );
+  return (
+    <>
+      <form class="fields many" aria-label={t('add')} onSubmit={submit}>
+        <label class="field">{t('user')}<select required {...bound('user')}><option value="" />{users.map(({ name }) => <option key={name}>{name}</option>)}</select></label>
+        <label class="field">{t('action')}<select {...bound('kind')}>{kinds.map((one) => <option key={one}>{one}</option>)}</select></label>
+        {kind in objects && field('object', t(kind as 'unit'), objects[kind]!, { required: true })}
+        {takesAccount && field('as', t('account'), 'postgres', { required: kind !== 'forward' })}
+        {kind === 'forward' && field('ports', t('ports'), '5432', { required: true, pattern: String.raw`\d+([ ,]+\d+)*` })}
+        {field('nodes', t('nodes'), 'web-*', { required: rule.labels.length === 0 })}
+        {field('labels', t('labels'), 'team=shop')}
+        <button>{t('add')}</button>
+      </form>
+      {error !== null && <ProblemBox error={error} />}
+    </>
+  );
+}

@@ -1,0 +1,16 @@
+// Lines of output in a box that stays at its end until the user scrolls up.
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+
+export function LogView({ label, children }: { label: string; children: ComponentChildren }) {
+  const view = useRef<HTMLDivElement>(null);
+  const atEnd = useRef(true);
+  useLayoutEffect(() => {
+    if (atEnd.current) view.current!.scrollTop = view.current!.scrollHeight;
+  });
+  const onScroll = () => {
+    const { scrollTop, scrollHeight, clientHeight } = view.current!;
+    atEnd.current = scrollTop + clientHeight > scrollHeight - 30;
+  };
+  return <div class="log" ref={view} onScroll={onScroll} tabIndex={0} role="region" aria-label={label}>{children}</div>;
+}

@@ -1,0 +1,45 @@
+// The fields for labels and fact conditions, and the notes about machines that a condition could not decide.
+import { ApiError } from '../api.ts';
+import { groupsBy } from '../groups.ts';
+import { parameter, setParameters } from '../route.ts';
+import type { Selection } from '../selection.ts';
+import { texts } from '../texts.ts';
+import { Names } from './names.tsx';
+
+const t = texts({
+  en: { label: 'Labels', where: 'Conditions', lacking: 'Left out because {key} is not known ({reason}):', stale: 'Selected by a stale fact:' },
+  ru: { label: 'Метки', where: 'Условия', lacking: 'Не учтены, так как факт {key} неизвестен ({reason}):', stale: 'Выбраны по устаревшему факту:' },
+});
+
+/** A text field whose value is a parameter of the address. */
+export function ParameterField({ name, title, example = '' }: { name: string; title: string; example?: string }) {
+  return (
+    <label class="field">
+      {title}
+      <input value={parameter(name)} placeholder={example} autocapitalize="off" spellcheck={false} onInput={(event) => setParameters({ [name]: event.currentTarget.value })} />
+    </label>
+  );
+}
+
+export function SelectionFields() {
+  return (
+    <>
+      <ParameterField name="label" title={t('label')} example="env=prod team=shop" />
+      <ParameterField name="where" title={t('where')} example="packages.openssl<3.0.15" />
+    </>
+  );
+}
+
+/** `among`: the machines that the page's other filters select. */
+export function SelectionNotes({ selection: { error, lacking, stale }, among }: { selection: Selection; among?: Set<string> }) {
+  const counts = (id: string) => among?.has(id) ?? true;
+  return (
+    <>
+      {error !== null && <p class="note bad" role="alert">{error instanceof ApiError ? error.message : String(error)}</p>}
+      {groupsBy(lacking.filter((one) => counts(one.node_id)), (one) => one.key + one.reason).map(([id, same]) => (
+        <p key={id} class="note warn">{t('lacking', { ...same[0]! })} <Names of={same.map((one) => one.node_id)} /></p>
+      ))}
+      {stale.some(counts) && <p class="note warn">{t('stale')} <Names of={stale.filter(counts)} /></p>}
+    </>
+  );
+}
