@@ -28,6 +28,13 @@ struct SystemConfig {
   std::string processes_kill = "own";  ///< or "any", "none"
 };
 
+/// Settings of the feature `facts`.
+struct FactsConfig {
+  std::chrono::seconds interval{60};  ///< 0: no facts are collected
+  std::string dir = "./facts.d";
+  int disk_full_percent = 90;  ///< 0: no disk counts as full
+};
+
 /// How fast gossip spreads changes and detects failures; must be the same on all nodes of a cluster.
 struct GossipTiming {
   std::chrono::milliseconds interval{15'000};  ///< between full exchanges of state
@@ -95,6 +102,7 @@ struct Config {
 
   bool metrics = true;  ///< false: GET /metrics responds 404
   SystemConfig system;
+  FactsConfig facts;
   std::string audit_file;                 ///< empty: audit.jsonl in the node's folder of the state directory
   std::chrono::seconds audit_max_age{0};  ///< 0: no limit
   std::size_t audit_max_size = 0;         ///< 0: no limit

@@ -137,7 +137,7 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                 "the address that other nodes use to connect to this one",
                 "node.address; if that is 0.0.0.0, the local address from which the coordinator is reached"),
     reloadable(with_effect(
-        tags(), "labels by which commands can select this node with --tag; they are sent to every node")),
+        tags(), "tags by which commands can select this node with --tag; they are sent to every node")),
     with_effect(integer<AT(threads)>("node.threads", 1, 64),
                 "the number of threads that handle calls; more threads increase the throughput of methods "
                 "that are declared threadsafe, but can slow other calls by 30 to 75 microseconds"),
@@ -302,6 +302,15 @@ constexpr std::array keys = std::to_array<ConfigKey>({
         word<AT(system.processes_kill), &kill_of, &kill_name>("system.processes_kill", "own|any|none"),
         "which processes the method system.terminate_process may terminate (own: only those of the node's "
         "user)")),
+
+    with_effect(or_zero(duration<AT(facts.interval)>("facts.interval", 1s, 5min)),
+                "time between checks for changed facts; a shorter interval uses more CPU time; 0 means that "
+                "this node collects no facts"),
+    with_effect(text<AT(facts.dir)>("facts.dir", &is_named_path, "a path"),
+                "the folder with JSON files that become the facts local.*; must be owned by the node's user "
+                "or root, and must not be writable by others"),
+    with_effect(integer<AT(facts.disk_full_percent)>("facts.disk_full_percent", 0, 100),
+                "a disk that is at least this full is a problem in `p2p_admin status`; 0 means never"),
 
     reloadable(with_effect(
         list<AT(forward_allow)>("forward.allow", &is_host_port_glob, "HOST:PORT, where * matches any text"),

@@ -36,6 +36,8 @@ std::string condition_of(const Value& node) {
 std::string_view logger_of(std::string_view kind) {
   if (kind == "config") return "Config";
   if (kind == "inventory") return "Inventory";
+  if (kind == "history") return "History";
+  if (kind == "facts") return "Facts";
   return kind == "access" ? "Access" : "";
 }
 
@@ -163,6 +165,10 @@ Problem ProblemTexts::text_of(const Value& problem) const {
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
             "p2p_admin logs --logger " + std::string(logger) +
                 (on.empty() ? "" : " --node " + cell_text(ids[0]))};
+  if (kind == "disk" || kind == "unit")
+    return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
+            kind == "disk" ? "p2p_admin facts 'disks.*' --where 'disks.full=*'"
+                           : "p2p_admin facts units.failed --where 'units.failed=*'"};
   if (kind == "audit")
     return {"the audit log" + on + " cannot be written: " + reason,
             "p2p_admin logs --logger Audit" + (on.empty() ? "" : " --node " + cell_text(ids[0]))};

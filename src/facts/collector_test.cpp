@@ -1,0 +1,121 @@
+#include "facts/collector.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <sys/stat.h>
+
+#include "facts/collection.hpp"
+#include "facts/facts_kit_test.hpp"
+#include "facts/system_texts.hpp"
+
+namespace p2p {
+namespace {
+
+class Collectors : public testing::Test {
+ protected:
+  Result<Collected> run(Collector& collector, bool is_forced = false) {
+    return collector.collect({is_forced, is_stopping});
+  }
+  std::string text_from(Collector collector) { return set_of(run(collector, true).value().facts)->text(); }
+
+  FactsFolder root;
+  CollectorSettings settings{.root = root.path,
+                             .local_folder = root.path / "facts.d",
+                             .search_path = root.path.native() + ":/usr/bin:/bin"};
+  std::atomic<bool> is_stopping = false;
+};
+
+TEST_F(Collectors, the_status_of_dpkg_is_read_only_when_it_has_changed) {
+  const std::string status =
+      "Package: gone\nStatus: deinstall ok config-files\nVersion: 1\n\n"
+      "Package: libc6\nStatus: install ok installed\nVersion: 2.36-9\nDescription: x\n Version: 7\n\n"
+      "Package: libc6\nStatus: hold ok unpacked\nVersion: 2.36-10\n";
+  root.put("var/lib/dpkg/status", status);
+  Collector packages = packages_collector(settings);
+  EXPECT_EQ(set_of(run(packages).value().facts)->text(),
+            "package_manager\t\"dpkg\"\npackages.libc6\t[\"2.36-9\",\"2.36-10\"]\n");
+  EXPECT_TRUE(run(packages).value().is_unchanged);
+  root.put("var/lib/dpkg/status", status + "\nPackage: new\nStatus: install ok installed\nVersion: 1:1\n");
+  EXPECT_EQ(run(packages).value().facts["packages.new"], Value("1:1"));
+}
+
+TEST_F(Collectors, rpm_is_asked_where_dpkg_has_no_packages) {
+  root.put("var/lib/dpkg/status", "");
+  root.put("var/lib/rpm/rpmdb.sqlite", "x");
+  root.put("rpm", "#!/bin/sh\necho 'warning: old' >&2; printf 'openssl\\t1:3.0.7-27.el9\\n'");
+  EXPECT_EQ(text_from(packages_collector(settings)),
+            "package_manager\t\"rpm\"\npackages.openssl\t\"1:3.0.7-27.el9\"\n");
+  root.put("rpm", "#!/bin/sh\necho 'error: cannot open'");
+  Collector packages = packages_collector(settings);
+  EXPECT_FALSE(run(packages));
+}
+
+TEST_F(Collectors, systemctl_runs_when_units_have_changed_and_is_killed_when_the_node_stops) {
+  EXPECT_EQ(text_from(units_collector(settings)), "");
+  root.put("run/systemd/system/x", "");
+  root.put("systemctl", "#!/bin/sh\n");
+  Collector units = units_collector(settings);
+  EXPECT_EQ(run(units).value().facts["units.failed"], Value::array());
+  root.put("systemctl", "#!/bin/sh\necho 'a.service loaded failed failed A'");
+  EXPECT_TRUE(run(units).value().is_unchanged);
+  root.put("run/systemd/units/x", "");
+  EXPECT_EQ(run(units).value().facts["units.failed"], Value::array({"a.service"}));
+  root.put("systemctl", "#!/bin/sh\nexec sleep 60");
+  is_stopping = true;
+  EXPECT_THAT(run(units).error().message(), testing::HasSubstr("systemctl failed"));
+}
+
+TEST_F(Collectors, a_reboot_is_pending_for_a_marker_or_a_newer_kernel_of_the_same_flavour) {
+  root.put("proc/sys/kernel/osrelease", "6.1.0-9-amd64\n");
+  for (const char* other : {"6.1.0-9-amd64", "6.1.0-8-amd64", "6.1.0-20-rt-amd64"})
+    root.put(std::string("boot/vmlinuz-") + other, "");
+  EXPECT_EQ(text_from(reboot_collector(settings)), "reboot.pending\tfalse\n");
+  root.put("boot/vmlinuz-6.1.0-18-amd64", "");
+  EXPECT_THAT(text_from(reboot_collector(settings)),
+              testing::HasSubstr("kernel 6.1.0-18-amd64 is installed"));
+  root.put("run/reboot-required", "");
+  root.put("run/reboot-required.pkgs", "libc6\ndbus\nlibc6\n");
+  EXPECT_EQ(text_from(reboot_collector(settings)),
+            "reboot.pending\ttrue\nreboot.reason\t\"required by dbus, libc6\"\n");
+}
+
+TEST_F(Collectors, only_listening_sockets_are_ports) {
+  root.put("proc/net/tcp", "sl\n 0: 00000000:0016 00000000:0000 0A\n 1: 0100007F:9C40 0100007F:0016 01\n");
+  root.put("proc/net/tcp6", "sl\n 0: 00:0016 00:0000 0A\n 1: 00:01BB 00:0000 0A\n");
+  root.put("proc/net/udp", "sl\n 0: 00:9C41 08:0035 01\n 1: 00:007B 00:0000 07\n");
+  EXPECT_EQ(text_from(ports_collector(settings)), "ports.tcp\t[22,443]\nports.udp\t[123]\n");
+}
+
+TEST_F(Collectors, a_bad_local_file_keeps_its_last_values_and_does_not_affect_the_others) {
+  root.put("facts.d/app.json",
+           "\xEF\xBB\xBF{\"v\": 1, \"db\": [{\"n\\t\": \"x\"}], \"l\": [1, \"a\"], \"no\": null}\r\n");
+  root.put("facts.d/app.json~", "ignored");
+  Collector local = local_collector(settings);
+  const FactSetPtr first = collected_set(run(local).value(), FactSet()).value();
+  EXPECT_EQ(first->text(), "local.app.db.0.n_\t\"x\"\nlocal.app.l\t[1,\"a\"]\nlocal.app.v\t1\n");
+  root.put("facts.d/app.json", "{\"v\": ");
+  root.put("facts.d/app2.json", "true");
+  root.put("facts.d/big.json", '"' + std::string(40'000, 'x') + '"');
+  root.put("facts.d/twice.json", R"({"a.b": 1, "a": {"b": 2}})");
+  ASSERT_EQ(::mkfifo((root.path / "facts.d/pipe.json").c_str(), 0600), 0);
+  const MachineFacts facts{{collected_set(run(local).value(), *first).value()}};
+  EXPECT_EQ(facts.value_of("local.app.v"), Value(1));
+  EXPECT_EQ(facts.value_of("local.app2"), Value(true));
+  const Value stale = facts.stale_groups();
+  EXPECT_EQ(stale.size(), 4U);
+  EXPECT_THAT(stale["local.app"].as_string(), testing::HasSubstr("app.json: line 1"));
+  EXPECT_EQ(stale_reason(stale, "local.app2"), nullptr);
+  std::filesystem::permissions(settings.local_folder, std::filesystem::perms::all);
+  EXPECT_FALSE(run(local));
+}
+
+TEST(Virtualization, the_firmware_of_a_cloud_vendor_counts_only_under_a_hypervisor) {
+  EXPECT_EQ(virtualization_of({.firmware = "Amazon EC2 m5.metal", .cpu_flags = "fpu"}), "none");
+  EXPECT_EQ(virtualization_of({.firmware = "Amazon EC2 m5.large", .cpu_flags = "fpu hypervisor"}), "amazon");
+  EXPECT_EQ(virtualization_of({.firmware = "QEMU", .clocks = "tsc kvm-clock", .cpu_flags = "hypervisor"}),
+            "kvm");
+  EXPECT_EQ(virtualization_of({.container = "lxc", .cpu_flags = "hypervisor"}), "lxc");
+}
+
+}  // namespace
+}  // namespace p2p

@@ -1,0 +1,152 @@
+#include "facts/condition.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <utility>
+
+#include "base/json.hpp"
+#include "base/lower_case.hpp"
+#include "base/trimmed.hpp"
+#include "bridge/node_selector.hpp"
+
+namespace p2p {
+namespace {
+
+std::string_view without_quotes(std::string_view value) {
+  const bool is_quoted =
+      value.size() >= 2 && (value.front() == '"' || value.front() == '\'') && value.back() == value.front();
+  return is_quoted ? value.substr(1, value.size() - 2) : value;
+}
+
+/// `os.id!=debian and arch=x86_64` would hold on every machine.
+bool joins_conditions(std::string_view value) {
+  constexpr std::array<std::string_view, 5> joints{" and ", " or ", "&", "|", ","};
+  const std::string lower = lower_case(value);
+  return std::ranges::any_of(joints, [&](std::string_view joint) {
+    return lower.find_first_of("=<>", lower.find(joint)) != lower.npos;
+  });
+}
+
+}  // namespace
+
+std::optional<double> parse_fact_number(std::string_view text) {
+  double number = 0;
+  const auto [end, error] =
+      std::from_chars(text.data(), text.data() + text.size(), number, std::chars_format::fixed);
+  if (error != std::errc() || !std::isfinite(number)) return std::nullopt;
+  const std::string unit = lower_case(trimmed(text.substr(static_cast<std::size_t>(end - text.data()))));
+  if (unit.empty() || unit == "%" || unit == "b") return number;
+  const std::size_t power = std::string_view("kmgtp").find(unit.front());
+  const std::string_view rest = std::string_view(unit).substr(1);
+  if (power == unit.npos || !(rest.empty() || rest == "i" || rest == "ib" || rest == "b"))
+    return std::nullopt;
+  return number * std::pow(rest == "b" ? 1000 : 1024, power + 1);
+}
+
+Condition::Condition(std::string key, Operator op, std::string value)
+    : key_(std::move(key)), op_(op), value_(std::move(value)), number_(parse_fact_number(value_)) {}
+
+Result<Condition> Condition::parse(std::string_view text) {
+  const auto refuse = [text](const std::string& why) {
+    return fail(Errc::invalid_request, "where '" + fact_key_part(text.substr(0, 100)) + "': " + why);
+  };
+  if (text.size() > max_text) return refuse("longer than " + std::to_string(max_text) + " bytes");
+  if (fact_key_part(text) != text) return refuse("contains control characters or invalid UTF-8");
+  std::size_t begin = text.find_first_of("=<>");
+  if (begin == text.npos)
+    return refuse("expected KEY OP VALUE, such as os.id=debian; put a condition with < or > in quotes");
+  if (begin > 0 && text[begin - 1] == '!') --begin;
+  const std::size_t end = std::min(text.find_first_not_of("=<>!~", begin), text.size());
+  constexpr std::array<std::pair<std::string_view, Operator>, 7> operators{{{"=", Operator::equal},
+                                                                            {"==", Operator::equal},
+                                                                            {"!=", Operator::not_equal},
+                                                                            {"<", Operator::less},
+                                                                            {"<=", Operator::at_most},
+                                                                            {">", Operator::greater},
+                                                                            {">=", Operator::at_least}}};
+  const auto op = std::ranges::find(operators, text.substr(begin, end - begin),
+                                    [](const auto& row) { return row.first; });
+  if (op == operators.end()) return refuse("unknown operator; use =, !=, <, <=, > or >=");
+  const std::string_view key = trimmed(text.substr(0, begin)), written = trimmed(text.substr(end)),
+                         value = without_quotes(written);
+  if (key.empty()) return refuse("the key is missing; see p2p_admin facts --keys");
+  if (key.starts_with('!')) return refuse("a condition cannot be negated; use != instead");
+  if (written.empty())
+    return refuse("the value is missing; write KEY=* for any value, or KEY=\"\" for an empty one");
+  if (value == written && joins_conditions(value))
+    return refuse("conditions cannot be joined; repeat --where for each one that must hold");
+  Condition condition(std::string(key), op->second, std::string(value));
+  if (!condition.is_equality() && is_pattern(value)) return refuse("a glob works only with = and !=");
+  return condition;
+}
+
+bool Condition::accepts(std::partial_ordering order) const {
+  switch (op_) {
+    case Operator::less: return order < 0;
+    case Operator::at_most: return order <= 0;
+    case Operator::greater: return order > 0;
+    case Operator::at_least: return order >= 0;
+    case Operator::equal:
+    case Operator::not_equal: break;
+  }
+  return order == 0;
+}
+
+bool Condition::matches_text(const std::string& text, bool is_package, VersionRules rules) const {
+  if (!is_package)
+    return is_equality() ? matches_glob(value_, text) : accepts(compare_version_text(text, value_, rules));
+  if (!is_pattern(value_)) return accepts(compare_package_version(text, value_, rules));
+  // As in comparisons, the epoch and the revision count only if the glob has them.
+  const PackageVersion version = PackageVersion::split(text);
+  const std::string epoch =
+      value_.contains(':') ? std::string(version.epoch.empty() ? "0" : version.epoch) + ':' : "";
+  const std::string start = epoch + std::string(version.upstream);
+  return matches_glob(value_, start) ||
+         (!version.revision.empty() && matches_glob(value_, start + '-' + std::string(version.revision)));
+}
+
+Result<bool> Condition::matches(const Value& item, bool is_package, VersionRules rules) const {
+  if (item.is_string()) return matches_text(item.as_string(), is_package, rules);
+  if (is_pattern(value_)) return matches_glob(value_, json::dump(item));
+  if (item.kind() == Value::Kind::boolean) {
+    const std::string word = lower_case(value_);
+    const bool is_true = word == "true" || word == "yes";
+    if (is_equality() && (is_true || word == "false" || word == "no")) return item.as_bool() == is_true;
+    return fail(Errc::invalid_request, "the fact is a boolean; compare it with =true or =false");
+  }
+  if (number_) return accepts(item.as_double() <=> *number_);
+  return fail(Errc::invalid_request,
+              "the fact is a number, but '" + value_ + "' is not; write 8, 90% or 1.5GiB");
+}
+
+Verdict Condition::test(const MachineFacts& machine) const {
+  const VersionRules rules =
+      machine.value_of("package_manager") == Value("rpm") ? VersionRules::rpm : VersionRules::dpkg;
+  const Value stale = machine.stale_groups();
+  const Value* const failure = stale_reason(stale, key_.prefix());
+  Verdict verdict{.reason = failure == nullptr ? "no such fact" : "not collected: " + failure->as_string()};
+  bool is_compared = false, is_matched = false;
+  const auto test_item = [&](const Value& item, bool is_package) {
+    const Result<bool> result = matches(item, is_package, rules);
+    if (!result) verdict.reason = result.error().message();
+    is_compared = is_compared || result.has_value();
+    is_matched = is_matched || result.value_or(false);
+  };
+  machine.each(key_, [&](const FactSet::Fact& fact) {
+    verdict.is_stale = verdict.is_stale || stale_reason(stale, fact.key) != nullptr;
+    if (is_matched) return;
+    const Value value = fact.value();
+    const bool is_package = fact.key.starts_with("packages.");
+    if (!value.is_array()) return test_item(value, is_package);
+    is_compared = is_compared || value.size() == 0;
+    for (const Value& item : value.as_array()) test_item(item, is_package);
+  });
+  if (is_compared)
+    verdict.outcome =
+        is_matched == (op_ != Operator::not_equal) ? Verdict::Outcome::holds : Verdict::Outcome::fails;
+  return verdict;
+}
+
+}  // namespace p2p

@@ -1,0 +1,61 @@
+// Condition: one --where, KEY OP VALUE. The type of the fact decides how VALUE is read; docs/guide/facts.md has the rules.
+//
+//   Condition old = *Condition::parse("packages.openssl<3.0.15");
+//   old.test(machine).outcome == Verdict::Outcome::holds
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "facts/machine_facts.hpp"
+#include "facts/versions.hpp"
+
+namespace p2p {
+
+struct Verdict {
+  enum class Outcome : std::uint8_t { holds, fails, undecided };
+  Outcome outcome = Outcome::undecided;
+  std::string reason{};   ///< why it is undecided
+  bool is_stale = false;  ///< a fact that was tested is stale
+};
+
+class Condition {
+ public:
+  static constexpr std::size_t max_text = 1024;  ///< bytes
+
+  /// invalid_request, with what to write instead.
+  [[nodiscard]] static Result<Condition> parse(std::string_view text);
+
+  [[nodiscard]] const std::string& key() const noexcept { return key_.text(); }
+  /// Undecided when the machine lacks the fact, or its type does not fit the value. Of several facts or items one must
+  /// match; for `!=`, none may be equal.
+  [[nodiscard]] Verdict test(const MachineFacts& machine) const;
+
+ private:
+  enum class Operator : std::uint8_t { equal, not_equal, less, at_most, greater, at_least };
+
+  Condition(std::string key, Operator op, std::string value);
+
+  [[nodiscard]] bool is_equality() const noexcept {
+    return op_ == Operator::equal || op_ == Operator::not_equal;
+  }
+  [[nodiscard]] bool accepts(std::partial_ordering order) const;
+  /// For `!=`, whether the item is equal. An error says why they cannot be compared.
+  [[nodiscard]] Result<bool> matches(const Value& item, bool is_package, VersionRules rules) const;
+  [[nodiscard]] bool matches_text(const std::string& text, bool is_package, VersionRules rules) const;
+
+  KeyPattern key_;
+  Operator op_;
+  std::string value_;
+  std::optional<double> number_;
+};
+
+/// "8", "-0.5", "90%", "1.5GiB", "500MB". K, M, G, T and P are powers of 1024, unless B follows directly. Case is ignored.
+[[nodiscard]] std::optional<double> parse_fact_number(std::string_view text);
+
+}  // namespace p2p

@@ -1,0 +1,99 @@
+// The facts disks.*, of the file systems that the service `system` lists. Each is queried on a thread of its own, so that
+// one that hangs leaves only its own facts stale.
+#include <algorithm>
+#include <bit>
+#include <cmath>
+#include <cstdint>
+#include <future>
+#include <memory>
+#include <optional>
+#include <thread>
+
+#include <system/mounts.hpp>
+
+#include "facts/collector.hpp"
+
+namespace p2p {
+namespace {
+
+using system_service::DiskSpace;
+
+/// As df(1) computes it: the blocks that are reserved for root do not count.
+int used_percent_of(const DiskSpace& space) {
+  const double used = static_cast<double>(space.used), usable = used + static_cast<double>(space.free);
+  return usable > 0 ? static_cast<int>(std::ceil(100 * used / usable)) : 0;
+}
+
+/// Rounded down by less than 1%, so that not every write to a disk is a change to report.
+std::uint64_t coarse_bytes(std::uint64_t bytes) {
+  const int dropped = std::max(0, 56 - std::countl_zero(bytes));
+  return bytes >> dropped << dropped;
+}
+
+class DisksCollector {
+ public:
+  explicit DisksCollector(int full_percent) : full_percent_(full_percent) {}
+
+  Result<Collected> collect() {
+    const std::vector<std::string> names = system_service::real_mounts(system_service::read_machine_mounts());
+    std::erase_if(mounts_,
+                  [&](const auto& entry) { return std::ranges::find(names, entry.first) == names.end(); });
+    Collected found;
+    Array full;
+    std::chrono::milliseconds wait = first_wait;
+    for (const std::string& name : names) {
+      Mount& mount = mounts_[name];
+      const std::string group = "disks." + fact_key_part(name);
+      if (!update(name, mount, wait)) found.stale[group] = "the file system does not respond";
+      if (!mount.space) continue;
+      const int percent = used_percent_of(*mount.space);
+      found.facts[group + ".size"] = mount.space->total;
+      found.facts[group + ".available"] =
+          coarse_bytes(static_cast<std::uint64_t>(std::max<std::int64_t>(0, mount.space->free)));
+      found.facts[group + ".used_percent"] = percent;
+      if (full_percent_ > 0 && percent >= full_percent_) full.emplace_back(fact_key_part(name));
+    }
+    found.facts["disks.full"] = std::move(full);
+    return found;
+  }
+
+ private:
+  /// Halved after each file system that hangs, so that all waits together stay within the collector's limit.
+  static constexpr std::chrono::milliseconds first_wait{2000}, least_wait{50};
+
+  struct Mount {
+    std::optional<DiskSpace> space;
+    std::future<std::optional<DiskSpace>> query;  // valid while the file system has not responded
+  };
+
+  static bool update(const std::string& name, Mount& mount, std::chrono::milliseconds& wait) {
+    if (mount.query.valid() && mount.query.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
+      return false;
+    std::packaged_task<std::optional<DiskSpace>()> task(
+        [name] { return system_service::read_disk_space(name); });
+    mount.query = task.get_future();
+    std::thread(std::move(task)).detach();
+    if (mount.query.wait_for(wait) != std::future_status::ready) {
+      wait = std::max(wait / 2, least_wait);
+      return false;
+    }
+    const std::optional<DiskSpace> space = mount.query.get();
+    if (space) mount.space = space;
+    return space ||
+           !mount.space;  // one that never had a size, such as another user's FUSE mount, is left out
+  }
+
+  const int full_percent_;
+  std::map<std::string, Mount> mounts_;
+};
+
+}  // namespace
+
+Collector disks_collector(const CollectorSettings& settings) {
+  return {{"disks"},
+          [disks = std::make_shared<DisksCollector>(settings.disk_full_percent)](const CollectOrder&) {
+            return disks->collect();
+          }};
+}
+
+}  // namespace p2p

@@ -1,0 +1,62 @@
+// FactStore: the last known facts of every machine, on the coordinator. Each part of a machine's facts has a file,
+// ID.general or ID.packages, whose first line has `as_of` in seconds and the digest of the rest.
+//
+// Files are written on the pool and not synced: a running machine sends again what a crash has lost. Machines with equal
+// packages share them in memory.
+//
+// Threads:  the main loop.
+// Lifetime: call `save` before the end.
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/executor.hpp"
+#include "base/log.hpp"
+#include "facts/machine_facts.hpp"
+
+namespace p2p {
+
+class FactStore {
+ public:
+  FactStore(Executor& loop, Log& log, std::filesystem::path folder)
+      : loop_(loop), log_(log), folder_(std::move(folder)) {}
+
+  /// Reads the folder, and blocks meanwhile. Damaged files are logged and removed.
+  void load();
+  /// Without parts if the machine is unknown.
+  [[nodiscard]] MachineFacts of(std::string_view id) const;
+  void put(const std::string& id, MachineFacts facts);
+  /// Drops the machines that `belongs` refuses.
+  void keep_only(const std::function<bool(const std::string& id)>& belongs);
+
+  /// Writes what has changed. What fails is logged, and written again by the next call.
+  void save(Job done = [] {});
+  /// Why the last `save` failed; empty if it did not.
+  [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
+
+ private:
+  using File = std::pair<std::string, std::size_t>;  // machine and part
+
+  [[nodiscard]] Result<void> load_file(const File& file);
+  [[nodiscard]] FactSetPtr packages_with(std::string_view digest) const;
+  void saved(const std::map<File, std::string>& failures);
+
+  Executor& loop_;
+  Log& log_;
+  const std::filesystem::path folder_;
+  std::map<std::string, MachineFacts, std::less<>> machines_;
+  std::set<File> unsaved_;
+  bool is_saving_ = false;
+  std::vector<Job> waiting_;  // calls of `save` while it ran
+  std::string failure_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace p2p

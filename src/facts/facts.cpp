@@ -1,0 +1,267 @@
+#include "facts/facts.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <system/text_scan.hpp>
+
+#include "base/pool_job.hpp"
+#include "facts/fact_problems.hpp"
+#include "facts/fact_report.hpp"
+#include "state/node_id.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::int64_t facts_level = 5;  // the protocol level that has added them
+constexpr std::chrono::seconds fact_save_interval{10};
+/// A new coordinator gets about 50 reports per second. The least delay lets it learn of a node that has just joined.
+constexpr std::chrono::milliseconds report_spacing{20}, least_report_delay{200};
+
+constexpr PeerRoute report_route{
+    .verb = "POST", .pattern = "/peer/facts/report", .max_request = 8 * FactSet::max_bytes};
+constexpr PeerRoute question_route{.verb = "POST",
+                                   .pattern = "/peer/facts/query",
+                                   .scope = "read:cluster",
+                                   .max_response = 32 * FactSet::max_bytes,
+                                   .response_limits = {.values = 4'000'000},
+                                   .timeout = std::chrono::seconds(10)};
+/// A round may have to wait for the one that is running.
+constexpr PeerRoute refresh_route{.verb = "POST",
+                                  .pattern = "/peer/facts/refresh",
+                                  .scope = "read:cluster",
+                                  .timeout = 3 * Collector::time_limit};
+
+std::vector<Collector> all_collectors(const Config& config) {
+  std::error_code ignored;
+  CollectorSettings settings{
+      .local_folder = std::filesystem::absolute(config.facts.dir, ignored).lexically_normal(),
+      .disk_full_percent = config.facts.disk_full_percent};
+  if (const auto path = config.variables.find("PATH"); path != config.variables.end())
+    settings.search_path = path->second;
+  return {machine_collector(settings), reboot_collector(settings), ports_collector(settings),
+          disks_collector(settings),   units_collector(settings),  local_collector(settings),
+          packages_collector(settings)};
+}
+
+std::string why_no_facts(const ClusterMember* member) {
+  if (member == nullptr) return "the coordinator does not know this machine";
+  if (!member->is_node()) return "not a p2p_admin node";
+  if (!member->is_self && system_service::number(member->tag("proto_level")) < facts_level)
+    return "runs an older release, which has no facts";
+  return member->is_living() ? "has not reported facts yet" : "is off, and has not reported facts";
+}
+
+Value refresh_account(FanOutRow& row) {
+  if (row.error && row.error->code() == Errc::not_found)
+    row = FanOutRow::of(row.node, fail(Errc::method_not_found, "runs an older release, which has no facts"));
+  Value account{{"node_id", row.node}, {"outcome", row.outcome}};
+  if (row.error) account.set("error", row.take_value()["error"]);
+  return account;
+}
+
+}  // namespace
+
+Facts::Facts(NodeContext& node)
+    : node_(node),
+      collection_(node.loop, all_collectors(node.config), [this] { own_facts_changed(); }),
+      reporter_(node.loop, node.log, collection_.facts(), std::bind_front(&Facts::send_report, this)),
+      store_(node.loop, node.log, node.state.path() / node.home / "facts") {
+  if (node.facts.role == "coordinator") {
+    keeper_ = node.facts.node_id;
+    store_.load();
+  }
+  next_save_ = node.clock.now() + fact_save_interval;
+  node.peers.handle(report_route, [this](const PeerCall& call, NodeDone reply) {
+    reply(take_report(call.from.subject, call.body));
+  });
+  node.peers.handle(question_route, [this](const PeerCall& call, NodeDone reply) {
+    is_keeper() ? answer_from_store(call.body, std::move(reply))
+                : reply(fail(Errc::unavailable, node_.facts.node_id + " does not keep the facts"));
+  });
+  node.peers.handle(refresh_route,
+                    [this](const PeerCall&, NodeDone reply) { refresh_own(std::move(reply)); });
+}
+
+void Facts::tick() {
+  const Instant now = node_.clock.now();
+  if (now >= next_round_ && node_.config.facts.interval.count() > 0) {
+    next_round_ = now + node_.config.facts.interval;
+    collection_.collect();
+  }
+  if (now < next_save_) return;
+  next_save_ = now + fact_save_interval;
+  save([] {});
+}
+
+void Facts::cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) {
+  const bool is_sole = node_.leadership.is_networked() && node_.facts.role == "coordinator";
+  const ClusterMember* const keeper =
+      is_sole ? view->find(node_.facts.node_id) : Leadership::coordinator_in(*view);
+  if (keeper == nullptr && node_.facts.role == "coordinator") return;  // it is starting or stopping
+  const std::string id = keeper == nullptr ? "" : keeper->id,
+                    instance(keeper == nullptr ? "" : keeper->tag("inst"));
+  if (id == keeper_ && instance == keeper_instance_) return;
+  keeper_ = id;
+  keeper_instance_ = instance;
+  if (keeper == nullptr) return;
+  const auto turn = static_cast<int>(node_.random.next() % view->members().size());
+  reporter_.report_in(is_keeper() ? std::chrono::milliseconds(0)
+                                  : least_report_delay + turn * report_spacing);
+}
+
+std::vector<FeatureProblem> Facts::problems() const {
+  std::vector<FeatureProblem> all = problems_in_facts(collection_.facts());
+  if (!store_.failure().empty())
+    all.push_back({"facts", "the facts of machines cannot be saved: " + store_.failure()});
+  return all;
+}
+
+void Facts::save(Job done) {
+  if (node_.facts.role != "coordinator") return done();
+  const ClusterViewPtr machines = node_.peers.machines();
+  store_.keep_only([&](const std::string& id) {
+    const ClusterMember* const member = machines->find(id);
+    return member != nullptr && (member->is_living() || !member->is_dropped);
+  });
+  store_.save(std::move(done));
+}
+
+// ---------------------------------------------------------------- reports
+
+void Facts::own_facts_changed() {
+  Value failures = collection_.facts().stale_groups();
+  std::set<std::string> reasons;
+  for (const auto& [group, reason] : failures.as_object())
+    if (logged_failures_[group] != reason && reasons.insert(reason.as_string()).second)
+      node_.log.warn("Facts", "the facts '{}' cannot be collected: {}", group, reason.as_string());
+  logged_failures_ = std::move(failures);
+  reporter_.report_in(is_keeper() ? std::chrono::milliseconds(0) : least_report_delay);
+}
+
+void Facts::send_report(Value report, NodeDone done) {
+  if (is_keeper()) return done(take_report(keeper_, report));
+  if (keeper_.empty() || node_.is_stopping)
+    return done(fail(Errc::node_unreachable, "no coordinator is reachable"));
+  node_.peers.request(report_route, {.node = keeper_, .body = std::move(report)}, std::move(done));
+}
+
+/// `from` is the authenticated sender, so a machine can report only its own facts.
+Result<Value> Facts::take_report(const std::string& from, const Value& report) {
+  if (node_.facts.role != "coordinator" || !is_node_id(from))
+    return fail(Errc::unavailable, node_.facts.node_id + " does not keep the facts of " + from);
+  Result<AppliedReport> applied = apply_fact_report(store_.of(from), report);
+  if (!applied) return fail(std::move(applied.error()));
+  applied->facts.as_of = node_.clock.wall();
+  if (applied->resend.empty()) store_.put(from, std::move(applied->facts));
+  return Value{{"resend", std::move(applied->resend)}};
+}
+
+void Facts::refresh_own(NodeDone done) {
+  if (node_.config.facts.interval.count() == 0)
+    return done(fail(Errc::unavailable, "collects no facts, because facts.interval is 0"));
+  collection_.refresh([this, done = std::move(done)]() mutable {
+    if (keeper_.empty()) return done(Value::object());  // this node answers from its own facts then
+    reporter_.report([done = std::move(done)](const Result<Value>& reported) mutable {
+      done(reported ? reported
+                    : fail(Errc::unavailable,
+                           "cannot report its facts to the coordinator: " + reported.error().message()));
+    });
+  });
+}
+
+void Facts::refresh(std::vector<std::string> nodes, NodeDone done) {
+  fan_out(
+      node_.loop, std::move(nodes), Peers::request_rules,
+      [this](std::size_t, const std::string& id, NodeDone node_done) {
+        if (id == node_.facts.node_id) return refresh_own(std::move(node_done));
+        const ClusterViewPtr view = node_.peers.members();
+        if (const ClusterMember* const member = view->find(id); member == nullptr || !member->is_living())
+          return node_done(fail(Errc::node_unreachable, "the machine is off"));
+        node_.peers.request(refresh_route, {.node = id, .body = Value::object()}, std::move(node_done));
+      },
+      [done = std::move(done)](std::vector<FanOutRow> rows) mutable {
+        Array accounts;
+        for (FanOutRow& row : rows) accounts.push_back(refresh_account(row));
+        done(Value{{"nodes", std::move(accounts)}});
+      });
+}
+
+// ---------------------------------------------------------------- questions
+
+void Facts::ask(Value question, NodeDone done) {
+  if (is_keeper()) return answer_from_store(question, std::move(done));
+  if (const Result<FactQuery> query = FactQuery::read(question); !query) return done(fail(query.error()));
+  if (keeper_.empty()) return answer_alone(question, "no coordinator is reachable", std::move(done));
+  PeerMessage message{.node = keeper_, .body = question};
+  node_.peers.request(
+      question_route, std::move(message),
+      [this, question = std::move(question), done = std::move(done)](Result<Value> response) mutable {
+        if (response) return done(std::move(response));
+        answer_alone(question,
+                     response.error().code() == Errc::not_found
+                         ? "the coordinator runs an older release"
+                         : "the coordinator did not answer: " + response.error().message(),
+                     std::move(done));
+      });
+}
+
+std::vector<QueriedMachine> Facts::machines_in(const Value& question) const {
+  const ClusterViewPtr view = node_.peers.machines();
+  std::set<std::string_view> ids;
+  if (const Value& named = question["nodes"]; named.is_array()) {
+    for (const Value& id : named.as_array())
+      if (id.is_string()) ids.insert(id.as_string());
+  } else {
+    for (const ClusterMember& member : view->members()) ids.insert(member.id);
+  }
+  std::vector<QueriedMachine> machines;
+  for (const std::string_view id : ids) {
+    const ClusterMember* const member = view->find(id);
+    machines.push_back({std::string(id),
+                        std::string(member == nullptr ? "unknown" : status_name(member->status)),
+                        {},
+                        why_no_facts(member)});
+  }
+  return machines;
+}
+
+void Facts::answer_from_store(const Value& question, NodeDone done) {
+  std::vector<QueriedMachine> machines = machines_in(question);
+  for (QueriedMachine& machine : machines) machine.facts = store_.of(machine.id);
+  answer(question, std::move(machines), std::move(done));
+}
+
+void Facts::answer_alone(const Value& question, const std::string& why, NodeDone done) {
+  std::vector<QueriedMachine> machines = machines_in(question);
+  for (QueriedMachine& machine : machines) {
+    if (machine.id == node_.facts.node_id) {
+      machine.facts = {collection_.facts().parts, node_.clock.wall()};
+    } else if (question["where"].size() == 0 && question["kind"] != Value("keys")) {
+      machine.why_unknown = why;
+    } else {
+      return done(fail(Errc::node_unreachable, "the facts of other machines are not available: " + why,
+                       Value{{"hint", "the coordinator keeps them; see p2p_admin status"}}));
+    }
+  }
+  answer(question, std::move(machines), std::move(done));
+}
+
+void Facts::answer(const Value& question, std::vector<QueriedMachine> machines, NodeDone done) {
+  Result<FactQuery> query = FactQuery::read(question);
+  if (!query) return done(fail(std::move(query.error())));
+  run_on_pool(
+      node_.loop, alive_,
+      [query = *std::move(query), machines = std::move(machines),
+       now = node_.clock.wall()]() -> Result<Value> {
+        try {
+          return query.answer(machines, now);
+        } catch (const std::bad_alloc&) {
+          return fail(Errc::overloaded, "not enough memory for these facts; ask for fewer");
+        }
+      },
+      std::move(done));
+}
+
+}  // namespace p2p

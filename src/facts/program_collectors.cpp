@@ -1,0 +1,145 @@
+// The collectors that are costly: packages and failed units. They work only when the files behind them have changed.
+#include <fstream>
+#include <utility>
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include "base/file_io.hpp"
+#include "base/trimmed.hpp"
+#include "facts/collector.hpp"
+#include "facts/system_texts.hpp"
+#include "net/child_process.hpp"
+
+namespace p2p {
+namespace {
+
+/// Differs after each change of the file; empty if it is missing or has no content.
+std::string change_stamp(const std::filesystem::path& path) {
+  struct stat file{};
+  if (::stat(path.c_str(), &file) != 0 || (S_ISREG(file.st_mode) && file.st_size == 0)) return {};
+  return fmt::format("{} {} {}.{};", file.st_ino, file.st_size, file.st_mtim.tv_sec, file.st_mtim.tv_nsec);
+}
+
+Result<std::string> output_or_error(const std::string& program, ChildResult result,
+                                    std::chrono::seconds limit) {
+  constexpr std::size_t max_quoted = 200;
+  if (result.not_started) return fail(*std::move(result.not_started));
+  if (result.timed_out)
+    return fail(Errc::timeout, fmt::format("{} did not finish within {} s", program, limit.count()));
+  if (result.output_cut) return fail(Errc::too_large, program + " printed too much");
+  if (result.ok()) return std::move(result.output);
+  return fail(Errc::unavailable,
+              fmt::format("{} failed with status {}: {}", program,
+                          result.signal == 0 ? result.exit_code : 128 + result.signal,
+                          trimmed(std::string_view(result.output).substr(0, max_quoted), " \n")));
+}
+
+/// Runs a program and blocks until it ends. It is killed at the time limit, or when the node stops.
+Result<std::string> output_of_program(const std::vector<std::string>& argv, const CollectorSettings& settings,
+                                      const CollectOrder& order) {
+  constexpr std::chrono::seconds limit = Collector::time_limit - std::chrono::seconds(1);
+  const SystemClock clock;
+  Loop loop(clock, nullptr);
+  ChildSpec spec;
+  spec.argv = argv;
+  spec.environment = {"PATH=" + settings.search_path, "LC_ALL=C", "SYSTEMD_COLORS=0"};
+  spec.capture_limit = FactSet::max_bytes;
+  spec.time_limit = limit;
+  ChildResult ended;
+  const auto child = ChildProcess::start(loop, spec, [&](ChildResult result) {
+    ended = std::move(result);
+    loop.stop();
+  });
+  if (!child) return fail(child.error());
+  std::function<void()> watch_node = [&] {
+    if (order.is_stopping) return (*child)->cancel();
+    loop.post_at(clock.now() + std::chrono::milliseconds(50), [&] { watch_node(); });
+  };
+  watch_node();
+  loop.run();
+  return output_or_error(argv.front(), std::move(ended), limit);
+}
+
+Result<Collected> read_dpkg_status(const std::filesystem::path& path) {
+  std::ifstream status(path);
+  if (!status) return system_failure(path.native(), "open");
+  Collected found{.facts = {{"package_manager", "dpkg"}}};
+  add_dpkg_packages(status, found.facts);
+  if (status.bad()) return system_failure(path.native(), "read");
+  return found;
+}
+
+Result<Collected> query_rpm(const CollectorSettings& settings, const CollectOrder& order) {
+  const Result<std::string> text =
+      output_of_program({"rpm", "--query", "--all", "--nodigest", "--nosignature", "--queryformat",
+                         R"(%{NAME}\t%|EPOCH?{%{EPOCH}:}|%{VERSION}-%{RELEASE}\n)"},
+                        settings, order);
+  if (!text) return fail(text.error());
+  Collected found{.facts = {{"package_manager", "rpm"}}};
+  add_rpm_packages(*text, found.facts);
+  // rpm exits with status 0 when it cannot open its database.
+  if (found.facts.size() == 1)
+    return fail(Errc::unavailable, "rpm lists no packages; check that `rpm -qa` works for the node's user");
+  return found;
+}
+
+std::string rpm_stamp(const std::filesystem::path& root) {
+  std::string stamp;
+  for (const char* folder : {"var/lib/rpm", "usr/lib/sysimage/rpm"})
+    for (const char* file : {"rpmdb.sqlite", "rpmdb.sqlite-wal", "Packages", "Packages.db"})
+      stamp += change_stamp(root / folder / file);
+  return stamp;
+}
+
+Result<Collected> collect_packages(const CollectorSettings& settings, const CollectOrder& order,
+                                   std::string& last_stamp) {
+  const std::filesystem::path status = settings.root / "var/lib/dpkg/status";
+  const std::string of_dpkg = change_stamp(status),
+                    stamp = of_dpkg.empty() ? rpm_stamp(settings.root) : of_dpkg;
+  if (std::exchange(last_stamp, stamp) == stamp && !order.is_forced) return Collected{.is_unchanged = true};
+  if (stamp.empty()) return Collected();
+  return of_dpkg.empty() ? query_rpm(settings, order) : read_dpkg_status(status);
+}
+
+struct UnitsMemory {
+  std::string stamp;
+  unsigned rounds_to_skip = 0;
+};
+
+/// systemd changes /run/systemd/units whenever a unit starts or stops. That misses `reset-failed` and units that fail
+/// without starting, so it is asked in each round while units have failed, and otherwise in every tenth.
+Result<Collected> collect_units(const CollectorSettings& settings, const CollectOrder& order,
+                                UnitsMemory& memory) {
+  if (change_stamp(settings.root / "run/systemd/system").empty()) return Collected();
+  const std::string stamp = change_stamp(settings.root / "run/systemd/units");
+  if (std::exchange(memory.stamp, stamp) == stamp && !order.is_forced && memory.rounds_to_skip > 0) {
+    --memory.rounds_to_skip;
+    return Collected{.is_unchanged = true};
+  }
+  const Result<std::string> text = output_of_program(
+      {"systemctl", "list-units", "--state=failed", "--plain", "--full", "--no-legend", "--no-pager"},
+      settings, order);
+  if (!text) return fail(text.error());
+  Array failed = failed_units_in(*text);
+  memory.rounds_to_skip = failed.empty() ? 9 : 0;
+  return Collected{.facts = {{"units.failed", std::move(failed)}}};
+}
+
+}  // namespace
+
+Collector packages_collector(const CollectorSettings& settings) {
+  return {
+      .groups = {"packages"},
+      .collect = [settings, stamp = std::string()](
+                     const CollectOrder& order) mutable { return collect_packages(settings, order, stamp); },
+      .is_for_packages = true};
+}
+
+Collector units_collector(const CollectorSettings& settings) {
+  return {{"units"}, [settings, memory = UnitsMemory()](const CollectOrder& order) mutable {
+            return collect_units(settings, order, memory);
+          }};
+}
+
+}  // namespace p2p

@@ -1,0 +1,48 @@
+// Reads the texts that describe a machine: files of the kernel and of dpkg, and the output of rpm and systemctl. Lines that
+// are not understood are skipped.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <istream>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "facts/fact_set.hpp"
+
+namespace p2p {
+
+/// os.id, os.version, os.codename and os.name, as far as os-release(5) has them.
+void add_os_release(std::string_view text, FactMap& facts);
+
+/// The text after the colon in the first line with this name, in a text like /proc/meminfo; empty if there is none.
+[[nodiscard]] std::string_view labelled_value(std::string_view text, std::string_view name);
+
+/// packages.NAME for each package in dpkg's status file that has files on the machine, even if it is not configured.
+void add_dpkg_packages(std::istream& status, FactMap& facts);
+/// The same for lines with a name, a tab and a version.
+void add_rpm_packages(std::string_view text, FactMap& facts);
+
+/// From `systemctl list-units --plain --no-legend`.
+[[nodiscard]] Array failed_units_in(std::string_view text);
+
+/// From /proc/net/tcp or tcp6. The kernel lists listening sockets first, so the connections are not read.
+void add_tcp_ports(std::istream& table, std::set<int>& ports);
+/// From /proc/net/udp or udp6: the sockets that are not connected.
+void add_udp_ports(std::istream& table, std::set<int>& ports);
+
+struct VirtualizationSigns {
+  std::string container{};  ///< as its manager names it
+  std::string firmware{};   ///< the vendor and the product in DMI, and the type in /sys/hypervisor
+  std::string clocks{};     ///< the kernel's clock sources
+  std::string cpu_flags{};  ///< empty on other processors than x86
+};
+/// In the words of systemd-detect-virt(1): "none", "kvm", "docker", "vm-other".
+[[nodiscard]] std::string virtualization_of(const VirtualizationSigns& signs);
+
+/// The newest of the `installed` kernels, if it is newer than the `running` one and of the same flavour; else empty.
+[[nodiscard]] std::string newer_kernel(std::string_view running, std::span<const std::string> installed);
+
+}  // namespace p2p
