@@ -24,7 +24,8 @@ struct DetachedOrder {
   std::string working_dir = "/";
   std::int64_t timeout_ms = 0;
   bool has_input = false;
-  p2p::Value reboot{};  ///< instead of a command: the member `reboot` of POST /jobs
+  p2p::Value reboot{};      ///< instead of a command: the member `reboot` of POST /jobs
+  bool is_by_rule = false;  ///< then `user` must not be the node's own account
 };
 
 class DetachedCommands {

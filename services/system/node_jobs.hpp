@@ -60,8 +60,6 @@ struct CommandHooks {
 
 class NodeJobs {
  public:
-  /// Newest first, without their `nodes`.
-  [[nodiscard]] virtual std::vector<p2p::Value> list() const = 0;
   /// Throws Error not_found, as the next three do.
   [[nodiscard]] virtual p2p::Value find(const std::string& job) const = 0;
   /// The body of the request that started it.
@@ -74,6 +72,13 @@ class NodeJobs {
                                                                  std::function<void()> end) = 0;
   /// Whether the token behind `call` can be revoked, as above.
   [[nodiscard]] virtual bool is_revocable(const p2p::Context& call) const = 0;
+  /// Whether a rule has admitted `call`, and not the role of its caller.
+  [[nodiscard]] virtual bool is_by_rule(const p2p::Context& call) const = 0;
+  /// A call that a rule has admitted sees only the jobs of its user. The first throws not_found for those of others.
+  virtual void check_visible(const p2p::Context& call, const std::string& job) const = 0;
+  /// Newest first, without their `nodes`. With `node`, only the jobs that selected it, and `nodes` has its row.
+  [[nodiscard]] virtual std::vector<p2p::Value> list_visible(const p2p::Context& call,
+                                                             const std::string& node) const = 0;
   /// Null when the node has none.
   [[nodiscard]] virtual DetachedCommands* detached() const = 0;
   /// During a reload there are two instances. Each removes its hooks before it is destroyed.

@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <p2p/service.hpp>
@@ -22,6 +23,7 @@
 #include "command_pool.hpp"
 #include "disk_usage.hpp"
 #include "job_commands.hpp"
+#include "machine_load.hpp"
 #include "node_jobs.hpp"
 #include "node_records.hpp"
 #include "process_signal.hpp"
@@ -52,6 +54,7 @@ class Run : public p2p::BaseService {
   Task<Value> health_check() override;
   void set_records(NodeRecords& records) { records_ = &records; }
   void set_jobs(NodeJobs& jobs);
+  void set_load_listener(LoadListener listener) { load_listener_ = std::move(listener); }
 
   // ---- metrics
 
@@ -134,14 +137,17 @@ class Run : public p2p::BaseService {
   Task<Value> stop_command(std::string job);
 
   // The jobs that this node keeps, for /jobs of any node.
-  SERVICE_METHOD(list_jobs, (), description = "Lists the jobs that were started from this node, newest first",
+  SERVICE_METHOD(list_jobs, (node = ""),
+                 description =
+                     "Lists the jobs that were started from this node, newest first; with `node`, only those "
+                     "that selected it",
                  public = true, role = "admin", idempotent = true);
-  std::vector<Value> list_jobs() { return jobs().list(); }
+  Task<std::vector<Value>> list_jobs(std::string node);
 
   SERVICE_METHOD(get_job, (job, with_request = false),
                  description = "Returns a job that was started from this node, with its nodes", public = true,
                  role = "admin", idempotent = true);
-  Value get_job(std::string job, bool with_request);
+  Task<Value> get_job(std::string job, bool with_request);
 
   SERVICE_METHOD(read_job, (job, after = 0, node = "", follow = false, format = "lines", reader = ""),
                  description =
@@ -153,7 +159,7 @@ class Run : public p2p::BaseService {
 
   SERVICE_METHOD(cancel_job, (job), description = "Cancels a job on all of its nodes", public = true,
                  role = "admin", idempotent = true);
-  Value cancel_job(std::string job) { return jobs().cancel(job); }
+  Task<Value> cancel_job(std::string job);
 
   // ---- processes
 
@@ -204,6 +210,17 @@ class Run : public p2p::BaseService {
                               std::string since, std::int64_t tail, Positions before, bool follow,
                               std::string after);
 
+  SERVICE_METHOD(read_journal,
+                 (unit = [], priority = "", grep = "", since = "", until = "", tail = 100, before = {},
+                  follow = false, after = ""),
+                 description =
+                     "Returns the last entries of the machine's systemd journal, and new ones with `follow`; "
+                     "takes the same filters as GET /cluster/journal",
+                 public = true, role = "admin", idempotent = true, stream = true, timeout = 600);
+  p2p::Stream<Value> read_journal(std::vector<std::string> unit, std::string priority, std::string grep,
+                                  std::string since, std::string until, std::int64_t tail, Positions before,
+                                  bool follow, std::string after);
+
   SERVICE_METHOD(read_audit, (text = "", limit = 100, before = {}, user = "", action = "", since = ""),
                  description = "Returns the latest records of the node's audit log, newest first",
                  public = true, role = "admin", idempotent = true);
@@ -252,6 +269,7 @@ class Run : public p2p::BaseService {
   Task<> refresh_disks();
   Task<> query_mounts();
   Task<> check_sampler();
+  void report_load() const;
   bool is_sampler_late(std::int64_t age_ms);
   [[nodiscard]] std::int64_t sample_age_ms() const;
   [[nodiscard]] Machine machine() const;
@@ -271,6 +289,7 @@ class Run : public p2p::BaseService {
 
   NodeRecords* records_ = nullptr;
   NodeJobs* jobs_ = nullptr;
+  LoadListener load_listener_;
   Settings settings_;
   Sampler sampler_;
   SampleAge sample_age_;

@@ -166,6 +166,7 @@ Task<> Run::start_detached(DetachedOrder order) {
                 "the parameters user, input and reboot are only for jobs, not for direct calls; start a job "
                 "with POST /jobs");
   job_commands_.refuse_if_cancelled(order.job);
+  order.is_by_rule = jobs().is_by_rule(call);
   if (order.user.empty())
     order.variables.insert(order.variables.begin(), job_pool_.environment().begin(),
                            job_pool_.environment().end());
@@ -311,10 +312,20 @@ Task<Value> Run::stop_command(std::string job) {
   co_return Value{{"job", job}, {"stopped", std::move(stopped)}};
 }
 
-Value Run::get_job(std::string job, bool with_request) {
+Task<std::vector<Value>> Run::list_jobs(std::string node) {
+  co_return jobs().list_visible(co_await this_call(), node);
+}
+
+Task<Value> Run::cancel_job(std::string job) {
+  jobs().check_visible(co_await this_call(), job);
+  co_return jobs().cancel(job);
+}
+
+Task<Value> Run::get_job(std::string job, bool with_request) {
+  jobs().check_visible(co_await this_call(), job);
   Value document = jobs().find(job);
   if (with_request) document.set("request", jobs().request_of(job));
-  return document;
+  co_return document;
 }
 
 Stream<Value> Run::read_job(std::string job, std::int64_t after, std::string node, bool follow,
@@ -326,6 +337,7 @@ Stream<Value> Run::read_job(std::string job, std::int64_t after, std::string nod
     query.format = format == "bytes" ? JobFormat::bytes : JobFormat::chunks;
   else if (format != "lines")
     throw Error(Errc::invalid_params, "format: expected lines, chunks or bytes");
+  jobs().check_visible(co_await this_call(), job);
   const std::shared_ptr<JobRows> rows = jobs().read(job, std::move(query));
   while (true) {
     std::vector<Value> read = co_await run_blocking([rows] { return rows->next(); });

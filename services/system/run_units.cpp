@@ -87,7 +87,7 @@ std::string explain_action(const std::string& unit, const std::string& action, c
   return explain_refusal(unit, done);
 }
 
-/// `status` lists the processes of the unit. The role of the method is admin, but an installation may lower it.
+/// `status` lists the processes of the unit. Operators and users with a rule may ask for it.
 void hide_secrets_in(ServiceActionResult& result) {
   for (std::string* text : {&result.stdout, &result.stderr, &result.reason}) *text = hide_secrets(*text);
   for (std::string& line : result.log) line = hide_secrets(line);
@@ -224,8 +224,11 @@ Task<ServiceActionResult> Run::service_action(std::string service_name, std::str
   const std::string begun = timestamp();
   // Flags come before the names: everything after `--` is a name.
   CommandOutcome done;
+  // Operators may ask for the status of any unit, but not read the journal.
+  const bool shows_log = !only_looks || role == Role::admin;
   if (only_looks)
-    done = co_await run_systemctl({"status", "--full", "--lines=10", "--", unit}, settings_.output_max);
+    done = co_await run_systemctl({"status", "--full", shows_log ? "--lines=10" : "--lines=0", "--", unit},
+                                  settings_.output_max);
   else
     done = co_await act_on_unit(action, unit);
   const UnitState first = co_await read_unit_state(unit);
@@ -247,7 +250,8 @@ Task<ServiceActionResult> Run::service_action(std::string service_name, std::str
     result.reason = explain_action(unit, action, done, first, state);
   }
   if (!only_looks && !result.reason.empty()) result.success = false;
-  if (!result.reason.empty() && state.load == "loaded" && action != "enable" && action != "disable") {
+  if (shows_log && !result.reason.empty() && state.load == "loaded" && action != "enable" &&
+      action != "disable") {
     if (!only_looks) result.log = co_await read_unit_log(unit, begun);
     if (result.log.empty()) result.log = co_await read_unit_log(unit, {});
   }

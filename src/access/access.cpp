@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "access/rule_texts.hpp"
 #include "access/token_keys.hpp"
 
 namespace p2p {
@@ -58,6 +59,26 @@ void AccessFeature::tick() {
   inventory_->set_hostname(node_.facts.hostname);
   inventory_->tick();
   control_->forget_removed(node_.peers.members());
+  const bool has_rules =
+      std::ranges::any_of(store_->table()->users, [](const User& user) { return !user.rules.empty(); });
+  ClusterViewPtr machines = has_rules ? node_.peers.machines() : nullptr;
+  const std::lock_guard lock(shared_machines_->mutex);
+  shared_machines_->view.swap(machines);
+}
+
+std::shared_ptr<const Rights> AccessFeature::rights(const AccessTable& table) const {
+  return std::make_shared<const Rights>(rule_holders(table),
+                                        [&peers = node_.peers](const Rights::Nodes& ids) {
+                                          return rule_machines(peers.machines().get(), ids);
+                                        });
+}
+
+std::shared_ptr<const Rights> AccessFeature::rights_for_side_loops(const AccessTable& table) const {
+  return std::make_shared<const Rights>(rule_holders(table),
+                                        [shared = shared_machines_](const Rights::Nodes& ids) {
+                                          const std::lock_guard lock(shared->mutex);
+                                          return rule_machines(shared->view.get(), ids);
+                                        });
 }
 
 void AccessFeature::cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view> events) {

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 
@@ -16,6 +17,7 @@
 #include "access/certificate_renewal.hpp"
 #include "access/peer_identity.hpp"
 #include "feature/feature.hpp"
+#include "model/rights.hpp"
 #include "state/cluster_keys.hpp"
 
 namespace p2p {
@@ -45,6 +47,10 @@ class AccessFeature final : public Feature {
   [[nodiscard]] PeerIdentity& identity() noexcept { return *identity_; }
   /// Null in local mode.
   [[nodiscard]] AccessTablePtr table() const { return store_ ? store_->table() : nullptr; }
+  /// The rules of `table`, for the main loop.
+  [[nodiscard]] std::shared_ptr<const Rights> rights(const AccessTable& table) const;
+  /// The same for the other loops, which see a change of labels up to a second later.
+  [[nodiscard]] std::shared_ptr<const Rights> rights_for_side_loops(const AccessTable& table) const;
   /// When the certificates of this node end; null in local mode.
   [[nodiscard]] Value certificates() const;
   /// What an administrator types next, until someone has logged in. It contains secrets.
@@ -84,6 +90,11 @@ class AccessFeature final : public Feature {
   std::optional<CertificateRenewal> renewal_;
   std::optional<CertificateFiles> certificate_files_;
   Instant drop_expired_at_{};
+  struct SharedMachines {
+    std::mutex mutex;
+    ClusterViewPtr view;
+  };
+  const std::shared_ptr<SharedMachines> shared_machines_ = std::make_shared<SharedMachines>();
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "access/change_outcome.hpp"
+#include "access/rule_texts.hpp"
 #include "auth/jwt.hpp"
 #include "auth/jwt_parts.hpp"
 #include "base/digest.hpp"
@@ -80,6 +81,7 @@ CallerPtr AccessControl::caller_of(const User& user, std::string amr, WallTime n
   auto caller = std::make_shared<Caller>();
   caller->subject = user.name;
   caller->role = user.role;
+  caller->user_id = user.id();
   caller->amr = std::move(amr);
   caller->expires = now + parts_.token_lifetime + std::chrono::seconds(1);  // the new token gets all of it
   return caller;
@@ -318,6 +320,39 @@ void AccessControl::remove_user(std::string_view name, bool also_last_admin, Don
                     "add another administrator first, or run this command on the coordinator's machine"}}));
   revoke([&](AccessTable& next) { return next.remove_user(user, parts_.clock.wall()); }, {{"name", user}},
          std::move(done));
+}
+
+void AccessControl::add_rule(const User& user, Rule rule, Done done) {
+  constexpr std::size_t id_bytes = 4;
+  const AccessTablePtr table = parts_.table.snapshot();
+  const auto has_id = [&rule](const User& each) {
+    return std::ranges::count(each.rules, rule.id, &Rule::id) > 0;
+  };
+  while (rule.id.empty() || std::ranges::any_of(table->users, has_id) ||
+         std::ranges::count(table->removed_rules, rule.id) > 0)
+    rule.id = hex(random_key(parts_.random).reveal().substr(0, id_bytes));
+  change([&](AccessTable& next) { return next.add_rule(user.name, rule); },
+         [this, user, rule,
+          done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
+           if (!confirmations) return (*done)(fail(confirmations.error()));
+           const AccessTablePtr now = parts_.table.snapshot();
+           const User* const holder = now->find_user(user.name);
+           if (holder == nullptr || holder->created != user.created)
+             return (*done)(removed_meanwhile(user.name));
+           (*done)(with_confirmations(
+               {{"rule", describe_rule(user, rule, *parts_.peers.machines())}, {"added", true}},
+               *confirmations));
+         });
+}
+
+void AccessControl::remove_rule(const std::string& id, Done done) {
+  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  Value result = Value::object();
+  const AccessTablePtr table = parts_.table.snapshot();
+  for (const User& user : table->users)
+    if (const auto rule = std::ranges::find(user.rules, id, &Rule::id); rule != user.rules.end())
+      result.set("rule", describe_rule(user, *rule, *parts_.peers.machines()));
+  revoke([&id](AccessTable& next) { return next.remove_rule(id); }, std::move(result), std::move(done));
 }
 
 /// Only access tokens are revoked by the beginning of their id.

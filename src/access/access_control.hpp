@@ -57,6 +57,11 @@ class AccessControl {
   void add_user(const Value& request, const Caller& by, Done done);
   /// The last administrator only if `also_last_admin`: then only the coordinator's own machine has access.
   void remove_user(std::string_view name, bool also_last_admin, Done done);
+  [[nodiscard]] AccessTablePtr table() const { return parts_.table.snapshot(); }
+  /// Gives `rule`, which has been checked, its id.
+  void add_rule(const User& user, Rule rule, Done done);
+  /// Also ends the work that the rule has allowed.
+  void remove_rule(const std::string& id, Done done);
   /// Ends tokens before they expire.
   void revoke_tokens(const Value& request, Done done);
   /// Ends a node's certificate, and changes the gossip key that it knows.

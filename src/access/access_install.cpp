@@ -4,6 +4,7 @@
 #include "access/access.hpp"
 #include "access/claim_check.hpp"
 #include "access/network_mode.hpp"
+#include "access/rule_routes.hpp"
 #include "base/pool_job.hpp"
 #include "net/host_port.hpp"
 #include "state/network_files.hpp"
@@ -59,7 +60,8 @@ Result<std::unique_ptr<AccessFeature>> AccessFeature::install(NodeContext& node,
 
 void AccessFeature::add_routes() {
   AccessControl* const control = control_ ? &*control_ : nullptr;
-  for (const auto& routes : {token_routes(control), session_routes(control), access_routes(control)})
+  for (const auto& routes :
+       {token_routes(control), session_routes(control), access_routes(control), rule_routes(control)})
     node_.add_routes(routes);
   add_enrolment_routes(node_, enrolment(), inventory_ ? &*inventory_ : nullptr);
   if (!sync_)
@@ -101,19 +103,20 @@ Result<void> AccessFeature::open_network() {
 
 Result<void> AccessFeature::open_inventory() {
   const bool is_coordinator = node_.facts.role == "coordinator";
-  InventorySync& inventory = inventory_.emplace(
-      InventorySync::Parts{.state = node_.state,
-                           .clock = node_.clock,
-                           .log = node_.log,
-                           .peers = node_.peers,
-                           .file = (is_coordinator ? "" : node_.home + '/') + "inventory.json",
-                           .cluster_id = node_.facts.cluster_id,
-                           .node_id = node_.facts.node_id,
-                           .hostname = node_.facts.hostname,
-                           .is_coordinator = is_coordinator,
-                           .services_of = [this](const ClusterMember& member) {
-                             return all_service_names(member, *node_.view.catalogue());
-                           }});
+  InventorySync& inventory = inventory_.emplace(InventorySync::Parts{
+      .state = node_.state,
+      .clock = node_.clock,
+      .log = node_.log,
+      .peers = node_.peers,
+      .file = (is_coordinator ? "" : node_.home + '/') + "inventory.json",
+      .cluster_id = node_.facts.cluster_id,
+      .node_id = node_.facts.node_id,
+      .hostname = node_.facts.hostname,
+      .is_coordinator = is_coordinator,
+      .services_of =
+          [this](const ClusterMember& member) { return all_service_names(member, *node_.view.catalogue()); },
+      .signer = [this] { return node_.leadership.signer(); },
+      .access_table = [this] { return table(); }});
   node_.peers.use_inventory([&inventory] { return inventory.view(); });
   return inventory.load();
 }

@@ -81,6 +81,7 @@ std::string audit_body(const AuditRecord& record, std::string_view node, WallTim
   append_member(out, "node", node);
   append_member(out, "actor", record.actor);
   append_member(out, "role", record.role);
+  if (!record.rule.empty() && record.decision == "allow") append_member(out, "rule", record.rule);
   append_member(out, "amr", record.amr);
   append_member(out, "jti", std::string_view(record.jti).substr(0, jti_shown));
   append_member(out, "peer", record.peer);

@@ -41,6 +41,8 @@ struct AuditRecord {
   std::uint64_t call = 0;  ///< pairs the start and the end of a call, between two starts of the node; 0: none
   std::string starts{};    ///< of a start record: the action of the call's last record
   bool params_cut = false;
+  std::string
+      rule{};  ///< the ids of the rules that have allowed it, separated by commas; empty: the role has
 
   /// Sets the digest and, when `in_full`, the parameters themselves. Beyond 128 KiB they are shortened, with `params_cut`.
   void set_params(const Value& value, bool in_full);

@@ -65,6 +65,8 @@ void set_actor(AuditRecord& record, const Caller& caller) {
   record.role = role_name(caller.role);
   record.amr = caller.amr;
   record.jti = caller.jti.substr(0, 8);
+  record.rule.clear();
+  for (const std::string& id : caller.rules) record.rule += (record.rule.empty() ? "" : ",") + id;
 }
 
 AuditRecord NodeAudit::record_of(const AuditedCall& call) const {

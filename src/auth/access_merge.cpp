@@ -73,6 +73,12 @@ std::vector<std::string> drop_ended_grants(AccessTable& table, const AccessTable
   return subjects;
 }
 
+void drop_removed_rules(AccessTable& table, const AccessTable& other) {
+  for (User& user : table.users)
+    std::erase_if(user.rules, [&](const Rule& rule) { return has_item(other.removed_rules, rule.id); });
+  add_missing(table.removed_rules, other.removed_rules);
+}
+
 /// Adds the entries of `others`; `combine` handles those whose `key` is in both lists.
 template <class Item, class Combine>
 void merge_by(std::vector<Item>& items, const std::vector<Item>& others, std::string Item::* key,
@@ -123,6 +129,20 @@ void add_keys(MergedTable& merged, User& user, const User& same) {
                   user.name, AccessTable::max_keys));
 }
 
+/// Adds the rules of the same user in another table, up to the limit.
+void add_rules(MergedTable& merged, User& user, const User& same) {
+  for (const Rule& rule : same.rules) {
+    if (std::ranges::find(user.rules, rule.id, &Rule::id) != user.rules.end()) continue;
+    const bool fits = user.rules.size() < TokenOrigin::max_rules;
+    if (fits)
+      user.rules.push_back(rule);
+    else
+      merged.table.removed_rules.push_back(rule.id);
+    merged.notes.push_back(fmt::format("the rule {} of {} {}", rule.id, user.name,
+                                       fits ? "was restored" : "is removed, because the user has too many"));
+  }
+}
+
 void add_users(MergedTable& merged, const std::vector<User>& others, WallTime now) {
   AccessTable& table = merged.table;
   for (const User& user : others) {
@@ -132,6 +152,7 @@ void add_users(MergedTable& merged, const std::vector<User>& others, WallTime no
       merged.notes.push_back(fmt::format("the user {} was restored", user.name));
     } else if (known->created == user.created) {
       add_keys(merged, *known, user);
+      add_rules(merged, *known, user);
     } else {
       table.removed_users.push_back({user.name, user.created});
       table.end_tokens_of(user.name, now);
@@ -224,7 +245,10 @@ bool has_revocations_of(const AccessTable& table, const AccessTable& other) {
 bool includes(const AccessTable& table, const AccessTable& other) {
   if (table.version <= other.version || table.version_of(other.last_writer()) < other.version) return false;
   // The history cannot tell restored tables of earlier releases apart, nor two copies of a running coordinator.
-  const auto is_still_user = [&](const User& user) { return has_recorded_removal(other, user); };
+  const auto is_removed_rule = [&](const Rule& rule) { return has_item(other.removed_rules, rule.id); };
+  const auto is_still_user = [&](const User& user) {
+    return has_recorded_removal(other, user) || std::ranges::any_of(user.rules, is_removed_rule);
+  };
   const auto is_unknown = [&](const auto& node) { return table.node_epoch(node.node_id) == 0; };
   return std::ranges::none_of(table.users, is_still_user) &&
          std::ranges::none_of(other.removed_nodes, is_unknown) &&
@@ -237,6 +261,7 @@ void add_removals(AccessTable& table, const AccessTable& other) {
     const std::uint64_t epoch = table.subject_epoch(subject);
     ended.emplace_back(std::move(subject), epoch);
   }
+  drop_removed_rules(table, other);
   add_revocations(table, other);
   for (const auto& [subject, epoch] : ended) {
     const AccessTable::RevokedSubject* const revoked = table.find_revoked_subject(subject);
@@ -255,6 +280,10 @@ MergedTable merge_tables(const AccessTable& own, const AccessTable& other, const
   for (const User& user : own.users)
     if (find_same_user(table, user) == nullptr)
       merged.notes.push_back(fmt::format("the user {} stays removed", user.name));
+  for (const User& user : own.users)
+    for (const Rule& rule : user.rules)
+      if (has_item(other.removed_rules, rule.id))
+        merged.notes.push_back(fmt::format("the rule {} of {} stays removed", rule.id, user.name));
   for (const AccessTable::RemovedNode& node : table.removed_nodes)
     if (node.epoch.current != own.node_epoch(node.node_id))
       merged.notes.push_back(fmt::format("the node {} stays removed", node.node_id));

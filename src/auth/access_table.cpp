@@ -124,6 +124,7 @@ bool AccessTable::is_revoked(const TokenOrigin& token) const noexcept {
                                [id](const RevokedToken& one) { return id.starts_with(one.id); });
   };
   if (is_listed(token.id) || std::ranges::any_of(token.ancestors, is_listed)) return true;
+  if (std::ranges::find_first_of(token.rules, removed_rules) != token.rules.end()) return true;
   const RevokedSubject* const revoked = find_revoked_subject(token.subject);
   if (revoked == nullptr || token.epoch == revoked->epoch.current) return false;
   if (is_comparable(revoked->epoch, token.epoch)) return true;
@@ -222,6 +223,29 @@ Result<void> AccessTable::remove_api_key(std::string_view id, WallTime now) {
   return fail(Errc::not_found, "no API key " + std::string(id.substr(0, 64)));
 }
 
+Result<void> AccessTable::add_rule(std::string_view user, Rule rule) {
+  User* const found = find(users, user);
+  if (found == nullptr) return no_user(user);
+  if (found->rules.size() >= TokenOrigin::max_rules)
+    return fail(Errc::conflict, fmt::format("{} has reached the limit of {} rules; remove one first", user,
+                                            TokenOrigin::max_rules));
+  std::size_t count = 0;
+  for (const User& each : users) count += each.rules.size();
+  if (count >= max_rules) return full("rules; remove one before you add another", max_rules);
+  found->rules.push_back(std::move(rule));
+  return {};
+}
+
+Result<void> AccessTable::remove_rule(std::string_view id) {
+  for (User& user : users) {
+    if (std::erase_if(user.rules, [id](const Rule& rule) { return rule.id == id; }) == 0) continue;
+    removed_rules.emplace_back(id);
+    return {};
+  }
+  return fail(Errc::not_found, "no rule " + std::string(id.substr(0, 64)),
+              Value{{"hint", "p2p_admin allow ls"}});
+}
+
 Result<void> AccessTable::remove_user(std::string_view name, WallTime now) {
   if (find_user(name) == nullptr) return no_user(name);
   if (find_revoked_subject(name) == nullptr && revoked_subjects.size() >= max_revoked)
@@ -316,6 +340,7 @@ void AccessTable::drop_expired(WallTime now) {
     if (revoked.until <= now) revoked.was_removed = false;
   keep_newest(removed_users, max_remembered);
   keep_newest(removed_api_keys, max_remembered);
+  keep_newest(removed_rules, max_remembered);
   // The last one stays until the coordinator has replaced it: a table without a key is invalid.
   const auto is_retired = [now](const VerificationKey& key) { return key.until && *key.until <= now; };
   if (!std::ranges::all_of(token_keys, is_retired)) std::erase_if(token_keys, is_retired);

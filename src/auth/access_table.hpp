@@ -26,6 +26,7 @@
 #include "base/result.hpp"
 #include "base/secret.hpp"
 #include "model/caller.hpp"
+#include "model/rule.hpp"
 
 namespace p2p {
 
@@ -43,7 +44,13 @@ struct User {
   WallTime created{};               ///< in whole seconds; tells users of the same name apart
   std::vector<std::string> keys{};  ///< Ed25519 public keys, 32 bytes each: one for each machine of the user
   std::vector<ApiKey> api_keys{};
-  std::uint64_t added = 0;  ///< see ApiKey::added
+  std::uint64_t added = 0;    ///< see ApiKey::added
+  std::vector<Rule> rules{};  ///< the oldest first
+
+  /// For Caller::user_id.
+  [[nodiscard]] std::int64_t id() const {
+    return std::chrono::floor<std::chrono::seconds>(created).time_since_epoch().count();
+  }
 };
 
 struct AccessTable {
@@ -51,7 +58,8 @@ struct AccessTable {
   static constexpr std::size_t max_bytes = 4 * 1024 * 1024;
 
   static constexpr std::size_t max_spent = 20'000;  ///< uses of join and claim tokens that have not expired
-  /// Removed users, and removed API keys. Only a merge with a table from before an older removal could undo it.
+  static constexpr std::size_t max_rules = 1'000;  ///< of all users; they take at most a third of `max_bytes`
+  /// Removed users, removed API keys and removed rules. Only a merge with a table from before an older removal could undo it.
   static constexpr std::size_t max_remembered = 5'000;
   /// Of each kind of revocation. They are kept although they have expired, in case the clock is wrong.
   static constexpr std::size_t min_kept = 1'000;
@@ -117,6 +125,7 @@ struct AccessTable {
   std::vector<RemovedNode> removed_nodes{};
   std::vector<VerificationKey> token_keys{};
   std::vector<std::string> gossip_keys{};  ///< 1 to 3 keys of 32 bytes; the first encrypts. Secret
+  std::vector<std::string> removed_rules{};
 
   [[nodiscard]] const User* find_user(std::string_view name) const noexcept;
   /// The user with this public key.
@@ -132,7 +141,7 @@ struct AccessTable {
   [[nodiscard]] std::uint64_t subject_epoch(std::string_view subject) const noexcept;
   [[nodiscard]] std::uint64_t node_epoch(std::string_view node_id) const noexcept;
 
-  /// Whether this token, or one with which it was obtained, was revoked.
+  /// Whether this token, or one with which it was obtained, was revoked, or a rule that it names was removed.
   [[nodiscard]] bool is_revoked(const TokenOrigin& token) const noexcept;
   /// Whether a certificate of this node is no longer accepted. Those of earlier releases have no `epoch`.
   [[nodiscard]] bool is_removed(std::string_view node_id, WallTime issued,
@@ -153,6 +162,10 @@ struct AccessTable {
   [[nodiscard]] Result<void> add_api_key(std::string_view user, ApiKey key);
   /// The tokens of its user are revoked as well: some were issued for this key. not_found.
   [[nodiscard]] Result<void> remove_api_key(std::string_view id, WallTime now);
+  /// not_found, or conflict when there are too many.
+  [[nodiscard]] Result<void> add_rule(std::string_view user, Rule rule);
+  /// not_found.
+  [[nodiscard]] Result<void> remove_rule(std::string_view id);
   /// The user's tokens are revoked as well. not_found.
   [[nodiscard]] Result<void> remove_user(std::string_view name, WallTime now);
   [[nodiscard]] Result<void> revoke_token(std::string id, WallTime until);

@@ -54,13 +54,22 @@ Value row_of(const ApiKey& key) {
   return row;
 }
 
+Value rule_row(const Rule& rule) {
+  return rule.to_value()
+      .set("id", rule.id)
+      .set("created", time_value(rule.created))
+      .set("by", rule.created_by);
+}
+
 Value row_of(const User& user) {
-  return {{"name", user.name},
-          {"role", role_name(user.role)},
-          {"created", time_value(user.created)},
-          {"added", count_value(user.added)},
-          {"keys", list_of(user.keys, encoded)},
-          {"api_keys", list_of(user.api_keys, [](const ApiKey& key) { return row_of(key); })}};
+  Value row{{"name", user.name},
+            {"role", role_name(user.role)},
+            {"created", time_value(user.created)},
+            {"added", count_value(user.added)},
+            {"keys", list_of(user.keys, encoded)},
+            {"api_keys", list_of(user.api_keys, [](const ApiKey& key) { return row_of(key); })}};
+  if (!user.rules.empty()) row.set("rules", list_of(user.rules, rule_row));
+  return row;
 }
 
 /// Reads members and remembers whether one was missing or wrong, so that the code reads like the document.
@@ -117,6 +126,16 @@ ApiKey read_api_key(Reader& reader, const Value& row) {
           reader.count(row["added"])};
 }
 
+Rule read_rule(Reader& reader, const Value& row) {
+  Result<Rule> rule = Rule::read(row);
+  reader.expect(rule.has_value());
+  if (!rule) return {};
+  rule->id = reader.text(row, "id");
+  rule->created = reader.time(row, "created");
+  rule->created_by = reader.text(row, "by");
+  return *std::move(rule);
+}
+
 Epoch read_epoch(Reader& reader, const Value& row, WallTime revoked) {
   if (row["epoch"].is_null()) return Epoch::from_time(revoked);
   return {reader.count(row["epoch"]),
@@ -151,6 +170,9 @@ void read_history(Reader& reader, const Value& document, AccessTable& table) {
   table.removed_api_keys =
       reader.optional_list<std::string>(document, "removed_api_keys", AccessTable::max_remembered,
                                         [&](const Value& row) { return reader.text(row, "id"); });
+  table.removed_rules =
+      reader.optional_list<std::string>(document, "removed_rules", AccessTable::max_remembered,
+                                        [&](const Value& row) { return reader.text(row, "id"); });
   table.spent_tokens = reader.optional_list<AccessTable::SpentToken>(
       document, "spent_tokens", AccessTable::max_spent,
       [&](const Value& row) { return read_spent(reader, row); });
@@ -167,6 +189,8 @@ User read_user(Reader& reader, const Value& row) {
                                        [&](const Value& key) { return reader.key(key); });
   user.api_keys = reader.list<ApiKey>(row, "api_keys", AccessTable::max_keys,
                                       [&](const Value& key) { return read_api_key(reader, key); });
+  user.rules = reader.optional_list<Rule>(row, "rules", TokenOrigin::max_rules,
+                                          [&](const Value& rule) { return read_rule(reader, rule); });
   return user;
 }
 
@@ -208,6 +232,7 @@ Secret AccessTable::serialise() const {
                                  {"history", list_of(history, writer)},
                                  {"removed_users", list_of(removed_users, removed_user)},
                                  {"removed_api_keys", list_of(removed_api_keys, removed_key)},
+                                 {"removed_rules", list_of(removed_rules, removed_key)},
                                  {"spent_tokens", list_of(spent_tokens, spent_row)},
                                  {"revoked_tokens", list_of(revoked_tokens, token)},
                                  {"revoked_subjects", list_of(revoked_subjects, subject)},

@@ -23,7 +23,8 @@ Caller caller_of(TokenClaims claims) {
           .jti = std::move(claims.jti),
           .amr = std::move(claims.amr),
           .scopes = std::move(claims.scopes),
-          .expires = claims.expires};
+          .expires = claims.expires,
+          .user_id = claims.user_id};
 }
 
 }  // namespace
@@ -91,6 +92,7 @@ Result<IssuedToken> Authenticator::issue(const TokenGrant& grant, WallTime now) 
   claims.role = grant.role;
   claims.scopes = grant.scopes;
   claims.ancestors = grant.ancestors;
+  claims.user_id = grant.user_id;
   if (table_) claims.epoch = table_->subject_epoch(grant.subject);
   claims.issued = claims.not_before = std::chrono::floor<std::chrono::seconds>(now);
   claims.expires = claims.issued + grant.lifetime;

@@ -30,6 +30,7 @@ struct TokenGrant {
   std::chrono::seconds lifetime{24 * 3600};
   std::string issued_by{};               ///< who requested it with a token or key of their own; not a claim
   std::vector<std::string> ancestors{};  ///< as in TokenOrigin
+  std::int64_t user_id = 0;              ///< as in Caller
 };
 
 struct IssuedToken {

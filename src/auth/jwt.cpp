@@ -62,6 +62,7 @@ TokenClaims claims_of(RawClaims raw, Role role) {
   claims.request = std::move(raw.req);
   claims.epoch = raw.epoch;
   claims.ancestors = std::move(raw.via);
+  claims.user_id = static_cast<std::int64_t>(raw.usr.value_or(0));
   return claims;
 }
 
@@ -122,6 +123,7 @@ Result<std::string> sign_token(const TokenClaims& claims, const KeyRing& keys, c
   if (!claims.request.empty()) body.set("req", claims.request);
   if (claims.epoch) body.set("epoch", static_cast<std::int64_t>(*claims.epoch));
   if (!claims.ancestors.empty()) body.set("via", Array(claims.ancestors.begin(), claims.ancestors.end()));
+  if (claims.user_id != 0) body.set("usr", claims.user_id);
   body.set("amr", split_at_commas(claims.amr));
   std::string token(keys.signing().header());
   token.append(".").append(base64url(json::dump(body)));

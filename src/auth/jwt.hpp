@@ -39,6 +39,7 @@ struct TokenClaims {
   std::string request{};
   std::optional<std::uint64_t> epoch{};  ///< this and the next: see model/token_origin.hpp
   std::vector<std::string> ancestors{};
+  std::int64_t user_id = 0;  ///< as in Caller
 };
 
 inline constexpr std::chrono::seconds token_leeway{30};

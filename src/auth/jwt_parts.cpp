@@ -207,7 +207,8 @@ Result<RawClaims> read_token_claims(std::string_view encoded) {
                    .nbf = reader.time("nbf"),
                    .exp = reader.time("exp"),
                    .epoch = reader.optional_count("epoch"),
-                   .via = reader.texts("via", TokenOrigin::max_ancestors)};
+                   .via = reader.texts("via", TokenOrigin::max_ancestors),
+                   .usr = reader.optional_count("usr")};
   if (reader.problem().empty() && !no_control(claims.sub)) reader.reject("sub");
   if (reader.problem().empty() && !no_control(claims.jti)) reader.reject("jti");
   if (!reader.problem().empty()) return malformed(reader.problem());

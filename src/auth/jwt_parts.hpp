@@ -31,8 +31,9 @@ struct RawClaims {
   std::string req;  ///< may be missing
   std::vector<std::string> scopes;
   double iat = 0, nbf = 0, exp = 0;
-  std::optional<std::uint64_t> epoch{};  ///< this and the next may be missing
+  std::optional<std::uint64_t> epoch{};  ///< this and the following may be missing
   std::vector<std::string> via{};
+  std::optional<std::uint64_t> usr{};
 };
 
 [[nodiscard]] Result<TokenParts> split_token(std::string_view token);

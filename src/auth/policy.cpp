@@ -34,11 +34,11 @@ bool needs_no_token(const RoutePolicy& route, bool loopback_node) noexcept {
   return false;
 }
 
-Result<void> check_access(const RoutePolicy& route, const Caller& caller) {
+Result<void> check_access(const RoutePolicy& route, const Caller& caller, Actions held) {
   const bool role_fits = caller.role == Role::node
                              ? route.allows_nodes
                              : route.min_role == Role::none || covers(caller.role, route.min_role);
-  if (!role_fits) {
+  if (!role_fits && (route.rules & held) == 0) {
     return fail(Errc::forbidden,
                 "this requires the " + std::string(role_name(route.min_role)) +
                     " role, but the token has the " + std::string(role_name(caller.role)) + " role",

@@ -9,6 +9,7 @@
 #include <p2p/context.hpp>
 
 #include "base/result.hpp"
+#include "model/action.hpp"
 #include "model/caller.hpp"
 
 namespace p2p {
@@ -31,6 +32,8 @@ struct RoutePolicy {
   bool accepts_returning = false;
   /// runs shell commands or shows their output, so a token with scopes also needs one that permits such commands
   bool runs_commands = false;
+  /// A user with a rule for one of these reaches the handler with any role. The handler must then ask Rights.
+  Actions rules = 0;
 };
 
 /// The policies that several routes share.
@@ -44,13 +47,22 @@ inline constexpr RoutePolicy read_cluster{
 inline constexpr RoutePolicy read_logs{.min_role = Role::operator_, .scope = "read:cluster"};
 /// A node that calls for a user does so over the link between nodes, never over HTTP with its own token.
 inline constexpr RoutePolicy call{.access = Access::by_method, .min_role = Role::viewer};
-inline constexpr RoutePolicy broadcast{.min_role = Role::operator_, .scope = "admin:broadcast"};
+inline constexpr RoutePolicy broadcast{
+    .min_role = Role::operator_, .scope = "admin:broadcast", .rules = actions_of(Action::unit, Action::call)};
 inline constexpr RoutePolicy control_services{.min_role = Role::operator_, .scope = "admin:services"};
-inline constexpr RoutePolicy deploy{.min_role = Role::admin, .scope = "admin:services"};
+inline constexpr RoutePolicy deploy{
+    .min_role = Role::admin, .scope = "admin:services", .rules = actions_of(Action::deploy)};
 inline constexpr RoutePolicy manage_access{.min_role = Role::admin, .scope = "admin:access"};
 inline constexpr RoutePolicy manage_nodes{.min_role = Role::admin, .scope = "admin:nodes"};
-inline constexpr RoutePolicy run_jobs{
-    .min_role = Role::admin, .scope = "admin:broadcast", .runs_commands = true};
+inline constexpr RoutePolicy run_jobs{.min_role = Role::admin,
+                                      .scope = "admin:broadcast",
+                                      .runs_commands = true,
+                                      .rules = actions_of(Action::run, Action::reboot)};
+inline constexpr RoutePolicy open_channels{
+    .min_role = Role::admin,
+    .scope = "admin:broadcast",
+    .runs_commands = true,
+    .rules = actions_of(Action::run, Action::shell, Action::cp, Action::forward)};
 
 /// Between nodes only; users have no access, whatever their role.
 inline constexpr RoutePolicy peer{.access = Access::peer, .min_role = Role::node, .allows_nodes = true};
@@ -60,7 +72,8 @@ inline constexpr RoutePolicy peer{.access = Access::peer, .min_role = Role::node
 /// Whether the route needs no token on such a node; a token that is sent anyway is ignored, even if invalid.
 [[nodiscard]] bool needs_no_token(const RoutePolicy& route, bool loopback_node) noexcept;
 
-/// Checks that `caller` may use a route that needs a token; forbidden names what is missing.
-[[nodiscard]] Result<void> check_access(const RoutePolicy& route, const Caller& caller);
+/// Checks that `caller` may use a route that needs a token; forbidden names what is missing. `held`: the
+/// actions for which the caller has rules.
+[[nodiscard]] Result<void> check_access(const RoutePolicy& route, const Caller& caller, Actions held = 0);
 
 }  // namespace p2p

@@ -173,6 +173,8 @@ Result<TokenGrant> grant_for_caller(TokenGrant grant, const TokenRequest& reques
   grant.amr = "token";
   grant.issued_by = caller.subject;
   grant.role = request.role.value_or(caller.role);
+  // A token that is requested for a role has only that role, so that a viewer's token is safe to hand on.
+  if (!request.role && grant.subject == caller.subject) grant.user_id = caller.user_id;
   const bool may_all = caller.role == Role::admin && caller.scopes.empty();
   if (may_all && (is_login(caller) || !policy.tokens_only_narrow)) return grant;
   return narrow_grant(std::move(grant), request, caller, now);

@@ -33,14 +33,18 @@ struct TaskRequest {
   std::string user{};
   Value params = Value::object();       ///< at most 1 MiB as JSON
   std::vector<UniqueFd> descriptors{};  ///< at most 4
+  bool is_by_rule = false;              ///< the task is refused if `user` has the uid of the node
 };
 
 struct ChannelRequest {
-  std::string id;    ///< unique; letters and digits. The audit records of both nodes have it
-  std::string node;  ///< where the channel ends
-  std::string user;  ///< of `--as`; empty: none
-  Value params;      ///< an object, not checked yet. It is recorded in the audit log
-  CallerPtr caller;  ///< an admin
+  std::string id;           ///< unique; letters and digits. The audit records of both nodes have it
+  std::string node;         ///< where the channel ends
+  std::string user;         ///< of `--as`; empty: none
+  Value params;             ///< an object, not checked yet. It is recorded in the audit log
+  CallerPtr caller;         ///< an admin, or a user whom ChannelKind::admit has admitted
+  bool is_relayed = false;  ///< it comes from the coordinator, and not from a client
+
+  [[nodiscard]] bool is_by_rule() const { return caller->role != Role::admin; }
 };
 
 struct ChannelKind {
@@ -50,6 +54,9 @@ struct ChannelKind {
   std::function<void(const ChannelRequest& request, SocketDone done)> open;
   /// On the node that the client is connected to, after the audit record. It may add to `params`.
   std::function<Result<void>(ChannelRequest& request)> prepare{};
+  /// On both nodes, first of all, for a caller who is not an admin: returns what Rights::admit does. Without it, only admins
+  /// may open this kind.
+  std::function<Result<CallerPtr>(const ChannelRequest& request)> admit{};
 };
 
 class ChannelHost {

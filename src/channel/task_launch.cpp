@@ -1,9 +1,11 @@
 #include "channel/task_launch.hpp"
 
 #include <filesystem>
+#include <vector>
 
 #include <fcntl.h>
 #include <poll.h>
+#include <pwd.h>
 #include <signal.h>
 #include <spawn.h>
 #include <sys/syscall.h>
@@ -26,6 +28,22 @@ Error root_is_off(const std::string& user) {
   return {Errc::forbidden, "--as " + user +
                                ": the root socket is off on this machine; enable it there with `systemctl "
                                "enable --now p2p-admin-root.socket`"};
+}
+
+/// The node's own account can read its keys and reach the root socket, under whatever name.
+Result<void> check_other_account(const std::string& user) {
+  constexpr std::size_t max_entry_bytes = std::size_t{64} << 10;
+  std::vector<char> buffer(max_entry_bytes);
+  passwd entry{}, *found = nullptr;
+  errno = ::getpwnam_r(user.c_str(), &entry, buffer.data(), buffer.size(), &found);
+  if (found == nullptr && errno != 0 && errno != ENOENT)
+    return system_failure("--as " + user, "looking up the account");
+  if (found == nullptr)
+    return fail(Errc::invalid_params, "--as " + user + ": the machine has no such account");
+  if (entry.pw_uid != ::geteuid()) return {};
+  return fail(Errc::forbidden, "--as " + user +
+                                   ": the node itself runs under this account, which no rule can allow; ask "
+                                   "an administrator for a rule with another account");
 }
 
 /// ChildProcess cannot serve here: it kills what its child leaves behind, and gives it no input.
@@ -109,6 +127,8 @@ Result<void> hand_over(int socket, const TaskRequest& request) {
 Result<UniqueFd> launch_task(const std::string& program, const TaskRequest& request) {
   if (!request.user.empty() && !is_account_name(request.user))
     return fail(Errc::invalid_params, "--as: expected the name of a Unix account, such as root");
+  if (auto checked = request.is_by_rule ? check_other_account(request.user) : Result<void>(); !checked)
+    return fail(checked.error());
   auto ends = socket_pair();
   if (!ends) return fail(ends.error());
   const Result<int> status = run_as_user(program, request, ends->second.get());

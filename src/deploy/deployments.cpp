@@ -11,8 +11,10 @@
 #include "base/pool_job.hpp"
 #include "deploy/deployment_page.hpp"
 #include "deploy/deployment_plan.hpp"
+#include "deploy/deployment_rights.hpp"
 #include "deploy/package.hpp"
 #include "model/protocol_level.hpp"
+#include "model/rights.hpp"
 #include "service_layer/live_events.hpp"
 
 namespace p2p {
@@ -296,12 +298,16 @@ Result<Value> Deployments::change(const std::string& service, const FleetNodes& 
   if (node_.peers.revocations().is_revoked(by)) return fail(Errc::unauthenticated, "revoked");
   const Result<Deployment> planned = plan(table_.snapshot().find(service));
   if (!planned) return fail(planned.error());
+  const Result<CallerPtr> admitted = node_.peers.rights().admit(
+      std::make_shared<const Caller>(by), {.action = Action::deploy, .object = service},
+      affected_nodes(table_.snapshot().find(service), *planned, nodes));
+  if (!admitted) return fail(admitted.error());
   if (is_dry_run) return deployment_page(*planned, nodes).set("dry_run", true);
   const auto edit = [&](DeploymentTable& table) -> Result<void> {
     Deployment* const current = table.find(service);
     Result<Deployment> next = plan(current);  // another node of this machine may have changed the table
     if (!next) return fail(next.error());
-    next->credential = by.credential;
+    next->credential = (*admitted)->credential;
     if (current == nullptr) return table.add(*std::move(next));
     *current = *std::move(next);
     return {};
@@ -310,7 +316,10 @@ Result<Value> Deployments::change(const std::string& service, const FleetNodes& 
     return fail(changed.error().code(), changed.error().message() + "; no node was changed",
                 changed.error().detail());
   ask_all({}, [] {});  // tells them the new version
-  return deployment_page(*table_.snapshot().find(service), nodes);
+  Value page = deployment_page(*table_.snapshot().find(service), nodes);
+  if (const std::vector<std::string>& rules = (*admitted)->rules; !rules.empty())
+    page.set("rules", Array(rules.begin(), rules.end()));
+  return page;
 }
 
 /// In local mode any node may write the table, and one of protocol level 1 would drop the canaries from it.
@@ -326,13 +335,19 @@ void Deployments::deploy(const Value& body, const Caller& by, Done done) {
   if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
   Result<DeploymentRequest> read = DeploymentRequest::read(body);
   if (!read) return done(fail(read.error()));
+  if (by.role != Role::admin && is_package_of_other_service(table_.snapshot(), read->service, read->package))
+    return done(fail(Errc::forbidden,
+                     "package: it belongs to another service, so deploying it requires the admin role"));
   auto begin = [this, request = *read, by, done = std::move(done)](const ServiceReport& own) mutable {
     const FleetNodes nodes = fleet(&own);
     if (auto checked = request.is_canary ? check_canaries_survive(nodes) : Result<void>(); !checked)
       return done(fail(checked.error()));
     const Author author{by.subject, rfc3339(node_.clock.wall())};
-    done(change(request.service, nodes, request.is_dry_run, by,
-                [&](const Deployment* current) { return plan_deployment(current, request, nodes, author); }));
+    done(change(request.service, nodes, request.is_dry_run, by, [&](const Deployment* current) {
+      Result<Deployment> next = plan_deployment(current, request, nodes, author);
+      if (next && by.role != Role::admin) pin_to_planned_nodes(*next);
+      return next;
+    }));
   };
   ask_all(read->service, [this, service = read->service, begin = std::move(begin)]() mutable {
     report_one(service, std::move(begin));

@@ -2,6 +2,7 @@
 
 #include "files/copy_request.hpp"
 #include "files/piece_links.hpp"
+#include "model/rights.hpp"
 
 namespace p2p {
 namespace {
@@ -12,12 +13,22 @@ class FilesFeature final : public Feature {
     node.peers.accept(pieces_route, std::bind_front(&PieceLinks::accept, &links_));
     node.channels.add({.name = "files",
                        .open = std::bind_front(&FilesFeature::open, this),
-                       .prepare = std::bind_front(&FilesFeature::add_ticket, this)});
+                       .prepare = std::bind_front(&FilesFeature::add_ticket, this),
+                       .admit = std::bind_front(&FilesFeature::admit, this)});
   }
 
   void begin_stop() override { links_.close_all(); }
 
  private:
+  /// A copy that is passed on between nodes reads files on its source too.
+  [[nodiscard]] Result<CallerPtr> admit(const ChannelRequest& channel) const {
+    const Result<CopyRequest> request = CopyRequest::parse(channel.params);
+    if (!request) return fail(request.error());
+    Rights::Nodes nodes{channel.node};
+    if (!request->source.empty() && !channel.is_relayed) nodes.push_back(request->source);
+    return node_.peers.rights().admit(channel.caller, {.action = Action::cp, .account = channel.user}, nodes);
+  }
+
   Result<void> add_ticket(ChannelRequest& channel) const {
     const Result<CopyRequest> request = CopyRequest::parse(channel.params);
     if (!request) return fail(request.error());
@@ -39,8 +50,10 @@ class FilesFeature final : public Feature {
   void open(const ChannelRequest& channel, SocketDone done) {
     const Result<CopyRequest> request = CopyRequest::parse(channel.params);
     if (!request) return done(fail(request.error()));
-    TaskRequest task{
-        .kind = "files", .user = channel.user, .params = Value{{"request", request->to_value()}}};
+    TaskRequest task{.kind = "files",
+                     .user = channel.user,
+                     .params = Value{{"request", request->to_value()}},
+                     .is_by_rule = channel.is_by_rule()};
     if (request->source.empty()) return node_.channels.start_task(std::move(task), std::move(done));
     links_.connect(request->source, channel.params["ticket"],
                    [this, task = std::move(task), done = std::move(done)](Result<UniqueFd> source) mutable {

@@ -2,8 +2,18 @@
 
 #include "channel/sockets.hpp"
 #include "model/error_table.hpp"
+#include "model/rights.hpp"
 
 namespace p2p {
+namespace {
+
+/// None when the ticket is an administrator's.
+std::optional<TokenOrigin> admitted_by_rules(const PieceTicket& ticket) {
+  std::optional<TokenOrigin> credential = TokenOrigin::read(ticket.credential);
+  return credential && !credential->rules.empty() ? credential : std::nullopt;
+}
+
+}  // namespace
 
 struct PieceLinks::Serving {
   Serving(NodeContext& context, std::weak_ptr<const void> owner, AuditEvent start)
@@ -39,6 +49,11 @@ void PieceLinks::accept(const PeerCall& call,
   Result<PieceTicket> ticket =
       gate_.admit(node_.leadership.signer(), document.is_string() ? document.as_string() : "",
                   call.from.subject, node_.clock.wall());
+  if (const auto credential = ticket ? admitted_by_rules(*ticket) : std::nullopt;
+      credential && !node_.peers.rights().confirms(
+                        *credential, {.action = Action::cp, .account = ticket->user}, node_.peers.self()))
+    ticket =
+        fail(Errc::forbidden, "no rule allows " + ticket->subject + " to copy from " + node_.peers.self());
   AuditEvent event = call.event;
   event.action = "files.serve";
   event.object = call.from.subject;
@@ -87,7 +102,8 @@ void PieceLinks::start_serving(const PieceTicket& ticket, std::shared_ptr<Servin
   };
   node_.channels.start_task({.kind = "files",
                              .user = ticket.user,
-                             .params = Value{{"request", ticket.request}, {"serves_pieces", true}}},
+                             .params = Value{{"request", ticket.request}, {"serves_pieces", true}},
+                             .is_by_rule = admitted_by_rules(ticket).has_value()},
                             std::move(on_started));
 }
 

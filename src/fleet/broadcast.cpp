@@ -174,7 +174,11 @@ Result<void> may_broadcast(const Caller& caller, const OfferedMethod* method) {
   if (!covers(caller.role, method->policy.role))
     return fail(Errc::forbidden, method->path + " needs role " + std::string(role_name(method->policy.role)) +
                                      ", this token has " + std::string(role_name(caller.role)));
-  if (!method->policy.broadcastable)
+  return check_broadcastable(method);
+}
+
+Result<void> check_broadcastable(const OfferedMethod* method) {
+  if (method != nullptr && !method->policy.broadcastable)
     return fail(
         Errc::forbidden, method->path + " cannot be broadcast: the service does not allow it",
         Value{{"hint", "call it on one node at a time: p2p_admin call SERVICE.METHOD --target NODE"}});

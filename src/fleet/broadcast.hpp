@@ -89,5 +89,7 @@ struct ChosenNodes {
 
 /// forbidden when `caller` lacks the role for the method, or the method does not allow broadcasts.
 [[nodiscard]] Result<void> may_broadcast(const Caller& caller, const OfferedMethod* method);
+/// The part of that which does not depend on the caller.
+[[nodiscard]] Result<void> check_broadcastable(const OfferedMethod* method);
 
 }  // namespace p2p

@@ -115,7 +115,7 @@ void run_before_start(const Clock& clock, const std::function<void(Peers& peers,
 
 Value forwarded_actor(const Caller& by) { return {{"subject", by.subject}, {"role", role_name(by.role)}}; }
 
-Result<AuditEvent> forwarded_event(const PeerCall& call, std::string action, std::string object) {
+Result<AuditEvent> forwarded_event(const PeerCall& call, std::string action, std::string object, Role least) {
   const Value &subject = call.body["actor"]["subject"], &role = call.body["actor"]["role"];
   if (!subject.is_string() || !role.is_string() || !is_subject(subject.as_string()))
     return fail(
@@ -126,8 +126,9 @@ Result<AuditEvent> forwarded_event(const PeerCall& call, std::string action, std
   by->subject = subject.as_string();
   by->role = role_of(role.as_string());
   by->amr = "node";
-  if (!covers(by->role, Role::operator_))
-    return fail(Errc::forbidden, "this requires the operator role", Value{{"reason", "role"}});
+  if (!covers(by->role, least))
+    return fail(Errc::forbidden, "this requires the " + std::string(role_name(least)) + " role",
+                Value{{"reason", "role"}});
   AuditEvent event = call.event;
   event.caller = std::move(by);
   event.peer = "via " + call.from.subject + ' ' + event.peer;

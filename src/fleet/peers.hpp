@@ -160,6 +160,7 @@ class Peers {
   }
   void cancel(RpcCall& call) const { network_.rpc->cancel(call); }
   [[nodiscard]] Revocations& revocations() const noexcept { return network_.rpc->revocations(); }
+  [[nodiscard]] const Rights& rights() const { return revocations().rights(); }
 
   /// Calls a method on many nodes. `on_row` gets each node's row as it arrives, and `done` runs after the last one.
   void call_all(BroadcastOptions options, std::vector<std::string> nodes, BroadcastOrigin origin,
@@ -190,8 +191,8 @@ void run_before_start(const Clock& clock, const std::function<void(Peers& peers,
 
 /// The member `actor` of a command that a node forwards for a user. The user's token is never sent to another node.
 [[nodiscard]] Value forwarded_actor(const Caller& by);
-/// The audit event of such a command, with that user as its caller. forbidden when the user is not at least an operator.
-[[nodiscard]] Result<AuditEvent> forwarded_event(const PeerCall& call, std::string action,
-                                                 std::string object);
+/// The audit event of such a command, with that user as its caller. forbidden when the user has a lower role than `least`.
+[[nodiscard]] Result<AuditEvent> forwarded_event(const PeerCall& call, std::string action, std::string object,
+                                                 Role least = Role::operator_);
 
 }  // namespace p2p

@@ -25,7 +25,7 @@ void list_channels(const OpenChannels& channels, ApiContext& api, const Request&
   const std::string_view node = query->get("node");
   if (auto allowed = check_may_open(api, node); !allowed)
     return respond_error(api, request, exchange, allowed.error());
-  Value rows = channels.list();
+  Value rows = channels.list(*request.caller);
   if (!node.empty())
     std::erase_if(rows.make_array(), [&](const Value& row) { return row["node_id"] != Value(node); });
   respond_json(api, request, exchange, Value{{"channels", std::move(rows)}});
@@ -84,7 +84,11 @@ void open_for_client(OpenChannels& channels, Random& random, ApiContext& api, co
                 [&api, &exchange, headers = *std::move(headers), is_websocket = wants_websocket(request.http),
                  copy = copy_request(request)](Result<RawConnectionHandler> take) {
                   const Request& opened = **copy;
-                  if (!take && is_websocket) take = refuse_websocket(take.error());
+                  if (!take && is_websocket) {
+                    if (take.error().code() == Errc::forbidden)
+                      audit_refusal(api, opened, "role", take.error().message());
+                    take = refuse_websocket(take.error());
+                  }
                   if (!take) return respond_error(api, opened, exchange, take.error());
                   record_response(api, opened.route, 101, opened.trace, opened.route->pattern,
                                   opened.started);
@@ -93,14 +97,15 @@ void open_for_client(OpenChannels& channels, Random& random, ApiContext& api, co
 }
 
 Result<OpenChannels::Opening> read_opening(const PeerCall& call, const std::string& self) {
-  Result<AuditEvent> event = forwarded_event(call, {}, {});
+  Result<AuditEvent> event = forwarded_event(call, {}, {}, Role::viewer);
   if (!event) return fail(event.error());
-  if (event->caller->role != Role::admin)
-    return fail(Errc::forbidden, "this requires the admin role", Value{{"reason", "role"}});
   const Value &kind = call.body["kind"], &id = call.body["id"], &user = call.body["as"],
               &credential = call.body["credential"];
   auto caller = std::make_shared<Caller>(*event->caller);
   if (!credential.is_null()) caller->credential = TokenOrigin::read(credential);
+  // The scope of the route lets only a coordinator send this.
+  if (const Value& user_id = call.body["user_id"]; user_id.kind() == Value::Kind::integer)
+    caller->user_id = user_id.as_int();
   const auto is_id_character = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; };
   if (!kind.is_string() || !user.is_string() || !id.is_string() || id.as_string().empty() ||
       id.as_string().size() > max_channel_id || !std::ranges::all_of(id.as_string(), is_id_character) ||
@@ -110,7 +115,7 @@ Result<OpenChannels::Opening> read_opening(const PeerCall& call, const std::stri
                 "malformed (field kind, id, as or credential); check that both nodes run the same release");
   return OpenChannels::Opening{
       .kind = kind.as_string(),
-      .request = {id.as_string(), self, user.as_string(), call.body["params"], std::move(caller)},
+      .request = {id.as_string(), self, user.as_string(), call.body["params"], std::move(caller), true},
       .event = *std::move(event),
       .from_node = call.from.subject};
 }
@@ -125,7 +130,7 @@ void add_channel_routes(NodeContext& node, OpenChannels& channels) {
       });
   // clang-format off
   node.add_routes({
-      {.verb = "GET", .pattern = "/channels", .handler = bound(&list_channels, channels), .policy = policies::run_jobs,
+      {.verb = "GET", .pattern = "/channels", .handler = bound(&list_channels, channels), .policy = policies::open_channels,
        .query = {"node"},
        .doc = {.id = "listChannels", .tag = "Administration",
                .summary = "List the open shells, file transfers and forwarded connections that pass through this node",
@@ -136,7 +141,7 @@ void add_channel_routes(NodeContext& node, OpenChannels& channels) {
       // OpenAPI cannot describe what follows an upgrade; docs/protocol/channels.md does.
       {.verb = "GET", .pattern = "/channels/{node}/{kind}",
        .handler = std::bind_front(&open_for_client, std::ref(channels), std::ref(node.random)),
-       .policy = policies::run_jobs, .query = {"as", "params"}}});
+       .policy = policies::open_channels, .query = {"as", "params"}}});
   // clang-format on
 }
 

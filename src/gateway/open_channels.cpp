@@ -3,6 +3,7 @@
 #include "channel/login_user.hpp"
 #include "model/error_table.hpp"
 #include "model/protocol_level.hpp"
+#include "model/rights.hpp"
 
 namespace p2p {
 namespace {
@@ -46,8 +47,19 @@ Result<void> OpenChannels::check(const Opening& opening) const {
   return {};
 }
 
+Result<void> OpenChannels::admit(Opening& opening) const {
+  if (!opening.request.is_by_rule()) return {};
+  const ChannelKind& kind = *node_.channels.find(opening.kind);
+  if (!kind.admit) return fail(Errc::forbidden, "this requires the admin role", Value{{"reason", "role"}});
+  Result<CallerPtr> admitted = kind.admit(opening.request);
+  if (!admitted) return fail(std::move(admitted.error()));
+  opening.event.caller = opening.request.caller = *std::move(admitted);
+  return {};
+}
+
 void OpenChannels::open(Opening opening, Reply reply) {
   if (auto checked = check(opening); !checked) return reply(fail(checked.error()));
+  if (auto admitted = admit(opening); !admitted) return reply(fail(admitted.error()));
   const Number number = ++last_;
   Entry& entry = entries_[number] = Entry{std::move(opening), rfc3339(node_.clock.wall()), std::move(reply)};
   AuditEvent& event = entry.opening.event;
@@ -85,6 +97,7 @@ void OpenChannels::pass_on(Number number, const Opening& opening) {
              {"params", request.params},
              {"actor", forwarded_actor(*request.caller)}};
   if (const auto& credential = request.caller->credential) body.set("credential", credential->to_value());
+  if (request.is_by_rule()) body.set("user_id", request.caller->user_id);
   node_.peers.connect(channel_route, {.node = request.node, .body = std::move(body)},
                       [this, number](Result<RawConnection> connection) {
                         if (!connection) return close(number, connection.error());
@@ -151,10 +164,12 @@ void OpenChannels::close_all() {
     close(entries_.begin()->first, Error(Errc::unavailable, node_.peers.self() + " is stopping"));
 }
 
-Value OpenChannels::list() const {
+Value OpenChannels::list(const Caller& caller) const {
   Value rows = Value::array();
   for (const auto& [number, entry] : entries_) {
     const ChannelRequest& request = entry.opening.request;
+    if (caller.role != Role::admin && !is_same_user(caller, request.caller->subject, request.caller->user_id))
+      continue;
     rows.push_back(Value{{"id", request.id},
                          {"kind", entry.opening.kind},
                          {"node_id", request.node},

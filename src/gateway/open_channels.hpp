@@ -39,7 +39,8 @@ class OpenChannels {
 
   void open(Opening opening, Reply reply);
   /// The rows of GET /channels.
-  [[nodiscard]] Value list() const;
+  /// A user who is not an admin sees only her own.
+  [[nodiscard]] Value list(const Caller& caller) const;
   void close_to_lost_nodes(const ClusterView& view);
   void close_all();
 
@@ -54,6 +55,7 @@ class OpenChannels {
   using Number = std::uint64_t;
 
   [[nodiscard]] Result<void> check(const Opening& opening) const;
+  [[nodiscard]] Result<void> admit(Opening& opening) const;
   void reach(Number number);
   void pass_on(Number number, const Opening& opening);
   void on_reached(Number number, SpliceEnd far_end);

@@ -132,7 +132,8 @@ void CommandTasks::start(const system_service::DetachedOrder& order, Reply done)
       {.kind = "command",
        .user = order.user,
        .params = task_params(order),
-       .descriptors = *std::move(descriptors)},
+       .descriptors = *std::move(descriptors),
+       .is_by_rule = order.is_by_rule},
       [alive = std::weak_ptr(alive_), finish = std::move(finish)](const Result<UniqueFd>& started) {
         if (!alive.expired()) finish(started);
       });

@@ -101,6 +101,7 @@ Value JobRecord::to_value(bool with_nodes) const {
       {"retry_of", request.body["retry_of"]},
       {"protocol_level", protocol_level}};
   request.add_mode(document);
+  if (!by.rules.empty()) document.set("rules", Array(by.rules.begin(), by.rules.end()));
   if (request.is_reboot()) document.set("timeout_ms", request.timeout().count());
   if (!with_nodes) return document;
   Value rows = Value::array();
@@ -143,6 +144,7 @@ Value JobRecord::to_saved() const {
                            {"role", role_name(by.role)},
                            {"jti", by.jti},
                            {"amr", by.amr},
+                           {"user_id", by.user_id},
                            {"credential", by.credential ? by.credential->to_value() : Value()},
                            {"scopes", std::move(scopes)}});
 }
@@ -174,6 +176,8 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   job.by.credential = TokenOrigin::read(caller["credential"]);
   if (!job.by.credential)  // saved by an earlier release
     job.by.credential = {job.by.subject, job.by.jti, WallTime(std::chrono::seconds(job.started_seconds))};
+  job.by.user_id = number_of(caller["user_id"]);
+  job.by.rules = job.by.credential->rules;
   if (const Value& scopes = caller["scopes"]; scopes.is_array())
     for (const Value& scope : scopes.as_array()) job.by.scopes.push_back({text_in(scope)});
   if (job.id.empty() || !saved["nodes"].is_array())

@@ -8,6 +8,7 @@
 #include "jobs/jobs_feature.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/lists/read_nodes.hpp"
+#include "service_layer/lists/where.hpp"
 
 namespace p2p {
 namespace {
@@ -80,6 +81,11 @@ void start_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange
     };
     if (!api.node.audit().writable()) return recorded(refusal());
     event.object = job["job_id"].as_string();
+    if (const Value& rules = job["rules"]; !rules.is_null()) {
+      auto admitted = std::make_shared<Caller>(*event.caller);
+      admitted->rules = rules.get<std::vector<std::string>>();
+      event.caller = std::move(admitted);
+    }
     event.outcome = "started";
     event.params = Value{{"nodes", job["total_count"]}};
     for (Member& member : what_runs.make_object()) event.params.set(member.first, std::move(member.second));
@@ -138,7 +144,8 @@ void list_jobs(ApiContext& api, const Request& request, HttpExchange& exchange) 
   all.include_self = true;
   all.include_left = true;
   read_nodes(
-      api, request, "list_jobs", Value::object(), choose_nodes(all, api.node.known_nodes(), {}).ids,
+      api, request, "list_jobs", query->has("node") ? Value{{"node", query->get("node")}} : Value::object(),
+      choose_nodes(all, api.node.known_nodes(), {}).ids,
       [found, limit = *limit](FanOutRow& row) {
         if (!row.ok() || !row.result.is_array()) return;
         found->total += row.result.size();
@@ -229,7 +236,7 @@ void job_output(ApiContext& api, const Request& request, HttpExchange& exchange)
 std::vector<Route> job_routes(Jobs& jobs) {
   // clang-format off
   return {
-      {.verb = "POST", .pattern = "/jobs", .handler = bound(&start_job, jobs), .policy = policies::run_jobs,
+      {.verb = "POST", .pattern = "/jobs", .handler = with_where(bound(&start_job, jobs)), .policy = policies::run_jobs,
        .doc = {.id = "startJob", .tag = "Administration", .summary = "Run a shell command on many nodes",
                .description = "The job is saved to disk before the response is sent, and continues if the "
                               "client disconnects.",
@@ -237,9 +244,10 @@ std::vector<Route> job_routes(Jobs& jobs) {
                .errors = {Errc::invalid_params, Errc::node_not_found, Errc::overloaded, Errc::unavailable,
                           Errc::audit_unavailable}}},
       {.verb = "GET", .pattern = "/jobs", .handler = &list_jobs, .policy = policies::run_jobs,
-       .query = {"limit"},
+       .query = {"limit", "node"},
        .doc = {.id = "listJobs", .tag = "Administration",
                .summary = "List the jobs of all nodes, newest first",
+               .parameters = {{"node", "jobs_node"}},
                .response = R"({"type": "object", "required": ["jobs", "total", "nodes"], "properties": {
                  "jobs": {"type": "array", "items": {"$ref": "#/components/schemas/Job"}},
                  "total": {"type": "integer"}, "nodes": {"$ref": "#/components/schemas/ReadNodes"}}})"}},

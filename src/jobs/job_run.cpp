@@ -45,8 +45,11 @@ std::chrono::milliseconds time_to_return_for(const JobRequest& request) {
 }
 
 /// The job watches the credential itself, and must be able to stop its commands once that is revoked.
-CallerPtr without_credential(Caller caller) {
+CallerPtr caller_of_job(const JobRecord& job) {
+  Caller caller = job.by;
   caller.credential.reset();
+  caller.rules.clear();  // each node names its own
+  caller.job = job.id;
   return std::make_shared<const Caller>(std::move(caller));
 }
 
@@ -59,7 +62,7 @@ JobRun::JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_p
       log_(std::move(log)),
       feed_(std::make_shared<JobFeed>(log_)),
       hooks_(std::move(hooks)),
-      by_(without_credential(job_.by)),
+      by_(caller_of_job(job_)),
       revocation_(calls.peers.revocations().watch(job_.by.credential, [this] { on_revoked(); })),
       commands_(job_.nodes.size()),
       is_end_published_(!job_.ended_at.empty()) {

@@ -7,6 +7,7 @@
 #include "fleet/broadcast.hpp"
 #include "jobs/job_reading.hpp"
 #include "model/protocol_level.hpp"
+#include "model/rights.hpp"
 
 namespace p2p {
 namespace {
@@ -14,6 +15,14 @@ namespace {
 constexpr std::string_view id_digits = "0123456789abcdefghjkmnpqrstvwxyz";
 constexpr std::size_t id_length = 6;
 constexpr std::chrono::seconds max_age_of_nodes{1};
+
+CallerPtr caller_behind(const Context& call) {
+  return static_cast<const CallRecord*>(call.owner)->identity();
+}
+
+Error no_such_job(const std::string& job) {
+  return {Errc::not_found, "no job " + job.substr(0, 300), Value{{"hint", "p2p_admin jobs"}}};
+}
 
 Error not_started(const Error& why) {
   return {Errc::unavailable,
@@ -143,7 +152,9 @@ Result<JobRecord> Jobs::plan(JobStart& start) {
   job.started_at = rfc3339(now);
   job.started_seconds = std::chrono::floor<std::chrono::seconds>(now).time_since_epoch().count();
   job.request = *std::move(request);
-  job.by = start.by;
+  const Result<CallerPtr> by = admit(start.by, job);
+  if (!by) return fail(by.error());
+  job.by = **by;
   job.by.expires = WallTime::max();  // it continues when the token of its user has expired
   if (!job.by.scopes.empty())        // those of the route were checked
     job.by.scopes = {{"rpc:system/start_command"},
@@ -151,6 +162,17 @@ Result<JobRecord> Jobs::plan(JobStart& start) {
                      {"rpc:system/follow_command"},
                      {"rpc:system/stop_command"}};
   return job;
+}
+
+Result<CallerPtr> Jobs::admit(const Caller& by, const JobRecord& job) const {
+  CallerPtr caller = std::make_shared<const Caller>(by);
+  if (by.role == Role::admin) return caller;
+  if (const std::string first = text_in(job.request.body["retry_of"]);
+      !first.empty() && !is_job_of(by, first))
+    return fail(no_such_job(first));
+  Rights::Nodes nodes;
+  for (const JobNode& node : job.nodes) nodes.push_back(node.id);
+  return parts_.peers.rights().admit_job(caller, job.request.user(), job.request.body["reboot"], nodes);
 }
 
 /// The job stands still while its machine is down, so the nodes of that machine go last, and the job's own node last of all.
@@ -217,12 +239,35 @@ void Jobs::stop() {
 JobRun& Jobs::run_of(const std::string& job) const {
   const auto found = std::ranges::find_if(runs_, [&](const JobRun& each) { return each.job().id == job; });
   if (found != runs_.end()) return *found;
-  throw Error(Errc::not_found, "no job " + job.substr(0, 300), Value{{"hint", "p2p_admin jobs"}});
+  throw no_such_job(job);
 }
 
-std::vector<Value> Jobs::list() const {
+bool Jobs::is_job_of(const Caller& user, const std::string& job) const {
+  return std::ranges::any_of(runs_, [&](const JobRun& run) {
+    return run.job().id == job && is_same_user(user, run.job().by.subject, run.job().by.user_id);
+  });
+}
+
+bool Jobs::is_by_rule(const Context& call) const { return !caller_behind(call)->rules.empty(); }
+
+void Jobs::check_visible(const Context& call, const std::string& job) const {
+  if (is_by_rule(call) && !is_job_of(*caller_behind(call), job)) throw no_such_job(job);
+}
+
+std::vector<Value> Jobs::list_visible(const Context& call, const std::string& node) const {
+  return list(*caller_behind(call), node);
+}
+
+std::vector<Value> Jobs::list(const Caller& caller, const std::string& node) const {
   std::vector<Value> all;
-  for (const JobRun& run : runs_) all.push_back(run.document(false));
+  for (const JobRun& run : runs_) {
+    const JobRecord& job = run.job();
+    if (!caller.rules.empty() && !is_same_user(caller, job.by.subject, job.by.user_id)) continue;
+    if (node.empty())
+      all.push_back(run.document(false));
+    else if (const auto row = std::ranges::find(job.nodes, node, &JobNode::id); row != job.nodes.end())
+      all.push_back(run.document(false).set("nodes", Value::array({row->to_value()})));
+  }
   return all;
 }
 
@@ -245,13 +290,10 @@ Value Jobs::cancel(const std::string& job) {
 }
 
 std::shared_ptr<const void> Jobs::when_revoked(const Context& call, std::function<void()> end) {
-  const CallerPtr caller = static_cast<const CallRecord*>(call.owner)->identity();
-  return parts_.peers.revocations().watch(caller->credential, std::move(end));
+  return parts_.peers.revocations().watch(caller_behind(call)->credential, std::move(end));
 }
 
-bool Jobs::is_revocable(const Context& call) const {
-  return static_cast<const CallRecord*>(call.owner)->identity()->credential.has_value();
-}
+bool Jobs::is_revocable(const Context& call) const { return caller_behind(call)->credential.has_value(); }
 
 void Jobs::add_hooks(const void* instance, system_service::CommandHooks hooks) {
   hooks_.insert_or_assign(instance, std::move(hooks));

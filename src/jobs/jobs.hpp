@@ -68,8 +68,11 @@ class Jobs final : public system_service::NodeJobs {
   /// instance starts no such command until `reopen_commands`.
   [[nodiscard]] Result<void> close_commands();
   void reopen_commands();
+  /// Whether this node keeps the job, and `user` has started it.
+  [[nodiscard]] bool is_job_of(const Caller& user, const std::string& job) const;
 
-  [[nodiscard]] std::vector<Value> list() const override;
+  /// All of them, or only her own for a caller whom a rule has admitted.
+  [[nodiscard]] std::vector<Value> list(const Caller& caller = {}, const std::string& node = {}) const;
   [[nodiscard]] Value find(const std::string& job) const override;
   [[nodiscard]] Value request_of(const std::string& job) const override;
   [[nodiscard]] std::shared_ptr<system_service::JobRows> read(const std::string& job,
@@ -78,6 +81,9 @@ class Jobs final : public system_service::NodeJobs {
   [[nodiscard]] std::shared_ptr<const void> when_revoked(const Context& call,
                                                          std::function<void()> end) override;
   [[nodiscard]] bool is_revocable(const Context& call) const override;
+  [[nodiscard]] bool is_by_rule(const Context& call) const override;
+  void check_visible(const Context& call, const std::string& job) const override;
+  [[nodiscard]] std::vector<Value> list_visible(const Context& call, const std::string& node) const override;
   [[nodiscard]] system_service::DetachedCommands* detached() const override { return parts_.detached; }
   void add_hooks(const void* instance, system_service::CommandHooks hooks) override;
   void remove_hooks(const void* instance) override { hooks_.erase(instance); }
@@ -93,6 +99,7 @@ class Jobs final : public system_service::NodeJobs {
   void order_for_reboot(std::vector<JobNode>& nodes);
   [[nodiscard]] Result<void> check_room();
   [[nodiscard]] Result<JobRecord> plan(JobStart& start);
+  [[nodiscard]] Result<CallerPtr> admit(const Caller& by, const JobRecord& job) const;
   void save_and_start(JobRecord job, std::function<void(Result<Value>)> done);
   JobRun& add(JobRecord job, std::shared_ptr<JobLog> log);
   void remove_old();

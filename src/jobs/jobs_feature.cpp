@@ -2,6 +2,7 @@
 
 #include "hosting/service_actions.hpp"
 #include "jobs/node_detached.hpp"
+#include "model/rights.hpp"
 
 namespace p2p {
 namespace {
@@ -15,6 +16,9 @@ class JobsFeature final : public Feature {
                [&node](const JobRecord& job) { node.audit.append(job_end_record(job)); }, &detached_},
               node.facts.node_id, node.home + "/jobs") {
     node.add_routes(job_routes(jobs_));
+    node.channels.add({.name = "input",
+                       .open = std::bind_front(&NodeDetached::open_input, &detached_),
+                       .admit = std::bind_front(&JobsFeature::admit_input, this, std::cref(node.peers))});
     node.actions.set_system_guard(
         {.close = [this] { return jobs_.close_commands(); }, .reopen = [this] { jobs_.reopen_commands(); }});
     node.loop.post([this] { jobs_.resume(); });
@@ -25,6 +29,15 @@ class JobsFeature final : public Feature {
   void begin_stop() override { jobs_.stop(); }
 
  private:
+  /// Only the node that keeps a job knows whose it is, so a user with a rule must be connected to that node.
+  [[nodiscard]] Result<CallerPtr> admit_input(const Peers& peers, const ChannelRequest& request) const {
+    Result<CallerPtr> admitted =
+        peers.rights().admit(request.caller, {.action = Action::run, .is_follow_up = true}, {request.node});
+    if (!admitted || request.is_relayed || jobs_.is_job_of(*request.caller, text_in(request.params["job"])))
+      return admitted;
+    return fail(Errc::not_found, "job: " + peers.self() + " has no such job of " + request.caller->subject);
+  }
+
   NodeDetached detached_;
   Jobs jobs_;
 };

@@ -13,7 +13,6 @@ NodeDetached::NodeDetached(NodeContext& node)
       reboot_file_(node.home + "/reboot.json"),
       tasks_(node.loop, node.channels, node.state, node.home + "/commands"),
       reboot_(node.clock, machine(), saved_reboot()) {
-  node.channels.add({.name = "input", .open = std::bind_front(&CommandTasks::open_input, &tasks_)});
   node.loop.post([this, alive = std::weak_ptr(alive_)] {
     if (!alive.expired()) reboot_.resume();
   });

@@ -4,6 +4,8 @@
 // Threads: the main loop. Lifetime: no callback runs after its destruction.
 #pragma once
 
+#include <utility>
+
 #include <system/detached_commands.hpp>
 
 #include "feature/feature.hpp"
@@ -14,11 +16,14 @@ namespace p2p {
 
 class NodeDetached final : public system_service::DetachedCommands {
  public:
-  /// Adds the channel kind `input`.
   explicit NodeDetached(NodeContext& node);
 
   /// Call it once a second.
   void tick();
+  /// Serves the channel kind `input`.
+  void open_input(const ChannelRequest& request, SocketDone done) {
+    tasks_.open_input(request, std::move(done));
+  }
 
   [[nodiscard]] bool knows(const std::string& job) const override;
   void start(system_service::DetachedOrder order, Reply done) override;

@@ -54,6 +54,11 @@ struct Caller {
   /// The caller's work ends when this is revoked. Services and nodes have none.
   std::optional<TokenOrigin> credential{};
   PassedRule passed_rule{};
+  /// Tells users of the same name apart. Only a user's own login, and a coordinator that forwards her request, set it;
+  /// without it no rule applies (rights.hpp).
+  std::int64_t user_id = 0;
+  std::string job{};                 ///< the job that calls for this user; empty: she calls herself
+  std::vector<std::string> rules{};  ///< the ids of the rules by which this node has admitted the request
 
   /// Whether the scopes permit calling `path` on `node`. Always true without scopes.
   [[nodiscard]] bool may_call(const MethodPath& path, std::string_view node) const;

@@ -3,7 +3,14 @@
 #include <utility>
 #include <vector>
 
+#include "model/rights.hpp"
+
 namespace p2p {
+
+const Rights& Revocations::rights() const {
+  static const Rights none;
+  return rule_.rights != nullptr ? *rule_.rights : none;
+}
 
 Revocations::Watch Revocations::watch(const std::optional<TokenOrigin>& credential,
                                       std::function<void()> end) {

@@ -20,10 +20,13 @@
 
 namespace p2p {
 
+class Rights;
+
 /// Decides which credentials are revoked. `number` is the same on all loops, and higher for each new rule.
 struct RevocationRule {
   std::uint64_t number = 0;
   std::function<bool(const TokenOrigin&)> is_revoked{};
+  std::shared_ptr<const Rights> rights{};  ///< of the same access table; null: there are no rules
 };
 
 class Revocations {
@@ -55,6 +58,9 @@ class Revocations {
     caller.passed_rule.set(rule_.number);
     return false;
   }
+
+  /// The rules of users that hold now. Do not keep the reference.
+  [[nodiscard]] const Rights& rights() const;
 
  private:
   RevocationRule rule_;

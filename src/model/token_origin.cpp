@@ -8,6 +8,16 @@ namespace {
 
 bool is_count(const Value& value) { return value.kind() == Value::Kind::integer && value.as_int() >= 0; }
 
+bool read_ids(const Value& list, std::size_t most, std::vector<std::string>& ids) {
+  if (list.is_null()) return true;
+  if (!list.is_array() || list.size() > most) return false;
+  for (const Value& id : list.as_array()) {
+    if (!id.is_string()) return false;
+    ids.push_back(id.as_string());
+  }
+  return true;
+}
+
 }  // namespace
 
 Value TokenOrigin::to_value() const {
@@ -16,12 +26,13 @@ Value TokenOrigin::to_value() const {
                  {"issued", std::chrono::floor<std::chrono::seconds>(issued).time_since_epoch().count()}};
   if (epoch) document.set("epoch", static_cast<std::int64_t>(*epoch));
   if (!ancestors.empty()) document.set("ancestors", Array(ancestors.begin(), ancestors.end()));
+  if (!rules.empty()) document.set("rules", Array(rules.begin(), rules.end()));
   return document;
 }
 
 std::optional<TokenOrigin> TokenOrigin::read(const Value& document) {
   constexpr std::int64_t max_seconds = 9'000'000'000;  // the year 2255; WallTime ends in 2262
-  const Value &issued = document["issued"], &epoch = document["epoch"], &ancestors = document["ancestors"];
+  const Value &issued = document["issued"], &epoch = document["epoch"];
   if (!document["subject"].is_string() || !document["id"].is_string() || !is_count(issued) ||
       !(epoch.is_null() || is_count(epoch)))
     return std::nullopt;
@@ -29,12 +40,9 @@ std::optional<TokenOrigin> TokenOrigin::read(const Value& document) {
                          .id = document["id"].as_string(),
                          .issued = WallTime(std::chrono::seconds(std::min(issued.as_int(), max_seconds)))};
   if (!epoch.is_null()) credential.epoch = static_cast<std::uint64_t>(epoch.as_int());
-  if (ancestors.is_null()) return credential;
-  if (!ancestors.is_array() || ancestors.size() > max_ancestors) return std::nullopt;
-  for (const Value& ancestor : ancestors.as_array()) {
-    if (!ancestor.is_string()) return std::nullopt;
-    credential.ancestors.push_back(ancestor.as_string());
-  }
+  if (!read_ids(document["ancestors"], max_ancestors, credential.ancestors) ||
+      !read_ids(document["rules"], max_rules, credential.rules))
+    return std::nullopt;
   return credential;
 }
 

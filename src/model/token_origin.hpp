@@ -18,6 +18,7 @@ namespace p2p {
 
 struct TokenOrigin {
   static constexpr std::size_t max_ancestors = 16;  ///< each adds about 50 bytes to a token
+  static constexpr std::size_t max_rules = 100;     ///< of one user
 
   std::string subject;
   std::string id;  ///< the claim `jti`
@@ -26,6 +27,8 @@ struct TokenOrigin {
   std::optional<std::uint64_t> epoch{};
   /// The ids of the tokens with which this one was obtained, directly or through others.
   std::vector<std::string> ancestors{};
+  /// The ids of the rules that have allowed the work. It ends when one of them is removed.
+  std::vector<std::string> rules{};
 
   [[nodiscard]] Value to_value() const;
   /// Nothing unless `document` is a valid result of `to_value`.

@@ -28,6 +28,8 @@ void write_caller(const Caller& caller, const std::string& node, std::string& ou
     document.set("scopes", std::move(scopes));
   }
   if (caller.credential) document.set("credential", caller.credential->to_value());
+  if (caller.user_id != 0) document.set("user_id", caller.user_id);
+  if (caller.user_id != 0 && !caller.job.empty()) document.set("job", caller.job);
   json::write(document, out);
 }
 
@@ -75,6 +77,17 @@ Result<void> CallerDecoder::define(std::uint32_t number, std::string_view json) 
     caller->role_hint = node_ +
                         " is a worker and cannot make calls with the admin role; send the call to the " +
                         "coordinator, or to the node where it should run";
+  }
+  // A worker can assert any name, so rules apply only to what a coordinator forwards.
+  if (const Value& user_id = (*document)["user_id"]; user_id.kind() == Value::Kind::integer) {
+    if (max_role_ == Role::admin) {
+      caller->user_id = user_id.as_int();
+      caller->job = text_of((*document)["job"]);
+    } else if (caller->role_hint.empty()) {
+      caller->role_hint = node_ +
+                          " is a worker, and rules do not apply to the calls that it forwards; if a rule "
+                          "allows this call, send it to the coordinator";
+    }
   }
   caller->jti = text_of((*document)["jti"]);
   caller->amr = text_of((*document)["amr"]);

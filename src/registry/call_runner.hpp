@@ -143,6 +143,7 @@ class CallRunner {
   /// Ends the calls whose credential `rule` revokes, and all other work of this loop that runs on one.
   void end_revoked(RevocationRule rule);
   [[nodiscard]] Revocations& revocations() noexcept { return revocations_; }
+  [[nodiscard]] const Rights& rights() const { return revocations_.rights(); }
 
  private:
   /// The trace that log lines written under `context` belong to.

@@ -4,6 +4,7 @@
 #include <new>
 
 #include "base/memory_budget.hpp"
+#include "model/rights.hpp"
 #include "registry/call_runner.hpp"
 #include "registry/home_loop_call.hpp"
 
@@ -13,6 +14,14 @@ namespace {
 /// A method's timeout applies to each of a broadcast's calls, not to all of them together.
 constexpr std::int64_t longest_broadcast_ns = 3'600'000'000'000;
 
+/// A rule allows a user's own call. The calls that a service makes for her have only her role, on every node.
+CallerPtr without_rules(CallerPtr caller, const Rights& rights) {
+  if (caller == nullptr || rights.rules_of(*caller).empty()) return caller;
+  auto plain = std::make_shared<Caller>(*caller);
+  plain->user_id = 0;
+  return plain;
+}
+
 /// Converts a service's call to a request; moves the arguments out of the call.
 CallRequest make_request(CallRecord& record) {
   detail::PendingCall& call = *record.pending;
@@ -20,7 +29,7 @@ CallRequest make_request(CallRecord& record) {
   request.path = {call.service, call.method};
   request.target = call.target;
   request.params = std::move(call.arguments);
-  request.caller = record.identity();
+  request.caller = without_rules(record.identity(), record.runner->rights());
   request.options.trace = {record.context.trace[0], record.context.trace[1]};
   request.options.span = record.span;
   request.options.trace_flags = record.trace_flags;

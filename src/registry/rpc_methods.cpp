@@ -7,6 +7,7 @@
 #include "model/maintenance.hpp"
 #include "model/may_have_run.hpp"
 #include "model/record_methods.hpp"
+#include "model/rights.hpp"
 
 namespace p2p {
 namespace {
@@ -167,14 +168,17 @@ Result<bool> RPCMethods::is_remote_call(const CallRequest& request, bool is_loca
   return elsewhere->is_remote(request.target, request.path, is_local);
 }
 
-/// A caller whose role is too low is refused here, by `dispatch`, and not on the other node.
+/// A caller whose role and rules are not enough is refused here already. The other node checks again.
 void RPCMethods::send_remote(CallRequest request, RpcCall& call) {
   if (refuses(request.path)) return refuse(call, runner_.stats().unknown(), draining_error());
   if (revocations().is_revoked(*request.caller))
     return refuse(call, runner_.stats().unknown(), revoked_error(*request.caller));
   if (const MethodEntry* known = find_public(request.path);
-      known != nullptr && !covers(request.caller->role, known->role))
-    return dispatch(std::move(request), call);
+      known != nullptr && !covers(request.caller->role, known->role)) {
+    const std::string_view node = runner_.remote_router()->target_node_id(request.target);
+    if (auto admitted = check_rules(request, *known, call, node); !admitted)
+      return refuse(call, known->stats, std::move(admitted.error()));
+  }
   call.trace_start_.path = request.path.text();
   call.trace_start_.is_remote = true;
   call.trace_start_.node = runner_.remote_router()->target_node_id(request.target);
@@ -218,25 +222,39 @@ void RPCMethods::dispatch(CallRequest request, RpcCall& call) {
   // Without a record the call has ended already, and `call` may be destroyed.
 }
 
-Result<void> RPCMethods::check_permission(const CallRequest& request, const MethodEntry& method,
+void RPCMethods::record_denial(const CallRequest& request, const MethodEntry& method, const RpcCall& call,
+                               std::string_view reason) {
+  if (audit_ == nullptr) return;
+  AuditedCall denied;
+  denied.caller = request.caller;
+  denied.peer = call.peer();
+  denied.path = method.path;
+  denied.trace = request.options.trace;
+  audit_->record_denial(denied, reason);
+}
+
+Result<void> RPCMethods::check_rules(CallRequest& request, const MethodEntry& method, const RpcCall& call,
+                                     std::string_view node) {
+  const Rights::Nodes nodes(node.empty() ? 0 : 1, std::string(node));
+  Result<CallerPtr> admitted =
+      runner_.rights().admit_call(request.caller, request.path, request.params, method.role, nodes);
+  if (!admitted) {
+    record_denial(request, method, call, "role");
+    return fail(std::move(admitted.error()));
+  }
+  request.caller = *std::move(admitted);
+  return {};
+}
+
+Result<void> RPCMethods::check_permission(CallRequest& request, const MethodEntry& method,
                                           const RpcCall& call) {
-  const Caller& caller = *request.caller;
-  if (revocations().is_revoked(caller)) return fail(revoked_error(caller));
-  const bool role = covers(caller.role, method.role);
-  if (!role || !caller.may_call(request.path, runner_.node_id())) {
-    if (audit_ != nullptr) {
-      AuditedCall denied;
-      denied.caller = request.caller;
-      denied.peer = call.peer();
-      denied.path = method.path;
-      denied.trace = request.options.trace;
-      audit_->record_denial(denied, role ? "scope" : "role");
-    }
-    Error error(Errc::forbidden, role ? "the token lacks the scope rpc:" + method.path
-                                      : method.path + " needs role " + std::string(role_name(method.role)) +
-                                            ", this token has " + std::string(role_name(caller.role)));
-    if (!role && !caller.role_hint.empty()) error.with("hint", caller.role_hint);
-    return fail(std::move(error));
+  if (revocations().is_revoked(*request.caller)) return fail(revoked_error(*request.caller));
+  if (!covers(request.caller->role, method.role)) [[unlikely]] {
+    if (auto admitted = check_rules(request, method, call, runner_.node_id()); !admitted) return admitted;
+  }
+  if (!request.caller->may_call(request.path, runner_.node_id())) {
+    record_denial(request, method, call, "scope");
+    return fail(Errc::forbidden, "the token lacks the scope rpc:" + method.path);
   }
   if (refuses(request.path)) return fail(draining_error());
   const bool full = in_flight_.is_reached();

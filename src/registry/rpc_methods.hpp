@@ -1,7 +1,7 @@
 // RPCMethods: runs requests from outside the node. It finds the public method, checks the caller's role and
 // scopes, limits the number of concurrent calls and writes audit records and traces.
 //
-// Order of the checks: the method exists, role and scope, then the parameters.
+// Order of the checks: the method exists, role or rule, scope, then the parameters.
 //
 // A request whose target is another node, or for a method that only other nodes offer, is forwarded
 // (RemoteRouter); the other node then checks it.
@@ -152,8 +152,13 @@ class RPCMethods {
   [[nodiscard]] Error draining_error() const;
   void dispatch(CallRequest request, RpcCall& call);
   void wait_for_service(CallRequest request, RpcCall& call, const ServiceEntry& entry);
-  [[nodiscard]] Result<void> check_permission(const CallRequest& request, const MethodEntry& method,
+  [[nodiscard]] Result<void> check_permission(CallRequest& request, const MethodEntry& method,
                                               const RpcCall& call);
+  /// For a caller whose role is too low. If a rule admits the call on `node`, the request gets the admitted caller.
+  [[nodiscard]] Result<void> check_rules(CallRequest& request, const MethodEntry& method, const RpcCall& call,
+                                         std::string_view node);
+  void record_denial(const CallRequest& request, const MethodEntry& method, const RpcCall& call,
+                     std::string_view reason);
   void prepare_audit(const CallRequest& request, const MethodEntry& method, RpcCall& call);
   void refuse(RpcCall& call, CallStats::MethodId id, Error error);
   void refuse_unknown(const CallRequest& request, RpcCall& call, Error error);

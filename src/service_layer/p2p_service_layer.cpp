@@ -6,8 +6,10 @@
 #include "auth/host_check.hpp"
 #include "model/error_table.hpp"
 #include "model/may_have_run.hpp"
+#include "model/rights.hpp"
 #include "service_layer/http/gzip.hpp"
 #include "service_layer/http/request_rate.hpp"
+#include "service_layer/lists/where.hpp"
 #include "service_layer/problem.hpp"
 
 namespace p2p {
@@ -18,7 +20,7 @@ std::vector<Route> all_routes(std::span<const Route> additional) {
                            cache_routes(), page_routes(), openapi_routes(), mcp_routes(), problem_routes()})
     all.insert(all.end(), more.begin(), more.end());
   all.insert(all.end(), additional.begin(), additional.end());
-  return all;
+  return with_selectors(std::move(all));
 }
 
 namespace {
@@ -134,6 +136,7 @@ void P2PServiceLayer::run_idempotent(const Request& request, HttpExchange& excha
     request_digest.add(std::to_string(part.size())).add(":").add(part);
   // A replay checks no rights of the method, so the user's token with fewer rights must not get the response.
   request_digest.add(role_name(request.caller->role));
+  request_digest.add(std::to_string(request.caller->user_id));
   for (const Scope& scope : request.caller->scopes) request_digest.add(" ").add(scope.text);
   const bool gzip_accepted = accepts_gzip(request.headers.accept_encoding);
   const auto outcome =
@@ -233,7 +236,10 @@ bool P2PServiceLayer::authorize(Request& request, HttpExchange& exchange) {
   if (caller) {
     request.caller = *std::move(caller);
     Result<void> allowed = check_request_rate(api_, request);
-    if (allowed) allowed = check_access(policy, *request.caller);
+    if (allowed)
+      allowed =
+          check_access(policy, *request.caller,
+                       policy.rules == 0 ? Actions{} : api_.runner.rights().actions_held(*request.caller));
     if (allowed) return true;
     respond_error(api_, request, exchange, allowed.error());
   } else {

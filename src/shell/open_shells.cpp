@@ -37,10 +37,11 @@ void OpenShells::load(const std::string& id) {
     return node_.log.warn("Shell", "{} is damaged; ending that shell", path(id, ".json"));
   owner = {(*saved)["subject"].as_string(), (*saved)["as"].as_string(),
            TokenOrigin::read((*saved)["opened_with"]), TokenOrigin::read((*saved)["attached_with"])};
+  if (const Value& role = (*saved)["role"]; role.is_string()) owner.role = role_of(role.as_string());
 }
 
 Result<void> OpenShells::save(const std::string& id, const Owner& owner) const {
-  Value saved{{"subject", owner.subject}, {"as", owner.account}};
+  Value saved{{"subject", owner.subject}, {"as", owner.account}, {"role", role_name(owner.role)}};
   if (owner.opened_with) saved.set("opened_with", owner.opened_with->to_value());
   if (owner.attached_with) saved.set("attached_with", owner.attached_with->to_value());
   // No shell survives a power failure.
@@ -72,7 +73,11 @@ void OpenShells::start(const ChannelRequest& request, SocketDone done) {
     return done(fail(Errc::overloaded, fmt::format("{} has reached its limit of {} shells; close one of them",
                                                    request.node, max_shells)));
   Owner owner{request.caller->subject, request.user, request.caller->credential};
+  owner.role = request.caller->role;
   Result<std::vector<UniqueFd>> descriptors = create_files(request.id, owner);
+  if (descriptors && request.is_by_rule())
+    if (auto marked = recordings_.set_owner(request.id, *request.caller); !marked)
+      descriptors = fail(marked.error());
   if (!descriptors) {
     remove_files(request.id);
     return done(fail(Errc::unavailable, "no shell was started, because it cannot be recorded: " +
@@ -83,7 +88,8 @@ void OpenShells::start(const ChannelRequest& request, SocketDone done) {
   node_.channels.start_task({.kind = "shell",
                              .user = request.user,
                              .params = Value{{"id", request.id}},
-                             .descriptors = *std::move(descriptors)},
+                             .descriptors = *std::move(descriptors),
+                             .is_by_rule = request.is_by_rule()},
                             std::move(done));
 }
 
@@ -103,6 +109,8 @@ Result<UniqueFd> OpenShells::attach(const std::string& id, const ChannelRequest&
   if (!request.user.empty() && request.user != owner.account)
     return fail(Errc::invalid_params, "--as " + request.user + ": the shell runs under another account");
   owner.attached_with = request.caller->credential;
+  if (owner.attached_with)
+    owner.attached_with->rules.clear();  // the shell depends on the rule that opened it
   // A full disk must not lock the user out. The credential that opened the shell is saved in any case.
   if (auto saved = save(id, owner); !saved)
     node_.log.warn("Shell",
@@ -137,7 +145,8 @@ void OpenShells::record_end(const std::string& id, const Owner& owner) const {
   if (!owner.account.empty()) params.set("as", owner.account);
   auto caller = std::make_shared<Caller>();
   caller->subject = owner.subject;
-  caller->role = Role::admin;
+  caller->role = owner.role;
+  if (owner.opened_with) caller->rules = owner.opened_with->rules;
   node_.audit.record({.caller = std::move(caller),
                       .peer = {},
                       .action = "shell.end",

@@ -31,6 +31,7 @@ class OpenShells {
     std::string subject, account;
     /// Of the first and of the latest connection. Revoking either ends the shell.
     std::optional<TokenOrigin> opened_with{}, attached_with{};
+    Role role = Role::admin;
   };
 
   void load(const std::string& id);

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "base/file_io.hpp"
+#include "base/staged_file.hpp"
 #include "shell/cast_events.hpp"
 #include "shell/recorder.hpp"
 
@@ -22,6 +23,8 @@ struct StoredRecording {
   WallTime changed;
   std::uint64_t size = 0;
 };
+
+std::string owner_line(const Caller& user) { return fmt::format("{} {}\n", user.subject, user.user_id); }
 
 /// The oldest first.
 std::vector<StoredRecording> list_recordings(const std::filesystem::path& folder) {
@@ -49,6 +52,15 @@ Result<UniqueFd> RecordingFiles::create(const std::string& id) const {
   // It waits only while `is_running` tests the lock.
   if (!file || ::flock(file.get(), LOCK_EX) != 0) return system_failure(path(id).native(), "creating");
   return file;
+}
+
+Result<void> RecordingFiles::set_owner(const std::string& id, const Caller& user) const {
+  return write_atomically(owner_path(id), owner_line(user), {.is_durable = false});
+}
+
+bool RecordingFiles::belongs_to(const std::string& id, const Caller& user) const {
+  constexpr std::size_t max_owner_line = 1024;
+  return user.user_id != 0 && read_text(owner_path(id), max_owner_line) == owner_line(user);
 }
 
 Result<UniqueFd> RecordingFiles::open(const std::string& id) const {
@@ -90,6 +102,7 @@ std::vector<RemovedRecording> RecordingFiles::prune(const RecordingLimits& limit
     if (reason.empty() || is_running(each.id)) continue;
     const bool has_failed = ::unlink(path(each.id).c_str()) != 0;
     if (has_failed) reason = system_failure(path(each.id).native(), "removing").error().message();
+    if (!has_failed) (void)::unlink(owner_path(each.id).c_str());
     removed.push_back({each.id, std::move(reason), has_failed});
     --count;
     size -= each.size;

@@ -12,6 +12,7 @@
 #include "base/clock.hpp"
 #include "base/result.hpp"
 #include "base/unique_fd.hpp"
+#include "model/caller.hpp"
 
 namespace p2p {
 
@@ -35,6 +36,9 @@ class RecordingFiles {
 
   /// An empty file, locked until the descriptor and its copies are closed.
   [[nodiscard]] Result<UniqueFd> create(const std::string& id) const;
+  /// Marks the recording as that of a user whom a rule has admitted, in the file ID.owner.
+  [[nodiscard]] Result<void> set_owner(const std::string& id, const Caller& user) const;
+  [[nodiscard]] bool belongs_to(const std::string& id, const Caller& user) const;
   /// For reading; not_found when there is none.
   [[nodiscard]] Result<UniqueFd> open(const std::string& id) const;
   [[nodiscard]] bool is_running(const std::string& id) const;
@@ -45,6 +49,10 @@ class RecordingFiles {
   [[nodiscard]] std::filesystem::path path(const std::string& id) const { return folder_ / (id + ".cast"); }
 
  private:
+  [[nodiscard]] std::filesystem::path owner_path(const std::string& id) const {
+    return folder_ / (id + ".owner");
+  }
+
   std::filesystem::path folder_;
 };
 

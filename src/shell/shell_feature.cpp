@@ -4,6 +4,7 @@
 
 #include "base/file_io.hpp"
 #include "base/pool_job.hpp"
+#include "model/rights.hpp"
 #include "shell/open_shells.hpp"
 
 namespace p2p {
@@ -21,8 +22,12 @@ class ShellFeature final : public Feature {
  public:
   explicit ShellFeature(NodeContext& node)
       : node_(node), recordings_(node.state.path() / node.home / "recordings"), shells_(node, recordings_) {
-    node.channels.add({.name = "shell", .open = std::bind_front(&ShellFeature::open_shell, this)});
-    node.channels.add({.name = "recording", .open = std::bind_front(&ShellFeature::open_recording, this)});
+    node.channels.add({.name = "shell",
+                       .open = std::bind_front(&ShellFeature::open_shell, this),
+                       .admit = std::bind_front(&ShellFeature::admit, this, "attach")});
+    node.channels.add({.name = "recording",
+                       .open = std::bind_front(&ShellFeature::open_recording, this),
+                       .admit = std::bind_front(&ShellFeature::admit, this, "id")});
   }
 
   void tick() override {
@@ -32,6 +37,19 @@ class ShellFeature final : public Feature {
   }
 
  private:
+  /// `member`: the parameter that names an earlier shell. Only the node that has it knows whose it is.
+  [[nodiscard]] Result<CallerPtr> admit(const char* member, const ChannelRequest& request) const {
+    const bool is_earlier = !request.params[member].is_null();
+    Result<CallerPtr> admitted = node_.peers.rights().admit(
+        request.caller, {.action = Action::shell, .account = request.user, .is_follow_up = is_earlier},
+        {request.node});
+    if (!admitted || !is_earlier || request.node != node_.peers.self()) return admitted;
+    const Result<std::string> id = read_shell_id(request.params, member);
+    if (!id) return fail(id.error());
+    if (recordings_.belongs_to(*id, *request.caller)) return admitted;
+    return fail(Errc::not_found, request.node + " has no shell " + *id + " of " + request.caller->subject);
+  }
+
   void open_shell(const ChannelRequest& request, SocketDone done) {
     if (request.params["attach"].is_null()) return shells_.start(request, std::move(done));
     const Result<std::string> id = read_shell_id(request.params, "attach");

@@ -2,8 +2,10 @@
 
 #include "control/control.hpp"
 #include "deploy/deploy.hpp"
+#include "facts/facts_feature.hpp"
 #include "files/files_feature.hpp"
 #include "gateway/gateway_feature.hpp"
+#include "history/history_feature.hpp"
 #include "hosting/builtin_instance.hpp"
 #include "jobs/jobs_feature.hpp"
 #include "node/impl/parts.hpp"
@@ -24,9 +26,10 @@ Result<void> P2PAdminSystem::Parts::install_features() {
       if (print_on_terminal && !live.current().log_file.empty()) print_on_terminal("warning: " + text);
     });
   };
+  const auto records = [this](NodeContext& given) { return install_records(given, loop); };
   const std::vector<std::function<Installed(NodeContext&)>> all{
-      install_records, install_jobs,    install_gateway, install_files,
-      install_shell,   install_control, install_deploy,  reachability};
+      records,         install_jobs,   install_gateway, install_files,   install_shell,
+      install_control, install_deploy, install_facts,   install_history, reachability};
   for (const auto& install : all) {
     Installed feature = install(*context);
     if (!feature) return fail(std::move(feature.error()));
@@ -103,9 +106,11 @@ void P2PAdminSystem::Parts::use_access_table(const AccessTablePtr& table) {
         "the updated list of users, revocations and keys cannot be used: {}; this node still checks "
         "tokens against the previous list, so the latest changes, including revocations, have no effect here",
         used.error().message());
-  const RevocationRule rule{++applied_tables,
-                            [table](const TokenOrigin& token) { return table->is_revoked(token); }};
+  RevocationRule rule{++applied_tables,
+                      [table](const TokenOrigin& token) { return table->is_revoked(token); },
+                      access->rights_for_side_loops(*table)};
   for (const auto& side : sides) side->use_access_table(table, rule);
+  rule.rights = access->rights(*table);
   runner->end_revoked(rule);
   cluster->set_keys(std::vector<Secret>(table->gossip_keys.begin(), table->gossip_keys.end()));
   if (RedisCache* const redis = results->redis()) redis->use_gossip_keys(table->gossip_keys);

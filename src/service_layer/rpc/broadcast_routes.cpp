@@ -1,6 +1,8 @@
 // POST /admin/broadcast, and GET and DELETE of a broadcast by its id.
 #include <p2p/convert.hpp>
 
+#include "model/rights.hpp"
+#include "service_layer/lists/where.hpp"
 #include "service_layer/rpc/broadcasts.hpp"
 
 namespace p2p {
@@ -19,6 +21,20 @@ Value plan(ApiContext& api, const Value& rows, const ChosenNodes& nodes, const M
 
 }  // namespace
 
+/// A user who is not an operator needs a rule even for methods that she may call on one node.
+Result<CallerPtr> admit_broadcast(const ApiContext& api, const CallerPtr& caller, const MethodPath& path,
+                                  const Value& params, const Rights::Nodes& nodes) {
+  const CatalogueViewPtr offers = api.node.catalogue();
+  const OfferedMethod* const method = offers->describe(path.text());
+  const Role needed = std::max(Role::operator_, method == nullptr ? Role::operator_ : method->policy.role);
+  Result<CallerPtr> admitted = covers(caller->role, needed)
+                                   ? caller
+                                   : api.runner.rights().admit_call(caller, path, params, needed, nodes);
+  if (!admitted) return admitted;
+  if (auto allowed = check_broadcastable(method); !allowed) return fail(std::move(allowed.error()));
+  return admitted;
+}
+
 void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exchange, Value body) {
   const auto refuse = [&](const Error& error) { respond_error(api, request, exchange, error); };
   Result<BroadcastOptions> options = BroadcastOptions::read(std::move(body));
@@ -26,11 +42,12 @@ void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exch
   const std::string method = options->method;
   const Result<MethodPath> path = MethodPath::parse(method);
   if (!path) return refuse(path.error());
-  const CatalogueViewPtr offers = api.node.catalogue();
-  if (auto allowed = may_broadcast(*request.caller, offers->describe(path->text())); !allowed)
-    return refuse(allowed.error());
   const Value nodes = api.node.cluster_nodes();
   ChosenNodes chosen = choose_nodes(*options, nodes["nodes"], request.trace);
+  const Result<CallerPtr> by = admit_broadcast(api, request.caller, *path, options->params, chosen.ids);
+  if (!by) return refuse(by.error());
+  Request admitted = request;
+  admitted.caller = *by;
   if (options->dry_run) return respond_json(api, request, exchange, plan(api, nodes["nodes"], chosen, *path));
   if (!api.node.audit().writable()) return refuse(api.node.audit().cannot_record("the command was not run"));
   if (api.broadcasts->full())
@@ -39,10 +56,10 @@ void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exch
                             " broadcasts are already running on this node; try again later",
                         Value{{"retry_after", 1}}));
   AuditEvent event =
-      make_audit_event(request, "broadcast", path->text() + '@' + std::to_string(chosen.ids.size()));
+      make_audit_event(admitted, "broadcast", path->text() + '@' + std::to_string(chosen.ids.size()));
   event.outcome = "started";
   api.node.audit().record(event);  // not waited for: each node records its call itself
-  api.broadcasts->run(request, exchange, *std::move(options), std::move(chosen));
+  api.broadcasts->run(admitted, exchange, *std::move(options), std::move(chosen));
 }
 
 namespace {
@@ -50,7 +67,7 @@ namespace {
 void broadcast(ApiContext& api, const Request& request, HttpExchange& exchange) {
   Result<Value> body = json::parse(request.http.body, api.settings.json, 2);  // down to each parameter
   if (!body) return respond_error(api, request, exchange, body.error());
-  start_broadcast(api, request, exchange, *std::move(body));
+  resolve_where_in(api, request, exchange, *std::move(body), &start_broadcast);
 }
 
 void state(ApiContext& api, const Request& request, HttpExchange& exchange) {

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <p2p/convert.hpp>
 
+#include "model/rights.hpp"
 #include "service_layer/http/gzip.hpp"
 #include "service_layer/problem.hpp"
 
@@ -57,6 +58,10 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
   [[nodiscard]] bool is_open_to(const Caller& caller) const {
     const Caller& starter = *(**request_).caller;
     if (!covers(caller.role, starter.role)) return false;
+    // What a rule has allowed is for its user and for administrators.
+    if (!starter.rules.empty() && caller.role != Role::admin &&
+        !is_same_user(caller, starter.subject, starter.user_id))
+      return false;
     const Result<MethodPath> path = MethodPath::parse(method_);
     const auto could_call = [&](const std::string& node) {
       return caller.may_call(*path, node) || !starter.may_call(*path, node);
@@ -91,6 +96,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     Value summary = broadcast_->summary();
     summary.set("self_excluded", self_excluded_);
     if (left_.size() > 0) summary.set("left", left_);
+    if (const auto& match = (**request_).fact_match) match->report_in(summary);
     summary.set("target_domain", target_domain_);
     summary.set("running", !broadcast_->is_over());
     summary.set("trace_id", trace_text((**request_).trace));

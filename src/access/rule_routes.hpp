@@ -1,0 +1,15 @@
+// The routes with which administrators manage rules, and users learn what they may do.
+#pragma once
+
+#include <vector>
+
+#include "service_layer/route.hpp"
+
+namespace p2p {
+
+class AccessControl;
+
+/// `control` is null in local mode.
+[[nodiscard]] std::vector<Route> rule_routes(AccessControl* control);
+
+}  // namespace p2p

@@ -1,0 +1,87 @@
+#include "access/rule_texts.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace p2p {
+namespace {
+
+constexpr int rules_level = 5;  // the protocol level from which nodes know rules
+
+RuleMachine rule_machine_of(const ClusterMember& member) {
+  const std::string_view tag = member.tag("proto_level");
+  int level = 1;
+  std::from_chars(tag.data(), tag.data() + tag.size(), level);
+  return {member.id, member.labels, !member.is_self && member.is_living() && level < rules_level};
+}
+
+}  // namespace
+
+std::vector<RuleMachine> rule_machines(const ClusterView* machines, const Rights::Nodes& ids) {
+  std::vector<RuleMachine> found;
+  found.reserve(ids.size());
+  for (const std::string& id : ids) {
+    const ClusterMember* const member = machines == nullptr ? nullptr : machines->find(id);
+    found.push_back(member == nullptr ? RuleMachine{id} : rule_machine_of(*member));
+  }
+  return found;
+}
+
+Rights::Holders rule_holders(const AccessTable& table) {
+  Rights::Holders holders;
+  for (const User& user : table.users)
+    if (!user.rules.empty()) holders.emplace(user.name, Rights::Holder{user.id(), user.rules});
+  return holders;
+}
+
+Value describe_rule(const User& user, const Rule& rule, const ClusterView& machines) {
+  std::vector<std::string> warnings = rule.warnings(), older;
+  Value selected = Value::array();
+  for (const ClusterMember& member : machines.members()) {
+    const RuleMachine machine = rule_machine_of(member);
+    if (!rule.selects(machine)) continue;
+    selected.push_back(member.id);
+    if (machine.is_older && rule.kind() != Action::deploy) older.push_back(member.id);
+    if (member.role() == "coordinator" && rule.amounts_to_root())
+      warnings.push_back("it includes the coordinator " + member.id + ", which controls the whole cluster");
+  }
+  if (selected.size() == 0) warnings.emplace_back("no machine matches this rule at the moment");
+  if (!older.empty())
+    warnings.push_back(fmt::format("this rule has no effect on {} until p2p_admin is upgraded there",
+                                   fmt::join(older, ", ")));
+  if (user.role == Role::admin) warnings.push_back(user.name + " is an administrator, and needs no rules");
+  return rule.to_value()
+      .set("id", rule.id)
+      .set("user", user.name)
+      .set("created", rfc3339(rule.created))
+      .set("created_by", rule.created_by)
+      .set("machines", std::move(selected))
+      .set("warnings", Value(Array(warnings.begin(), warnings.end())));
+}
+
+Value describe_decision(const Rights& rights, const CallerPtr& user, const WantedAction& act, Role needed,
+                        const RuleMachine& machine) {
+  const auto row = [&](bool is_allowed, Value rule, const std::string& reason) {
+    return Value{
+        {"node_id", machine.id}, {"allowed", is_allowed}, {"rule", std::move(rule)}, {"reason", reason}};
+  };
+  if (covers(user->role, needed))
+    return row(true, {}, fmt::format("{} has the {} role", user->subject, role_name(user->role)));
+  const std::span<const Rule> rules = rights.rules_of(*user);
+  const Result<CallerPtr> admitted = rights.admit(user, act, {machine.id});
+  if (!admitted) {
+    const bool is_older =
+        std::ranges::any_of(rules, [&](const Rule& each) { return each.allows(act, machine); });
+    return row(false, {},
+               is_older ? "an earlier release runs there, which does not know rules"
+                        : fmt::format("{} has the {} role, and no rule allows {} there", user->subject,
+                                      role_name(user->role), act.text()));
+  }
+  const Rule& rule = *std::ranges::find(rules, (*admitted)->rules.back(), &Rule::id);
+  return row(true, rule.id, fmt::format("rule {}: {} {}", rule.id, rule.action, rule.selection_text()));
+}
+
+}  // namespace p2p

@@ -1,0 +1,28 @@
+// Rules and decisions as the HTTP API shows them.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "auth/access_table.hpp"
+#include "cluster/cluster_view.hpp"
+#include "model/rights.hpp"
+
+namespace p2p {
+
+/// As in Rights::FindMachines. `machines`: the view that has the inventory's labels; may be null.
+[[nodiscard]] std::vector<RuleMachine> rule_machines(const ClusterView* machines, const Rights::Nodes& ids);
+
+[[nodiscard]] Rights::Holders rule_holders(const AccessTable& table);
+
+/// A row of GET /admin/rules, with the machines that the rule selects now and its warnings.
+[[nodiscard]] Value describe_rule(const User& user, const Rule& rule, const ClusterView& machines);
+
+/// A row of POST /auth/can. `needed`: the role that allows `act` without a rule.
+[[nodiscard]] Value describe_decision(const Rights& rights, const CallerPtr& user, const WantedAction& act,
+                                      Role needed, const RuleMachine& machine);
+
+}  // namespace p2p

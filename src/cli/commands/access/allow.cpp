@@ -1,0 +1,171 @@
+// allow, allow ls, allow rm: the rules that add to the roles of users.
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "cli/command_line/confirmation.hpp"
+#include "cli/command_line/invocation.hpp"
+#include "cli/connection/hints.hpp"
+#include "cli/connection/node_selection.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/changes.hpp"
+#include "cli/output/lists.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr Column rule_columns[] = {
+    {.title = "ID", .member = "id"},
+    {.title = "USER", .member = "user"},
+    {.title = "ACTION", .member = "action"},
+    {.title = "NODES", .member = "nodes", .min_width = 12},
+    {.title = "LABELS", .member = "labels", .min_width = 12},
+    {.title = "AS", .member = "as"},
+    {.title = "PORTS", .member = "ports"},
+    {.title = "MACHINES", .member = "machines", .cell = Cell::count, .drop_order = 1},
+};
+
+std::string rule_summary(const Value& document) { return quantity(document["rules"].size(), "rule"); }
+
+constexpr ListLayout rule_list{"rules", "allow ls", rule_columns, &rule_summary, nullptr, false};
+
+/// "eve may use shell as postgres on db-1, db-2"
+std::string rule_sentence(const Value& rule, std::string_view verb) {
+  std::string text = fmt::format("{} {} {}", cell_text(rule["user"]), verb, cell_text(rule["action"]));
+  if (!rule["as"].is_null()) text += " as " + cell_text(rule["as"]);
+  if (rule["ports"].size() > 0) text += " to port " + cell_text(rule["ports"]);
+  if (rule["machines"].size() == 0) return text;
+  return text + " on " + cell_text(names_text(rule["machines"].get<std::vector<std::string>>()));
+}
+
+void print_rule_warnings(CliContext& cli, const Value& rule, const std::string& prefix) {
+  if (!rule["warnings"].is_array()) return;
+  for (const Value& warning : rule["warnings"].as_array())
+    cli.terminal.err("warning: " + prefix + cell_text(warning) + '\n');
+}
+
+Value new_rule_body(const Invocation& args) {
+  Value body{{"user", args.text("USER")},
+             {"action", args.text("ACTION")},
+             {"nodes", Array(args.all("node").begin(), args.all("node").end())},
+             {"labels", Array(args.all("label").begin(), args.all("label").end())}};
+  if (args.has("as")) body.set("as", args.text("as"));
+  Value ports = Value::array();
+  for (const std::string& port : args.values_of("port")) ports.push_back(parse_amount(port));
+  return body.set("ports", std::move(ports)).set("dry_run", args.has("dry-run"));
+}
+
+Result<int> add_rule(const Invocation& args, CliContext& cli) {
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
+  if (!session) return fail(session.error());
+  const std::string what = fmt::format("allow {} {}", args.text("USER"), args.text("ACTION"));
+  if (auto agreed = args.has("dry-run") ? Result<void>() : confirm(args, cli, **session, what); !agreed)
+    return fail(agreed.error());
+  const Result<Value> response = (*session)->client().post("/admin/rules", new_rule_body(args));
+  if (!response) return fail(response.error());
+  const Value& rule = (*response)["rule"];
+  print_rule_warnings(cli, rule, "");
+  const std::string id = string_or_empty(rule["id"]);
+  const std::string label = id.empty()                            ? "dry run, nothing was changed"
+                            : (*response)["added"] == Value(true) ? "rule " + id
+                                                                  : "rule " + id + " exists already";
+  return report_change(cli, *response,
+                       label + ": " + rule_sentence(rule, id.empty() ? "could use" : "may use"));
+}
+
+/// A user who is not an administrator gets her own.
+Result<Value> fetch_rules(const Invocation& args, P2PClient& client) {
+  if (args.has("USER")) return client.get("/admin/rules?user=" + percent_encoded(args.text("USER")));
+  const Result<Value> session = client.get("/auth/session");
+  if (!session) return session;
+  return client.get((*session)["role"] == Value("admin") ? "/admin/rules" : "/auth/rules");
+}
+
+Result<int> list_rules(const Invocation& args, CliContext& cli, NodeSession& session) {
+  const Result<Value> document = fetch_rules(args, session.client());
+  if (!document) return fail(document.error());
+  print_list(cli, rule_list, *document);
+  if (!is_machine_readable(cli.output))
+    for (const Value& rule : (*document)["rules"].as_array())
+      print_rule_warnings(cli, rule, cell_text(rule["id"]) + ": ");
+  return 0;
+}
+
+Result<int> remove_rule(const Invocation& args, CliContext& cli, NodeSession& session) {
+  const std::string id = args.text("ID");
+  if (auto agreed = confirm(args, cli, session, "allow rm " + id); !agreed) return fail(agreed.error());
+  const Result<Value> removed = session.client().remove("/admin/rules/" + percent_encoded(id));
+  if (!removed) return fail(removed.error());
+  return report_change(
+      cli, *removed,
+      fmt::format("rule {} is removed: {}", id, rule_sentence((*removed)["rule"], "could use")));
+}
+
+}  // namespace
+
+Command allow_command() {
+  const Command ls{.name = "ls",
+                   .purpose = "list the rules; a user who is not an administrator sees only their own",
+                   .run = &connected<list_rules>,
+                   .arguments = {{.name = "USER",
+                                  .purpose = "list only this user's rules",
+                                  .value_kind = ValueKind::user}},
+                   .option_sets = request_options,
+                   .examples = {"p2p_admin allow ls"},
+                   .prints_list = true};
+  const Command rm{
+      .name = "rm",
+      .purpose = "remove a rule and end the work that it allowed",
+      .run = &connected<remove_rule>,
+      .arguments = {{.name = "ID", .purpose = "the id of the rule, from allow ls", .required = true}},
+      .option_sets = request_options | confirmation_options,
+      .examples = {"p2p_admin allow rm 3fa9c210"},
+      .description =
+          "Exits with status 7 if a machine is off or unreachable; that machine gets the change "
+          "when it reconnects."};
+  return {.name = "allow",
+          .purpose = "let a user do one action on some machines (also ls, rm)",
+          .run = &add_rule,
+          .arguments =
+              {{.name = "USER",
+                .purpose = "the name of the user",
+                .required = true,
+                .value_kind = ValueKind::user},
+               {.name = "ACTION",
+                .purpose =
+                    "run, shell, cp, forward, reboot, logs, unit:GLOB, call:SERVICE/METHOD or deploy:SERVICE",
+                .required = true}},
+          .options = {{.names = "--node",
+                       .value = "GLOB",
+                       .purpose = "on machines with this node id; '*' means all, and a leading ! excludes",
+                       .value_kind = ValueKind::node,
+                       .repeatable = true,
+                       .list = true},
+                      {.names = "--label",
+                       .value = "KEY=VALUE",
+                       .purpose = "on machines with this label; with several, all must match",
+                       .value_kind = ValueKind::label,
+                       .repeatable = true},
+                      {"--as", "ACCOUNT", "the Unix account; required for run, shell and cp"},
+                      {.names = "--port",
+                       .value = "PORT",
+                       .purpose = "a port; required for forward; repeat it for several",
+                       .repeatable = true},
+                      {.names = "--dry-run",
+                       .purpose = "print the machines and warnings without adding the rule"}},
+          .option_sets = request_options | confirmation_options,
+          .examples = {"p2p_admin allow eve unit:nginx --label team=shop",
+                       "p2p_admin allow dan shell --node 'db-*' --as postgres",
+                       "p2p_admin allow dan forward --node db-1 --port 5432"},
+          .subcommands = {ls, rm},
+          .description =
+              "A rule adds to the user's role. It also applies to machines that get a matching name or label "
+              "later. "
+              "Warns if the rule amounts to root.\n"
+              "Exits with status 7 if a machine is off or unreachable; that machine gets the rule when it "
+              "reconnects."};
+}
+
+}  // namespace p2p

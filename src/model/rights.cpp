@@ -1,0 +1,154 @@
+#include "model/rights.hpp"
+
+#include <algorithm>
+#include <memory>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_named_nodes = 10, max_named_rules = 3;
+
+std::string some_nodes(const Rights::Nodes& nodes) {
+  const std::size_t shown = std::min(nodes.size(), max_named_nodes);
+  const std::string names = fmt::format("{}", fmt::join(std::span(nodes).first(shown), ", "));
+  return shown == nodes.size() ? names : fmt::format("{} and {} more", names, nodes.size() - shown);
+}
+
+Error beyond_rules(const Caller& caller, std::span<const Rule> rules, const WantedAction& act,
+                   const Rights::Nodes& nodes) {
+  std::vector<std::string> selections;
+  for (const Rule& rule : rules)
+    if (rule.covers(act) && selections.size() < max_named_rules) selections.push_back(rule.selection_text());
+  const bool needs_account =
+      !act.is_follow_up && act.account.empty() && std::ranges::any_of(rules, [&](const Rule& rule) {
+        return rule.kind() == act.action && !rule.account.empty();
+      });
+  const std::string hint = !selections.empty()
+                               ? fmt::format("your rules allow it with {}", fmt::join(selections, ", or "))
+                           : needs_account ? "add --as with the account of your rule: p2p_admin allow ls"
+                           : caller.role_hint.empty() ? "list your rules: p2p_admin allow ls"
+                                                      : caller.role_hint;
+  return {Errc::forbidden,
+          fmt::format("{} has the {} role, and no rule allows {}{}", caller.subject, role_name(caller.role),
+                      act.text(), nodes.empty() ? "" : " on " + some_nodes(nodes)),
+          Value{{"reason", "rule"}, {"nodes", Value(Array(nodes.begin(), nodes.end()))}, {"hint", hint}}};
+}
+
+Error older_than_rules(const Rights::Nodes& nodes) {
+  return {Errc::forbidden, "rules have no effect on " + some_nodes(nodes) + ", where an earlier release runs",
+          Value{{"reason", "rule"},
+                {"nodes", Value(Array(nodes.begin(), nodes.end()))},
+                {"hint", "upgrade p2p_admin there, or select other machines"}}};
+}
+
+Error role_too_low(const Caller& caller, const MethodPath& path, Role needed) {
+  Error error(Errc::forbidden, fmt::format("{} needs role {}, this token has {}", path.text(),
+                                           role_name(needed), role_name(caller.role)));
+  if (!caller.role_hint.empty()) error.with("hint", caller.role_hint);
+  return error;
+}
+
+void add_once(std::vector<std::string>& ids, const std::string& id) {
+  if (std::ranges::find(ids, id) == ids.end()) ids.push_back(id);
+}
+
+CallerPtr relying_on(const Caller& caller, const std::vector<std::string>& rules) {
+  auto admitted = std::make_shared<Caller>(caller);
+  for (const std::string& id : rules) {
+    add_once(admitted->rules, id);
+    if (admitted->credential) add_once(admitted->credential->rules, id);
+  }
+  return admitted;
+}
+
+std::string string_param(const Value& params, std::string_view name) {
+  return params[name].is_string() ? params[name].as_string() : std::string();
+}
+
+}  // namespace
+
+std::span<const Rule> Rights::rules_of(const Caller& caller) const {
+  if (caller.user_id == 0 || !covers(caller.role, Role::viewer)) return {};
+  const auto holder = holders_.find(caller.subject);
+  if (holder == holders_.end() || holder->second.user_id != caller.user_id) return {};
+  return holder->second.rules;
+}
+
+Actions Rights::actions_held(const Caller& caller) const {
+  Actions held = 0;
+  for (const Rule& rule : rules_of(caller))
+    if (const std::optional<Action> action = rule.kind()) held |= actions_of(*action);
+  return held;
+}
+
+Result<CallerPtr> Rights::admit(const CallerPtr& caller, const WantedAction& act, const Nodes& nodes) const {
+  if (caller->role == Role::admin) return caller;
+  const std::span<const Rule> rules = rules_of(*caller);
+  const auto first = std::ranges::find_if(rules, [&](const Rule& rule) { return rule.covers(act); });
+  if (first == rules.end()) return fail(beyond_rules(*caller, rules, act, nodes));
+  if (nodes.empty()) return relying_on(*caller, {first->id});
+  std::vector<std::string> deciding;
+  Nodes beyond, older;
+  for (const RuleMachine& machine : find_(nodes)) {
+    const auto rule =
+        std::ranges::find_if(rules, [&](const Rule& each) { return each.allows(act, machine); });
+    if (rule == rules.end())
+      beyond.push_back(machine.id);
+    else
+      add_once(deciding, rule->id);
+    // A deployment is signed by the coordinator, so nodes of every release follow it.
+    if (machine.is_older && act.action != Action::deploy) older.push_back(machine.id);
+  }
+  if (!beyond.empty()) return fail(beyond_rules(*caller, rules, act, beyond));
+  if (!older.empty()) return fail(older_than_rules(older));
+  return relying_on(*caller, deciding);
+}
+
+Result<CallerPtr> Rights::admit_call(const CallerPtr& caller, const MethodPath& path, const Value& params,
+                                     Role needed, const Nodes& nodes) const {
+  const auto is = [&](std::string_view method) { return path == MethodPath{"system", method}; };
+  if (is("service_action") && params["action"] == Value("status") && covers(caller->role, Role::operator_))
+    return caller;
+  // A job must be able to read and stop its own commands after its rule was removed.
+  if (!caller->job.empty() && params["job"] == Value(caller->job) &&
+      (is("read_command") || is("follow_command") || is("stop_command")))
+    return caller;
+  if (rules_of(*caller).empty()) return fail(role_too_low(*caller, path, needed));
+  if (!has_own_action(path)) return admit(caller, {.action = Action::call, .object = path.text()}, nodes);
+  if (is("read_journal")) return admit(caller, {.action = Action::logs}, nodes);
+  if (is("service_action") && params["service_name"].is_string())
+    return admit(caller, {.action = Action::unit, .object = params["service_name"].as_string()}, nodes);
+  if (is("start_command") && !caller->job.empty() && params["job"] == Value(caller->job))
+    return admit_job(caller, string_param(params, "user"), params["reboot"], nodes);
+  if (is("list_jobs") || is("get_job") || is("read_job") ||
+      is("cancel_job")) {  // these show only her own jobs
+    const Result<CallerPtr> by_reboot = admit(caller, {.action = Action::reboot, .is_follow_up = true}, {});
+    return by_reboot ? by_reboot : admit(caller, {.action = Action::run, .is_follow_up = true}, {});
+  }
+  return fail(role_too_low(*caller, path, needed));
+}
+
+Result<CallerPtr> Rights::admit_job(const CallerPtr& caller, const std::string& account, const Value& reboot,
+                                    const Nodes& nodes) const {
+  if (reboot.is_null()) return admit(caller, {.action = Action::run, .account = account}, nodes);
+  Result<CallerPtr> admitted = admit(caller, {.action = Action::reboot}, nodes);
+  if (!admitted || reboot["check"].is_null()) return admitted;
+  admitted = admit(*admitted, {.action = Action::run, .account = "root"}, nodes);
+  if (!admitted) admitted.error().with("hint", "the command of --check runs as root; reboot without it");
+  return admitted;
+}
+
+bool Rights::confirms(const TokenOrigin& credential, const WantedAction& act, const std::string& node) const {
+  const auto holder = holders_.find(credential.subject);
+  if (holder == holders_.end()) return false;
+  const RuleMachine machine = find_({node}).at(0);
+  return std::ranges::any_of(holder->second.rules, [&](const Rule& rule) {
+    return std::ranges::find(credential.rules, rule.id) != credential.rules.end() &&
+           rule.allows(act, machine);
+  });
+}
+
+}  // namespace p2p

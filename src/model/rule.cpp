@@ -1,0 +1,277 @@
+#include "model/rule.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <fnmatch.h>
+
+#include "model/maintenance.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::array<std::string_view, 9> action_words{"run",  "shell", "cp",    "forward", "reboot",
+                                                       "logs", "unit:", "call:", "deploy:"};
+constexpr std::string_view packaged_account = "p2p_admin";
+constexpr std::int64_t highest_port = 65535;
+
+std::unexpected<Error> invalid_rule(std::string why) { return fail(Errc::invalid_params, std::move(why)); }
+
+std::optional<Action> action_in(std::string_view text) {
+  for (std::size_t i = 0; i < action_words.size(); ++i)
+    if (const std::string_view word = action_words.at(i);
+        word.ends_with(':') ? text.starts_with(word) : text == word)
+      return static_cast<Action>(i);
+  return std::nullopt;
+}
+
+std::string object_in(std::string_view action) {
+  const std::size_t colon = action.find(':');
+  return colon == std::string_view::npos ? std::string() : std::string(action.substr(colon + 1));
+}
+
+/// Backslashes are ordinary characters, because names of units contain them.
+bool fits_glob(const std::string& glob, const std::string& text) {
+  return !text.contains('\0') && ::fnmatch(glob.c_str(), text.c_str(), FNM_NOESCAPE) == 0;
+}
+
+bool is_made_of(std::string_view text, std::string_view punctuation) {
+  return !text.empty() && !text.starts_with('-') && std::ranges::all_of(text, [&](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || punctuation.contains(c);
+  });
+}
+
+/// As systemctl completes a name.
+std::string with_unit_suffix(const std::string& name) {
+  constexpr std::array<std::string_view, 12> suffixes{".service", ".socket", ".target", ".device",
+                                                      ".mount",   ".swap",   ".timer",  ".automount",
+                                                      ".path",    ".slice",  ".scope",  ".snapshot"};
+  const auto is_suffix = [&](std::string_view each) {
+    return name.size() > each.size() && name.ends_with(each);
+  };
+  return std::ranges::any_of(suffixes, is_suffix) ? name : name + ".service";
+}
+
+bool is_method_pattern(std::string_view text) {
+  const std::size_t slash = text.find('/');
+  return slash != std::string_view::npos && is_service_name(text.substr(0, slash)) &&
+         is_made_of(text.substr(slash + 1), "_*?");
+}
+
+bool is_label_term(std::string_view term) {
+  const std::size_t sign = term.find('=');
+  return sign != std::string_view::npos && is_made_of(term.substr(0, sign), "._/-") &&
+         (term.substr(sign + 1).starts_with('-') || is_made_of(term.substr(sign + 1), "._-*?[]"));
+}
+
+bool is_excluding(const std::string& term) { return term.starts_with('!'); }
+
+bool runs_under_account(Action action) {
+  return action == Action::run || action == Action::shell || action == Action::cp;
+}
+
+Result<void> check_rule_account(const WantedAction& act, const std::string& account) {
+  if (runs_under_account(act.action) && (account.empty() || account == packaged_account))
+    return invalid_rule(fmt::format(
+        "{}: the rule must name an account other than the node's own, which can read the node's keys and "
+        "become root; add --as ACCOUNT",
+        act.text()));
+  if (account.empty()) return {};
+  if (!runs_under_account(act.action))
+    return invalid_rule("--as: only rules for run, shell and cp have an account");
+  if (!is_made_of(account, "._-@$\\"))
+    return invalid_rule("--as: expected the name of one Unix account, such as postgres");
+  return {};
+}
+
+Result<void> check_rule_selection(const Rule& rule) {
+  for (const std::string& term : rule.nodes)
+    if (!is_made_of(std::string_view(term).substr(is_excluding(term) ? 1 : 0), "._-*?[]!"))
+      return invalid_rule("--node " + term.substr(0, 64) + ": expected a node id or a glob, such as 'db-*'");
+  for (const std::string& term : rule.labels)
+    if (!is_label_term(term))
+      return invalid_rule("--label " + term.substr(0, 64) + ": expected KEY=VALUE, such as team=shop");
+  if (rule.labels.empty() && std::ranges::all_of(rule.nodes, is_excluding))
+    return invalid_rule("the rule names no machines; add --node or --label, or --node '*' for all machines");
+  return {};
+}
+
+bool read_rule_terms(const Value& list, std::vector<std::string>& terms) {
+  if (list.is_null()) return true;
+  if (!list.is_array() || list.size() > Rule::max_terms) return false;
+  for (const Value& term : list.as_array()) {
+    if (!term.is_string()) return false;
+    terms.push_back(term.as_string());
+  }
+  return true;
+}
+
+bool read_rule_ports(const Value& list, std::vector<std::uint16_t>& ports) {
+  if (list.is_null()) return true;
+  if (!list.is_array() || list.size() > Rule::max_terms) return false;
+  for (const Value& port : list.as_array()) {
+    if (port.kind() != Value::Kind::integer || port.as_int() < 1 || port.as_int() > highest_port)
+      return false;
+    ports.push_back(static_cast<std::uint16_t>(port.as_int()));
+  }
+  return true;
+}
+
+}  // namespace
+
+bool has_own_action(const MethodPath& path) {
+  constexpr std::array<std::string_view, 4> methods{"start_command", "execute_command", "service_action",
+                                                    "read_journal"};
+  return is_job_follow_up(path) ||
+         (path.service == "system" && std::ranges::find(methods, path.method) != methods.end());
+}
+
+std::string WantedAction::text() const {
+  std::string whole = std::string(action_words.at(static_cast<std::size_t>(action))) + object.substr(0, 255);
+  if (port != 0) whole += " --port " + std::to_string(port);
+  return account.empty() ? whole : whole + " --as " + account.substr(0, 255);
+}
+
+Result<WantedAction> WantedAction::parse(std::string_view text) {
+  const std::optional<Action> action = action_in(text);
+  if (!action)
+    return invalid_rule(fmt::format(
+        "action {}: expected run, shell, cp, forward, reboot, logs, unit:NAME, call:SERVICE/METHOD or "
+        "deploy:SERVICE",
+        text.substr(0, 64)));
+  WantedAction act{.action = *action, .object = object_in(text)};
+  if (act.action == Action::unit && !is_made_of(act.object, "@._:\\-*?[]!"))
+    return invalid_rule("unit: expected the name of a unit or a glob, as in unit:nginx or 'unit:shop-*'");
+  if (act.action == Action::call && !is_method_pattern(act.object))
+    return invalid_rule("call: expected SERVICE/METHOD, as in call:shop/flush_cache or 'call:shop/*'");
+  if (act.action == Action::deploy && !is_service_name(act.object))
+    return invalid_rule("deploy: expected the name of one service, as in deploy:shop");
+  return act;
+}
+
+std::optional<Action> Rule::kind() const { return action_in(action); }
+
+bool Rule::covers(const WantedAction& act) const {
+  if (kind() != act.action) return false;
+  if (act.is_follow_up) return true;
+  switch (act.action) {
+    case Action::run:
+    case Action::shell:
+    case Action::cp: return !account.empty() && act.account == account;
+    case Action::forward: return act.account.empty() && std::ranges::find(ports, act.port) != ports.end();
+    case Action::reboot:
+    case Action::logs: return true;
+    case Action::unit: return fits_glob(with_unit_suffix(object_in(action)), with_unit_suffix(act.object));
+    case Action::call: {
+      const Result<MethodPath> path = MethodPath::parse(act.object);
+      return path && !has_own_action(*path) && fits_glob(object_in(action), path->text());
+    }
+    case Action::deploy: return act.object == object_in(action);
+  }
+  return false;
+}
+
+bool Rule::selects(const RuleMachine& machine) const {
+  bool has_names = false, is_named = false;
+  for (const std::string& term : nodes) {
+    if (is_excluding(term)) {
+      if (fits_glob(term.substr(1), machine.id)) return false;
+      continue;
+    }
+    has_names = true;
+    is_named = is_named || fits_glob(term, machine.id);
+  }
+  const auto has_label = [&](const std::string& term) {
+    const std::size_t sign = term.find('=');
+    const auto label = machine.labels.find(term.substr(0, sign));
+    return sign != std::string::npos && label != machine.labels.end() &&
+           fits_glob(term.substr(sign + 1), label->second);
+  };
+  return (has_names ? is_named : !labels.empty()) && std::ranges::all_of(labels, has_label);
+}
+
+bool Rule::is_like(const Rule& other) const {
+  return action == other.action && account == other.account &&
+         std::ranges::is_permutation(nodes, other.nodes) &&
+         std::ranges::is_permutation(labels, other.labels) && std::ranges::is_permutation(ports, other.ports);
+}
+
+std::string Rule::selection_text() const {
+  std::string text = nodes.empty() ? "" : fmt::format("--node '{}'", fmt::join(nodes, ","));
+  for (const std::string& term : labels) text += (text.empty() ? "--label " : " --label ") + term;
+  return text;
+}
+
+Result<void> Rule::check() const {
+  const Result<WantedAction> act = WantedAction::parse(action);
+  if (!act) return fail(act.error());
+  if (const Result<MethodPath> path = MethodPath::parse(act->object);
+      act->action == Action::call && path && has_own_action(*path))
+    return invalid_rule(action +
+                        ": this method has an action of its own; allow run, reboot, logs or unit:NAME");
+  if (act->action == Action::forward && ports.empty())
+    return invalid_rule("forward: the rule must name ports; add --port PORT");
+  if (act->action != Action::forward && !ports.empty())
+    return invalid_rule("--port: only rules for forward have ports");
+  if (auto checked = check_rule_account(*act, account); !checked) return checked;
+  return check_rule_selection(*this);
+}
+
+bool Rule::amounts_to_root() const {
+  return kind() == Action::deploy || account == "root" ||
+         covers({.action = Action::unit, .object = "debug-shell"}) ||
+         covers({.action = Action::unit, .object = "p2p-admin-root.socket"});
+}
+
+std::vector<std::string> Rule::warnings() const {
+  std::vector<std::string> all;
+  if (amounts_to_root())
+    all.push_back(
+        fmt::format("this rule amounts to root on its machines: {}",
+                    kind() == Action::deploy ? "a service runs any code under the node's own account"
+                    : kind() == Action::unit
+                        ? "it includes units that open root access, such as debug-shell.service, unless "
+                          "system.services_allow leaves them out"
+                        : "it names the account root"));
+  if (covers({.action = Action::call, .object = "system/terminate_process"}))
+    all.emplace_back("this rule includes system/terminate_process, which ends the processes of other users");
+  if (covers({.action = Action::call, .object = "system/read_audit"}))
+    all.emplace_back("this rule includes system/read_audit, which shows the commands of all users");
+  return all;
+}
+
+Value Rule::to_value() const {
+  return {{"action", action},
+          {"nodes", Value(Array(nodes.begin(), nodes.end()))},
+          {"labels", Value(Array(labels.begin(), labels.end()))},
+          {"as", account.empty() ? Value() : Value(account)},
+          {"ports", Value(Array(ports.begin(), ports.end()))}};
+}
+
+Result<Rule> Rule::read(const Value& document) {
+  Rule rule;
+  const Value &action = document["action"], &account = document["as"];
+  if (!action.is_string()) return invalid_rule("action: expected a string, such as run or unit:nginx");
+  if (!account.is_null() && !account.is_string())
+    return invalid_rule("as: expected the name of a Unix account");
+  rule.action = action.as_string();
+  if (account.is_string()) rule.account = account.as_string();
+  if (!read_rule_terms(document["nodes"], rule.nodes) || !read_rule_terms(document["labels"], rule.labels))
+    return invalid_rule(fmt::format("nodes and labels: expected lists of at most {} strings", max_terms));
+  if (!read_rule_ports(document["ports"], rule.ports))
+    return invalid_rule(
+        fmt::format("ports: expected a list of at most {} numbers from 1 to 65535", max_terms));
+  const std::string words =
+      fmt::format("{} {} {} {} {}", rule.action, rule.account, fmt::join(rule.nodes, ","),
+                  fmt::join(rule.labels, ","), fmt::join(rule.ports, ","));
+  if (words.size() > max_bytes)
+    return invalid_rule(fmt::format(
+        "the rule is longer than {} bytes; select its machines with a glob or a label", max_bytes));
+  return rule;
+}
+
+}  // namespace p2p

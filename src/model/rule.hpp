@@ -1,0 +1,91 @@
+// Rule: allows one user one action on some machines, under one account. Rules add to the user's role and never deny.
+// `Rule::allows` is the only function that decides whether a rule applies.
+//
+//   const Result<Rule> rule = Rule::read({{"action", "unit:nginx"}, {"labels", Value::array({"team=shop"})}});
+//   rule->allows({.action = Action::unit, .object = "nginx.service"}, {"web-1", {{"team", "shop"}}});
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/clock.hpp"
+#include "base/result.hpp"
+#include "model/action.hpp"
+#include "model/method_path.hpp"
+
+namespace p2p {
+
+/// What a user wants to do.
+struct WantedAction {
+  Action action = Action::run;
+  std::string object{};   ///< the unit, SERVICE/METHOD, or the service to deploy
+  std::string account{};  ///< empty: the node's own
+  std::uint16_t port = 0;
+  /// It only returns to the user's own earlier work, such as a shell or a job, so the account does not matter. Whoever sets
+  /// this must check that the work is hers.
+  bool is_follow_up = false;
+
+  /// "shell --as postgres", "unit:nginx"
+  [[nodiscard]] std::string text() const;
+  /// Reads an action as users write it: "run", "unit:nginx". invalid_params.
+  [[nodiscard]] static Result<WantedAction> parse(std::string_view text);
+};
+
+/// All that rules may know about a machine: what the cluster has signed, and nothing that the machine declares itself.
+struct RuleMachine {
+  std::string id;
+  std::map<std::string, std::string, std::less<>> labels{};
+  bool is_older = false;  ///< it runs a release without rules. This only explains a refusal
+};
+
+struct Rule {
+  /// Of the action, names, labels and ports together. Rules share the access table with revocations, which must always fit.
+  static constexpr std::size_t max_bytes = 1024, max_terms = 128;
+
+  std::string id{};
+  std::string action{};               ///< as in WantedAction::parse; the unit and the method may be globs
+  std::vector<std::string> nodes{};   ///< globs of node ids, of which one must match; `!` excludes
+  std::vector<std::string> labels{};  ///< KEY=GLOB, which must all match
+  std::string account{};
+  std::vector<std::uint16_t> ports{};
+  WallTime created{};
+  std::string created_by{};
+
+  /// None for an action of a later release, which allows nothing here.
+  [[nodiscard]] std::optional<Action> kind() const;
+  [[nodiscard]] bool allows(const WantedAction& act, const RuleMachine& machine) const {
+    return covers(act) && selects(machine);
+  }
+  /// The two halves of `allows`.
+  [[nodiscard]] bool covers(const WantedAction& act) const;
+  [[nodiscard]] bool selects(const RuleMachine& machine) const;
+
+  /// Whether both allow the same in the same words.
+  [[nodiscard]] bool is_like(const Rule& other) const;
+  /// "--node db-* --label env=prod"
+  [[nodiscard]] std::string selection_text() const;
+  /// invalid_params unless an administrator may add this rule.
+  [[nodiscard]] Result<void> check() const;
+  /// Why it gives more than its words suggest.
+  [[nodiscard]] std::vector<std::string> warnings() const;
+  /// Whether its user can take over the node on the machines that it selects.
+  [[nodiscard]] bool amounts_to_root() const;
+
+  /// The members action, nodes, labels, as and ports.
+  [[nodiscard]] Value to_value() const;
+  /// Reads these members, and checks only their types and sizes. invalid_params.
+  [[nodiscard]] static Result<Rule> read(const Value& document);
+};
+
+/// Whether this method of `system` belongs to an action of its own, so that no `call:` rule allows it.
+[[nodiscard]] bool has_own_action(const MethodPath& path);
+
+}  // namespace p2p
