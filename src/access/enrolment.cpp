@@ -31,6 +31,7 @@ std::string text_value(const Value& value) { return value.is_string() ? value.as
 Value with_terms(Value token, const JoinTerms& terms) {
   if (terms.is_ephemeral) token.set("ephemeral", true);
   if (!terms.replaces.empty()) token.set("replace", terms.replaces);
+  if (!terms.labels.empty()) token.set("labels", labels_value(terms.labels));
   return token;
 }
 
@@ -126,7 +127,9 @@ Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t us
   const Value &ephemeral = parameters["ephemeral"], &replace = parameters["replace"];
   if (!ephemeral.is_null() && ephemeral.kind() != Value::Kind::boolean)
     return fail(Errc::invalid_params, "ephemeral: expected true or false");
-  JoinTerms terms{ephemeral == Value(true), text_value(replace)};
+  Result<Labels> labels = read_labels(parameters["labels"]);
+  if (!labels) return fail(std::move(labels.error()));
+  JoinTerms terms{ephemeral == Value(true), text_value(replace), *std::move(labels)};
   if (replace.is_null()) return terms;
   if (!is_node_id(terms.replaces))
     return fail(Errc::invalid_params,
@@ -253,6 +256,7 @@ Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const E
                                    : "stop that node, or wait until 'p2p_admin nodes' shows it as dead; the "
                                      "join token is still valid"}});
   Machine machine{.name = node_id, .endpoint = from.unmapped(), .is_ephemeral = terms.is_ephemeral};
+  machine.labels.values = terms.labels;
   if (std::string hostname = text_value(request["hostname"]); is_host_name(hostname))
     machine.hostname = std::move(hostname);
   const Result<bool> must_revoke =

@@ -51,7 +51,7 @@ class Enrolment {
   /// unavailable when the register cannot be read.
   [[nodiscard]] static Result<Enrolment> open(ClusterCa ca, Parts parts);
 
-  /// Creates a join token. `parameters`: "uses", "ttl_seconds", "ephemeral", "replace". It ends when the token of `by` is
+  /// Creates a join token. `parameters`: "uses", "ttl_seconds", "ephemeral", "replace", "labels". It ends when the token of `by` is
   /// revoked.
   [[nodiscard]] Result<Value> issue_join_token(const Value& parameters, const Caller& by);
   /// The join tokens, without their secrets.

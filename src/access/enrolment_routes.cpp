@@ -2,6 +2,7 @@
 // Only a coordinator in network mode has these routes; the response to a change is sent when the audit record is on disk.
 #include "access/access.hpp"
 #include "access/change_outcome.hpp"
+#include "access/label_routes.hpp"
 #include "access/login_guard.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/audit_start.hpp"
@@ -9,7 +10,8 @@
 namespace p2p {
 namespace {
 
-using Act = void (*)(Enrolment& enrolment, const Request& request, const Value& body, NodeDone done);
+using EnrolmentStep = void (*)(Enrolment& enrolment, const Request& request, const Value& body,
+                               NodeDone done);
 
 Error no_enrolment(const Leadership& leadership) {
   if (leadership.is_networked()) return leadership.not_leader();
@@ -19,7 +21,7 @@ Error no_enrolment(const Leadership& leadership) {
 
 /// Runs `act` and records it under `action`. Without an `object`, that is the node which the body names.
 void run_enrolment(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange,
-                   const char* action, std::string object, Act act) {
+                   const char* action, std::string object, EnrolmentStep act) {
   if (enrolment == nullptr) return respond_error(api, request, exchange, no_enrolment(api.node.leadership()));
   const Result<Value> body = read_body(api, request);
   if (!body) return respond_error(api, request, exchange, body.error());
@@ -27,9 +29,12 @@ void run_enrolment(Enrolment* enrolment, ApiContext& api, const Request& request
     if (const Value& node = (*body)[member]; object.empty() && node.is_string())
       object = node.as_string().substr(0, 64);
   if (!is_start_recorded(api, request, exchange, action, object)) return;
+  AuditEvent event = make_audit_event(request, action, std::move(object));
+  if (const Value& labels = (*body)["labels"]; request.caller != nullptr && !labels.is_null())
+    event.params = Value{{"labels", labels}};
   act(*enrolment, request, *body,
       [&api, respond = responder(api, request, exchange), request_copy = copy_request(request),
-       event = make_audit_event(request, action, std::move(object))](Result<Value> done) {
+       event = std::move(event)](Result<Value> done) {
         count_login(api, **request_copy, done ? nullptr : &done.error());
         api.node.audit().record_outcome(event, with_change_outcome(std::move(done)), respond);
       });
@@ -78,6 +83,7 @@ void list_tokens(Enrolment* enrolment, ApiContext& api, const Request& request, 
 }  // namespace
 
 void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync* inventory) {
+  add_label_routes(node, inventory);
   node.peers.handle(CertificateRenewal::route, [&node, enrolment](const PeerCall& call, NodeDone reply) {
     if (enrolment == nullptr) return reply(fail(no_enrolment(node.leadership)));
     renew(node, *enrolment, call, std::move(reply));
@@ -104,7 +110,7 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                  "required": ["id", "uses_left", "expires"], "properties": {"id": {"type": "string"},
                  "purpose": {"type": "string"}, "uses_left": {"type": "integer"},
                  "expires": {"type": "string", "format": "date-time"}, "ephemeral": {"type": "boolean"},
-                 "replace": {"type": "string"}}}}}})"}},
+                 "replace": {"type": "string"}, "labels": {"type": "object"}}}}}})"}},
       {.verb = "POST", .pattern = "/admin/join-tokens", .handler = bound(&issue_join_token, enrolment),
        .policy = policies::manage_nodes, .accepts_idempotency_key = true,
        .doc = {.id = "createJoinToken", .tag = "Access", .summary = "Create a join token",
@@ -112,13 +118,15 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                  "maximum": 10000, "default": 1}, "ttl_seconds": {"type": "integer", "minimum": 1,
                  "maximum": 2592000, "default": 3600}, "ephemeral": {"type": "boolean", "default": false,
                  "description": "Machines that join with it are removed from the inventory automatically."},
+                 "labels": {"type": "object", "additionalProperties": {"type": "string"},
+                 "description": "The labels of the machines that join with it."},
                  "replace": {"type": "string",
                  "description": "The name of the machine that the joining one replaces."}}})",
                .example = R"({"uses": 40, "ttl_seconds": 86400})",
                .response = R"({"type": "object", "required": ["token", "id", "uses", "expires_in"],
                  "properties": {"token": {"type": "string"}, "id": {"type": "string"},
                  "uses": {"type": "integer"}, "expires_in": {"type": "integer"},
-                 "ephemeral": {"type": "boolean"}, "replace": {"type": "string"}}})",
+                 "ephemeral": {"type": "boolean"}, "replace": {"type": "string"}, "labels": {"type": "object"}}})",
                .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::unavailable,
                           Errc::audit_unavailable}}},
       {.verb = "DELETE", .pattern = "/admin/join-tokens/{id}", .handler = bound(&revoke_token, enrolment),

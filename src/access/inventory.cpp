@@ -80,6 +80,8 @@ ClusterView Inventory::complete(const ClusterView& view, Instant now, WallTime w
   for (const auto& [name, machine] : machines_)
     if (machine.is_expected() && view.find(name) == nullptr)
       members.push_back(absent_member(machine, now, wall));
+  for (ClusterMember& member : members)
+    if (const Machine* machine = find(member.id)) member.labels = labels_of(*machine);
   return view.with_members(std::move(members));
 }
 
@@ -128,11 +130,16 @@ bool Inventory::observe(const ClusterView& view, const ServicesOf& services_of, 
   return has_entered;
 }
 
-Result<void> Inventory::enrol(Machine joining) {
+Result<void> Inventory::enrol(Machine joining, WallTime wall) {
   const Machine* const known = find(joining.name);
   if (known == nullptr && is_full())
     return fail(Errc::conflict, fmt::format("the inventory is full ({} machines)", max_machines),
                 Value{{"hint", "remove machines that no longer exist: p2p_admin forget NODE"}});
+  // Also without labels: those of an earlier machine with this name must not be recovered.
+  if (auto done =
+          sign_labels(joining, joining.labels.values, known == nullptr ? 0 : known->labels.serial, wall);
+      !done)
+    return done;
   joining.state = MachineState::joining;
   presumed_permanent_.erase(joining.name);
   if (known != nullptr && known->is_expected()) {
@@ -144,13 +151,16 @@ Result<void> Inventory::enrol(Machine joining) {
   return {};
 }
 
-void Inventory::drop(const std::string& name, MachineState state) {
+void Inventory::drop(const std::string& name, MachineState state, WallTime wall) {
   const Machine* const known = find(name);
   if (known == nullptr) return;
   Machine dropped{.name = name, .state = state, .is_ephemeral = known->is_ephemeral};
   if (const auto instance = known->tags.find("inst");
       state == MachineState::removed && instance != known->tags.end())
     dropped.tags.insert(*instance);
+  // The signature only lets workers tell a restored coordinator; the labels end without it too.
+  if (known->labels.serial != 0 && !sign_labels(dropped, {}, known->labels.serial, wall))
+    dropped.labels = {.serial = known->labels.serial};
   const bool is_ephemeral = dropped.is_ephemeral;
   presumed_permanent_.erase(name);
   store(std::move(dropped));
@@ -168,10 +178,11 @@ void Inventory::drop_oldest(bool is_ephemeral) {
   }
   if (dropped <= max_dropped) return;
   horizon_ = std::max(horizon_, oldest->revision);
+  label_horizon_ = std::max(label_horizon_, oldest->labels.serial);
   machines_.erase(machines_.find(oldest->name));
 }
 
-std::vector<std::string> Inventory::expire_ephemeral(Instant now) {
+std::vector<std::string> Inventory::expire_ephemeral(Instant now, WallTime wall) {
   std::vector<std::string> expired;
   for (const auto& [name, machine] : machines_) {
     if (!machine.is_ephemeral || machine.is_dropped() || machine.state == MachineState::online) continue;
@@ -180,7 +191,7 @@ std::vector<std::string> Inventory::expire_ephemeral(Instant now) {
                                                              : grace_joining;
     if (now - away_since_.try_emplace(name, now).first->second >= grace) expired.push_back(name);
   }
-  for (const std::string& name : expired) drop(name, MachineState::forgotten);
+  for (const std::string& name : expired) drop(name, MachineState::forgotten, wall);
   return expired;
 }
 
@@ -199,6 +210,7 @@ void Inventory::seed(Machine machine) {
 
 void Inventory::recover(Machine machine) {
   if (machine.is_dropped()) return;
+  machine.labels = {};
   const Machine* const known = find(machine.name);
   if (known == nullptr) return seed(std::move(machine));
   if (!machine.is_ephemeral || presumed_permanent_.erase(machine.name) == 0) return;

@@ -5,6 +5,8 @@
 // hold a copy and `merge` the entries after the last revision they have seen. A forgotten machine keeps an entry, so that
 // workers learn of it. InventorySync stores and exchanges it; docs/adr/0028-an-inventory-of-machines.md has the reasons.
 //
+// Labels are the one part of an entry that decides rights, so they are signed, and no other part can change them.
+//
 // Threads: one at a time. No I/O.
 // Limits:  `max_*` below.
 #pragma once
@@ -17,10 +19,12 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <p2p/value.hpp>
 
+#include "access/signed_labels.hpp"
 #include "base/clock.hpp"
 #include "base/result.hpp"
 #include "cluster/cluster_view.hpp"
@@ -41,6 +45,7 @@ struct Machine {
   bool is_ephemeral = false;
   WallTime last_seen{};  ///< zero: never
   std::uint64_t revision = 0;
+  SignedLabels labels{};  ///< Inventory::labels_of says whether they count
 
   [[nodiscard]] bool is_dropped() const noexcept {
     return state == State::forgotten || state == State::removed;
@@ -55,10 +60,21 @@ struct Machine {
   [[nodiscard]] static Result<Machine> read(const Value& document);
 };
 
+/// What an Inventory needs from the cluster's CA and its access table.
+struct LabelNotary {
+  std::function<Result<void>(std::string_view machine, SignedLabels&)> sign = [](auto, auto&) {
+    return Result<void>();
+  };
+  std::function<bool(std::string_view machine, const SignedLabels&)> is_genuine = [](auto, const auto&) {
+    return false;
+  };
+  std::function<std::uint64_t(std::string_view machine)> epoch_of = [](auto) { return std::uint64_t{0}; };
+};
+
 class Inventory {
  public:
   static constexpr std::size_t max_machines =
-      20'000;  ///< entries; about 300 bytes each, written at every change
+      20'000;  ///< entries; about 500 bytes each, written at every change
   /// Of permanent and of ephemeral machines each. A worker that has missed more gets all entries again.
   static constexpr std::size_t max_dropped = 2'000;
   static constexpr std::size_t max_text = 4096;  ///< bytes of a tag; the list of services is the longest
@@ -68,6 +84,10 @@ class Inventory {
   /// The names of all services of a member, separated by commas; nothing when they are not known at the moment.
   using ServicesOf = std::function<std::optional<std::string>(const ClusterMember&)>;
 
+  void use_notary(LabelNotary notary) { notary_ = std::move(notary); }
+
+  /// None if the machine is dropped, or they were signed for an earlier owner of its name.
+  [[nodiscard]] Labels labels_of(const Machine& machine) const;
   [[nodiscard]] const Machine* find(std::string_view name) const;
   [[nodiscard]] std::uint64_t revision() const noexcept { return revision_; }
   [[nodiscard]] bool is_full() const noexcept { return machines_.size() >= max_machines; }
@@ -80,34 +100,51 @@ class Inventory {
 
   /// Enters new members and updates the others. True when a machine has become expected.
   bool observe(const ClusterView& view, const ServicesOf& services_of, WallTime wall);
-  /// Reserves the name for a machine that gets a certificate. A machine that it replaces stays expected.
-  [[nodiscard]] Result<void> enrol(Machine joining);
-  /// `state`: forgotten or removed.
-  void drop(const std::string& name, Machine::State state);
+  /// Reserves the name for a machine that gets a certificate. A machine that it replaces stays expected, but
+  /// loses its labels: those of `joining` are signed instead.
+  [[nodiscard]] Result<void> enrol(Machine joining, WallTime wall = {});
+  /// `state`: forgotten or removed. The machine loses its labels.
+  void drop(const std::string& name, Machine::State state, WallTime wall = {});
+  /// Replaces the labels of a machine that has an entry.
+  [[nodiscard]] Result<void> set_labels(std::string_view name, Labels values, WallTime wall);
   /// Forgets the ephemeral machines that have been away for long enough, and returns their names.
-  [[nodiscard]] std::vector<std::string> expire_ephemeral(Instant now);
+  [[nodiscard]] std::vector<std::string> expire_ephemeral(Instant now, WallTime wall = {});
   void set_hostname(std::string_view name, const std::string& hostname);
   /// Enters a machine from the time before the inventory, unless there is an entry of this name.
   void seed(Machine machine);
   /// Takes back an entry that this coordinator has lost by a restore. If gossip has shown the machine first, only the
-  /// fact that it is ephemeral is taken.
+  /// fact that it is ephemeral is taken. Its labels are ignored.
   void recover(Machine machine);
+  /// Takes back labels that this coordinator has lost, if they are genuine and newer than its own.
+  [[nodiscard]] Result<void> recover_labels(std::string_view name, SignedLabels offered, WallTime wall);
+  /// After a coordinator of an earlier release has written the file. It may have given these names to other machines
+  /// without ending their labels, so none that workers still hold must be recovered.
+  [[nodiscard]] Result<void> clear_reusable_names(WallTime wall);
   /// The entries after revision `since`; all of them if that is 0 or too old. For `merge`.
   [[nodiscard]] Value changes(std::uint64_t since) const;
 
   // On a worker, and for the file.
 
   /// Takes over the result of `changes`. Returns the names of machines that the coordinator has lost; they are kept. An
-  /// invalid document changes nothing.
-  [[nodiscard]] Result<std::vector<std::string>> merge(const Value& changes);
+  /// invalid document changes nothing. Labels replace those of the copy only if they are genuine and newer, or come
+  /// from this node's own file.
+  [[nodiscard]] Result<std::vector<std::string>> merge(const Value& changes, bool is_own_file = false);
+  /// The same for the labels of one machine. Returns whether they count now.
+  [[nodiscard]] bool take_labels(std::string_view name, const SignedLabels& labels);
 
  private:
   void store(Machine machine);
   void drop_oldest(bool is_ephemeral);
+  /// Gives them a serial number greater than `after`.
+  [[nodiscard]] Result<void> sign_labels(Machine& machine, Labels values, std::uint64_t after,
+                                         WallTime wall) const;
+  [[nodiscard]] SignedLabels newer_labels(const Machine& offered, const SignedLabels& held) const;
 
   std::map<std::string, Machine, std::less<>> machines_;
   std::uint64_t revision_ = 0;
-  std::uint64_t horizon_ = 0;  // entries of dropped machines up to this revision may be deleted
+  std::uint64_t horizon_ = 0;        // entries of dropped machines up to this revision may be deleted
+  std::uint64_t label_horizon_ = 0;  // the highest serial number of the labels of those entries
+  LabelNotary notary_;
   std::map<std::string, Instant> away_since_;  // of ephemeral machines
   std::set<std::string> presumed_permanent_;   // entered from gossip during this start, without a join
 };

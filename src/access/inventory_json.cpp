@@ -41,15 +41,17 @@ Value Machine::document() const {
   Value all_tags = Value::object();
   for (const auto& [key, value] : tags) all_tags.set(key, value);
   const std::int64_t seen = std::chrono::floor<std::chrono::seconds>(last_seen).time_since_epoch().count();
-  return {{"name", name},
-          {"hostname", hostname},
-          {"address", endpoint.address_text()},
-          {"port", endpoint.port},
-          {"tags", std::move(all_tags)},
-          {"state", machine_states.at(static_cast<std::size_t>(state))},
-          {"ephemeral", is_ephemeral},
-          {"last_seen", std::clamp<std::int64_t>(seen, 0, latest_last_seen)},
-          {"revision", static_cast<std::int64_t>(revision)}};
+  Value row{{"name", name},
+            {"hostname", hostname},
+            {"address", endpoint.address_text()},
+            {"port", endpoint.port},
+            {"tags", std::move(all_tags)},
+            {"state", machine_states.at(static_cast<std::size_t>(state))},
+            {"ephemeral", is_ephemeral},
+            {"last_seen", std::clamp<std::int64_t>(seen, 0, latest_last_seen)},
+            {"revision", static_cast<std::int64_t>(revision)}};
+  if (labels.serial != 0) row.set("labels", labels.document());
+  return row;
 }
 
 Result<Machine> Machine::read(const Value& document) {
@@ -68,6 +70,8 @@ Result<Machine> Machine::read(const Value& document) {
   if (!endpoint) return invalid_inventory("address");
   Result<gossip::Tags> tags = read_machine_tags(document["tags"]);
   if (!tags) return fail(std::move(tags.error()));
+  Result<SignedLabels> labels = SignedLabels::read(document["labels"]);
+  if (!labels) return fail(std::move(labels.error()));
   return Machine{.name = name,
                  .hostname = hostname,
                  .endpoint = *endpoint,
@@ -75,7 +79,8 @@ Result<Machine> Machine::read(const Value& document) {
                  .state = static_cast<State>(state - machine_states.begin()),
                  .is_ephemeral = document["ephemeral"] == Value(true),
                  .last_seen = WallTime(std::chrono::seconds(document["last_seen"].as_int())),
-                 .revision = static_cast<std::uint64_t>(document["revision"].as_int())};
+                 .revision = static_cast<std::uint64_t>(document["revision"].as_int()),
+                 .labels = *std::move(labels)};
 }
 
 Value Inventory::changes(std::uint64_t since) const {
@@ -85,11 +90,12 @@ Value Inventory::changes(std::uint64_t since) const {
     if (is_complete || machine.revision > since) rows.push_back(machine.document());
   return {{"revision", static_cast<std::int64_t>(revision_)},
           {"horizon", static_cast<std::int64_t>(horizon_)},
+          {"label_horizon", static_cast<std::int64_t>(label_horizon_)},
           {"complete", is_complete},
           {"machines", std::move(rows)}};
 }
 
-Result<std::vector<std::string>> Inventory::merge(const Value& changes) {
+Result<std::vector<std::string>> Inventory::merge(const Value& changes, bool is_own_file) {
   const Value& rows = changes["machines"];
   if (!is_count(changes["revision"], max_revision)) return invalid_inventory("revision");
   if (!is_count(changes["horizon"], max_revision)) return invalid_inventory("horizon");
@@ -98,12 +104,17 @@ Result<std::vector<std::string>> Inventory::merge(const Value& changes) {
   for (const Value& row : rows.as_array()) {
     Result<Machine> machine = Machine::read(row);
     if (!machine) return fail(std::move(machine.error()));
-    if (const Machine* known = find(machine->name); known != nullptr && machine->is_expected())
+    const Machine* const known = find(machine->name);
+    if (!is_own_file)
+      machine->labels = newer_labels(*machine, known == nullptr ? SignedLabels() : known->labels);
+    if (known != nullptr && machine->is_expected())
       machine->last_seen = std::max(machine->last_seen, known->last_seen);
     merged.insert_or_assign(row["name"].as_string(), *std::move(machine));
   }
   revision_ = static_cast<std::uint64_t>(changes["revision"].as_int());
   horizon_ = static_cast<std::uint64_t>(changes["horizon"].as_int());
+  if (const Value& serial = changes["label_horizon"]; is_count(serial, max_revision))
+    label_horizon_ = static_cast<std::uint64_t>(serial.as_int());
   const bool is_complete = changes["complete"] == Value(true);
   std::vector<std::string> lost;
   for (auto& [name, machine] : machines_) {

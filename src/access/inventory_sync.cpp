@@ -28,15 +28,15 @@ const ClusterMember* coordinator_with_inventory(const ClusterView& view) {
   return found == view.members().end() ? nullptr : &*found;
 }
 
-Result<Inventory> parse_inventory_file(std::string_view text, const std::string& cluster_id) {
+/// Returns whether a release without labels has written it.
+Result<bool> merge_inventory_file(Inventory& inventory, std::string_view text,
+                                  const std::string& cluster_id) {
   const Result<Value> document = json::parse(text, InventorySync::route.response_limits);
   if (!document) return fail(document.error());
   if ((*document)["format"] != Value(inventory_format)) return fail(Errc::invalid_params, "unknown format");
-  Inventory inventory;
-  if ((*document)["cluster_id"] != Value(cluster_id))
-    return inventory;  // the machine has joined another cluster
-  if (auto merged = inventory.merge(*document); !merged) return fail(std::move(merged.error()));
-  return inventory;
+  if ((*document)["cluster_id"] != Value(cluster_id)) return false;  // the machine has joined another cluster
+  if (auto merged = inventory.merge(*document, true); !merged) return fail(std::move(merged.error()));
+  return (*document)["label_horizon"].is_null();
 }
 
 /// What an audit record says about the machine that is its object; nothing if it is not about enrolment.
@@ -79,10 +79,10 @@ Result<void> InventorySync::load() {
   saved_at_ = parts_.clock.now();
   const Result<Secret> text = parts_.state.read(parts_.file);
   if (!text && text.error().code() == Errc::not_found) return {};
-  Result<Inventory> stored =
-      text ? parse_inventory_file(text->reveal(), parts_.cluster_id) : fail(text.error());
+  const Result<bool> stored =
+      text ? merge_inventory_file(inventory_, text->reveal(), parts_.cluster_id) : fail(text.error());
   if (stored) {
-    inventory_ = *std::move(stored);
+    is_from_earlier_release_ = *stored;
     return {};
   }
   const std::string what = fmt::format(
@@ -95,6 +95,11 @@ Result<void> InventorySync::load() {
 }
 
 void InventorySync::seed(const std::filesystem::path& audit_file) {
+  if (is_from_earlier_release_) {
+    if (auto cleared = inventory_.clear_reusable_names(parts_.clock.wall()); !cleared)
+      parts_.log.warn("Inventory", "cannot sign labels: {}", cleared.error().message());
+    changed();
+  }
   // A file of its own, because it has to outlast a deleted inventory: the log does not say which machines are ephemeral.
   constexpr std::string_view marker = "inventory.seeded";
   if (parts_.state.read(marker)) return;
@@ -166,7 +171,9 @@ std::string InventorySync::problem() const {
 
 ClusterViewPtr InventorySync::view() const {
   ClusterViewPtr source = parts_.peers.members();
-  if (view_ == nullptr || source != view_source_) {
+  AccessTablePtr table = parts_.access_table ? parts_.access_table() : nullptr;
+  if (view_ == nullptr || source != view_source_ || table != view_table_) {
+    view_table_ = std::move(table);
     view_ = std::make_shared<const ClusterView>(
         inventory_.complete(*source, parts_.clock.now(), parts_.clock.wall()));
     view_source_ = std::move(source);
@@ -185,7 +192,7 @@ void InventorySync::tick() {
   if (parts_.is_coordinator) {
     observe();
     if (!members->detached)  // otherwise it is the coordinator that is away
-      for (const std::string& name : inventory_.expire_ephemeral(parts_.clock.now())) {
+      for (const std::string& name : inventory_.expire_ephemeral(parts_.clock.now(), parts_.clock.wall())) {
         changed();
         parts_.peers.forget(name);
       }
@@ -223,7 +230,7 @@ void InventorySync::announce_when_due() {
 Result<void> InventorySync::enrol(Machine joining) {
   const std::string name = joining.name;
   Inventory next = inventory_;
-  if (auto enrolled = next.enrol(std::move(joining)); !enrolled) return enrolled;
+  if (auto enrolled = next.enrol(std::move(joining), parts_.clock.wall()); !enrolled) return enrolled;
   if (auto saved = commit(std::move(next)); !saved) return saved;
   // Gossip would otherwise keep the name for the address of the earlier machine.
   if (parts_.peers.members()->find(name) != nullptr) parts_.peers.forget(name);
@@ -232,7 +239,7 @@ Result<void> InventorySync::enrol(Machine joining) {
 
 Result<void> InventorySync::drop(const std::string& name, Machine::State state) {
   Inventory next = inventory_;
-  next.drop(name, state);
+  next.drop(name, state, parts_.clock.wall());
   return commit(std::move(next));
 }
 
@@ -251,10 +258,76 @@ Result<Value> InventorySync::exchange(const std::string& worker, const Value& re
   }
   if (inventory_.find(worker) == nullptr) observe();  // its request may overtake the news from gossip
   const std::uint64_t before = inventory_.revision();
-  for (Machine& machine : returned) inventory_.recover(std::move(machine));
+  for (const Machine& machine : returned) {
+    inventory_.recover(machine);
+    if (auto taken = inventory_.recover_labels(machine.name, machine.labels, parts_.clock.wall()); !taken)
+      parts_.log.warn("Inventory", "cannot sign the labels of {}: {}", machine.name, taken.error().message());
+  }
   inventory_.set_hostname(worker, hostname.as_string());
   if (inventory_.revision() != before) changed();
   return inventory_.changes(static_cast<std::uint64_t>(since.as_int()));
+}
+
+// ---------------------------------------------------------------- labels
+
+LabelNotary InventorySync::notary() const {
+  if (!parts_.signer) return {};
+  return {.sign = [this](std::string_view machine, SignedLabels& labels) -> Result<void> {
+            const ClusterCa* const ca = parts_.signer().ca;
+            if (ca == nullptr) return fail(Errc::unavailable, "only the coordinator can change labels");
+            return labels.sign(*ca, parts_.cluster_id, machine);
+          },
+          .is_genuine =
+              [this](std::string_view machine, const SignedLabels& labels) {
+                const std::string* const ca = parts_.signer().ca_certificate;
+                return ca != nullptr && labels.is_signed_by(*ca, parts_.cluster_id, machine);
+              },
+          .epoch_of =
+              [this](std::string_view machine) {
+                const AccessTablePtr table = parts_.access_table();
+                return table == nullptr ? 0 : table->node_epoch(machine);
+              }};
+}
+
+Result<Array> InventorySync::change_labels(const LabelChange& change) {
+  observe();
+  Inventory next = inventory_;
+  Array rows;
+  for (const std::string& name : change.nodes) {
+    const Machine* const machine = next.find(name);
+    if (machine == nullptr || machine->is_dropped())
+      return fail(Errc::node_not_found,
+                  "no machine " + name.substr(0, 64) + " is in the inventory; nothing was changed",
+                  Value{{"hint", "p2p_admin nodes"}});
+    const Labels before = next.labels_of(*machine);
+    Labels labels = change.set;
+    labels.insert(before.begin(), before.end());
+    for (const std::string& key : change.remove) labels.erase(key);
+    if (labels.size() > max_labels)
+      return fail(Errc::invalid_params,
+                  fmt::format("{} would have {} labels, but the limit is {}; nothing was changed", name,
+                              labels.size(), max_labels));
+    rows.push_back(Value{{"node_id", name}, {"labels", labels_value(labels)}, {"changed", labels != before}});
+    // Also without a change: a machine that is off may hold labels that a restore has lost.
+    if (auto set = next.set_labels(name, std::move(labels), parts_.clock.wall()); !set)
+      return fail(set.error());
+  }
+  if (auto saved = commit(std::move(next)); !saved) return fail(saved.error());
+  announce_when_due();
+  return rows;
+}
+
+Result<void> InventorySync::take_own_labels(const Value& document) {
+  const Result<SignedLabels> labels = SignedLabels::read(document);
+  if (!labels) return fail(labels.error());
+  if (parts_.is_coordinator) return fail(Errc::conflict, "a coordinator signs its own labels");
+  const bool is_taken = inventory_.take_labels(parts_.node_id, *labels);
+  changed();
+  poll_at_ = {};
+  request_when_due();
+  if (is_taken) return write(inventory_);
+  return fail(Errc::conflict,
+              "its copy of the inventory does not agree with the coordinator's yet; repeat the command");
 }
 
 // ---------------------------------------------------------------- a worker
@@ -313,6 +386,16 @@ void InventorySync::find_lost(const std::vector<std::string>& of_copy) {
   }
 }
 
+/// After a merge of `rows`. A coordinator of an earlier release ignores what it gets back.
+void InventorySync::find_lost_labels(const Value& rows) {
+  for (const Value& row : rows.as_array()) {
+    const Machine* const own = inventory_.find(row["name"].as_string());
+    if (own == nullptr || own->is_dropped() || own->labels.signature.empty()) continue;
+    if (own->labels.serial > static_cast<std::uint64_t>(row["labels"]["serial"].get<std::int64_t>(0)))
+      lost_.push_back(*own);
+  }
+}
+
 Result<void> InventorySync::take_response(const Result<Value>& changes) {
   if (!changes) return fail(changes.error());
   const bool is_complete = (*changes)["complete"] == Value(true);
@@ -325,6 +408,7 @@ Result<void> InventorySync::take_response(const Result<Value>& changes) {
   Result<std::vector<std::string>> lost = inventory_.merge(*changes);
   if (!lost) return fail(std::move(lost.error()));
   if (is_complete) find_lost(*lost);
+  find_lost_labels((*changes)["machines"]);
   if ((*changes)["machines"].size() > 0) changed();
   return {};
 }

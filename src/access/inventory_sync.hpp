@@ -11,17 +11,27 @@
 #include <chrono>
 #include <filesystem>
 #include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "access/inventory.hpp"
+#include "auth/access_table.hpp"
 #include "base/clock.hpp"
 #include "base/log.hpp"
 #include "fleet/peers.hpp"
+#include "fleet/table_signer.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
+
+/// What an administrator wants to change.
+struct LabelChange {
+  std::set<std::string> nodes;
+  Labels set;
+  std::set<std::string> remove;
+};
 
 class InventorySync {
  public:
@@ -46,9 +56,11 @@ class InventorySync {
     std::string file, cluster_id, node_id, hostname;
     bool is_coordinator = false;
     Inventory::ServicesOf services_of{};
+    std::function<TableSigner()> signer{};           ///< for labels; not called before `seed`
+    std::function<AccessTablePtr()> access_table{};  ///< null until it has been read
   };
 
-  explicit InventorySync(Parts parts) : parts_(std::move(parts)) {}
+  explicit InventorySync(Parts parts) : parts_(std::move(parts)) { inventory_.use_notary(notary()); }
   InventorySync(const InventorySync&) = delete;
   InventorySync& operator=(const InventorySync&) = delete;
 
@@ -75,14 +87,20 @@ class InventorySync {
   /// What an administrator has to fix; empty: nothing.
   [[nodiscard]] std::string problem() const;
 
+  /// On a worker: stores the labels that the coordinator has sent for this machine.
+  [[nodiscard]] Result<void> take_own_labels(const Value& document);
+
   // On the coordinator. Changes are on disk when the functions return, and nothing has changed after an error.
 
   [[nodiscard]] Result<void> enrol(Machine joining);
   [[nodiscard]] Result<void> drop(const std::string& name, Machine::State state);
+  /// Returns {"node_id", "labels", "changed"} for each machine. node_not_found; invalid_params for too many labels.
+  [[nodiscard]] Result<Array> change_labels(const LabelChange& change);
   /// The response to the request of a worker.
   [[nodiscard]] Result<Value> exchange(const std::string& worker, const Value& request);
 
  private:
+  [[nodiscard]] LabelNotary notary() const;
   [[nodiscard]] Result<void> write(const Inventory& inventory);
   [[nodiscard]] Result<void> commit(Inventory changed);
   void observe();
@@ -90,14 +108,17 @@ class InventorySync {
   void announce_when_due();
   void request_when_due();
   [[nodiscard]] Result<void> take_response(const Result<Value>& changes);
+  void find_lost_labels(const Value& rows);
   void find_lost(const std::vector<std::string>& of_copy);
   [[nodiscard]] std::chrono::seconds spacing() const;
 
   Parts parts_;
   Inventory inventory_;
   mutable ClusterViewPtr view_,
-      view_source_;  // the result of `view`, and the gossip view that it was made from
+      view_source_;                    // the result of `view`, and the gossip view that it was made from
+  mutable AccessTablePtr view_table_;  // its epochs decide which labels count
   bool is_unsaved_ = false;
+  bool is_from_earlier_release_ = false;  // the file that `load` has read
   std::string save_error_;
   Instant saved_at_{};
 

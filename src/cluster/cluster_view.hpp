@@ -14,6 +14,7 @@
 #include "base/clock.hpp"
 #include "base/endpoint.hpp"
 #include "gossip/tags.hpp"
+#include "model/labels.hpp"
 
 namespace p2p {
 
@@ -36,6 +37,7 @@ struct ClusterMember {
 
   // From the inventory (access/inventory.hpp); gossip does not know them.
   std::string hostname;       ///< empty: unknown
+  Labels labels{};            ///< signed by the coordinator
   bool is_ephemeral = false;  ///< joined with `token join --ephemeral`
   bool is_dropped = false;    ///< forgotten or removed, although gossip still lists it
 

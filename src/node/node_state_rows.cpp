@@ -78,6 +78,7 @@ void NodeState::add_inventory_facts(Value& row, const ClusterMember* member) con
   row.set("hostname", hostname.empty() ? Value() : Value(hostname));
   row.set("in_inventory", known == nullptr || known->in_inventory());
   row.set("ephemeral", known != nullptr && known->is_ephemeral);
+  row.set("labels", known == nullptr ? Value::object() : labels_value(known->labels));
 }
 
 /// The row of another node, from gossip or the inventory. Its load and the details of its services are known only to the node

@@ -28,6 +28,11 @@ Value row_of(const EnrolmentEntry& token) {
   if (!token.last_use.empty()) row.set("last_use", token.last_use);
   if (token.terms.is_ephemeral) row.set("ephemeral", true);
   if (!token.terms.replaces.empty()) row.set("replace", token.terms.replaces);
+  if (const auto& labels = token.terms.labels; !labels.empty()) {
+    Value pairs = Value::object();
+    for (const auto& [key, value] : labels) pairs.set(key, value);
+    row.set("labels", std::move(pairs));
+  }
   if (!token.issuer.is_null()) row.set("issuer", token.issuer);
   return row;
 }
@@ -56,16 +61,24 @@ std::optional<EnrolmentEntry> token_of(const Value& row) {
   const Value &user = row["user"], &last_use = row["last_use"], &replaces = row["replace"];
   for (const Value* text : {&user, &last_use, &replaces})
     if (!text->is_null() && !text->is_string()) return std::nullopt;
-  return EnrolmentEntry{
-      .id = row["id"].as_string(),
-      .purpose = *purpose,
-      .uses_left = static_cast<int>(row["uses_left"].as_int()),
-      .expires = WallTime(std::chrono::seconds(row["expires"].as_int())),
-      .secret_hash = row["secret_sha256"].as_string(),
-      .user = user.is_string() ? user.as_string() : std::string(),
-      .last_use = last_use.is_string() ? last_use.as_string() : std::string(),
-      .terms = {row["ephemeral"] == Value(true), replaces.is_string() ? replaces.as_string() : std::string()},
-      .issuer = row["issuer"]};
+  JoinTerms terms{row["ephemeral"] == Value(true),
+                  replaces.is_string() ? replaces.as_string() : std::string()};
+  if (const Value& labels = row["labels"]; !labels.is_null()) {
+    if (!labels.is_object()) return std::nullopt;
+    for (const auto& [key, value] : labels.as_object()) {
+      if (!value.is_string()) return std::nullopt;
+      terms.labels[key] = value.as_string();
+    }
+  }
+  return EnrolmentEntry{.id = row["id"].as_string(),
+                        .purpose = *purpose,
+                        .uses_left = static_cast<int>(row["uses_left"].as_int()),
+                        .expires = WallTime(std::chrono::seconds(row["expires"].as_int())),
+                        .secret_hash = row["secret_sha256"].as_string(),
+                        .user = user.is_string() ? user.as_string() : std::string(),
+                        .last_use = last_use.is_string() ? last_use.as_string() : std::string(),
+                        .terms = std::move(terms),
+                        .issuer = row["issuer"]};
 }
 
 std::unexpected<Error> damaged_register(std::string_view reason) {

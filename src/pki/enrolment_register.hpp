@@ -16,6 +16,8 @@
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,6 +36,7 @@ namespace p2p {
 struct JoinTerms {
   bool is_ephemeral = false;  ///< its machines leave the inventory by themselves
   std::string replaces{};  ///< it is only for this name, which another machine may have; empty: any free name
+  std::map<std::string, std::string, std::less<>> labels{};  ///< that its machines get
 };
 
 struct EnrolmentEntry {

@@ -10,8 +10,13 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const auto document = p2p::json::parse(std::string_view(reinterpret_cast<const char*>(data), size));
   p2p::Inventory first, second;
-  if (!document || !first.merge(*document)) return 0;
+  if (!document || !first.merge(*document, true)) return 0;
   (void)first.complete({}, {}, {});
-  if (!second.merge(first.changes(0)) || second.changes(0) != first.changes(0)) std::abort();
+  if (!second.merge(first.changes(0), true) || second.changes(0) != first.changes(0)) std::abort();
+  p2p::Inventory worker;  // its notary takes no signature for genuine
+  if (!worker.merge(*document)) std::abort();
+  const p2p::ClusterView view = worker.complete({}, {}, {});
+  for (const p2p::ClusterMember& member : view.members())
+    if (!member.labels.empty()) std::abort();
   return 0;
 }

@@ -18,6 +18,7 @@
 #include "cli/output/formats.hpp"
 #include "cli/output/lists.hpp"
 #include "cli/output/table.hpp"
+#include "model/labels.hpp"
 #include "pki/enrolment_token.hpp"
 
 namespace p2p {
@@ -73,8 +74,9 @@ std::string doubt_about(const Invocation& args, const Value& revoked) {
 
 /// A coordinator of an earlier release ignores these options and issues an ordinary token.
 Result<void> check_terms(P2PClient& client, const Value& request, const Value& issued) {
-  for (const char* option : {"ephemeral", "replace"}) {
-    if (request[option] == issued[option]) continue;
+  for (const auto& [option, member] :
+       {std::pair{"ephemeral", "ephemeral"}, {"replace", "replace"}, {"label", "labels"}}) {
+    if (request[member] == issued[member]) continue;
     (void)client.remove("/admin/join-tokens/" + cell_text(issued["id"]));  // nobody has seen its secret
     return fail(
         Errc::unavailable,
@@ -201,20 +203,45 @@ Result<int> show_token(const Invocation& args, CliContext& cli) {
   return 0;
 }
 
+Result<Labels> labels_of_token(const Invocation& args) {
+  Labels labels;
+  for (const std::string& pair : args.all("label")) {
+    const std::string key = pair.substr(0, pair.find('='));
+    const std::string value = pair.substr(std::min(pair.size(), key.size() + 1));
+    if (auto valid = check_label(key, value); !valid) return fail(std::move(valid.error()));
+    if (!labels.emplace(key, value).second)
+      return fail(Errc::invalid_params, "label '" + key + "': it is given twice; a key has one value");
+  }
+  return labels;
+}
+
+void warn_of_lost_labels(CliContext& cli, P2PClient& client, const std::string& name) {
+  const Result<Value> node = client.get("/cluster/nodes/" + percent_encoded(name));
+  if (!node || (*node)["labels"].size() == 0) return;
+  cli.terminal.err(
+      fmt::format("warning: the new machine will not get the labels of {} ({}); to keep them, create a token "
+                  "with --label\n",
+                  name, cell_text((*node)["labels"])));
+}
+
 Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   const auto uses = args.number("uses", 1, 1, 10'000);
   if (!uses) return fail(uses.error());
   const auto ttl = args.duration("ttl", std::chrono::hours(1));
   if (!ttl) return fail(ttl.error());
+  const Result<Labels> labels = labels_of_token(args);
+  if (!labels) return fail(labels.error());
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
   Value request{{"uses", *uses}, {"ttl_seconds", std::max<std::int64_t>(1, ttl->count() / 1000)}};
   if (args.has("ephemeral")) request.set("ephemeral", true);
   if (args.has("replace")) request.set("replace", args.text("replace"));
+  if (!labels->empty()) request.set("labels", labels_value(*labels));
   const Result<Value> issued = client.post("/admin/join-tokens", request);
   if (!issued) return fail(issued.error());
   if (auto understood = check_terms(client, request, *issued); !understood) return fail(understood.error());
+  if (args.has("replace") && labels->empty()) warn_of_lost_labels(cli, client, args.text("replace"));
   if (is_machine_readable(cli.output)) {
     print_document(cli.terminal, cli.output, *issued);
     return 0;
@@ -265,28 +292,36 @@ Result<int> revoke_token(const Invocation& args, CliContext& cli) {
 }  // namespace
 
 Command token_command() {
-  const Command join{.name = "join",
-                     .purpose = "create a token that lets other machines join the cluster",
-                     .run = &issue_join_token,
-                     .options = {{"--uses", "N", "how many machines can join with the token", "1"},
-                                 {"--ttl", "DUR", "how long the token is valid", "1h"},
-                                 {.names = "--ephemeral",
-                                  .purpose = "for autoscaled machines: those that join with this token are "
-                                             "removed from the inventory automatically after they go down"},
-                                 {.names = "--replace",
-                                  .value = "NODE",
-                                  .purpose = "let the joining machine take over the name of this existing "
-                                             "node; the old node's certificate is then revoked",
-                                  .value_kind = ValueKind::node}},
-                     .option_sets = request_options,
-                     .examples = {"p2p_admin token join", "p2p_admin token join --uses 40 --ttl 24h",
-                                  "p2p_admin token join --ephemeral --uses 500 --ttl 720h",
-                                  "p2p_admin token join --replace web-1"}};
+  const Command join{
+      .name = "join",
+      .purpose = "create a token that lets other machines join the cluster",
+      .run = &issue_join_token,
+      .options = {{"--uses", "N", "how many machines can join with the token", "1"},
+                  {"--ttl", "DUR", "how long the token is valid", "1h"},
+                  {.names = "--label",
+                   .value = "KEY=VALUE",
+                   .purpose = "give this label to the machines that join with the token; repeatable",
+                   .value_kind = ValueKind::label,
+                   .repeatable = true},
+                  {.names = "--ephemeral",
+                   .purpose = "for autoscaled machines: those that join with this token are "
+                              "removed from the inventory automatically after they go down"},
+                  {.names = "--replace",
+                   .value = "NODE",
+                   .purpose = "let the joining machine take over the name of this existing "
+                              "node; the old node's certificate is then revoked",
+                   .value_kind = ValueKind::node}},
+      .option_sets = request_options,
+      .examples = {"p2p_admin token join", "p2p_admin token join --uses 40 --ttl 24h",
+                   "p2p_admin token join --ephemeral --uses 500 --ttl 720h",
+                   "p2p_admin token join --label env=prod --label team=shop",
+                   "p2p_admin token join --replace web-1"}};
   const Command ls{.name = "ls",
                    .purpose = "list join tokens (for machines) and claim tokens (for users), without secrets",
                    .run = &connected<list_join_tokens>,
                    .option_sets = request_options,
-                   .examples = {"p2p_admin token ls"}};
+                   .examples = {"p2p_admin token ls"},
+                   .prints_list = true};
   const Command revoke{
       .name = "revoke",
       .purpose = "revoke a join, claim or access token, or an API key",

@@ -124,7 +124,7 @@ std::vector<Option> node_options() {
       {"--advertise", "HOST[:PORT]", "address that other nodes connect to", "the listen address"},
       {.names = "--tag",
        .value = "KEY=VALUE",
-       .purpose = "label this node, so that commands can select it with --tag; repeatable",
+       .purpose = "tag this node, so that commands can select it with --tag; repeatable",
        .repeatable = true},
       {"--threads", "N", "number of threads that handle calls; with 1, service code needs no locking", "1"},
       {.names = "--services-dir",
