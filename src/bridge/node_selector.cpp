@@ -7,6 +7,7 @@
 
 #include "base/lower_case.hpp"
 #include "bridge/name_ranges.hpp"
+#include "model/labels.hpp"
 
 namespace p2p {
 namespace {
@@ -25,6 +26,13 @@ bool has_tag(const Value& tags, const std::string& wanted) {
   if (value == nullptr) return false;
   return equals == wanted.npos ||
          (value->is_string() && matches_glob(wanted.substr(equals + 1), value->as_string()));
+}
+
+/// `pairs`: the tags or the labels of a node.
+bool has_all(const Value& pairs, const std::vector<std::string>& terms) {
+  return std::ranges::all_of(terms, [&](const std::string& term) {
+    return term.starts_with('!') ? !has_tag(pairs, term.substr(1)) : has_tag(pairs, term);
+  });
 }
 
 bool matches_any(const std::vector<std::string>& globs, const Value& value) {
@@ -138,7 +146,7 @@ std::string as_optional_name(std::string name) {
   return name.insert(name.size() - 1, "[") + ']';
 }
 
-Result<void> check_ranges(const std::vector<std::string>& nodes, const std::vector<std::string>& tags) {
+Result<void> check_node_ranges(const std::vector<std::string>& nodes) {
   std::size_t names = 0;
   for (const std::string& term : nodes) {
     const auto members = expand_ranges(without_exclusion_mark(term), NodeSelector::max_terms);
@@ -149,7 +157,11 @@ Result<void> check_ranges(const std::vector<std::string>& nodes, const std::vect
       return fail(Errc::invalid_request, "node: the ranges expand to more than " +
                                              std::to_string(NodeSelector::max_terms) + " names");
   }
-  // All tags must match, so a range cannot be written as several of them. One of single digits is a glob too.
+  return {};
+}
+
+/// All tags or labels must match, so a range cannot be written as several of them. One of single digits is a glob too.
+Result<void> check_no_ranges(const std::string& kind, const std::vector<std::string>& tags) {
   constexpr std::size_t most_values = 100;
   for (const std::string& tag : tags) {
     const auto values = expand_ranges(tag, most_values);
@@ -158,10 +170,19 @@ Result<void> check_ranges(const std::vector<std::string>& nodes, const std::vect
     };
     if (!values || !std::ranges::all_of(*values, is_matched))
       return fail(Errc::invalid_request,
-                  "tag: '" + tag.substr(0, 64) +
-                      "': tags do not support numeric ranges; use a glob such as [1-9] or 1?");
+                  kind + ": '" + tag.substr(0, 64) + "': " + kind +
+                      "s do not support numeric ranges; use a glob such as [1-9] or 1?");
   }
   return {};
+}
+
+/// An exclusion that no label can match, such as `!env=prod,team=shop`, would select every node.
+Result<void> check_label_term(std::string_view term) {
+  const std::string_view pair = without_exclusion_mark(term), key = pair.substr(0, pair.find('='));
+  const std::string_view value = pair.substr(std::min(pair.size(), key.size() + 1));
+  if (key == pair || is_pattern(value) ? check_label_key(key) : check_label(key, value)) return {};
+  return fail(Errc::invalid_request, "label: '" + std::string(term.substr(0, 64)) +
+                                         "': expected one KEY, KEY=VALUE or !KEY=VALUE, such as env=prod");
 }
 
 }  // namespace
@@ -174,7 +195,7 @@ bool matches_glob(const std::string& glob, const std::string& text) {
 bool NodeSelector::is_status(std::string_view word) { return contains(known_states, word); }
 
 Result<void> NodeSelector::check() const {
-  for (const auto* words : {&nodes, &roles, &status, &tags, &services})
+  for (const auto* words : {&nodes, &roles, &status, &tags, &services, &labels})
     if (words->size() > max_terms)
       return fail(Errc::invalid_request,
                   "too many values: a selector may have " + std::to_string(max_terms) + " of each kind");
@@ -185,7 +206,11 @@ Result<void> NodeSelector::check() const {
     if (!is_status(word))
       return fail(Errc::invalid_request,
                   "status: expected alive, suspected, dead, left, draining or degraded");
-  return check_ranges(nodes, tags);
+  for (const std::string& term : labels)
+    if (auto valid = check_label_term(term); !valid) return valid;
+  if (auto valid = check_node_ranges(nodes); !valid) return valid;
+  if (auto valid = check_no_ranges("label", labels); !valid) return valid;
+  return check_no_ranges("tag", tags);
 }
 
 NodeSelector NodeSelector::resolved(const Value& rows) const {
@@ -217,27 +242,30 @@ std::vector<NodeSelector::Unmatched> NodeSelector::unmatched(const Value& rows) 
     else if (!members.empty())
       found.push_back({.term = term, .members = std::move(members)});
   }
-  for (const std::string& tag : tags) {
-    const auto is_excluded = [&](const Value& row) { return has_tag(row["tags"], tag.substr(1)); };
-    if (tag.starts_with('!') && std::ranges::none_of(rows.as_array(), is_excluded))
-      found.push_back({.term = tag, .is_tag = true});
-  }
+  const auto add_exclusions = [&](const auto& terms, std::string_view kind, const char* member) {
+    for (const std::string& term : terms) {
+      const auto is_excluded = [&](const Value& row) { return has_tag(row[member], term.substr(1)); };
+      if (term.starts_with('!') && std::ranges::none_of(rows.as_array(), is_excluded))
+        found.push_back({.term = term, .kind = kind});
+    }
+  };
+  add_exclusions(labels, "label", "labels");
+  add_exclusions(tags, "tag", "tags");
   return found;
 }
 
 bool NodeSelector::matches(const Value& node) const {
-  const auto tagged = [&](const std::string& tag) {
-    return tag.starts_with('!') ? !has_tag(node["tags"], tag.substr(1)) : has_tag(node["tags"], tag);
-  };
-  return matches_id(nodes, node["node_id"]) && matches_any_or_empty(roles, node["role"]) &&
+  return matches_id(nodes, node["node_id"]) && (!among || among->contains(node["node_id"].as_string())) &&
+         matches_any_or_empty(roles, node["role"]) &&
          (status.empty() || matches_any_or_empty(status, node["status"]) ||
           matches_any_or_empty(status, node["state"])) &&
-         std::ranges::all_of(tags, tagged) && (services.empty() || announces(node["services"], services));
+         has_all(node["tags"], tags) && has_all(node["labels"], labels) &&
+         (services.empty() || announces(node["services"], services));
 }
 
 Value NodeSelector::selectable_part(const Value& node) {
   Value part = Value::object();
-  for (const char* name : {"node_id", "role", "status", "state", "tags", "services"})
+  for (const char* name : {"node_id", "role", "status", "state", "tags", "labels", "services"})
     if (const Value* member = node.find(name)) part.set(name, *member);
   return part;
 }

@@ -1,8 +1,8 @@
-// NodeSelector: selects nodes by id or glob, role, tag, service and state. Lists use it as a filter,
+// NodeSelector: selects nodes by id or glob, role, label, tag, service and state. Lists use it as a filter,
 // broadcasts to choose nodes.
 //
 // A node must match all kinds that are given. Of several ids, roles, services or states one must match, of
-// several tags all. A leading `!` excludes an id or a tag.
+// several labels or tags all. A leading `!` excludes an id, a label or a tag.
 //
 // Users may also write ranges (name_ranges.hpp), upper case and host names. `resolved` rewrites these to ids and globs,
 // and `matches` knows only those. A resolved selector therefore means the same to nodes of every release, and is the one
@@ -11,6 +11,9 @@
 // Pure. Threads: any.
 #pragma once
 
+#include <functional>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,7 +24,9 @@ namespace p2p {
 
 struct NodeSelector {
   static constexpr std::size_t max_terms = 4096;  ///< values of each kind
-  std::vector<std::string> nodes{}, roles{}, tags{}, services{}, status{};
+  std::vector<std::string> nodes{}, roles{}, tags{}, services{}, status{}, labels{};
+  /// The ids of the nodes whose facts meet the conditions of `where`. If it is set, no other node matches.
+  std::optional<std::set<std::string, std::less<>>> among{};
 
   /// invalid_request for an unknown role or status, an invalid range, and for too many values.
   [[nodiscard]] Result<void> check() const;
@@ -29,10 +34,10 @@ struct NodeSelector {
   /// the nodes with that host name, if there are any.
   [[nodiscard]] NodeSelector resolved(const Value& rows) const;
 
-  /// An entry of `nodes`, or a tag exclusion, that has no effect, entirely or in part.
+  /// An entry of `nodes`, or the exclusion of a tag or a label, that has no effect, entirely or in part.
   struct Unmatched {
-    std::string term;  ///< as given, with its `!`
-    bool is_tag = false;
+    std::string term;                ///< as given, with its `!`
+    std::string_view kind = "node";  ///< or "tag", "label"
     std::vector<std::string>
         members{};  ///< the names of a range that match nothing; empty: nothing of the term matches
   };
@@ -43,7 +48,8 @@ struct NodeSelector {
   /// The members of such a row that `matches` reads.
   [[nodiscard]] static Value selectable_part(const Value& node);
   [[nodiscard]] bool empty() const noexcept {
-    return nodes.empty() && roles.empty() && tags.empty() && services.empty() && status.empty();
+    return nodes.empty() && roles.empty() && tags.empty() && services.empty() && status.empty() &&
+           labels.empty() && !among;
   }
   /// The entries of `nodes` that are ids and not globs.
   [[nodiscard]] std::vector<std::string> exact_ids() const;

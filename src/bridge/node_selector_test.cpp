@@ -28,6 +28,30 @@ TEST(NodeSelector, one_id_pattern_must_match_and_no_exclusion) {
   EXPECT_FALSE(fits({"web"}));
 }
 
+TEST(NodeSelector, a_tag_is_no_label) {
+  Value labelled = web;
+  labelled.set("labels", Value{{"env", "prod"}});
+  EXPECT_TRUE((NodeSelector{.labels = {"env", "env=p*", "!zone"}}.matches(labelled)));
+  EXPECT_FALSE((NodeSelector{.labels = {"env=prod", "zone=a"}}.matches(labelled)));
+  EXPECT_FALSE(NodeSelector{.labels = {"!env=prod"}}.matches(NodeSelector::selectable_part(labelled)));
+  EXPECT_FALSE(NodeSelector{.labels = {"env"}}.matches(web));
+}
+
+TEST(NodeSelector, a_term_that_no_label_can_match_is_refused) {
+  for (const char* term : {"", "!", "env=", "Env=prod", "!env=prod,team=shop", "env!=prod", "rack=[1-20]"})
+    EXPECT_FALSE(NodeSelector{.labels = {term}}.check()) << term;
+  EXPECT_TRUE((NodeSelector{.labels = {"env", "!env=prod", "rack=[1-9]*"}}.check()));
+}
+
+TEST(NodeSelector, conditions_that_no_node_meets_select_none) {
+  NodeSelector select;
+  auto& ids = select.among.emplace();
+  EXPECT_FALSE(select.empty());
+  EXPECT_FALSE(select.matches(web));
+  ids.insert("web-1");
+  EXPECT_TRUE(select.matches(web));
+}
+
 TEST(NodeSelector, all_tags_must_hold) {
   const auto fits = [](std::vector<std::string> tags) {
     return NodeSelector{.tags = std::move(tags)}.matches(web);

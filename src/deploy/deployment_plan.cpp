@@ -61,10 +61,11 @@ Chosen with_neighbours(const Chosen& chosen, const FleetNodes& fleet) {
 }
 
 /// Each node decides by the stored selector whether the service belongs to it. Where that could differ from the plan, the
-/// ids are stored instead: services and states change, and a node that restarts must not lose its service.
+/// ids are stored instead: services and states change, and a node that restarts must not lose its service. Nodes of
+/// earlier releases would ignore labels and facts, and take the service for theirs.
 NodeSelector settled(const NodeSelector& select, const Chosen& chosen, const FleetNodes& fleet) {
   const bool is_stable =
-      select.services.empty() && select.status.empty() &&
+      select.services.empty() && select.status.empty() && select.labels.empty() && !select.among &&
       std::ranges::all_of(fleet, [&](const FleetNode& node) {
         return !node.is_expected() || select.matches(node.row) == (std::ranges::count(chosen, &node) > 0);
       });

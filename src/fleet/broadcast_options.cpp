@@ -100,6 +100,21 @@ const std::array selector_keys = std::to_array<Key<NodeSelector>>({
      [](NodeSelector& to, auto key, Value& value) { return assign(to.services, parse_texts(key, value)); }},
     {"status",
      [](NodeSelector& to, auto key, Value& value) { return assign(to.status, parse_texts(key, value)); }},
+    {"labels",
+     [](NodeSelector& to, auto key, Value& value) { return assign(to.labels, parse_texts(key, value)); }},
+    {"among",
+     [](NodeSelector& to, auto key, Value& value) -> Result<void> {
+       const Result<std::vector<std::string>> ids = parse_texts(key, value);
+       if (!ids) return fail(ids.error());
+       to.among.emplace(ids->begin(), ids->end());
+       return {};
+     }},
+    // The routes of the HTTP API replace it before they parse the request (service_layer/lists/where.hpp).
+    {"where",
+     [](NodeSelector&, auto, Value&) -> Result<void> {
+       return fail(Errc::invalid_params,
+                   "select.where: this request cannot select by facts; select by name or by label");
+     }},
 });
 
 using Options = BroadcastOptions;
@@ -157,6 +172,18 @@ const std::array option_keys = std::to_array<Key<Options>>({
 });
 
 }  // namespace
+
+Result<NodeSelector> read_selector(Value select) {
+  NodeSelector selector;
+  if (auto read = read_members(selector, select, selector_keys); !read) return fail(std::move(read.error()));
+  if (auto valid = selector.check(); !valid)
+    return fail(Errc::invalid_params, "select." + valid.error().message());
+  return selector;
+}
+
+Result<std::vector<std::string>> read_selector_values(std::string_view key, const Value& value) {
+  return parse_texts(key, value);
+}
 
 Result<BroadcastOptions> BroadcastOptions::read(Value body) {
   BroadcastOptions options;

@@ -5,6 +5,8 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "base/result.hpp"
 #include "bridge/node_selector.hpp"
@@ -27,5 +29,10 @@ struct BroadcastOptions : FanOutRules {
   /// one); invalid_params for an invalid value.
   [[nodiscard]] static Result<BroadcastOptions> read(Value body);
 };
+
+/// Parses and checks the member `select`, with the errors of BroadcastOptions::read.
+[[nodiscard]] Result<NodeSelector> read_selector(Value select);
+/// One of its members: a string or a list of strings.
+[[nodiscard]] Result<std::vector<std::string>> read_selector_values(std::string_view key, const Value& value);
 
 }  // namespace p2p

@@ -53,6 +53,15 @@ void record_response_to(ApiContext& api, const Request& request, int status) {
                   request.started);
 }
 
+/// Writes the document to response_body. With `where`, it also names the machines that lack a fact.
+void write_body(ApiContext& api, const Request& request, const Value& document) {
+  api.response_body.clear();
+  if (request.fact_match == nullptr || !document.is_object()) return json::write(document, api.response_body);
+  Value reported = document;
+  request.fact_match->report_in(reported);
+  json::write(reported, api.response_body);
+}
+
 /// Sends a response with the headers in response_headers.
 void respond(ApiContext& api, const Request& request, HttpExchange& exchange, std::string_view body,
              std::string_view content_type, int status) {
@@ -74,8 +83,7 @@ void send_response(ApiContext& api, HttpExchange& exchange, bool gzip_accepted, 
 void respond_json(ApiContext& api, const Request& request, HttpExchange& exchange, const Value& body,
                   int status, std::string_view headers) {
   api.response_headers.assign(headers);
-  api.response_body.clear();
-  json::write(body, api.response_body);
+  write_body(api, request, body);
   respond(api, request, exchange, api.response_body, "application/json", status);
 }
 
@@ -88,9 +96,9 @@ void respond_text(ApiContext& api, const Request& request, HttpExchange& exchang
 void respond_list(ApiContext& api, const Request& request, HttpExchange& exchange, const Result<Value>& page,
                   const ListShape& shape) {
   if (!page) return respond_error(api, request, exchange, page.error());
-  api.response_body.clear();
-  json::write(*page, api.response_body);
-  respond_with_etag(api, request, exchange, api.response_body, list_etag(*page, shape));
+  write_body(api, request, *page);
+  respond_with_etag(api, request, exchange, api.response_body,
+                    request.fact_match == nullptr ? list_etag(*page, shape) : text_etag(api.response_body));
 }
 
 void respond_with_etag(ApiContext& api, const Request& request, HttpExchange& exchange, std::string_view body,
@@ -196,9 +204,12 @@ Result<void> check_no_body(const Request& request, const json::Limits& limits) {
 
 std::optional<Query> parse_query(ApiContext& api, const Request& request, HttpExchange& exchange) {
   Result<Query> query = Query::parse(request.http.query, request.route->query);
-  if (query) return *std::move(query);
-  respond_error(api, request, exchange, query.error());
-  return std::nullopt;
+  if (!query) {
+    respond_error(api, request, exchange, query.error());
+    return std::nullopt;
+  }
+  query->fact_match = request.fact_match;
+  return *std::move(query);
 }
 
 }  // namespace p2p

@@ -67,6 +67,17 @@ void append_trace_header(const TraceId& trace, std::string& headers) {
   headers.append(line, sizeof line - 1);
 }
 
+WholeRequestCopy::WholeRequestCopy(const Request& original)
+    : http(original.http),
+      path_params{std::string(original.path_params[0]), std::string(original.path_params[1])},
+      request(original.with_http(http.request())) {
+  request.path_params = {path_params[0], path_params[1]};
+  request.headers = RequestHeaders::read(request.http.fields);
+  // MCP and idempotency keys hide these two headers from a handler.
+  if (original.headers.accept.empty()) request.headers.accept = {};
+  if (original.headers.accept_encoding.empty()) request.headers.accept_encoding = {};
+}
+
 RequestCopy::RequestCopy(const Request& request)
     : http_({.method = request.http.method,
              .path = request.http.path,
@@ -87,6 +98,7 @@ RequestCopy::RequestCopy(const Request& request)
   request_.trace_flags = request.trace_flags;
   request_.trace_state = request.trace_state;
   request_.started = request.started;
+  request_.fact_match = request.fact_match;
 }
 
 }  // namespace p2p

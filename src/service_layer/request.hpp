@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "auth/session.hpp"
 #include "base/clock.hpp"
@@ -45,6 +46,17 @@ struct RequestHeaders {
 /// Appends "X-Trace-Id: ...\r\n" to the headers of a response.
 void append_trace_header(const TraceId& trace, std::string& headers);
 
+/// What the conditions of the selector `where` have come to (lists/where.hpp).
+struct FactMatch {
+  std::vector<std::string> ids;  ///< of all nodes that meet them
+  // Only nodes that match the other selectors:
+  Array lacking;  ///< {"node_id", "key", "reason"} of those that are left out because they lack a fact
+  Array stale;    ///< the ids of those that meet them by a stale fact
+
+  /// Adds the members `lacking` and `stale_facts` to a response.
+  void report_in(Value& response) const { response.set("lacking", lacking).set("stale_facts", stale); }
+};
+
 /// A request. P2PServiceLayer fills it in while it checks the request, and calls the handler once all checks
 /// have passed. Valid only until the handler returns.
 struct Request {
@@ -61,6 +73,13 @@ struct Request {
   std::shared_ptr<const std::string> trace_state{};  ///< likewise
   Instant started{};                                 ///< set only while the log level is debug
   std::uint64_t audit_call = 0;                      ///< set by is_start_recorded
+  std::shared_ptr<const FactMatch> fact_match{};     ///< null without `where`
+
+  /// The same request with another HttpRequest. `headers` and `path_params` still point into the first.
+  [[nodiscard]] Request with_http(const HttpRequest& other) const {
+    return {other,  headers,     route,       path_params, caller,     trace,     span,
+            parent, trace_flags, trace_state, started,     audit_call, fact_match};
+  }
 
   /// The options of the calls that this request makes.
   [[nodiscard]] CallOptions call_options() const noexcept {
@@ -88,6 +107,15 @@ class RequestCopy {
   HttpRequestCopy http_;
   std::string accept_encoding_, if_none_match_;
   Request request_;
+};
+
+/// Unlike RequestCopy, with the body and all headers: for a handler that runs later.
+struct WholeRequestCopy {
+  explicit WholeRequestCopy(const Request& original);
+
+  HttpRequestCopy http;
+  std::array<std::string, 2> path_params;
+  Request request;
 };
 
 [[nodiscard]] inline std::shared_ptr<RequestCopy> copy_request(const Request& request) {

@@ -7,7 +7,7 @@ set(commit 63b619eb)
 set(folder ${PROJECT_SOURCE_DIR}/build/releases/${commit})
 add_test(NAME releases.build COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_release.sh ${commit} ${folder})
 set_tests_properties(releases.build PROPERTIES LABELS releases FIXTURES_SETUP old_release RUN_SERIAL TRUE TIMEOUT 3600)
-foreach(case OldCoordinator NewCoordinator Renewal Upgrade)
+foreach(case OldCoordinator NewCoordinator Renewal Labels Upgrade)
   add_test(NAME releases.${case} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mixed_test.py ${case})
   set_tests_properties(releases.${case} PROPERTIES LABELS releases FIXTURES_REQUIRED old_release COST 0 TIMEOUT 600
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin;P2P_OLD_ADMIN=${folder}/build/quick/p2p_admin"

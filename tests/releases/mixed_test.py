@@ -483,6 +483,27 @@ class Renewal(NetworkCase):
                 self.assertEqual(web.tool(*is_valid)[0], 0)
 
 
+class Labels(Cluster, NetworkCase):
+    coordinator_program, other_program = NEW, OLD
+
+    def test_an_old_node_acts_on_no_more_than_labels_select_and_a_downgrade_keeps_them(self):
+        self.assertEqual([row["confirmed"] for row in self.hub.json("label", "db", "env=prod")["nodes"]
+                          + self.hub.json("label", "web", "env=lab")["nodes"]], [True, False])
+        self.assert_exit(self.deploy("shop", "one", "--label", "env=prod"))
+        self.assertEqual([result(machine, "shop.version") for machine in self.nodes], [None, None, "one"])
+        self.assertEqual([row["node_id"] for row in self.hub.json(
+            "broadcast", "probe.echo", "--label", "env=lab")["results"]], ["web"])
+        for program in (OLD, NEW):
+            self.hub.stop()
+            self.hub.program = program
+            self.hub.start("coordinator")
+            self.wait_until_whole()
+            if program == OLD:
+                self.hub.program = NEW  # only the command line
+                self.assertIn("older release", self.hub.run("run", "--label", "env=prod", "--", "true", code=2))
+        until(lambda: rows(self.hub)["db"]["labels"] == {"env": "prod"}, self.hub.text, 30)
+
+
 class Upgrade(Cluster, NetworkCase):
     coordinator_program = other_program = OLD
 

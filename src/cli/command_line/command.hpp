@@ -23,6 +23,8 @@ enum class ValueKind {
   method,
   parameter,
   node,
+  label,
+  condition,
   service,
   user,
   token,
@@ -63,7 +65,7 @@ using OptionSets = unsigned;
 inline constexpr OptionSets connection_options = 1;     ///< --coord --context --token --token-file --timeout
 inline constexpr OptionSets output_options = 2;         ///< -o
 inline constexpr OptionSets watch_options = 4;          ///< -w
-inline constexpr OptionSets selector_options = 8;       ///< --node --role --tag --service --status
+inline constexpr OptionSets selector_options = 8;       ///< --node --label --where --tag ...
 inline constexpr OptionSets confirmation_options = 16;  ///< -y
 inline constexpr OptionSets state_dir_options = 32;     ///< --state-dir
 inline constexpr OptionSets message_options = 64;  ///< -q -v --color: all commands but coordinator and worker
@@ -100,6 +102,7 @@ struct Command {
   /// Whether any node of the cluster gives the same result, so that another one may take the place of one that is down.
   bool any_node = false;
   std::string_view label{};  ///< label in the list of commands, if not the name: "nodes [NODE]"
+  bool prints_list = false;  ///< it accepts -o csv
 };
 
 [[nodiscard]] std::span<const Command> commands();

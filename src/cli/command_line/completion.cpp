@@ -1,6 +1,7 @@
 #include "cli/command_line/completion.hpp"
 
 #include <algorithm>
+#include <optional>
 
 #include "cli/command_line/command.hpp"
 #include "cli/output/cells.hpp"
@@ -85,10 +86,24 @@ void complete_options(CandidateList& found, const PartialCommandLine& walk) {
   }
 }
 
+/// bash splits `--label env=pr` at the equals sign, and replaces only what follows it. None for other words.
+std::optional<std::vector<Candidate>> complete_label_value(std::vector<std::string> words,
+                                                           const NameSource& names) {
+  if (words.back() == "=") words.emplace_back();
+  const std::size_t count = words.size();
+  if (count < 4 || words[count - 2] != "=" || words[count - 4] != "--label") return std::nullopt;
+  const std::string key = words[count - 3] + '=';
+  CandidateList found(words.back());
+  for (const std::string& pair : names(ValueKind::label, {}))
+    if (pair.starts_with(key)) found.add(std::string_view(pair).substr(key.size()));
+  return std::move(found.all);
+}
+
 }  // namespace
 
 std::vector<Candidate> complete(const std::vector<std::string>& words, const NameSource& names) {
   if (words.empty()) return {};
+  if (auto values = complete_label_value(words, names)) return *std::move(values);
   const PartialCommandLine walk(words);
   CandidateList found(words.back());
   if (walk.pending_option != nullptr) {

@@ -36,7 +36,8 @@ bool is_long_option_of(const Command& command, const std::string& word) {
 }
 
 bool is_selector(const std::string& word) {
-  return word == "--node" || word == "--role" || word == "--tag" || word == "--service";
+  return word == "--node" || word == "--role" || word == "--tag" || word == "--service" ||
+         word == "--label" || word == "--where";
 }
 
 /// The option of `command` that the word begins with: "--batch=2", "-y", "-ojson". Null for other words.

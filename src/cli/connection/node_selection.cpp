@@ -1,6 +1,7 @@
 #include "cli/connection/node_selection.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -25,7 +26,8 @@ constexpr std::size_t max_names_in_warning = 10;
 
 /// The selectors whose entries can be mistyped without an error.
 Result<NodeSelector> names_and_tags(const Invocation& args) {
-  NodeSelector select{.nodes = args.values_of("node"), .tags = args.values_of("tag")};
+  NodeSelector select{
+      .nodes = args.values_of("node"), .tags = args.values_of("tag"), .labels = args.values_of("label")};
   if (auto valid = select.check(); !valid) return fail(Errc::invalid_params, "--" + valid.error().message());
   return select;
 }
@@ -70,11 +72,11 @@ Result<void> check_older_node(const NodeSelector& select, const Value& rows, con
 bool is_exclusion(const NodeSelector::Unmatched& entry) { return entry.term.starts_with('!'); }
 
 std::string unmatched_warning(const NodeSelector::Unmatched& entry, const Value& rows) {
-  std::string text = fmt::format("--{} '{}'", entry.is_tag ? "tag" : "node", entry.term);
+  std::string text = fmt::format("--{} '{}'", entry.kind, entry.term);
   if (!entry.members.empty())
     return text + ": no node matches " + names_text(entry.members, max_names_in_warning);
   text += is_exclusion(entry) ? " matches no node, so it excludes nothing" : " matches no node";
-  if (entry.is_tag || is_pattern(entry.term)) return text;
+  if (entry.kind != "node" || is_pattern(entry.term)) return text;
   const std::string name = entry.term.substr(is_exclusion(entry) ? 1 : 0);
   const std::string hint = did_you_mean(close_words(name, matching_ids({}, rows)));
   return hint.empty() ? text : text + "; " + hint;
@@ -86,15 +88,58 @@ bool may_ask(const Invocation& args, const CliContext& cli) {
          cli.terminal.info().in_is_terminal && cli.terminal.info().err_is_terminal;
 }
 
+/// One line for each fact and reason.
+std::string fact_warnings(const Value& response) {
+  std::map<std::string, std::vector<std::string>> lacking;
+  if (const Value& entries = response["lacking"]; entries.is_array())
+    for (const Value& entry : entries.as_array())
+      lacking[cell_text(entry["key"]) + ": " + cell_text(entry["reason"])].push_back(
+          cell_text(entry["node_id"]));
+  std::string text;
+  for (const auto& [why, ids] : lacking)
+    text += fmt::format("warning: --where leaves out {} ({})\n", names_text(ids, max_names_in_warning), why);
+  std::vector<std::string> stale;
+  if (const Value& ids = response["stale_facts"]; ids.is_array())
+    for (const Value& id : ids.as_array()) stale.push_back(cell_text(id));
+  if (!stale.empty())
+    text +=
+        fmt::format("warning: --where selects {} by a stale fact\n", names_text(stale, max_names_in_warning));
+  return text;
+}
+
 }  // namespace
+
+Result<void> check_labels_and_facts(const Invocation& args, CliContext& cli, P2PClient& client) {
+  if (!args.has("label") && !args.has("where")) return {};
+  QueryBuilder query("/cluster/nodes");
+  for (const char* key : {"node", "role", "label", "where", "tag"})  // commands redefine the other two
+    for (const std::string& value : args.all(key)) query.add(key, value);
+  query.add("fields", "node_id");
+  query.add("limit", "1");
+  const Result<Value> response = client.get(query.text());
+  if (response) {
+    cli.terminal.err(fact_warnings(*response));
+    return {};
+  }
+  const Error& error = response.error();
+  if (error.code() == Errc::forbidden && !args.has("where")) return {};
+  if (error.code() != Errc::invalid_request) return fail(error);
+  if (!error.message().starts_with("unknown query parameter"))
+    return fail(Errc::invalid_params, error.message(), error.detail());
+  return fail(Errc::invalid_params,
+              fmt::format("--{}: {} runs an older release, which does not have this selector",
+                          args.has("label") ? "label" : "where", client.address()),
+              Value{{"hint", "upgrade that node, or connect to another one with --coord"}});
+}
 
 Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSession& session,
                              UnknownNodes unknown) {
   const Result<NodeSelector> select = names_and_tags(args);
   if (!select) return fail(select.error());
   const auto excludes = [](const std::string& term) { return term.starts_with('!'); };
-  const bool has_exclusion =
-      std::ranges::any_of(select->nodes, excludes) || std::ranges::any_of(select->tags, excludes);
+  const bool has_exclusion = std::ranges::any_of(select->nodes, excludes) ||
+                             std::ranges::any_of(select->tags, excludes) ||
+                             std::ranges::any_of(select->labels, excludes);
   if (select->nodes.empty() && !has_exclusion) return {};
   const Result<Value> rows = fetch_node_rows(session.client());
   if (!rows) return fail(rows.error());
@@ -184,7 +229,8 @@ Value parse_amount(const std::string& text) {
 
 Value selectors_of(const Invocation& args) {
   constexpr std::pair<const char*, const char*> names[] = {
-      {"node", "nodes"}, {"role", "role"}, {"tag", "tags"}, {"service", "service"}, {"status", "status"}};
+      {"node", "nodes"}, {"role", "role"},       {"label", "labels"}, {"where", "where"},
+      {"tag", "tags"},   {"service", "service"}, {"status", "status"}};
   Value select = Value::object();
   for (const auto& [key, member] : names)
     if (args.has(key)) select.set(member, Value(Array(args.all(key).begin(), args.all(key).end())));

@@ -28,6 +28,10 @@ enum class UnknownNodes {
 /// those meant. Sends a request only for selectors that such a node may misread. check_selection includes this.
 [[nodiscard]] Result<void> check_selector_support(const Invocation& args, P2PClient& client);
 
+/// For --label and --where: invalid_params when the connected node is of a release without them, or a condition is invalid.
+/// Warns, also with --quiet, about the machines that --where leaves out because they lack a fact, and about stale facts.
+[[nodiscard]] Result<void> check_labels_and_facts(const Invocation& args, CliContext& cli, P2PClient& client);
+
 /// Sets the selectors of a broadcast so that it accounts for every selected machine, this one included; without selectors
 /// for all. A machine that is off gets a row, but no place in a batch, and does not count as a failure.
 ///
@@ -38,7 +42,7 @@ enum class UnknownNodes {
 /// For --dry-run: one line for each batch of `size` nodes, such as "batch 1  web-1, web-2".
 [[nodiscard]] std::string batch_lines(const std::vector<std::string>& nodes, std::size_t size);
 
-/// The member `select`: --node, --role, --tag, --service, --status. An empty object without any.
+/// The member `select`: --node, --label, --where and the others. An empty object without any.
 [[nodiscard]] Value selectors_of(const Invocation& args);
 /// 5 becomes a number; 25% and majority stay text.
 [[nodiscard]] Value parse_amount(const std::string& text);

@@ -215,6 +215,8 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open(const Invocation& args, C
   if (!session || (args.command->option_sets & selector_options) == 0) return session;
   if (auto supported = check_selector_support(args, (*session)->client()); !supported)
     return fail(supported.error());
+  if (auto known = check_labels_and_facts(args, cli, (*session)->client()); !known)
+    return fail(known.error());
   return session;
 }
 
@@ -324,7 +326,7 @@ void NodeSession::cancel_without_reader(Terminal& terminal) {
 
 bool add_selectors(const Invocation& args, QueryBuilder& query) {
   bool any = false;
-  for (const char* key : {"node", "role", "tag", "service", "status"})
+  for (const char* key : {"node", "role", "label", "where", "tag", "service", "status"})
     for (const std::string& value : args.all(key)) {
       query.add(key, value);
       any = true;

@@ -88,7 +88,7 @@ class NodeSession {
   std::chrono::milliseconds timeout_{30'000};
 };
 
-/// Adds the selectors that were given: --node, --role, --tag, --service, --status. Returns whether there were
+/// Adds the selectors that were given: --node, --label, --where and the others. Returns whether there were
 /// any.
 bool add_selectors(const Invocation& args, QueryBuilder& query);
 

@@ -50,8 +50,7 @@ Result<CatalogueQuery> read_catalogue_query(ApiContext& api, const Query& query,
   Result<NodeFilter> nodes = NodeFilter::read(query, of_nodes, NodeFilter::ServiceParameter::filters_rows);
   if (!nodes) return fail(nodes.error());
   result.includes_self = nodes->resolve(api.node).matches(api.node.self());
-  const bool all = of_nodes.empty() && !query.has("node") && !query.has("role") && !query.has("tag");
-  if (all) return result;
+  if (nodes->selector().empty()) return result;
   result.nodes.emplace();
   const Value rows = api.node.cluster_nodes();
   for (const Value& node : rows["nodes"].as_array())

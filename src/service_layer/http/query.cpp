@@ -34,7 +34,8 @@ std::optional<std::string> decode(std::string_view text) {
 }
 
 bool may_repeat(std::string_view name) {
-  static constexpr std::string_view filters[] = {"node", "role", "tag", "service", "status", "logger"};
+  static constexpr std::string_view filters[] = {"node",    "role",   "tag",    "label", "where",
+                                                 "service", "status", "logger", "unit"};
   return std::ranges::find(filters, name) != std::ranges::end(filters);
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -13,10 +14,12 @@
 
 namespace p2p {
 
+struct FactMatch;
+
 class Query {
  public:
   /// Percent-decodes names and values. invalid_request for an unknown name, for a name that appears twice
-  /// (only node, role, tag, service, status and logger may), or for a broken escape.
+  /// (only the selectors, logger and unit may), or for a broken escape.
   [[nodiscard]] static Result<Query> parse(std::string_view text, std::span<const std::string_view> known);
 
   [[nodiscard]] bool has(std::string_view name) const { return values_.contains(name); }
@@ -28,6 +31,9 @@ class Query {
   [[nodiscard]] std::string canonical_text(std::span<const std::string_view> except) const;
   /// A number from 1 to `most`, or `fallback` when it is absent; invalid_request otherwise.
   [[nodiscard]] Result<std::size_t> count(std::string_view name, std::size_t fallback, std::size_t max) const;
+
+  /// The nodes that `where` selects; null without it, and if the route evaluates it itself.
+  std::shared_ptr<const FactMatch> fact_match;
 
  private:
   std::map<std::string, std::vector<std::string>, std::less<>> values_;  // none is empty

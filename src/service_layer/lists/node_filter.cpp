@@ -4,6 +4,7 @@
 
 #include "fleet/broadcast.hpp"
 #include "service_layer/node_view.hpp"
+#include "service_layer/request.hpp"
 
 namespace p2p {
 namespace {
@@ -37,6 +38,9 @@ Result<NodeFilter> NodeFilter::read(const Query& query, const std::vector<std::s
   selector.nodes = node_names_in(query);
   selector.roles = query.all("role");
   selector.tags = query.all("tag");
+  selector.labels = query.all("label");
+  if (query.fact_match != nullptr)
+    selector.among.emplace(query.fact_match->ids.begin(), query.fact_match->ids.end());
   selector.status = status;
   if (service == ServiceParameter::filters_nodes) selector.services = query.all("service");
   if (auto valid = selector.check(); !valid) return fail(std::move(valid.error()));

@@ -17,11 +17,11 @@ CallOptions cluster_read_options(const Request& request) {
 
 void read_nodes(ApiContext& api, const Request& request, std::string_view method, Value params,
                 std::vector<std::string> nodes, std::function<void(FanOutRow& row)> on_row,
-                std::function<void(Array accounts)> done) {
+                std::function<void(Array accounts)> done, std::chrono::milliseconds timeout) {
   BroadcastOptions options;
   options.method = "system/" + std::string(method);
   options.params = std::move(params);
-  options.node_timeout = cluster_read_timeout;
+  options.node_timeout = timeout;
   const auto accounts = std::make_shared<Array>(nodes.size());
   api.node.peers().call_all(
       std::move(options), std::move(nodes),

@@ -27,6 +27,7 @@ inline constexpr std::chrono::milliseconds cluster_read_timeout{2000};
 /// `done` gets the member `nodes` of the response: {"node_id", "outcome"} for each node, with its error if it has one.
 void read_nodes(ApiContext& api, const Request& request, std::string_view method, Value params,
                 std::vector<std::string> nodes, std::function<void(FanOutRow& row)> on_row,
-                std::function<void(Array accounts)> done);
+                std::function<void(Array accounts)> done,
+                std::chrono::milliseconds timeout = cluster_read_timeout);
 
 }  // namespace p2p

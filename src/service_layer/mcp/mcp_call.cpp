@@ -7,6 +7,7 @@
 
 #include <p2p/detail/nearest.hpp>
 
+#include "service_layer/lists/where.hpp"
 #include "service_layer/mcp/mcp_reply.hpp"
 #include "service_layer/mcp/mcp_tools.hpp"
 #include "service_layer/rpc/broadcasts.hpp"
@@ -216,8 +217,8 @@ Value short_node_rows(const Value& nodes) {
   Value rows = Value::array();
   for (const Value& node : nodes.as_array()) {
     Value row = Value::object();
-    for (const char* key :
-         {"node_id", "role", "state", "address", "tags", "services", "cpu_percent", "memory_percent"})
+    for (const char* key : {"node_id", "role", "state", "address", "labels", "tags", "services",
+                            "cpu_percent", "memory_percent"})
       row.set(key, node[key]);
     rows.push_back(std::move(row));
   }
@@ -239,11 +240,12 @@ Result<Value> broadcast_body(const Value& arguments) {
       Result<Value> params = json::with_top_built(value);
       if (!params) return params;
       body.set("params", *std::move(params));
-    } else if (name == "nodes" || name == "tags") {
+    } else if (name == "nodes" || name == "labels" || name == "where" || name == "tags") {
       select.set(name, value);
     } else {
-      return fail(Errc::invalid_params,
-                  name.substr(0, 64) + ": unknown argument; expected tool, arguments, nodes or tags");
+      return fail(
+          Errc::invalid_params,
+          name.substr(0, 64) + ": unknown argument; expected tool, arguments, nodes, labels, where or tags");
     }
   }
   if (select["nodes"].is_null()) select.set("nodes", Value::array({"*"}));  // this node as well
@@ -305,7 +307,7 @@ void call_tool(ApiContext& api, const Request& request, HttpExchange& exchange, 
                      [&](const Request& plain, HttpExchange& route) {
                        Result<Value> body = broadcast_body(arguments);
                        if (!body) return respond_error(api, plain, route, body.error());
-                       start_broadcast(api, plain, route, *std::move(body));
+                       resolve_where_in(api, plain, route, *std::move(body), &start_broadcast);
                      });
   call_method(api, request, std::move(reply), name.as_string(), std::move(arguments),
               params["_meta"]["progressToken"]);

@@ -17,13 +17,13 @@ Value texts_schema(std::string_view description) {
 }
 
 Value describe_list_nodes() {
-  return Value{
-      {"name", list_nodes_tool},
-      {"description",
-       "Lists the nodes (machines) of the cluster with their id, role, state, tags, services and load"},
-      {"inputSchema", Value{{"type", "object"}, {"additionalProperties", false}}},
-      {"outputSchema", Value{{"type", "object"}}},
-      {"annotations", Value{{"readOnlyHint", true}, {"destructiveHint", false}}}};
+  return Value{{"name", list_nodes_tool},
+               {"description",
+                "Lists the nodes (machines) of the cluster with their id, role, state, labels, tags, "
+                "services and load"},
+               {"inputSchema", Value{{"type", "object"}, {"additionalProperties", false}}},
+               {"outputSchema", Value{{"type", "object"}}},
+               {"annotations", Value{{"readOnlyHint", true}, {"destructiveHint", false}}}};
 }
 
 Value describe_broadcast() {
@@ -37,6 +37,9 @@ Value describe_broadcast() {
               Value{{"tool", text_schema("name of the tool to run, such as system-ping")},
                     {"arguments", Value{{"type", "object"}, {"description", "arguments for that tool"}}},
                     {"nodes", texts_schema("node ids or patterns: [\"web-*\", \"!web-3\"]")},
+                    {"labels", texts_schema("only nodes with all these labels: [\"env=prod\"]")},
+                    {"where",
+                     texts_schema("only nodes whose facts meet all these conditions: [\"os.id=debian\"]")},
                     {"tags", texts_schema("only nodes with all these tags: [\"zone=a\"]")}}},
              {"required", Value::array({"tool"})},
              {"additionalProperties", false}}},

@@ -12,7 +12,7 @@ constexpr std::string_view node_columns[] = {
     "node_id",       "address",     "port",         "role",           "capabilities", "last_seen",
     "metadata",      "status",      "state",        "self",           "tags",         "services",
     "rtt_ms",        "incarnation", "cpu_percent",  "memory_percent", "facts_age_ms", "catalog",
-    "catalog_known", "hostname",    "in_inventory", "ephemeral"};
+    "catalog_known", "hostname",    "in_inventory", "ephemeral",      "labels"};
 constexpr std::string_view node_texts[] = {"node_id", "address", "services"};
 constexpr std::string_view node_fleeting[] = {"last_seen", "rtt_ms", "facts_age_ms", "cpu_percent",
                                               "memory_percent"};

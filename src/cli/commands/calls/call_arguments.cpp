@@ -82,8 +82,7 @@ Result<CallTarget> resolve_target(const Invocation& args, P2PClient& client) {
   QueryBuilder query("/cluster/nodes");
   const bool selected = add_selectors(args, query);
   if (args.has("target") && selected)
-    return fail(Errc::invalid_params,
-                "--target cannot be combined with --node, --role, --tag, --service or --status");
+    return fail(Errc::invalid_params, "--target cannot be combined with selectors such as --node or --label");
   if (args.has("target")) return CallTarget{args.text("target")};
   if (!selected) return CallTarget{};
   if (!args.has("status")) query.add("status", "alive");

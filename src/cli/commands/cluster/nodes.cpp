@@ -71,6 +71,8 @@ Result<int> show_one(CliContext& cli, P2PClient& client, const ListLayout& layou
     cli.terminal.out(details_text(with_whole_logs(*document, client), cli.clock.wall(), cli.terminal));
   else if (cli.output == OutputFormat::name)
     cli.terminal.out(row_name(layout, *document) + '\n');
+  else if (cli.output == OutputFormat::csv)
+    print_list(cli, layout, Value{{std::string(layout.member), Value::array({*document})}});
   else
     print_document(cli.terminal, cli.output, *document);
   return 0;
@@ -156,7 +158,8 @@ Command nodes_command() {
           .examples = {"p2p_admin nodes", "p2p_admin nodes --status alive -o name",
                        "p2p_admin nodes web-1 -o json"},
           .any_node = true,
-          .label = "nodes [NODE]"};
+          .label = "nodes [NODE]",
+          .prints_list = true};
 }
 
 Command services_command() {
@@ -170,7 +173,8 @@ Command services_command() {
           .option_sets = request_options | watch_options | selector_options,
           .examples = {"p2p_admin services", "p2p_admin services hello"},
           .any_node = true,
-          .label = "services [NAME]"};
+          .label = "services [NAME]",
+          .prints_list = true};
 }
 
 }  // namespace p2p

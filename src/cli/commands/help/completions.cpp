@@ -1,4 +1,6 @@
 // completions bash | zsh | fish: prints a script for the shell, which calls `p2p_admin __complete`.
+#include <set>
+
 #include <sys/stat.h>
 
 #include "base/digest.hpp"
@@ -10,6 +12,7 @@
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
+#include "model/labels.hpp"
 #include "model/method_path.hpp"
 
 namespace p2p {
@@ -56,6 +59,8 @@ class LiveNames {
     const auto client = P2PClient::make(loop, *std::move(settings));
     if (!client) return {};
     if (kind == ValueKind::node) return column(**client, node_list, "/cluster/nodes");
+    if (kind == ValueKind::label) return labels(**client);
+    if (kind == ValueKind::condition) return fact_keys(**client);
     if (kind == ValueKind::service) return column(**client, service_list, "/services");
     if (kind == ValueKind::method) return column(**client, method_list, "/methods");
     if (kind == ValueKind::token) return column(**client, token_list, "/admin/join-tokens");
@@ -67,6 +72,21 @@ class LiveNames {
     if (const Result<Value> document = fetch_list(client, QueryBuilder(path), layout))
       for (const Value& row : (*document)[layout.member].as_array()) names.push_back(row_name(layout, row));
     return names;
+  }
+  static std::vector<std::string> labels(P2PClient& client) {
+    std::set<std::string> pairs;
+    if (const Result<Value> document = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list))
+      for (const Value& row : (*document)["nodes"].as_array())
+        for (const auto& [key, value] : read_labels(row["labels"]).value_or(Labels()))
+          pairs.insert(std::string(key).append("=").append(value));
+    return {pairs.begin(), pairs.end()};
+  }
+  static std::vector<std::string> fact_keys(P2PClient& client) {
+    std::vector<std::string> keys;
+    const Result<Value> document = client.get("/cluster/facts/keys");
+    if (document && (*document)["keys"].is_array())
+      for (const Value& row : (*document)["keys"].as_array()) keys.push_back(cell_text(row["key"]) + '=');
+    return keys;
   }
   static std::vector<std::string> parameters(P2PClient& client, const std::string& method) {
     std::vector<std::string> names;

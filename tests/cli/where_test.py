@@ -1,0 +1,56 @@
+"""--where and --label in local mode: on the command line, over HTTP and with MCP."""
+
+import json
+
+from fleet import Fleet
+from session import main
+from wire import until
+
+NOTHING, LACKED = "kernel=none", "local.rack!=7"
+
+
+class Where(Fleet):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        until(lambda: len(cls.coordinator.get("/cluster/nodes?where=kernel=*").json["nodes"]) == 3, "all have facts", 60)
+
+    def broadcast(self, node, **select):
+        return node.post("/admin/broadcast", {"method": "system/ping", "select": select})
+
+    def test_any_node_resolves_conditions_and_combines_them_with_other_selectors(self):
+        for node in (self.coordinator, *self.workers):
+            rows = self.broadcast(node, where="kernel=*", role="worker").json["results"]
+            self.assertEqual(sorted((row["node_id"], row["outcome"]) for row in rows), [(name, "ok") for name in self.ids])
+
+    def test_conditions_that_no_machine_meets_select_none(self):
+        self.assertEqual(self.broadcast(self.coordinator, where=[NOTHING]).json["results"], [])
+        self.assertEqual(self.broadcast(self.coordinator, where=[NOTHING], nodes=self.ids).json["results"], [])
+        mark = self.folders.path / "mark"
+        for select in ({"where": [NOTHING]}, {"where": []}, {"where": ["kernel"]}, {"where": [1]}, {"labels": ["env"]}):
+            self.assertIn(self.coordinator.post("/jobs", {"command": f"touch {mark}", "select": select}).status, (400, 404, 422))
+        self.assertFalse(mark.exists())
+        for path in ("/cluster/nodes", "/services", "/methods"):
+            for query in (f"where={NOTHING}", "label=env"):
+                self.assertEqual(self.coordinator.get(f"{path}?{query}").json[path.split("/")[-1]], [], (path, query))
+
+    def test_selected_machines_that_lack_the_fact_are_reported(self):
+        call = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {
+            "name": "broadcast", "arguments": {"tool": "system-ping", "tags": ["zone"], "where": [LACKED]}}}
+        for response in (self.workers[0].get(f"/cluster/nodes?role=worker&where={LACKED}").json,
+                         self.broadcast(self.coordinator, where=LACKED, role="worker").json,
+                         json.loads(self.workers[0].post("/mcp", call).json["result"]["content"][0]["text"])):
+            self.assertEqual([(row["node_id"], row["key"]) for row in response["lacking"]],
+                             [(name, "local.rack") for name in self.ids])
+        done = self.cli("run", "-q", "--role", "worker", "--where", LACKED, "--", "true")
+        self.assertEqual(done.code, 8, done)
+        self.assertIn(f"warning: --where leaves out {', '.join(self.ids)} (local.rack", done.err)
+
+    def test_mistakes_are_refused(self):
+        for words in (("--where", "kernel"), ("--where", ""), ("--label", ""), ("--label", "!env=prod,team=shop")):
+            self.assertEqual(self.cli("run", *words, "--", "true").code, 2, words)
+        self.assertIn("labels need network mode", self.cli("label", self.ids[0], "env=prod").err)
+
+
+if __name__ == "__main__":
+    main()
