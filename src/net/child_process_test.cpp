@@ -268,7 +268,7 @@ TEST_P(ChildProcessTest, starts_with_no_signal_blocked_or_ignored) {
 class SlowStart : public ChildProcessTest {
  protected:
   SlowStart() {
-    spec_ = shell("echo $$ > pid; sleep 1000");
+    spec_ = shell("sleep 1000");
     spec_.directory = directory_;
     spec_.output_file = directory_ / "pipe";
     EXPECT_EQ(::mkfifo(spec_.output_file.c_str(), 0600), 0);
@@ -312,6 +312,7 @@ TEST_P(SlowStart, can_be_cancelled) {
 }
 
 TEST_P(SlowStart, leaves_no_process_when_its_owner_is_destroyed_meanwhile) {
+  spec_.argv.back() = "echo $$ > pid; sleep 1000";
   auto child = ChildProcess::start(loop_, spec_, [](ChildResult) { FAIL(); });
   ASSERT_TRUE(child.has_value());
   while (pool_.waiting() > 0) std::this_thread::yield();  // the pool has begun
