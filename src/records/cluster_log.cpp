@@ -126,7 +126,8 @@ ClusterLog::~ClusterLog() {
   api_.runner.executor().cancel(timer_);
   for (const auto& [node, source] : sources_) {
     source->is_closed = true;
-    if (source->is_running) api_.node.peers().cancel(*source);
+    while (source->is_running)
+      api_.node.peers().cancel(*source);  // the second time it does not wait for the audit record either
   }
 }
 

@@ -67,6 +67,7 @@ std::string literal_pattern(std::string_view text) {
 }
 
 std::string with_escaped_bytes(std::string_view bytes) {
+  if (is_utf8(bytes)) return std::string(bytes);
   std::string text;
   while (!bytes.empty()) {
     const std::size_t length = utf8_length(bytes);

@@ -92,7 +92,8 @@ std::vector<std::string> JournalScan::command() const {
     words.insert(words.end(), {"--quiet", "--reverse"});
     std::ranges::move(query_.options(), std::back_inserter(words));
   } else {
-    words.insert(words.end(), {"--quiet", "--follow", "--no-tail"});
+    words.insert(words.end(), {"--quiet", "--no-tail"});
+    if (step_ == Step::live) words.emplace_back("--follow");
     if (!position_.empty()) words.push_back("--cursor=" + position_);
   }
   return words;
@@ -100,7 +101,7 @@ std::vector<std::string> JournalScan::command() const {
 
 void JournalScan::add(const JournalEntry& entry) {
   if (step_ == Step::past) return add_past(entry);
-  if (step_ == Step::live) return add_live(entry);
+  if (step_ == Step::missed || step_ == Step::live) return add_live(entry);
   if (step_ != Step::probe || has_resumed_) return;
   position_ = entry.cursor;
   if (follows_) query_.until = entry.time;
@@ -109,6 +110,11 @@ void JournalScan::add(const JournalEntry& entry) {
 /// journalctl exits with status 1 when --grep or a glob matches nothing.
 Result<void> JournalScan::end_step(int status, std::string_view errors) {
   if (step_ == Step::probe) return end_probe(status, errors);
+  if (step_ == Step::missed && status == 0) {
+    step_ = Step::live;
+    has_found_position_ = false;
+    return {};
+  }
   const bool found_nothing = status == 1 && (errors.empty() || errors.contains("filter for units: No data"));
   if (step_ != Step::past || (status != 0 && !found_nothing)) return fail(journalctl_failed(status, errors));
   end_past(false);
@@ -158,6 +164,7 @@ void JournalScan::end_past(bool has_more) {
   if (follows_) rows_.push_back(Value{{"position", position_}, {"live", true}});
   if (!follows_ && has_more) rows_.push_back(Value{{"more", true}});
   step_ = follows_ ? Step::live : Step::done;
+  if (has_resumed_) step_ = Step::missed;
 }
 
 /// The first entry is the one at `position_`, if the journal still has it.

@@ -1,10 +1,12 @@
 // JournalScan: the steps of one call of system.read_journal. Each step is a run of journalctl. Pure.
 //
-//   probe  finds the newest entry, and whether this node may read the journal
-//   past   reads backwards from there, until it has enough entries that match
-//   live   with `follow`: reads forwards from the newest entry, or from the reader's position
+//   probe   finds the newest entry, and whether this node may read the journal
+//   past    reads backwards from there, until it has enough entries that match
+//   missed  instead of `past`, for a reader that resumes: reads forwards from its position. `live` cannot do that,
+//           because `journalctl --follow` leaves out earlier boots.
+//   live    with `follow`: waits for further entries
 //
-// `live` reads all entries and filters them itself. So a glob also matches units that start later, and an entry that
+// The last two read all entries and filter them here. So a glob also matches units that start later, and an entry that
 // was deleted before it was read is noticed.
 #pragma once
 
@@ -22,7 +24,7 @@ class JournalScan {
   /// Of the past rows of one call, as JSON. The node that merges them holds as much for each node that is responding.
   static constexpr std::size_t max_past_bytes = std::size_t{4} * 1024 * 1024;
 
-  enum class Step { probe, past, live, done };
+  enum class Step { probe, past, missed, live, done };
 
   /// invalid_params names what is wrong in `filter`.
   [[nodiscard]] static Result<JournalScan> begin(const system_service::JournalFilter& filter,
@@ -58,7 +60,7 @@ class JournalScan {
   bool follows_ = false;
   bool is_partial_ = false;
   std::string shown_until_;  // the cursor of the previous page's last row, until the scan has passed it
-  std::string position_;     // the cursor of the last entry that `live` has seen, or starts at
+  std::string position_;     // the cursor of the last entry that was read forwards, or where that starts
   bool has_resumed_ = false, has_found_position_ = false;
   std::size_t past_bytes_ = 0, passed_over_ = 0;
   std::vector<Value> past_, rows_;

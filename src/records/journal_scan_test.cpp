@@ -91,6 +91,9 @@ TEST(JournalScan, missing_entries_are_reported) {
   for (const auto& [after, story] : {std::pair{7, "live 8 gap 20 "}, {2, "live gap 7 8 gap 20 "}}) {
     JournalScan scan = scan_past({.follow = true, .after = numbered_entry(after, 0).cursor}, journal);
     for (const JournalEntry& entry : journal) scan.add(entry);
+    EXPECT_THAT(scan.command(), testing::Not(testing::Contains("--follow")));
+    EXPECT_TRUE(scan.end_step(0, ""));
+    scan.add(journal.back());
     scan.add(numbered_entry(20, 99'000'002));
     EXPECT_EQ(scan_story(scan), story);
   }

@@ -12,6 +12,7 @@ class Csv(CliCase):
 
     def test_each_list_has_a_heading_and_rows_of_its_width(self):
         self.works("run", "--yes", "--", "true")
+        self.works("call", "system.ping")
         for command in ("nodes", f"nodes {self.node.id}", "services", "services system", "methods", "methods system.ping", "jobs",
                         "jobs ls", "trace", "audit", "logs", "explain system.ping", "config show",
                         "broadcast system.ping --include-self"):

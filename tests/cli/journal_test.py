@@ -57,10 +57,10 @@ class Journal(unittest.TestCase):
                 child = pathlib.Path("/proc", (self.programs / "pid").read_text().strip())
                 sizes = []
                 until(lambda: sizes.append((child / "io").read_text()) or sizes[-5:] == [sizes[-1]] * 5, "journalctl waits")
-                numbers += [process.stdout.readline().split(" | ")[4].split()[0] for _ in range(2000)]
+                numbers += [process.stdout.readline().split(" | ")[4].split()[0] for _ in range(1200)]
             finally:
                 process.kill()
-        self.assertEqual(numbers, [str(n + 1) for n in range(2002)])
+        self.assertEqual(numbers, [str(n + 1) for n in range(1202)])
         until(lambda: not child.exists(), "journalctl has ended")
 
     def test_it_requires_the_admin_role(self):

@@ -4,6 +4,7 @@ import csv
 import io
 import json
 import shlex
+import subprocess
 import unittest
 
 from machines import MachinesTest, wait_for
@@ -42,7 +43,8 @@ class Journal(MachinesTest):
 
     def follow(self, name, command):
         """Returns a function that waits for a text in the output, and returns all output."""
-        process = self.ctl.start(f"echo $$ >/root/{name}.pid; {command} >/root/{name} 2>&1; echo exit $? >>/root/{name}")
+        process = self.ctl.start(f"echo $$ >/root/{name}.pid; {command} >/root/{name} 2>&1; echo exit $? >>/root/{name}",
+                                 stderr=subprocess.DEVNULL)
         self.addCleanup(process.wait)
         self.addCleanup(self.ctl.run, f"cd /proc/$(cat /root/{name}.pid)/task/* && kill $(cat children)", code=None)
         return lambda text: wait_for(text, lambda: self.ctl.run(f"grep -qF {shlex.quote(text)} /root/{name} && cat /root/{name}",
