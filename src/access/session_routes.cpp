@@ -13,14 +13,15 @@ bool has_tls(const ApiContext& api, const Request& request) {
   return !api.settings.loopback && request.http.local_peer == nullptr;
 }
 
-Value session_document(const Caller& caller) {
+Value session_document(const ApiContext& api, const Caller& caller) {
   Value scopes = Value::array();
   for (const Scope& scope : caller.scopes) scopes.push_back(scope.text);
   return {{"subject", caller.subject},
           {"role", role_name(caller.role)},
           {"scopes", std::move(scopes)},
           {"expires_at", rfc3339(caller.expires)},
-          {"trust", caller.amr}};
+          {"trust", caller.amr},
+          {"network_mode", !api.settings.loopback}};
 }
 
 void respond_session(ApiContext& api, const Request& request, HttpExchange& exchange, const Caller& caller,
@@ -28,7 +29,7 @@ void respond_session(ApiContext& api, const Request& request, HttpExchange& exch
   const auto lifetime = std::chrono::floor<std::chrono::seconds>(caller.expires - api.clock.wall());
   const Result<std::string> cookie = begin_session(token, api.settings.port, lifetime, has_tls(api, request));
   if (!cookie) return respond_error(api, request, exchange, cookie.error());
-  respond_json(api, request, exchange, session_document(caller), 200, *cookie);
+  respond_json(api, request, exchange, session_document(api, caller), 200, *cookie);
 }
 
 void respond_new_session(ApiContext& api, const Request& request, HttpExchange& exchange,
@@ -87,7 +88,7 @@ void log_in(AccessControl* access, ApiContext& api, const Request& request, Http
 }
 
 void show(ApiContext& api, const Request& request, HttpExchange& exchange) {
-  respond_json(api, request, exchange, session_document(*request.caller));
+  respond_json(api, request, exchange, session_document(api, *request.caller));
 }
 
 /// Also when the token in the cookie no longer counts: the browser is to forget it.

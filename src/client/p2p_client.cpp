@@ -195,7 +195,7 @@ struct P2PClient::Impl final : HttpResponseListener {
     const bool may_have_expired = !settings.token.empty() && !request.without_token;
     Result<ClientResponse> result = send_once(request, media_type, take);
     const bool needs_other_token = result ? result->status == 401 && may_have_expired : identity->is_other();
-    if (needs_other_token && settings.make_credential) {
+    if (needs_other_token && (settings.make_credential || has_fetched_token)) {
       settings.token = Secret();
       identity->token_issuer.clear();
       result = send_once(request, media_type, take);
@@ -244,6 +244,7 @@ struct P2PClient::Impl final : HttpResponseListener {
     }
     if (!document) return fail(document.error());
     settings.token = Secret((*document)["access_token"].as_string());
+    has_fetched_token = true;
     if (settings.make_credential && settings.on_nodes) report_nodes();
     return {};
   }
@@ -354,6 +355,7 @@ struct P2PClient::Impl final : HttpResponseListener {
   const std::function<void()>* on_cancel = nullptr;
   std::unique_ptr<P2PClient> coordinator;  // once a node has named it
   bool was_sent_to_coordinator = false;    // the last request
+  bool has_fetched_token = false;          // so it can get another one
   bool wants_brief_token = false;          // the node cannot record who gets one
   bool has_responded = false, streaming = false, waiting = false, cancelled = false;
 };

@@ -38,6 +38,7 @@ struct HttpClientConnection::Impl : std::enable_shared_from_this<Impl> {
 
   void start_request(const HttpClientRequest& new_request, HttpResponseListener& new_listener) {
     listener = &new_listener;
+    reading = Reading::running;
     request.clear();
     const std::string host = !new_request.host.empty()    ? std::string(new_request.host)
                              : server.socket_path.empty() ? server.endpoint.text()
@@ -76,6 +77,10 @@ struct HttpClientConnection::Impl : std::enable_shared_from_this<Impl> {
   }
 
   void read() {
+    if (reading == Reading::pausing) {
+      reading = Reading::paused;
+      return;
+    }
     socket->read_some(buffer, 16 * 1024,
                       [self = shared_from_this()](std::ptrdiff_t count) { self->on_read(count); });
   }
@@ -106,6 +111,7 @@ struct HttpClientConnection::Impl : std::enable_shared_from_this<Impl> {
 
   void drop() {
     ++connection_number;
+    reading = Reading::running;
     if (socket != nullptr) std::exchange(socket, nullptr)->close();
   }
 
@@ -117,6 +123,7 @@ struct HttpClientConnection::Impl : std::enable_shared_from_this<Impl> {
   ByteBuffer buffer;
   std::optional<HttpResponseParser> parser;
   unsigned connection_number = 0;
+  enum class Reading { running, pausing, paused } reading = Reading::running;
 };
 
 HttpClientConnection::HttpClientConnection(Loop& loop, ServerAddress server)
@@ -126,6 +133,14 @@ HttpClientConnection::~HttpClientConnection() { close(); }
 
 void HttpClientConnection::send(const HttpClientRequest& request, HttpResponseListener& listener) {
   impl_->start_request(request, listener);
+}
+
+void HttpClientConnection::pause() {
+  if (impl_->reading == Impl::Reading::running) impl_->reading = Impl::Reading::pausing;
+}
+
+void HttpClientConnection::resume() {
+  if (std::exchange(impl_->reading, Impl::Reading::running) == Impl::Reading::paused) impl_->read();
 }
 
 void HttpClientConnection::close() {

@@ -56,6 +56,10 @@ class HttpClientConnection {
 
   /// Sends a request; only when none is running. Copies what it needs.
   void send(const HttpClientRequest& request, HttpResponseListener& listener);
+  /// Reads no more of the response until `resume`; what has been read already is still passed on. For a listener
+  /// whose own reader is slow. The next request is not paused.
+  void pause();
+  void resume();
   /// Closes the connection without further callbacks. The next request connects again.
   void close();
 

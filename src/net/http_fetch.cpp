@@ -31,6 +31,7 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
       request_ +=
           fmt::format("Content-Type: application/json\r\nContent-Length: {}\r\n", request.json.size());
     if (!request.bearer.empty()) request_ += "Authorization: Bearer " + request.bearer + "\r\n";
+    request_ += request.headers;
     request_ += request.upgrade.empty() ? "Connection: close\r\n\r\n"
                                         : "Connection: Upgrade\r\nUpgrade: " + request.upgrade + "\r\n\r\n";
     request_ += request.json;

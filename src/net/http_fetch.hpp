@@ -30,6 +30,7 @@ struct HttpFetchRequest {
   std::string bearer{};                  ///< bearer token; empty: none
   std::string json{};                    ///< request body; makes the request a POST
   std::string upgrade{};                 ///< protocol of the Upgrade header: "p2p-rpc/1"
+  std::string headers{};                 ///< further header lines, each ending with \r\n
   std::size_t body_limit = 1024 * 1024;  ///< bytes of the response body
   std::chrono::milliseconds timeout{5000};
 };
