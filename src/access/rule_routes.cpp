@@ -37,14 +37,24 @@ Result<User> user_named(const AccessControl& control, const Value& name) {
               Value{{"hint", "p2p_admin user ls"}});
 }
 
+/// NodeSelector writes the members of a range as globs, such as web-1[0], which are hard to read in a list.
+std::string without_single_digit_classes(std::string glob) {
+  for (std::size_t at = glob.find('['); at != std::string::npos; at = glob.find('[', at + 1))
+    if (at + 2 < glob.size() && glob[at + 1] >= '0' && glob[at + 1] <= '9' && glob[at + 2] == ']')
+      glob.replace(at, 3, 1, glob[at + 1]);
+  return glob;
+}
+
 /// Ranges are expanded. Host names are not resolved, because a machine chooses its own.
 Result<Rule> read_new_rule(Value body) {
   const Result<Rule> written = Rule::read(body);
   if (!written) return written;
   const NodeSelector names{.nodes = written->nodes};
   if (auto valid = names.check(); !valid) return fail(Errc::invalid_params, valid.error().message());
-  const std::vector<std::string> globs = names.resolved(Value::array()).nodes;
-  Result<Rule> rule = Rule::read(body.set("nodes", Value(Array(globs.begin(), globs.end()))));
+  Array globs;
+  for (const std::string& glob : names.resolved(Value::array()).nodes)
+    globs.emplace_back(without_single_digit_classes(glob));
+  Result<Rule> rule = Rule::read(body.set("nodes", Value(std::move(globs))));
   if (!rule) return rule;
   if (auto checked = rule->check(); !checked) return fail(checked.error());
   return rule;
@@ -111,10 +121,11 @@ void add_rule(AccessControl* control, ApiContext& api, const Request& request, H
     Value row = describe_rule(*user, exists ? *same : *rule, *api.node.peers().machines());
     return respond_json(api, request, exchange, Value{{"rule", std::move(row)}, {"added", false}});
   }
-  if (!is_start_recorded(api, request, exchange, "rule.add", user->name)) return;
+  const std::string object = user->name + ' ' + rule->action;
+  if (!is_start_recorded(api, request, exchange, "rule.add", object)) return;
   control->add_rule(
       *user, *std::move(rule),
-      recorded_rule_change(api, request, exchange, make_audit_event(request, "rule.add", user->name)));
+      recorded_rule_change(api, request, exchange, make_audit_event(request, "rule.add", object)));
 }
 
 void remove_rule(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {

@@ -47,8 +47,7 @@ inline constexpr RoutePolicy read_cluster{
 inline constexpr RoutePolicy read_logs{.min_role = Role::operator_, .scope = "read:cluster"};
 /// A node that calls for a user does so over the link between nodes, never over HTTP with its own token.
 inline constexpr RoutePolicy call{.access = Access::by_method, .min_role = Role::viewer};
-inline constexpr RoutePolicy broadcast{
-    .min_role = Role::operator_, .scope = "admin:broadcast", .rules = actions_of(Action::unit, Action::call)};
+inline constexpr RoutePolicy broadcast{.min_role = Role::operator_, .scope = "admin:broadcast"};
 inline constexpr RoutePolicy control_services{.min_role = Role::operator_, .scope = "admin:services"};
 inline constexpr RoutePolicy deploy{
     .min_role = Role::admin, .scope = "admin:services", .rules = actions_of(Action::deploy)};

@@ -177,7 +177,7 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   if (!job.by.credential)  // saved by an earlier release
     job.by.credential = {job.by.subject, job.by.jti, WallTime(std::chrono::seconds(job.started_seconds))};
   job.by.user_id = number_of(caller["user_id"]);
-  job.by.rules = job.by.credential->rules;
+  if (job.by.credential) job.by.rules = job.by.credential->rules;
   if (const Value& scopes = caller["scopes"]; scopes.is_array())
     for (const Value& scope : scopes.as_array()) job.by.scopes.push_back({text_in(scope)});
   if (job.id.empty() || !saved["nodes"].is_array())

@@ -96,9 +96,11 @@ void cancel(ApiContext& api, const Request& request, HttpExchange& exchange) {
 }  // namespace
 
 std::vector<Route> broadcast_routes() {
+  RoutePolicy policy = policies::broadcast;
+  policy.rules = actions_of(Action::unit, Action::call);
   // clang-format off
   return {
-      {.verb = "POST", .pattern = "/admin/broadcast", .handler = &broadcast, .policy = policies::broadcast,
+      {.verb = "POST", .pattern = "/admin/broadcast", .handler = &broadcast, .policy = policy,
        .accepts_idempotency_key = true,
        .doc = {.id = "broadcast", .tag = "Administration", .summary = "Call a method on many nodes",
                .description = "The HTTP status is 200 even if calls fail; check the outcome of each node.",
@@ -106,13 +108,13 @@ std::vector<Route> broadcast_routes() {
                .example = R"({"method": "system/ping", "select": {"nodes": ["*"]}})", .response = "Broadcast",
                .streams = true,
                .errors = {Errc::method_not_found, Errc::invalid_params, Errc::audit_unavailable}}},
-      {.verb = "GET", .pattern = "/admin/broadcast/{id}", .handler = &state, .policy = policies::broadcast,
+      {.verb = "GET", .pattern = "/admin/broadcast/{id}", .handler = &state, .policy = policy,
        .doc = {.id = "getBroadcast", .tag = "Administration",
                .summary = "Get the results of a broadcast (kept for ten minutes)",
                .parameters = {{"id", "broadcast_id"}},
                .response = "Broadcast", .errors = {Errc::not_found}}},
       {.verb = "DELETE", .pattern = "/admin/broadcast/{id}", .handler = &cancel,
-       .policy = policies::broadcast,
+       .policy = policy,
        .doc = {.id = "cancelBroadcast", .tag = "Administration", .summary = "Cancel a broadcast",
                .parameters = {{"id", "broadcast_id"}}, .response = "Broadcast", .errors = {Errc::not_found}}},
   };
