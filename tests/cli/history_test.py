@@ -79,7 +79,7 @@ class History(ClusterCase):
         self.assertEqual(len(known(minutes["series"]["cpu_percent"]["max"])), WEEK - 20 - 1000 - 1)
         self.assertEqual((minutes["damaged_records"], minutes["clamped"]), (1, False))
         done = self.cli("history", self.second.id, "--since", "30d", "--until", "5m")
-        self.assertRegex(done.out, r"\ncpu +2% +2% +97% +▁+█▁+ +▁+ ?\n")
+        self.assertRegex(done.out, r"\ncpu +2% +2% +97% +▁+█▁+ +▁+ ?\n", done)
         self.assertIn("for 7 days", done.err)
         self.assertIn("damaged records in the history file are shown as gaps: 1", done.err)
         done = self.cli("history", self.second.id, "--since", "7d", "--until", "5m", "--step", "1d", "-o", "csv")
@@ -93,7 +93,7 @@ class History(ClusterCase):
     def test_a_file_that_cannot_be_written_is_a_problem_until_it_can(self):
         self.second.stop()
         self.file.unlink()
-        self.file.mkdir()
+        self.file.mkdir(mode=0o700)
         self.second = self.worker(self.first, port=self.second.port)
         until(lambda: f"{self.second.id}: the history cannot be saved" in self.cli("status").out, self.second.log)
         self.file.rmdir()

@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import secrets
 import signal
 import time
 import urllib.parse
@@ -50,17 +51,17 @@ class Ui(ClusterCase):
         self.assertEqual(self.ui.wait(30), 0)
 
     def test_it_outlives_its_token_and_the_node_and_ends_with_a_logout(self):
-        node = self.coordinator(env={"P2P_AUTH_TOKEN_TTL": "2s"})
+        node = self.coordinator()
         self.start_ui(node, SSH_CONNECTION="x", BROWSER="false")
         self.assertIn("serving the dashboard of", self.ui.stderr.readline())
         self.assertIn(f"ssh -N -L {self.link.port}:127.0.0.1:{self.link.port}", self.ui.stderr.readline())
         self.assertIn("cannot open a browser (false failed)", self.ui.stderr.readline())
         self.log_in(self.link)
-        first = self.ask("GET", "/auth/session").json["expires_at"]
-        until(lambda: self.ask("GET", "/auth/session").json["expires_at"] > first, "a new token", 60)
+        old_token = node.token()
         node.stop()
         self.assertEqual(self.ask("GET", "/cluster/nodes").code, "node_unreachable")
-        node = self.coordinator(port=node.port)
+        node = self.coordinator(port=node.port, env={"JWT_SECRET_KEY": secrets.token_hex(32)})
+        self.assertEqual(node.request("GET", "/cluster/nodes", token=old_token).status, 401)
         self.assertTrue(self.ask("POST", "/rpc/system/ping", {}).json["result"]["pong"])
         taken = run(self.folders, "ui", "--port", self.link.port, env={"P2P_COORD": f"{LOOP}:{node.port}"})
         self.assertEqual((taken.out, "choose another port" in taken.err), ("", True), taken)
