@@ -58,7 +58,7 @@ class Completion(CliCase):
             done = self.cli("__complete", "bash", "--", "call", "sys", env=env)
             self.assertEqual((done.code, done.out, done.err), (0, "", ""), env)
         self.assertEqual(self.cli("__complete", "bash", "--", "nodes", "-o", "").out.split(),
-                         ["table", "wide", "json", "yaml", "ndjson", "name"])
+                         ["table", "wide", "json", "yaml", "ndjson", "name", "csv"])
         self.assertEqual(self.cli("__complete").code, 2)
 
     def test_fish_also_gets_descriptions(self):

@@ -46,6 +46,21 @@ class Where(Fleet):
         self.assertEqual(done.code, 8, done)
         self.assertIn(f"warning: --where leaves out {', '.join(self.ids)} (local.rack", done.err)
 
+    def test_every_command_with_selectors_accepts_conditions(self):
+        where = "--where", "kernel=*", "--label", "!env", "--tag", "zone=a"
+        chosen, other = (worker.id for worker in self.workers)
+        (self.folders.path / "file").write_text("text")
+        for words in (("unit", "restart", "cron", "--dry-run"), ("reboot", "--dry-run"), ("explain", "system.ping"),
+                      ("broadcast", "system.ping", "--dry-run"), ("logs",), ("facts",), ("label",),
+                      ("cp", "--dry-run", str(self.folders.path / "file"), f":{self.folders.path}/copy")):
+            with self.subTest(words):
+                done = self.works(*words, *where)
+                self.assertIn(chosen, done.out + done.err)
+                if words[0] not in ("explain", "logs"):
+                    self.assertNotIn(other, done.out + done.err)
+        for words in (("audit",), ("services",), ("call", "system.ping")):
+            self.works(*words, *where)
+
     def test_mistakes_are_refused(self):
         for words in (("--where", "kernel"), ("--where", ""), ("--label", ""), ("--label", "!env=prod,team=shop")):
             self.assertEqual(self.cli("run", *words, "--", "true").code, 2, words)

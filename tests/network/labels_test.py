@@ -42,6 +42,7 @@ class Labelling(NetworkCase):
             self.assertIn("team=shop", hub.run("nodes", "-o", "wide"))
             self.assertIn("node.label", hub.run("audit"))
             self.assertEqual(hub.run("__complete", "zsh", "--", "nodes", "--label", "team=s"), "team=shop\n")
+            self.assertEqual(hub.run("__complete", "bash", "--", "nodes", "--label", "team", "=", "s"), "shop\n")
 
             for words in (("env=lab",), ("*", "env=lab"), ("web", "env=a b"), ("web", "env=lab", "env-"),
                           ("web", "env=lab", "db"), ("web", *(f"k{n}=v" for n in range(31)))):

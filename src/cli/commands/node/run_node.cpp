@@ -117,7 +117,7 @@ Result<int> run_node(const Invocation& args, CliContext& cli) {
 std::vector<Option> node_options() {
   return {
       {"--port", "N", "the TCP and UDP port for HTTP and for gossip between nodes; 0 picks any free port",
-       "8001; for a worker, the first free port from 8001, or from 8002 in local mode"},
+       "8001; a worker takes the first free port from 8001 (local mode: 8002)"},
       {"--address,--listen", "ADDR",
        "the address to listen on; use 0.0.0.0 to accept other machines, over TLS", "127.0.0.1"},
       {"--node-id,--name", "NAME", "unique node id, kept across restarts", "<role>-<port>"},
