@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 
 #include <sys/socket.h>
 #include <sys/statvfs.h>
@@ -117,7 +118,11 @@ std::optional<DiskSpace> read_disk_space(const std::string& mount) {
   if (may_use_disks_socket() && is_hidden_mount(mount, read_text("/proc/self/mounts"), read_machine_mounts()))
     return ask_for_disk_space(mount);
   struct statvfs facts{};
-  if (::statvfs(mount.c_str(), &facts) != 0 || facts.f_blocks == 0) return std::nullopt;
+  // What is mounted below /home after the node's start is listed in the sandbox too, but cannot be reached there.
+  if (::statvfs(mount.c_str(), &facts) != 0)
+    return (errno == EACCES || errno == ENOENT) && may_use_disks_socket() ? ask_for_disk_space(mount)
+                                                                          : std::nullopt;
+  if (facts.f_blocks == 0) return std::nullopt;
   const auto bytes = [&](fsblkcnt_t blocks) { return static_cast<std::int64_t>(blocks * facts.f_frsize); };
   return DiskSpace{bytes(facts.f_blocks), bytes(facts.f_blocks - facts.f_bfree), bytes(facts.f_bavail)};
 }
