@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "deploy/deployment_page.hpp"
+#include "deploy/deployment_rights.hpp"
 #include "deploy/rollout.hpp"
 
 namespace p2p {
@@ -90,6 +91,23 @@ TEST(DeploymentPlan, names_the_nodes_that_lose_the_service_and_a_rollback_brings
   EXPECT_EQ(cluster.run(cluster.plan('1', "ad")), "1--1");
   EXPECT_THAT(cluster.rollback()->rollout.removes, ElementsAre("d"));
   EXPECT_EQ(cluster.run(cluster.rollback()), "111-");
+}
+
+TEST(DeploymentPlan, a_rule_must_cover_the_nodes_that_get_or_lose_the_service) {
+  PlannedCluster cluster("abcd");
+  EXPECT_EQ(cluster.run(cluster.plan('1', "ab")), "11--");
+  const Deployment current = cluster.current.value_or(Deployment());
+  const auto affected = [&](const Result<Deployment>& next) {
+    return affected_nodes(&current, next.value(), cluster.fleet);
+  };
+  EXPECT_THAT(affected(cluster.plan('2', "c")), ElementsAre("a", "b", "c"));
+  EXPECT_THAT(affected(cluster.canary('2', "a")), ElementsAre("a"));
+  EXPECT_THAT(affected(plan_removal(current, cluster.fleet, {})), ElementsAre("a", "b"));
+  Deployment everywhere = cluster.plan('2', "").value();
+  pin_to_planned_nodes(everywhere);
+  EXPECT_FALSE(everywhere.select.matches(Value{{"node_id", "joins-later"}}));
+  EXPECT_TRUE(is_package_of_other_service({1, {current}}, "mine", current.package));
+  EXPECT_FALSE(is_package_of_other_service({1, {current}}, "web", current.package));
 }
 
 TEST(DeploymentPlan, a_canary_leaves_the_others_alone_and_is_not_a_version_to_return_to) {

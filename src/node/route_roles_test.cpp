@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "base/json.hpp"
+#include "model/rule.hpp"
 #include "node/p2p_admin_system.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/openapi/openapi_route.hpp"
@@ -59,8 +60,20 @@ std::string role_letters(const RoutePolicy& route) {
   return out;
 }
 
+std::string opening_actions(const RoutePolicy& route) {
+  std::string words;
+  const Caller viewer = route_caller(Role::viewer);
+  for (const std::string action :
+       {"run", "shell", "cp", "forward", "reboot", "logs", "unit:a", "call:a/b", "deploy:a"})
+    if (!check_access(route, viewer) &&
+        check_access(route, viewer, actions_of(WantedAction::parse(action).value().action)))
+      words += (words.empty() ? "" : " ") + action.substr(0, action.find(':'));
+  return words;
+}
+
 struct RoleRow {
   std::string_view verb, pattern, access;
+  std::string_view rules{};  ///< the actions whose rules let a viewer reach the handler
 };
 
 // The table of permissions, written a second time on purpose, so that a change must be made twice.
@@ -118,6 +131,22 @@ constexpr RoleRow role_table[] = {
     {"DELETE", "/admin/nodes/{id}", "----y-"},
     {"POST", "/auth/join", "--yyyy"},
     {"POST", "/auth/claim", "--yyyy"},
+    {"GET", "/admin/rules", "----y-"},
+    {"POST", "/admin/rules", "----y-"},
+    {"DELETE", "/admin/rules/{id}", "----y-"},
+    {"GET", "/auth/rules", "--yyy-"},
+    {"POST", "/auth/can", "--yyy-"},
+    {"POST", "/admin/labels", "----y-"},
+    {"POST", "/peer/labels", "-----y"},
+    {"GET", "/cluster/journal", "----y-", "logs"},
+    {"GET", "/cluster/nodes/{id}/history", "--yyyy"},
+    {"POST", "/peer/history", "-----y"},
+    {"GET", "/cluster/facts", "--yyyy"},
+    {"GET", "/cluster/facts/keys", "--yyyy"},
+    {"POST", "/cluster/facts/refresh", "---yy-"},
+    {"POST", "/peer/facts/report", "-----y"},
+    {"POST", "/peer/facts/query", "-----y"},
+    {"POST", "/peer/facts/refresh", "-----y"},
     {"GET", "/admin/users", "----y-"},
     {"POST", "/admin/users", "----y-"},
     {"DELETE", "/admin/users/{name}", "----y-"},
@@ -137,26 +166,26 @@ constexpr RoleRow role_table[] = {
     {"GET", "/traces/{trace_id}", "--yyyy"},
     {"GET", "/peer/traces/{trace_id}", "-----y"},
     {"POST", "/admin/cache/invalidate", "---yy-"},
-    {"POST", "/admin/broadcast", "---yy-"},
-    {"GET", "/admin/broadcast/{id}", "---yy-"},
-    {"DELETE", "/admin/broadcast/{id}", "---yy-"},
-    {"GET", "/channels", "----y-"},
-    {"GET", "/channels/{node}/{kind}", "----y-"},
+    {"POST", "/admin/broadcast", "---yy-", "unit call"},
+    {"GET", "/admin/broadcast/{id}", "---yy-", "unit call"},
+    {"DELETE", "/admin/broadcast/{id}", "---yy-", "unit call"},
+    {"GET", "/channels", "----y-", "run shell cp forward"},
+    {"GET", "/channels/{node}/{kind}", "----y-", "run shell cp forward"},
     {"POST", "/peer/channels", "-----y"},
     {"POST", "/peer/pieces", "-----y"},
-    {"GET", "/jobs", "----y-"},
-    {"POST", "/jobs", "----y-"},
-    {"GET", "/jobs/{id}", "----y-"},
-    {"GET", "/jobs/{id}/output", "----y-"},
-    {"DELETE", "/jobs/{id}", "----y-"},
-    {"GET", "/packages/{hash}", "---yy-"},
-    {"PUT", "/packages/{hash}", "----y-"},
+    {"GET", "/jobs", "----y-", "run reboot"},
+    {"POST", "/jobs", "----y-", "run reboot"},
+    {"GET", "/jobs/{id}", "----y-", "run reboot"},
+    {"GET", "/jobs/{id}/output", "----y-", "run reboot"},
+    {"DELETE", "/jobs/{id}", "----y-", "run reboot"},
+    {"GET", "/packages/{hash}", "---yy-", "deploy"},
+    {"PUT", "/packages/{hash}", "----y-", "deploy"},
     {"GET", "/peer/packages/{hash}/{offset}", "-----y"},
-    {"GET", "/deployments", "---yy-"},
-    {"POST", "/deployments", "----y-"},
-    {"GET", "/deployments/{service}", "---yy-"},
-    {"POST", "/deployments/{service}/rollback", "----y-"},
-    {"DELETE", "/deployments/{service}", "----y-"},
+    {"GET", "/deployments", "---yy-", "deploy"},
+    {"POST", "/deployments", "----y-", "deploy"},
+    {"GET", "/deployments/{service}", "---yy-", "deploy"},
+    {"POST", "/deployments/{service}/rollback", "----y-", "deploy"},
+    {"DELETE", "/deployments/{service}", "----y-", "deploy"},
     {"POST", "/peer/inventory", "-----y"},
     {"GET", "/peer/deployments", "-----y"},
     {"POST", "/peer/deployments", "-----y"},
@@ -173,6 +202,7 @@ TEST(Policy, each_route_has_the_expected_role) {
     EXPECT_EQ(route->pattern, want.pattern);
     EXPECT_NE(route->handler, nullptr) << want.pattern;
     EXPECT_EQ(role_letters(route->policy), want.access) << want.pattern;
+    EXPECT_EQ(opening_actions(route->policy), want.rules) << want.pattern;
   }
   EXPECT_EQ(node_routes().all().size(), std::size(role_table)) << "a route that the table here does not have";
 }
@@ -244,6 +274,14 @@ TEST(Policy, scopes_restrict_which_routes_can_be_read) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code(), Errc::forbidden);
   EXPECT_EQ(refused.error().message(), "the token lacks the scope read:cluster");
+}
+
+TEST(Policy, a_rule_does_not_replace_a_scope) {
+  constexpr Actions all = 0xFFFF;
+  for (const Route& route : node_routes().all())
+    EXPECT_TRUE(route.policy.rules == 0 ||
+                !check_access(route.policy, route_caller(Role::viewer, {{"rpc:shop/*"}}), all))
+        << route.pattern;
 }
 
 TEST(Policy, a_refusal_names_the_role_that_is_needed) {

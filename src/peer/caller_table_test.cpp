@@ -35,6 +35,18 @@ struct Link {
   int definitions = 0;
 };
 
+TEST(CallerTable, rules_apply_to_what_a_coordinator_forwards_and_not_to_what_a_worker_asserts) {
+  const auto eve = caller("eve", Role::viewer);
+  eve->user_id = 7;
+  eve->job = "k7m2xq-ctl";
+  Link from_coordinator, from_worker;
+  from_worker.in = CallerDecoder("web-1", Role::operator_);
+  EXPECT_EQ(from_coordinator.transfer(eve)->user_id, 7);
+  EXPECT_EQ(from_coordinator.transfer(eve)->job, eve->job);
+  EXPECT_EQ(from_worker.transfer(eve)->user_id, 0);
+  EXPECT_EQ(from_worker.transfer(eve)->job, "");
+}
+
 TEST(CallerTable, a_caller_is_sent_once_and_arrives_complete) {
   Link link;
   const auto ann = caller("ann");

@@ -42,7 +42,7 @@ class Roles(NodeCase):
             for method, params in methods.items():
                 for role, has in wanted.items():
                     answer = self.node.rpc("system/" + method, params, role=role)
-                    if has < rank:
+                    if has < rank and (role, method) != ("operator", "service_action"):   # its action is status
                         self.assertError(answer, 403, "forbidden", -32002)
                     else:
                         self.assertNotIn(answer.status, (401, 403, 404), f"{role} {method} {answer}")

@@ -1,0 +1,94 @@
+"""Rules under real systemd: a user restarts nginx on the web servers and can do nothing else; others work under one account."""
+
+import json
+import re
+import subprocess
+import unittest
+
+from machines import MachinesTest, wait_for
+
+NGINX = "[Service]\nExecStart=/bin/sleep infinity\n"
+
+
+class Rules(MachinesTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.ctl, cls.web, cls.other = cls.shared().cluster(workers=2)
+        for machine in (cls.web, cls.other):
+            for unit in ("nginx", "billing"):
+                machine.put(f"/etc/systemd/system/{unit}.service", NGINX)
+            machine.run("cat >>/etc/p2p_admin/config.toml", '\n[system]\nservices_allow = ["nginx.service", "billing.service"]\n')
+            machine.run("systemctl daemon-reload && systemctl start nginx billing && systemctl reload p2p-admin@worker")
+        cls.web.run("useradd -m shop && useradd -o -u $(id -u p2p_admin) twin")
+        cls.ctl.run("p2p_admin label web-1 team=shop")
+
+    def user(self, name, *rules, role="viewer"):
+        """The beginning of a command line of this user, who logs in from the coordinator's machine."""
+        self.ctl.run(f"useradd -m {name}")
+        self.ctl.run(f"runuser -l {name} -c \"$(p2p_admin user add {name} --role {role} -q)\"")
+        for rule in rules:
+            self.ctl.run(f"p2p_admin allow {name} {rule}")
+        return f"cd /home/{name} && runuser -u {name} -- env HOME=/home/{name} p2p_admin"
+
+    def refusal(self, line):
+        done = self.ctl.run(line, code=None)
+        self.assertNotEqual(done.code, 0, line)
+        return done.out + done.err
+
+    def pids(self):
+        return [machine.run(f"systemctl show --value -p MainPID {unit}").out
+                for machine in (self.web, self.other) for unit in ("nginx", "billing")]
+
+    def test_one_rule_restarts_nginx_on_the_web_servers_and_allows_nothing_else(self):
+        eve = self.user("eve", "unit:nginx --label team=shop")
+        before = self.pids()
+        for words in ("unit restart nginx --yes", "unit restart nginx --node web-2", "unit stop billing --node web-1",
+                      "run --node web-1 -- id", "run --node web-1 --as shop -- id", "shell web-1 --as root",
+                      "cp /etc/hostname web-1:/tmp/x --as shop", "forward web-1 22 --stdio", "reboot --node web-1 --yes",
+                      "logs --unit nginx --node web-1", "jobs", "audit", "drain web-1", "label web-2 team=shop",
+                      "allow eve logs --node web-1", "user add mallory", "call system.execute_command command=id --target web-1",
+                      "service restart system --node web-1"):
+            self.assertRegex(self.refusal(f"{eve} {words}"), "no rule allows|needs role|requires the", words)
+        self.assertEqual(self.pids(), before)
+        self.ctl.run(f"{eve} unit restart nginx --label team=shop")
+        self.assertEqual([now != then for now, then in zip(self.pids(), before)], [True, False, False, False])
+
+    def test_an_operator_sees_the_status_of_a_unit_without_its_journal(self):
+        line = f"{self.user('olga', role='operator')} unit"
+        [row] = json.loads(self.ctl.run(f"{line} status billing --node web-1 -o json").out)["results"]
+        self.assertEqual(row["result"]["active_state"], "active")
+        self.assertNotIn("Started billing", row["result"]["stdout"])
+        self.assertIn("needs role admin", self.refusal(f"{line} restart billing --node web-1"))
+
+    def test_commands_copies_and_shells_run_under_the_account_of_the_rule(self):
+        rules = [f"{action} --node web-1 --as {account}" for action in ("run", "cp", "shell") for account in ("shop", "twin")]
+        dan, ida = self.user("dan", *rules), self.user("ida", rules[4])
+        self.assertIn("shop:in", self.ctl.run(f"{dan} run --node web-1 --as shop --stdin -- 'echo $(id -un):$(cat)'", "in").out)
+        self.ctl.run(f"{dan} cp /etc/hostname web-1:/home/shop/copy --as shop")
+        self.assertEqual(self.web.run("stat -c %U /home/shop/copy").out, "shop\n")
+        self.assertIn("I am shop", self.ctl.run(f"{dan} shell web-1 --as shop", "echo I am $(id -un)\n").out)
+        for words in ("run --node web-1 --as twin -- id", "cp /etc/hostname web-1:/tmp/x --as twin", "shell web-1 --as twin"):
+            self.assertIn("the node itself runs under this account", self.refusal(f"{dan} {words}"))
+        listed = self.ctl.run("p2p_admin audit --action channel.shell --user dan").out
+        replay = re.findall(r"(shell web-1 --replay \w+) \(as shop\)", listed)[0]
+        self.assertIn("I am shop", self.ctl.run(f"{dan} {replay}").out)
+        self.assertIn("has no shell", self.refusal(f"{ida} {replay}"))
+
+    def test_removing_a_rule_ends_her_job_and_her_shell(self):
+        kim = self.user("kim", "run --node web-1 --as shop", "shell --node web-1 --as shop")
+        self.ctl.run(f"{kim} run --node web-1 --as shop --detach -- sleep 1001")
+        shell = self.ctl.start(f"{kim} shell web-1 --as shop", stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
+                               stderr=subprocess.DEVNULL)
+        self.addCleanup(shell.communicate, timeout=30)
+        shell.stdin.write(b"sleep 1002\n")
+        shell.stdin.flush()
+        running = [f"grep -qsaP '^sleep\\x00{seconds}' /proc/[0-9]*/cmdline" for seconds in (1001, 1002)]
+        wait_for("both commands", lambda: all(map(self.web.succeeds, running)))
+        for rule, command in zip(json.loads(self.ctl.run("p2p_admin allow ls kim -o json").out)["rules"], running):
+            self.assertTrue(self.web.succeeds(command))
+            self.ctl.run(f"p2p_admin allow rm {rule['id']}")
+            wait_for(f"the end of {rule['action']}", lambda command=command: not self.web.succeeds(command), 15)
+
+
+if __name__ == "__main__":
+    unittest.main()

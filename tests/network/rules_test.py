@@ -1,0 +1,226 @@
+"""Rules in a cluster: what each action allows on every method and channel, and for whom and where it does not."""
+
+import concurrent.futures
+import json
+import os
+import subprocess
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+from machines import NetworkCase, cluster
+from wire import until
+
+SERVICE = '''
+import asyncio
+from service_framework import BaseService, service_method
+
+class Run(BaseService):
+    @service_method(description="For administrators", public=True, role="admin")
+    async def flush(self) -> str:
+        return "flushed"
+
+    @service_method(description="Calls flush", public=True, role="admin")
+    async def relay(self, node: str) -> str:
+        return await getattr(self.proxy.shop, node).flush()
+
+    @service_method(description="Takes long", public=True, role="admin")
+    async def wait(self, mark: str) -> str:
+        open(mark, "w").close()
+        await asyncio.sleep(25)
+        return "done"
+'''
+
+# A user for each action, with one rule for web1.
+RULES = {
+    "run": ["run", "--as", "nobody"],
+    "shell": ["shell", "--as", "nobody"],
+    "cp": ["cp", "--as", "nobody"],
+    "forward": ["forward", "--port", "7000"],
+    "reboot": ["reboot"],
+    "logs": ["logs"],
+    "unit": ["unit:nginx"],
+    "call": ["call:system/get_process_*"],
+    "deploy": ["deploy:greeter"],
+}
+OWN_JOBS = {"list_jobs", "get_job", "read_job", "cancel_job"}
+METHODS = {"run": OWN_JOBS, "reboot": OWN_JOBS, "logs": {"read_journal"}, "unit": {"service_action"},
+           "call": {"get_process_info"}}
+CHANNELS = {"run": {"input"}, "shell": {"shell", "recording"}, "cp": {"files"}, "forward": {"forward"}}
+CHANNEL_QUERIES = {
+    "shell": {"as": "nobody"},
+    "recording": {"params": '{"id":"abc"}'},
+    "files": {"as": "nobody", "params": '{"to":"/tmp/x"}'},
+    "forward": {"params": '{"port":7000}'},
+    "input": {"params": '{"job":"abc-ctl"}'},
+}
+
+
+def is_refusal(message):
+    return any(words in message for words in ("no rule allows", "needs role", "requires the"))
+
+
+class Rules(NetworkCase):
+    @classmethod
+    def setUpClass(cls):
+        net = cls.enterClassContext(cluster("ctl", "web1", "db1", spare=("laptop",), services={"shop": {"main.py": SERVICE}}))
+        cls.ctl, cls.web, cls.db, cls.laptop = (net[name] for name in ("ctl", "web1", "db1", "laptop"))
+        cls.pool = cls.enterClassContext(concurrent.futures.ThreadPoolExecutor(2))
+        cls.ctl.run("label", "web1", "team=shop")
+        cls.keys = {}
+        for action, words in RULES.items():
+            cls.add_user(action)
+            cls.ctl.run("allow", action, *words, "--label", "team=shop")
+
+    @classmethod
+    def add_user(cls, name, role="viewer"):
+        cls.keys[name] = cls.ctl.run("user", "add", name, "--role", role, "--api-key", "-q").strip()
+
+    def allow(self, *words):
+        return self.ctl.json("allow", *words)["rule"]["id"]
+
+    def ran(self, user, *args):
+        return self.laptop.ran(*args, env={"P2P_COORD": self.ctl.at, "P2P_API_TOKEN": self.keys[user]})
+
+    def assert_refused(self, done, text="no rule allows"):
+        self.assertNotEqual(done.returncode, 0, done.stdout)
+        self.assertIn(text, done.stdout + done.stderr)
+
+    def curl(self, token, path, *options, at=None):
+        words = self.laptop.words("-sk", "-m", "20", "-H", f"Authorization: Bearer {token}", *options,
+                                  f"https://{(at or self.ctl).at}{path}", program="curl")
+        return subprocess.run(words, capture_output=True, timeout=60, check=False).stdout.decode(errors="replace")
+
+    def post(self, token, path, body, at=None):
+        return json.loads(self.curl(token, path, "-H", "Content-Type: application/json", "-d", json.dumps(body), at=at))
+
+    def token(self, user, **request):
+        return self.post(self.keys[user], "/auth/token", request)["access_token"]
+
+    def flush(self, token, node, at=None):
+        answer = self.post(token, "/rpc/shop/flush", {"target": node}, at)
+        return answer.get("result") or answer["error"]["message"]
+
+    def test_each_action_opens_only_its_own_methods_and_only_on_its_machines(self):
+        names = {row["name"] for row in self.ctl.json("methods", "system")["methods"] if row["role"] != "viewer"}
+        self.assertGreater(len(names), 15)
+        params = {"service_action": {"service_name": "nginx", "action": "status"},
+                  "start_command": {"job": "x", "user": "nobody"}}
+        for action in RULES:
+            token = self.token(action)
+            for node in ("web1", "db1"):
+                batch = [{"jsonrpc": "2.0", "id": name, "method": f"system/{name}", "target": node,
+                          "params": params.get(name, {})}
+                         for name in names]
+                admitted = {answer["id"] for answer in self.post(token, "/rpc", batch)
+                            if not is_refusal(answer.get("error", {}).get("message", ""))}
+                expected = METHODS.get(action, set())
+                self.assertEqual(admitted, expected if node == "web1" else expected & OWN_JOBS, (action, node))
+
+    def test_each_action_opens_only_its_own_channels_and_only_on_its_machines(self):
+        for action in RULES:
+            token = self.token(action)
+            for node in ("web1", "db1"):
+                admitted = set()
+                for kind, query in CHANNEL_QUERIES.items():
+                    options = [word for item in query.items() for word in ("--data-urlencode", "=".join(item))]
+                    answer = self.curl(token, f"/channels/{node}/{kind}", "-G", "-m", "1", "-H", "Connection: Upgrade",
+                                       "-H", "Upgrade: p2p-channel/1", *options)
+                    if not is_refusal(answer):
+                        admitted.add(kind)
+                self.assertEqual(admitted, CHANNELS.get(action, set()) if node == "web1" else set(), (action, node))
+
+    def test_a_selection_beyond_the_rules_is_refused_before_anything_starts(self):
+        self.assert_refused(self.ran("unit", "unit", "restart", "nginx", "--yes"), "no rule allows unit:nginx on ctl, db1")
+        self.assert_refused(self.ran("unit", "unit", "restart", "ssh", "--node", "web1"))
+        self.assert_refused(self.ran("unit", "broadcast", "system.ping", "--node", "web1"))
+        self.assert_refused(self.ran("run", "run", "--as", "nobody", "--node", "web1,db1", "--", "true"))
+        self.assert_refused(self.ran("run", "run", "--node", "web1", "--", "true"), "add --as")
+        self.assert_refused(self.ran("run", "reboot", "--node", "web1", "--yes"))
+        self.assert_refused(self.ran("reboot", "reboot", "--node", "web1", "--check", "id", "--yes"), "runs as root")
+        self.assert_refused(self.ran("logs", "logs", "--unit", "nginx"))
+        self.assert_refused(self.ran("forward", "forward", "web1", "7001", "--stdio"))
+        self.assert_refused(self.ran("forward", "forward", "web1", f"{self.db.address}:7000", "--stdio"), "another host")
+        self.assertEqual([job for job in self.ctl.json("jobs")["jobs"] if "true" in job["command"] or "reboot" in job], [])
+
+    def test_a_rule_needs_her_own_credential_and_a_path_through_the_coordinator(self):
+        self.add_user("eve")
+        self.allow("eve", "call:shop/*", "--node", "*")
+        token = self.token("eve")
+        self.assertEqual([self.flush(token, "web1"), self.flush(token, "web1", at=self.web)], ["flushed"] * 2)
+        self.assertIn("needs role admin", self.flush(token, "web1", at=self.db))
+        named = self.ctl.run("token", "issue", "-q", "--role", "viewer", "--subject", "eve").strip()
+        self.assertIn("needs role admin", self.flush(named, "web1"))
+        self.assertIn("needs role admin", self.flush(self.token("eve", role="viewer"), "web1"))
+        self.assertIn("lacks the scope", self.flush(self.token("eve", scopes=["rpc:shop/relay"]), "web1"))
+        self.assertEqual(self.flush(self.token("eve", scopes=["rpc:shop/flush"]), "web1"), "flushed")
+        for node in ("ctl", "db1"):
+            self.assertIn("flushed", self.ctl.run("call", "shop.relay", f"node={node}", "--target", "ctl"))
+            self.assert_refused(self.ran("eve", "call", "shop.relay", f"node={node}", "--target", "ctl"), "needs role admin")
+        self.ctl.run("user", "rm", "eve", "--yes")
+        self.add_user("eve")
+        self.assertIn("needs role admin", self.flush(self.token("eve"), "web1"))
+
+    def test_a_label_decides_at_once_and_removing_the_rule_ends_her_call(self):
+        self.add_user("kim")
+        rule = self.allow("kim", "call:shop/*", "--label", "shift=night")
+        token = self.token("kim")
+        self.assertIn("no rule allows", self.flush(token, "db1"))
+        self.ctl.run("label", "db1", "shift=night")
+        self.assertEqual(self.flush(token, "db1"), "flushed")
+        records = self.ctl.run("audit", "--node", "db1", "--user", "kim", "-o", "json")
+        self.assertRegex(records, f'"rule": ?"{rule}"')
+        mark = self.db.home / "began"
+        call = self.pool.submit(self.ran, "kim", "call", "shop.wait", f"mark={mark}", "--target", "db1")
+        until(mark.exists, "the call runs")
+        self.ctl.run("allow", "rm", rule)
+        self.assert_refused(call.result(10), "revoked")
+        self.assertIn("needs role admin", self.flush(token, "db1"))
+
+    def test_a_user_sees_only_her_own_jobs_and_broadcasts(self):
+        other = json.loads(self.ctl.run("run", "-o", "json", "--node", "web1", "--detach", "--", "echo", "secret"))["job_id"]
+        self.ran("run", "run", "--as", "nobody", "--node", "web1", "--", "id")
+        self.assertEqual([job["command"] for job in json.loads(self.ran("run", "jobs", "-o", "json").stdout)["jobs"]], ["id"])
+        token = self.token("run")
+        self.assertEqual([len(json.loads(self.curl(token, f"/jobs?node={node}"))["jobs"]) for node in ("web1", "db1")], [1, 0])
+        for path, verb in (("", "GET"), ("/output", "GET"), ("/output?follow=1", "GET"), ("", "DELETE")):
+            self.assertIn(f"no job {other}", self.curl(token, f"/jobs/{other}{path}", "-X", verb))
+        body = {"method": "system/get_process_info", "params": {"pid": 1}, "select": {"nodes": ["web1"]}}
+        path = "/admin/broadcast/" + self.post(self.token("call"), "/admin/broadcast", body)["broadcast_id"]
+        self.assertIn('"results"', self.curl(self.token("call"), path))
+        self.assertIn("cannot read this broadcast", self.curl(self.token("unit"), path))
+
+    def test_she_deploys_her_service_to_her_machines_only(self):
+        for name in ("greeter", "other"):
+            folder = self.laptop.home / name
+            folder.mkdir()
+            (folder / "main.py").write_text(SERVICE + f"# {name}\n")
+            os.chown(folder, self.laptop.user, self.laptop.user)
+        quick = ("--healthy-for", "0s", "--yes")
+        self.assert_refused(self.ran("deploy", "deploy", "greeter", *quick))
+        self.assert_refused(self.ran("deploy", "deploy", "other", "--node", "web1", *quick))
+        done = self.ran("deploy", "deploy", "greeter", "--label", "team=shop", *quick)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual([(one.home / "services/greeter").exists() for one in (self.ctl, self.web, self.db)],
+                         [False, True, False])
+        self.assertEqual(json.loads(self.curl(self.token("deploy"), "/deployments/greeter"))["select"], {"nodes": ["web1"]})
+        self.assertEqual(self.ran("deploy", "deploy", "rm", "greeter", "--yes").returncode, 0)
+
+    def test_allow_warns_and_lists_and_can_names_the_rule(self):
+        self.assertIn("amounts to root", self.ctl.ran("allow", "unit", "deploy:x", "--node", "web1", "--dry-run").stderr)
+        self.assertIn("add --as", self.ctl.run("allow", "unit", "shell", "--node", "web1", code=2))
+        planned = self.ctl.json("allow", "unit", "logs", "--node", "web[9-10]", "--dry-run")
+        self.assertEqual(planned["rule"]["nodes"], ["web9", "web10"])
+        self.assertIn("exists already", self.ctl.run("allow", "unit", "unit:nginx", "--label", "team=shop"))
+        [rule] = json.loads(self.ran("unit", "allow", "ls", "-o", "json").stdout)["rules"]
+        self.assertEqual(rule["machines"], ["web1"])
+        self.assertIn(f"yes  web1: rule {rule['id']}", self.ctl.run("can", "unit", "unit:nginx", "--node", "web1"))
+        done = self.ran("unit", "can", "unit", "unit:nginx")
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn("no   ctl, db1", done.stdout)
+        self.assert_refused(self.ran("unit", "can", "run", "logs"), "requires the admin role")
+        self.assert_refused(self.ran("unit", "allow", "unit", "logs", "--node", "*"), "requires the admin role")
+
+
+if __name__ == "__main__":
+    unittest.main()
