@@ -122,7 +122,7 @@ void add_udp_ports(std::istream& table, std::set<int>& ports) {
 }
 
 std::string virtualization_of(const VirtualizationSigns& signs) {
-  if (!signs.container.empty()) return signs.container;
+  if (!signs.container.empty()) return signs.container == "other" ? "container-other" : signs.container;
   // Cloud vendors have the same firmware on their physical machines.
   if (!signs.cpu_flags.empty() && !signs.cpu_flags.contains("hypervisor")) return "none";
   constexpr std::array<WordPair, 11> firmwares{{{"Amazon EC2", "amazon"},

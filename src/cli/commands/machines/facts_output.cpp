@@ -91,8 +91,9 @@ std::string marked_fact_text(const Value& machine, const std::string& key, const
 /// "12s", or "3d (dead)".
 std::string age_of_facts(const Value& machine) {
   const Value& age = machine["age_seconds"];
-  const std::string text =
-      age.kind() == Value::Kind::integer ? text_of_duration(std::chrono::seconds(age.as_int())) : "-";
+  std::string text = "-";
+  if (age.kind() == Value::Kind::integer)
+    text = age.as_int() == 0 ? "0s" : text_of_duration(std::chrono::seconds(age.as_int()));
   return machine["status"] == Value("alive") ? text : text + " (" + cell_text(machine["status"]) + ')';
 }
 
