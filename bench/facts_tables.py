@@ -38,7 +38,8 @@ def add_machines(state, port, closed_port):
         inventory["machines"].append({key: value for key, value in own.items() if key != "labels"} | {
             "name": name, "hostname": name, "address": "127.0.0.1", "port": closed_port, "state": "left",
             "tags": own["tags"] | {"role": "worker"}})
-        write_facts(folder / f"{name}.general", {"hostname": name, "os.id": "debian", "os.version": "12", "kernel": "6.1.0-18-amd64"})
+        write_facts(folder / f"{name}.general",
+                    {"hostname": name, "os.id": "debian", "os.version": "12", "kernel": "6.1.0-18-amd64"})
         write_facts(folder / f"{name}.packages", packages | {"packages.openssl": f"3.0.{11 + i % 8}-1", "packages.site": str(i)})
     (state / "inventory.json").write_text(json.dumps(inventory))
 
