@@ -71,9 +71,10 @@ Result<UnitPlan> plan_unit(P2PClient& client, Value body) {
   return plan;
 }
 
-Result<int> print_unit_plan(const Invocation& args, CliContext& cli, P2PClient& client, const Value& body) {
+Result<int> print_unit_plan(const Invocation& args, CliContext& cli, P2PClient& client, Value body) {
   Result<UnitPlan> plan = plan_unit(client, body);
   if (!plan) return fail(plan.error());
+  body.set("select", nullptr);  // only a node can evaluate `where`
   const Result<BroadcastOptions> options = BroadcastOptions::read(body);
   if (!options) return fail(options.error());
   const std::size_t size = options->batch.resolve(plan->live.size(), 1);
