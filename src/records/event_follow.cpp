@@ -67,6 +67,7 @@ class EventFeed::Follower final : public FollowedStream {
     switch (row.kind) {
       case ClusterLog::Row::Kind::line: return add_object("log", row.json, {}, text);
       case ClusterLog::Row::Kind::node: return add_object("log_node", row.json, {}, text);
+      case ClusterLog::Row::Kind::notice: return;  // only journals have them
       case ClusterLog::Row::Kind::dropped:
         return add_object("dropped", R"({"topic":"logs",)" + row.json.substr(1), {}, text);
     }

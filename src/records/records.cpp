@@ -1,7 +1,5 @@
 #include "records/records.hpp"
 
-#include <cstdlib>
-
 #include "pki/certificate.hpp"
 #include "records/cluster_follow.hpp"
 #include "records/event_follow.hpp"
@@ -79,9 +77,9 @@ void add_streams(MetricsText& text, const FollowedStreams& streams) {
                static_cast<double>(streams.counts(log_streams).missed));
 }
 
-std::string program_path() {
-  const char* const path = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe)
-  return path != nullptr ? path : "/usr/bin:/bin";
+std::string program_path(const Config& config) {
+  const auto path = config.variables.find("PATH");
+  return path != config.variables.end() ? path->second : "/usr/bin:/bin";
 }
 
 class RecordsFeature final : public Feature {
@@ -97,7 +95,7 @@ class RecordsFeature final : public Feature {
              .head = [&node] { return node.audit.head(); },
              .contains = [&audit = node.audit](const AuditLink& link) { return audit.contains(link); }}),
         checks_({node.loop, node.state, node.audit, witnesses_, node.peers, node.home + "/witnessed"}),
-        journal_(loop, node.facts.node_id, program_path()),
+        journal_(loop, node.facts.node_id, program_path(node.config)),
         records_(
             {node.log.ring(), node.audit, node.traces, [&node] { return node.view.own_load(); }, node.clock,
              [&node] { return node.view.own_problems(); }, [this] { return checks_.verify(); }, &journal_},

@@ -14,7 +14,7 @@ const char* const node_document = R"({"nodes":[
  {"node_id":"coordinator-8001","address":"127.0.0.1","port":8001,"role":"coordinator","capabilities":["admin","rpc"],
   "last_seen":"2026-11-22T12:00:00.000Z","metadata":{"started_at":"2026-11-22T11:59:19.000Z","version":"1.0.0"},
   "status":"alive","state":"ready","self":true,"tags":{"zone":"a"},"services":["system","test_monitoring"],
-  "rtt_ms":null,"incarnation":4,"cpu_percent":12.5,"memory_percent":37.6,"facts_age_ms":420},
+  "labels":{"env":"prod"},"rtt_ms":null,"incarnation":4,"cpu_percent":12.5,"memory_percent":37.6,"facts_age_ms":420},
  {"node_id":"db-1","address":"::1","port":8004,"role":"worker","last_seen":"2026-11-22T11:59:26.000Z",
   "metadata":{"started_at":"2026-11-20T12:00:00.000Z","version":"1.0.0"},"status":"suspected","state":"ready","self":false,
   "tags":{},"services":["system"],"rtt_ms":null},
