@@ -51,14 +51,14 @@ export function stateOf(node: Node): string {
 type Load = 'cpu_percent' | 'memory_percent';
 
 /** Follows the samples by itself, so that a new sample does not render the whole table again. */
-function LoadMeter({ node, load, title }: { node: Node; load: Load; title: string }) {
-  return <Meter value={samples.value.at(-1)?.nodes[node.node_id]?.[load] ?? node[load]} label={`${title}, ${node.node_id}`} />;
+function LoadMeter({ node, load }: { node: Node; load: Load }) {
+  return <Meter value={samples.value.at(-1)?.nodes[node.node_id]?.[load] ?? node[load]} />;
 }
 
 function loadColumn(id: 'cpu' | 'memory'): Column<Node> {
   const load: Load = `${id}_percent`;
   const now = samples.peek().at(-1)?.nodes ?? {};
-  return { id, title: t(id), value: (n) => now[n.node_id]?.[load] ?? n[load], cell: (n) => <LoadMeter node={n} load={load} title={t(id)} /> };
+  return { id, title: t(id), value: (n) => now[n.node_id]?.[load] ?? n[load], cell: (n) => <LoadMeter node={n} load={load} /> };
 }
 
 function factColumns(keys: string[], machines: MachineFacts[], rows: Node[]): Column<Node>[] {

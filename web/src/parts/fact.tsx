@@ -5,13 +5,10 @@ import { percent } from '../units.ts';
 
 const t = texts({ en: { stale: 'stale' }, ru: { stale: 'устарело' } });
 
-export function Meter({ value, label }: { value: number | null | undefined; label: string }) {
+/** Not a <meter>, which is slow to lay out in a table with a thousand rows. */
+export function Meter({ value }: { value: number | null | undefined }) {
   if (value == null) return <>–</>;
-  return (
-    <span class="meter">
-      <meter min={0} max={100} low={80} high={90} optimum={20} value={value} aria-label={label} /> {percent(value)}
-    </span>
-  );
+  return <span class={`meter ${value >= 90 ? 'full' : value >= 80 ? 'high' : ''}`} style={{ '--fill': `${Math.round(value)}%` }}>{percent(value)}</span>;
 }
 
 export function StaleMark({ why }: { why: string | undefined }) {
@@ -22,7 +19,7 @@ export function FactValue({ machine, name }: { machine: MachineFacts | undefined
   const fact = machine?.facts[name];
   return (
     <>
-      {isDiskUsage(name) && typeof fact === 'number' ? <Meter value={fact} label={`${name}, ${machine!.node_id}`} /> : factText(name, fact)}
+      {isDiskUsage(name) && typeof fact === 'number' ? <Meter value={fact} /> : factText(name, fact)}
       <StaleMark why={machine?.stale?.[name]} />
     </>
   );

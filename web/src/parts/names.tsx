@@ -5,7 +5,7 @@ import { texts } from '../texts.ts';
 
 const t = texts({ en: { more: 'and {n} more' }, ru: { more: 'и ещё {n}' } });
 
-export function Names({ of: names, most = 10 }: { of: string[]; most?: number }) {
+export function Names({ of: names, most = 8 }: { of: string[]; most?: number }) {
   const [showsAll, setShowsAll] = useState(false);
   if (showsAll || names.length <= most) return <>{names.join(', ')}</>;
   return (

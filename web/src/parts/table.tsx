@@ -1,15 +1,16 @@
-// A table that sorts by each column and filters by the text in the header of the page. Both are in the address.
+// A table that sorts by each column and filters by the text in the header of the page. Both are in the address. It
+// renders one page of rows at a time, since a browser needs seconds to lay out a thousand.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { parameter, setParameters } from '../route.ts';
+import { parameter, route, setParameters } from '../route.ts';
 import { csv, download } from '../table_file.ts';
 import { texts } from '../texts.ts';
 import { Empty } from './problem.tsx';
 
 const t = texts({
-  en: { none: 'Nothing matches “{q}”', clear: 'Clear the filter', more: 'Show {n} more', all: 'Show all {n}', save: 'Download CSV' },
-  ru: { none: 'Ничего не найдено: «{q}»', clear: 'Сбросить фильтр', more: 'Показать ещё {n}', all: 'Показать все ({n})', save: 'Скачать CSV' },
+  en: { none: 'Nothing matches “{q}”', clear: 'Clear the filter', rows: 'Rows {first} to {last} of {n}', previous: 'Previous', next: 'Next', save: 'Download CSV' },
+  ru: { none: 'Ничего не найдено: «{q}»', clear: 'Сбросить фильтр', rows: 'Строки {first}–{last} из {n}', previous: 'Назад', next: 'Далее', save: 'Скачать CSV' },
 });
 
 export interface Column<Row> {
@@ -22,7 +23,7 @@ export interface Column<Row> {
   saved?: (row: Row) => string | undefined;
 }
 
-const pageSize = 100;
+const usualPageSize = 100;
 const collator = new Intl.Collator(undefined, { numeric: true });
 
 function compare(a: string | number | null | undefined, b: string | number | null | undefined): number {
@@ -42,11 +43,12 @@ export function Table<Row>(props: {
   columns: Column<Row>[];
   id: (row: Row) => string;
   empty?: ComponentChildren;
+  /** Rows on a page. */
   most?: number;
   /** The name under which all matching rows can be downloaded as CSV. */
   file?: string;
 }) {
-  const [shown, setShown] = useState(props.most ?? pageSize);
+  const [turned, setTurned] = useState({ view: '', page: 0 });
   const order = parameter('sort');
   const q = parameter('q');
   const column = props.columns.find((one) => one.id === order.replace(/^-/, ''));
@@ -63,16 +65,27 @@ export function Table<Row>(props: {
     const columns = props.columns.filter((one) => one.title);
     download(`${props.file}.csv`, 'text/csv', csv(columns.map((one) => one.title), rows.map((row) => columns.map((one) => (one.saved ?? one.value)(row)))));
   };
-  const hidden = rows.length - shown;
+  const pageSize = props.most ?? usualPageSize;
+  const view = route.value.parameters.toString(); // another order or filter begins on the first page
+  const page = Math.min(turned.view === view ? turned.page : 0, Math.ceil(rows.length / pageSize) - 1);
+  const [first, last] = [page * pageSize, Math.min((page + 1) * pageSize, rows.length)];
+  const pager = rows.length > pageSize && (
+    <>
+      <button type="button" class="small" disabled={page === 0} onClick={() => setTurned({ view, page: page - 1 })}>{t('previous')}</button>
+      <button type="button" class="small" disabled={last === rows.length} onClick={() => setTurned({ view, page: page + 1 })}>{t('next')}</button>
+      <span class="mute">{t('rows', { first: first + 1, last, n: rows.length })}</span>
+    </>
+  );
   return (
     <>
+      {pager && <div class="row">{pager}</div>}
       <div class="scroll" tabIndex={0} role="region" aria-label={props.label}>
         <table>
           <thead>
             <tr>{props.columns.map((one) => <Head key={one.id} column={one} order={order} />)}</tr>
           </thead>
           <tbody>
-            {rows.slice(0, shown).map((row) => (
+            {rows.slice(first, last).map((row) => (
               <tr key={props.id(row)}>
                 {props.columns.map((one) => (
                   <td key={one.id} class={one.numeric ? 'number' : ''}>{one.cell ? one.cell(row) : (one.value(row) ?? '–')}</td>
@@ -82,10 +95,9 @@ export function Table<Row>(props: {
           </tbody>
         </table>
       </div>
-      {(hidden > 0 || props.file) && (
+      {(pager || props.file) && (
         <div class="row">
-          {hidden > 0 && <button type="button" class="small" onClick={() => setShown(shown + pageSize)}>{t('more', { n: Math.min(pageSize, hidden) })}</button>}
-          {hidden > pageSize && <button type="button" class="small" onClick={() => setShown(Infinity)}>{t('all', { n: rows.length })}</button>}
+          {pager}
           {props.file && <button type="button" class="small" onClick={save}>{t('save')}</button>}
         </div>
       )}
