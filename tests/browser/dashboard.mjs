@@ -37,7 +37,7 @@ test('a method is called through its form, and its texts stay text', async () =>
   await page.getByRole('link', { name: 'Logs' }).click();
   await page.getByText("greeted <img src=x onerror=document.title='broken'> <i>you</i>").first().waitFor();
   assert.equal(await page.title(), 'P2P Admin');
-  page.troubles = page.troubles.filter((text) => !text.includes('500')); // the browser reports the failed call as well
+  page.troubles = page.troubles.filter((text) => !text.includes('status of 500')); // the browser reports the failed call as well
   await close(page);
 });
 

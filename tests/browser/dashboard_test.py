@@ -1,4 +1,4 @@
-"""The page of a node in Chromium, with real nodes; dashboard.mjs, fleet.mjs and shell.mjs have the steps."""
+"""The page of a node in Chromium, with real nodes; the .mjs files have the steps."""
 
 import os
 import pathlib
@@ -52,7 +52,7 @@ class Dashboard(unittest.TestCase):
         self.addCleanup(self.folders.close)
 
     def node(self, role, *args, **more):
-        env = {"REDIS_URL": "", **more.pop("env", {})}
+        env = {"REDIS_URL": "", "P2P_FACTS_DISK_FULL_PERCENT": "0", **more.pop("env", {})}
         node = Node(role, folders=self.folders, args=args, env=env, **more)
         self.addCleanup(node.close)
         return node
@@ -68,6 +68,7 @@ class Dashboard(unittest.TestCase):
             check=False,
         )
         self.assertEqual(done.returncode, 0, done.stdout[-8000:] + done.stderr[-2000:])
+        return done.stdout
 
     def test_in_a_browser(self):
         self.folders.put("greeter", {"main.py": SERVICE})
@@ -83,6 +84,9 @@ class Dashboard(unittest.TestCase):
         worker = self.node("worker", "--coord", f"127.0.0.1:{coordinator.port}")
         until(lambda: coordinator.get("/cluster/status").json["live_nodes"] == 2, "both nodes are there", 60)
         self.in_browser("shell.mjs", coordinator, P2P_WORKER=worker.id)
+
+    def test_a_thousand_machines(self):
+        print(self.in_browser("large.mjs", self.node("coordinator")))
 
     def test_work_on_many_nodes(self):
         """Each node has a services folder of its own, as on machines of their own."""

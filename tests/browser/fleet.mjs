@@ -7,11 +7,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { base, close, faultsOf, open, row, testLooks } from './page.mjs';
+import { base, button, close, faultsOf, open, row, testLooks } from './page.mjs';
 
 const { P2P_ADMIN: program, P2P_FOLDER: folder } = process.env;
 const dialog = (page) => page.getByRole('dialog');
-const button = (place, name) => place.getByRole('button', { name, exact: true });
 let job = ''; // its page
 
 async function run(page, command, nodes) {

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { after, before } from 'node:test';
 import { chromium } from 'playwright-core';
 
-const { P2P_URL, CHROMIUM } = process.env;
+const { P2P_URL, CHROMIUM, P2P_PICTURES: pictures } = process.env;
 export const base = P2P_URL;
 export const axe = readFileSync(new URL(import.meta.resolve('axe-core')), 'utf8');
 export let browser;
@@ -15,18 +15,24 @@ before(async () => {
 after(() => browser.close());
 
 /** A page that fails the test when it asks another host for something, or logs an error. */
-export async function open(path, options = {}) {
+async function visit(url, options) {
+  const { origin } = new URL(url);
   const context = await browser.newContext({ locale: 'en-GB', viewport: { width: 1280, height: 900 }, ...options });
-  context.setDefaultTimeout(90_000); // for a busy machine
+  context.setDefaultTimeout(Number(process.env.P2P_TIMEOUT_MS ?? 90_000)); // for a busy machine
   const page = await context.newPage();
   page.troubles = [];
-  page.on('console', (message) => message.type() === 'error' && page.troubles.push(message.text()));
+  page.on('console', (message) => message.type() === 'error' && page.troubles.push(`${message.text()} ${message.location().url}`));
   page.on('pageerror', (error) => page.troubles.push(String(error)));
-  page.on('request', (request) => /^https?:/.test(request.url()) && !request.url().startsWith(base) && page.troubles.push(request.url()));
-  await page.goto(`${base}/ui/#/${path}`);
+  page.on('request', (request) => /^https?:/.test(request.url()) && !request.url().startsWith(origin) && page.troubles.push(request.url()));
+  page.go = (path) => page.goto(`${origin}/ui/#/${path}`);
+  await page.goto(url);
   await page.locator('h1').waitFor();
   return page;
 }
+
+export const open = (path, options = {}) => visit(`${base}/ui/#/${path}`, options);
+/** With the link that `p2p_admin ui` prints. */
+export const logIn = (link) => visit(link, {});
 
 export async function close(page) {
   assert.deepEqual(page.troubles, []);
@@ -41,6 +47,19 @@ export async function faultsOf(page) {
 }
 
 export const row = (page, name) => page.getByRole('row').filter({ hasText: name });
+
+export const button = (place, name) => place.getByRole('button', { name, exact: true });
+
+/** The page as it is fits a narrow and a wide window, and axe finds nothing. With P2P_PICTURES=FOLDER, both are saved there. */
+export async function checkLook(page, name, { axe: usesAxe = true } = {}) {
+  for (const width of [390, 1280]) {
+    await page.setViewportSize({ width, height: 900 });
+    await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))); // charts follow
+    if (pictures) await page.screenshot({ path: `${pictures}/${name}-${width}.png`, fullPage: (await page.evaluate(() => document.body.scrollHeight)) < 3000 });
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), 0, `${name} is wider than ${width} pixels`);
+  }
+  if (usesAxe) assert.deepEqual(await faultsOf(page), []);
+}
 
 const looks = [
   { width: 1280, colorScheme: 'light', locale: 'en' },

@@ -3,10 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { base, close, faultsOf, open, row } from './page.mjs';
+import { base, button, close, faultsOf, open, row } from './page.mjs';
 
 const { P2P_WORKER: worker, P2P_PICTURES: pictures } = process.env;
-const button = (page, name) => page.getByRole('button', { name, exact: true });
 const shown = (page, text) => page.locator('.xterm-rows').getByText(text).first();
 const picture = (page, name) => pictures && page.screenshot({ path: `${pictures}/${name}.png` });
 
@@ -28,7 +27,7 @@ async function openShell(page) {
 test('a shell opens from the page of its node, and the audit log leads to its recording', async () => {
   const page = await open(`nodes/${worker}`);
   const loadsEmulator = () => page.evaluate(() => performance.getEntriesByType('resource').some(({ name }) => name.includes('xterm')));
-  await page.getByRole('link', { name: 'Open shell' }).click();
+  await page.getByRole('link', { name: 'Shell' }).click();
   await button(page, 'Open shell').waitFor();
   assert.equal(await loadsEmulator(), false);
   const id = await openShell(page);
@@ -95,7 +94,7 @@ test('it reconnects without losing keys, survives a reload, and ends when the us
   await enter(page, '[ $kept = $$ ]; echo same$?');
   await shown(page, 'same0').waitFor();
 
-  await page.getByRole('link', { name: `← ${worker}` }).click();
+  await page.getByRole('link', { name: 'Summary' }).click();
   const ended = () => page.evaluate(() => fetch('/cluster/audit?action=shell.end').then((response) => response.json()));
   let record;
   for (let tries = 0; !record && tries < 300; tries++, await page.waitForTimeout(200)) record = (await ended()).audit.find(({ params }) => params.id === id);
