@@ -113,12 +113,14 @@ test('on a network tokens, users and machines are revoked after a question', asy
   const until = new Date(Date.now() + 3600_000).toISOString();
   const record = { seq: 1, ts: new Date().toISOString(), node: 'web1', actor: 'eve', role: 'viewer', jti: '0a1b2c3d', action: 'token.issue', object: 'eve', outcome: 'ok', params: { expires: until } };
   const answers = {
-    '/auth/session': { subject: 'alice', role: 'admin', scopes: [], expires_at: until },
+    '/auth/session': { subject: 'alice', role: 'admin', scopes: [], expires_at: until, network_mode: true },
     '/admin/users': { users: [{ name: 'ci', role: 'viewer', created: record.ts, api_keys: [{ id: '1234567890ab', expires: null }] }] },
     '/admin/join-tokens': { tokens: [{ id: 'ba0987654321', purpose: 'join', uses_left: 3, expires: until }] },
     '/cluster/audit': { audit: [record, { ...record, seq: 2, jti: 'ffffffff' }, { ...record, seq: 3, action: 'token.revoke', jti: '', object: 'ffffffff' }] },
     '/cluster/nodes': { nodes: [] },
     '/services': { services: [] },
+    '/admin/rules': { rules: [] },
+    '/cluster/facts': { machines: [] },
     '/cluster/status': { cluster_id: 'c' },
   };
   await page.route('https://web1.test/**', async (route) => {

@@ -73,7 +73,7 @@ function RuleForm({ users, changed }: { users: User[]; changed: (change: Change)
   const [form, setForm] = useState({ user: '', kind: 'unit', object: '', as: '', ports: '', nodes: '', labels: '' });
   const [error, setError] = useState<unknown>(null);
   const { user, kind } = form;
-  const takesAccount = ['run', 'shell', 'cp', 'forward'].includes(kind);
+  const takesAccount = ['run', 'shell', 'cp'].includes(kind);
   const rule = {
     user,
     action: kind in objects ? `${kind}:${form.object.trim()}` : kind,
@@ -108,7 +108,7 @@ function RuleForm({ users, changed }: { users: User[]; changed: (change: Change)
         <label class="field">{t('user')}<select required {...bound('user')}><option value="" />{users.map(({ name }) => <option key={name}>{name}</option>)}</select></label>
         <label class="field">{t('action')}<select {...bound('kind')}>{kinds.map((one) => <option key={one}>{one}</option>)}</select></label>
         {kind in objects && field('object', t(kind as 'unit'), objects[kind]!, { required: true })}
-        {takesAccount && field('as', t('account'), 'postgres', { required: kind !== 'forward' })}
+        {takesAccount && field('as', t('account'), 'postgres', { required: true })}
         {kind === 'forward' && field('ports', t('ports'), '5432', { required: true, pattern: String.raw`\d+([ ,]+\d+)*` })}
         {field('nodes', t('nodes'), 'web-*', { required: rule.labels.length === 0 })}
         {field('labels', t('labels'), 'team=shop')}
