@@ -250,10 +250,10 @@ void RemoteCommand::on_not_found(const Error& error) {
     return end({.certainty = Certainty::unknown, .error = "outcome unknown: " + error.message()});
   const std::chrono::milliseconds uptime(unsigned_in(error.detail()["uptime_ms"]));
   if (!may_start_again_ || uptime <= now() - first_start_)
-    return end(
-        {.certainty = Certainty::unknown,
-         .error = "outcome unknown: this node or the node that stores the job was restarted before the "
-                  "command's result was recorded; check whether the command took effect before you retry"});
+    return end({.certainty = Certainty::unknown,
+                .error =
+                    "outcome unknown: this node or the node that stores the job was restarted before the "
+                    "command's result was recorded; check whether the command took effect before you retry"});
   unreachable_since_.reset();
   if (!is_lost_ && !wants_stop_ && starts_ < max_starts)
     return schedule(State::starting, pause_between_tries, &RemoteCommand::send_start);

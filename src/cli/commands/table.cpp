@@ -12,6 +12,7 @@ Command run_command(), jobs_command(), deploy_command(), unit_command(), call_co
     bench_command(), drain_command(), resume_command(), forget_command(), service_command(), cache_command(),
     mcp_command();
 Command cp_command(), shell_command(), forward_command(), reboot_command(), setup_command();
+Command facts_command(), history_command(), label_command(), allow_command(), can_command(), ui_command();
 Command new_command(), lint_command();
 Command login_command(), logout_command(), whoami_command(), user_command(), keys_command(), ca_command(),
     context_command(), token_command(), config_command(), backup_command(), restore_command(),
@@ -30,18 +31,19 @@ std::vector<Command> make_command_table() {
     }
   };
   add(Group::run, {coordinator_command(), worker_command(), client_command(), test_command()});
-  add(Group::look, {status_command(), nodes_command(), services_command(), methods_command(), top_command(),
-                    logs_command(), audit_command(), events_command(), trace_command(), health_command(),
-                    explain_command()});
+  add(Group::look, {status_command(), nodes_command(), facts_command(), history_command(), services_command(),
+                    methods_command(), top_command(), logs_command(), audit_command(), events_command(),
+                    trace_command(), health_command(), explain_command(), ui_command()});
   add(Group::act, {run_command(), jobs_command(), cp_command(), shell_command(), forward_command(),
                    reboot_command(), deploy_command(), unit_command(), call_command(), broadcast_command(),
-                   bench_command(), drain_command(), resume_command(), forget_command(), service_command(),
-                   cache_command(), mcp_command()});
+                   bench_command(), drain_command(), resume_command(), label_command(), forget_command(),
+                   service_command(), cache_command(), mcp_command()});
   add(Group::develop, {new_command(), lint_command()});
-  add(Group::set_up, {setup_command(), login_command(), logout_command(), whoami_command(), user_command(),
-                      keys_command(), ca_command(), context_command(), token_command(), config_command(),
-                      backup_command(), restore_command(), doctor_command(), completions_command(),
-                      capabilities_command(), cheat_command(), version_command(), help_command()});
+  add(Group::set_up,
+      {setup_command(),       login_command(),        logout_command(), whoami_command(),  user_command(),
+       allow_command(),       can_command(),          keys_command(),   ca_command(),      context_command(),
+       token_command(),       config_command(),       backup_command(), restore_command(), doctor_command(),
+       completions_command(), capabilities_command(), cheat_command(),  version_command(), help_command()});
   return table;
 }
 
