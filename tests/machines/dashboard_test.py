@@ -60,7 +60,8 @@ class Dashboard(MachinesTest):
         self.web1.run("systemctl stop p2p-admin@worker && cd /var/lib/p2p_admin/nodes/* && cat >history && "
                       "chown --reference=. history && chmod 600 history", history_file())
         configure(self.web1, "worker", facts_disk_full_percent=1, system_services_allow="shop.service")
-        wait_for("all facts", lambda: self.ctl.run("p2p_admin nodes --where 'kernel=*' --status alive -o name").out.count("\n") == 3)
+        with_facts = "p2p_admin nodes --where 'kernel=*' --status alive -o name"
+        wait_for("all facts", lambda: self.ctl.run(with_facts).out.count("\n") == 3)
         web2.run("systemctl stop p2p-admin@worker")
         login = self.ctl.run("p2p_admin user add eve --role viewer").out
         self.ctl.run(f"useradd -m eve && runuser -u eve -- {login}")
@@ -76,7 +77,8 @@ class Dashboard(MachinesTest):
         self.prepare()
         started = "systemctl show --value -p InvocationID shop"
         before = [machine.run(started).out for machine in (self.ctl, self.web1)]
-        links = {"P2P_URL": "http://127.0.0.1:8100", "P2P_ADMIN_LINK": self.link("root", 8100), "P2P_EVE_LINK": self.link("eve", 8101)}
+        links = {"P2P_URL": "http://127.0.0.1:8100", "P2P_ADMIN_LINK": self.link("root", 8100),
+                 "P2P_EVE_LINK": self.link("eve", 8101)}
         done = subprocess.run([*self.ctl.network.enter, "node", "--test", "--test-reporter=spec", "machines.mjs"], cwd=tools,
                               env={**os.environ, "CHROMIUM": CHROMIUM, **links}, capture_output=True, text=True, timeout=500,
                               check=False)
