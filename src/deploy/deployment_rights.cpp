@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 #include <set>
+#include <utility>
 
 namespace p2p {
 
@@ -28,6 +29,14 @@ void pin_to_planned_nodes(Deployment& next) {
   next.select = {};
   for (const RolloutNode& node : next.rollout.nodes) next.select.nodes.push_back(node.id);
   if (next.select.nodes.empty()) next.select.nodes = {"!*"};  // an empty selector would mean all
+}
+
+void pin_to_selected_nodes(Deployment& next, const FleetNodes& fleet) {
+  NodeSelector pinned;
+  for (const FleetNode& node : fleet)
+    if (next.select.matches(node.row)) pinned.nodes.push_back(node.id);
+  if (pinned.nodes.empty()) pinned.nodes = {"!*"};
+  next.select = std::move(pinned);
 }
 
 bool is_package_of_other_service(const DeploymentTable& table, const std::string& service,

@@ -360,7 +360,10 @@ void Deployments::roll_back(const std::string& service, bool is_dry_run, const C
     const FleetNodes nodes = fleet();
     done(change(service, nodes, is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
       if (current == nullptr) return fail(no_deployment(service));
-      return plan_rollback(*current, nodes, {by.subject, rfc3339(node_.clock.wall())});
+      Result<Deployment> next = plan_rollback(*current, nodes, {by.subject, rfc3339(node_.clock.wall())});
+      if (next && by.role != Role::admin && selector_value(next->select) != selector_value(current->select))
+        pin_to_selected_nodes(*next, nodes);
+      return next;
     }));
   });
 }
