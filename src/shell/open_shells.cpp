@@ -3,6 +3,7 @@
 #include "base/read_text.hpp"
 #include "base/staged_file.hpp"
 #include "channel/channel.hpp"
+#include "model/rights.hpp"
 #include "net/try_connect_unix.hpp"
 #include "net/unix_socket.hpp"
 
@@ -108,6 +109,11 @@ Result<UniqueFd> OpenShells::attach(const std::string& id, const ChannelRequest&
   if (is_revoked(owner)) return fail(Errc::not_found, "the shell has ended: the user's access was revoked");
   if (!request.user.empty() && request.user != owner.account)
     return fail(Errc::invalid_params, "--as " + request.user + ": the shell runs under another account");
+  if (request.is_by_rule()) {  // her rule for another account must not be enough
+    const Result<CallerPtr> admitted = node_.peers.rights().admit(
+        request.caller, {.action = Action::shell, .account = owner.account}, {request.node});
+    if (!admitted) return fail(admitted.error());
+  }
   owner.attached_with = request.caller->credential;
   if (owner.attached_with)
     owner.attached_with->rules.clear();  // the shell depends on the rule that opened it
