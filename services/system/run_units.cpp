@@ -219,7 +219,9 @@ Task<ServiceActionResult> Run::service_action(std::string service_name, std::str
   const bool only_looks = action == "status";
   if (!only_looks && !matches_any(unit, settings_.services_allow))
     throw not_allowed(unit, settings_.services_allow);
-  const Role role = (co_await this_call()).caller.role;
+  const Context& call = co_await this_call();
+  const Role role = call.caller.role;
+  const bool is_by_rule = jobs_ != nullptr && jobs_->is_by_rule(call);
   const AdminWork::Entry entry = admin_work_.begin(role);
   const std::string begun = timestamp();
   // Flags come before the names: everything after `--` is a name.
@@ -253,7 +255,8 @@ Task<ServiceActionResult> Run::service_action(std::string service_name, std::str
   if (shows_log && !result.reason.empty() && state.load == "loaded" && action != "enable" &&
       action != "disable") {
     if (!only_looks) result.log = co_await read_unit_log(unit, begun);
-    if (result.log.empty()) result.log = co_await read_unit_log(unit, {});
+    // A rule for the unit shows only the lines of its own action.
+    if (result.log.empty() && !is_by_rule) result.log = co_await read_unit_log(unit, {});
   }
   result.warning = unit_warning(unit, state, done.err);
   result.unit_file_state = std::move(state.file_state);
