@@ -328,11 +328,13 @@ void AccessControl::add_rule(const User& user, Rule rule, Done done) {
   const auto has_id = [&rule](const User& each) {
     return std::ranges::count(each.rules, rule.id, &Rule::id) > 0;
   };
-  while (rule.id.empty() || std::ranges::any_of(table->users, has_id) ||
-         std::ranges::count(table->removed_rules, rule.id) > 0)
+  // For a rule that exists, the table is published again, which shows the nodes that still lack it.
+  const bool is_new = !has_id(user);
+  while (is_new && (rule.id.empty() || std::ranges::any_of(table->users, has_id) ||
+                    std::ranges::count(table->removed_rules, rule.id) > 0))
     rule.id = hex(random_key(parts_.random).reveal().substr(0, id_bytes));
-  change([&](AccessTable& next) { return next.add_rule(user.name, rule); },
-         [this, user, rule,
+  change([&](AccessTable& next) { return is_new ? next.add_rule(user.name, rule) : Result<void>(); },
+         [this, user, rule, is_new,
           done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
            if (!confirmations) return (*done)(fail(confirmations.error()));
            const AccessTablePtr now = parts_.table.snapshot();
@@ -340,7 +342,7 @@ void AccessControl::add_rule(const User& user, Rule rule, Done done) {
            if (holder == nullptr || holder->created != user.created)
              return (*done)(removed_meanwhile(user.name));
            (*done)(with_confirmations(
-               {{"rule", describe_rule(user, rule, *parts_.peers.machines())}, {"added", true}},
+               {{"rule", describe_rule(user, rule, *parts_.peers.machines())}, {"added", is_new}},
                *confirmations));
          });
 }

@@ -117,14 +117,15 @@ void add_rule(AccessControl* control, ApiContext& api, const Request& request, H
   rule->created = api.clock.wall();
   rule->created_by = request.caller->subject;
   const auto same = std::ranges::find_if(user->rules, [&](const Rule& each) { return each.is_like(*rule); });
-  if (const bool exists = same != user->rules.end(); exists || dry_run == Value(true)) {
+  const bool exists = same != user->rules.end();
+  if (dry_run == Value(true)) {
     Value row = describe_rule(*user, exists ? *same : *rule, *api.node.peers().machines());
     return respond_json(api, request, exchange, Value{{"rule", std::move(row)}, {"added", false}});
   }
   const std::string object = user->name + ' ' + rule->action;
   if (!is_start_recorded(api, request, exchange, "rule.add", object)) return;
   control->add_rule(
-      *user, *std::move(rule),
+      *user, exists ? *same : *rule,
       recorded_rule_change(api, request, exchange, make_audit_event(request, "rule.add", object)));
 }
 

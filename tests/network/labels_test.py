@@ -87,7 +87,9 @@ class Labelling(NetworkCase):
             hub.run("label", "web", "env-", "team=shop")
             db.forget_state()
             hub.wait_nodes("hub", "web")
-            self.assertIn("db has not confirmed its labels: the machine is off", hub.ran("label", "db", "a=b").stderr)
+            unconfirmed = hub.ran("label", "db", "a=b")
+            self.assertIn("db has not confirmed its labels: the machine is off", unconfirmed.stderr)
+            self.assertEqual(unconfirmed.returncode, 7)
             self.assertIn("will not get the labels of db", hub.ran("token", "join", "--replace", "db").stderr)
             join(db, hub, "--replace", "db")
             meant = {"hub": {}, "web": {"team": "shop"}, "db": {}}

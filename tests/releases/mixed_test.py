@@ -487,8 +487,8 @@ class Labels(Cluster, NetworkCase):
     coordinator_program, other_program = NEW, OLD
 
     def test_an_old_node_acts_on_no_more_than_labels_select_and_a_downgrade_keeps_them(self):
-        self.assertEqual([row["confirmed"] for row in self.hub.json("label", "db", "env=prod")["nodes"]
-                          + self.hub.json("label", "web", "env=lab")["nodes"]], [True, False])
+        self.hub.run("label", "db", "env=prod")
+        self.hub.run("label", "web", "env=lab", code=7)   # an old node cannot confirm its labels
         self.assert_exit(self.deploy("shop", "one", "--label", "env=prod"))
         self.assertEqual([result(machine, "shop.version") for machine in self.nodes], [None, None, "one"])
         self.assertEqual([row["node_id"] for row in self.hub.json(

@@ -103,11 +103,14 @@ Result<int> change_labels(const Invocation& args, CliContext& cli, NodeSession& 
                                                    {"remove", words.remove}});
   if (!changed) return fail(changed.error());
   print_list(cli, label_list, *changed);
-  for (const Value& row : (*changed)["nodes"].as_array())
-    if (row["confirmed"] != Value(true))
-      cli.terminal.err(fmt::format("warning: {} has not confirmed its labels: {}\n",
-                                   cell_text(row["node_id"]), cell_text(row["reason"])));
-  return 0;
+  int status = 0;
+  for (const Value& row : (*changed)["nodes"].as_array()) {
+    if (row["confirmed"] == Value(true)) continue;
+    cli.terminal.err(fmt::format("warning: {} has not confirmed its labels: {}\n", cell_text(row["node_id"]),
+                                 cell_text(row["reason"])));
+    status = exit_partial;
+  }
+  return status;
 }
 
 Result<int> run_label(const Invocation& given, CliContext& cli) {
