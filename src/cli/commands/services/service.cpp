@@ -67,7 +67,7 @@ Command service_command() {
       .subcommands = {
           action("reload", "reload a running or failed service from its files, without downtime",
                  "p2p_admin service reload hello"),
-          action("restart", "restart a service with its loaded code, or from its files if it has failed",
+          action("restart", "restart a service with its loaded code, or from its files if it failed",
                  "p2p_admin service restart hello"),
           action("enable", "start a service that was disabled", "p2p_admin service enable hello"),
           action("disable", "stop a service until it is enabled again", "p2p_admin service disable hello")}};
