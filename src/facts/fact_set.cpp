@@ -77,7 +77,7 @@ Result<FactSetPtr> FactSet::parse(std::string text) {
     return fail(Errc::too_large, "the facts take more than " + std::to_string(max_bytes) + " bytes");
   if (!is_utf8(text) || (!text.empty() && text.back() != '\n'))
     return fail(Errc::invalid_params, "the facts are not complete lines of UTF-8");
-  const auto set = std::make_shared<FactSet>();
+  auto set = std::make_shared<FactSet>();
   std::string_view previous_key;
   for (std::size_t start = 0, end = 0; start < text.size(); start = end + 1) {
     end = text.find('\n', start);

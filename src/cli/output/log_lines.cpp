@@ -78,7 +78,7 @@ Value log_line_fields(const Value& line) {
 }
 
 std::string journal_message(const Value& entry) {
-  const std::string message = string_or_empty(entry["message"]);
+  std::string message = string_or_empty(entry["message"]);
   if (entry["message_bytes"].is_null()) return message;
   return fmt::format("{}... [cut; the message has {} bytes]", message, cell_text(entry["message_bytes"]));
 }
