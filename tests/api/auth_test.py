@@ -52,6 +52,22 @@ ROUTES = [
     ("GET", "/cluster/audit", "admin"),
     ("GET", "/cluster/traces", "viewer"),
     ("GET", "/cluster/problems", "viewer"),
+    ("GET", "/cluster/facts", "viewer"),
+    ("GET", "/cluster/facts/keys", "viewer"),
+    ("POST", "/cluster/facts/refresh", "operator"),
+    ("POST", "/peer/facts/report", "node"),
+    ("POST", "/peer/facts/query", "node"),
+    ("POST", "/peer/facts/refresh", "node"),
+    ("GET", "/cluster/nodes/{self}/history", "viewer"),
+    ("POST", "/peer/history", "node"),
+    ("GET", "/cluster/journal?unit=nothing", "admin"),
+    ("POST", "/admin/labels", "admin"),
+    ("POST", "/peer/labels", "node"),
+    ("GET", "/admin/rules", "admin"),
+    ("POST", "/admin/rules", "admin"),
+    ("DELETE", "/admin/rules/0", "admin"),
+    ("GET", "/auth/rules", "viewer"),
+    ("POST", "/auth/can", "viewer"),
     ("POST", "/admin/services/probe/reload?node=nobody", "operator"),
     ("POST", "/admin/services/probe/restart?node=nobody", "operator"),
     ("POST", "/admin/services/probe/enable?node=nobody", "operator"),
@@ -150,7 +166,8 @@ DONE = {  # status for allowed callers, where it is not 200
 }
 # These need other machines, so a node that only this one can reach has none of it: tests/network.
 DONE |= dict.fromkeys(("/auth/join", "/auth/claim", "/admin/join-tokens/0", "/admin/users", "/admin/users/eve",
-                       "/admin/tokens/revoke", "/admin/keys/rotate", "/admin/nodes/nobody/remove"), 503)
+                       "/admin/tokens/revoke", "/admin/keys/rotate", "/admin/nodes/nobody/remove",
+                       "/admin/labels", "/admin/rules", "/admin/rules/0", "/auth/can"), 503)
 RANK = {"open": 0, "viewer": 1, "operator": 2, "admin": 3}
 
 
@@ -190,7 +207,7 @@ class Matrix(NodeCase):
         if least == "node":
             return 401  # only what a node signs for one request opens them: peer_test.py
         if rank is None:  # beside the routes that are a node's alone, it only looks
-            return done if verb == "GET" and least == "viewer" else 403
+            return done if verb == "GET" and least == "viewer" and path != "/auth/rules" else 403
         return done if rank >= RANK[least] else 403 if rank else 401
 
     def filled(self, path):

@@ -55,7 +55,7 @@ class Sessions(NodeCase):
 
     def test_a_page_of_the_node_logs_in_without_a_secret(self):
         answer = self.browser.log_in()
-        self.assertEqual(set(answer.json), {"subject", "role", "scopes", "expires_at", "trust"})
+        self.assertEqual(set(answer.json), {"subject", "role", "scopes", "expires_at", "trust", "network_mode"})
         self.assertEqual((answer.json["role"], answer.json["trust"]), ("admin", "local"))
         cookie = answer.headers["set-cookie"]
         self.assertRegex(cookie, rf"^p2p_session_{self.node.port}=[\w.-]+; Path=/; HttpOnly; SameSite=Strict; Max-Age=\d+$")

@@ -155,7 +155,8 @@ Command history_command() {
       .description =
           "Each node keeps a week of history, with the average and the peak of each minute. The charts "
           "show the peaks, from 0 to 100% or to the highest one. With -o wide or -o csv, each step is a row.",
-      .any_node = true};
+      .any_node = true,
+      .prints_list = true};
 }
 
 }  // namespace p2p
