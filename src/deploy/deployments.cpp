@@ -337,7 +337,8 @@ void Deployments::deploy(const Value& body, const Caller& by, Done done) {
   if (!read) return done(fail(read.error()));
   if (by.role != Role::admin && is_package_of_other_service(table_.snapshot(), read->service, read->package))
     return done(fail(Errc::forbidden,
-                     "package: it belongs to another service, so deploying it requires the admin role"));
+                     "package: the same files were already deployed as another service, so deploying them "
+                     "under this name requires the admin role; ask an administrator to deploy them"));
   auto begin = [this, request = *read, by, done = std::move(done)](const ServiceReport& own) mutable {
     const FleetNodes nodes = fleet(&own);
     if (auto checked = request.is_canary ? check_canaries_survive(nodes) : Result<void>(); !checked)

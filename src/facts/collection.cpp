@@ -125,8 +125,10 @@ void Collection::start(std::size_t index) {
       loop_.post_at(loop_.clock().now() + Collector::time_limit, [this, box = mailbox_, index] {
         if (box->is_stopping) return;
         slots_[index].state = State::overdue;
-        slots_[index].failure =
-            fmt::format("the collector did not finish within {} s", Collector::time_limit.count());
+        slots_[index].failure = fmt::format(
+            "collecting these facts took longer than {} s; check whether the machine is overloaded or a file "
+            "system hangs",
+            Collector::time_limit.count());
         proceed();
       });
 }

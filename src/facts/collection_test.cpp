@@ -74,7 +74,10 @@ TEST(Collection, a_collector_that_hangs_leaves_its_value_stale_and_the_others_cu
   loop.take_result();
   loop.advance(Collector::time_limit);
   EXPECT_EQ(collection.facts().value_of("slow"), Value(1));
-  EXPECT_EQ(collection.facts().stale_groups(), (Value{{"slow", "the collector did not finish within 10 s"}}));
+  EXPECT_EQ(collection.facts().stale_groups(),
+            (Value{{"slow",
+                    "collecting these facts took longer than 10 s; check whether the machine is overloaded "
+                    "or a file system hangs"}}));
   collection.collect();  // does not start the slow one again
   loop.take_result();
   EXPECT_EQ(collection.facts().value_of("quick"), Value(3));

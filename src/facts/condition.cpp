@@ -71,8 +71,11 @@ Result<Condition> Condition::parse(std::string_view text) {
   if (op == operators.end()) return refuse("unknown operator; use =, !=, <, <=, > or >=");
   const std::string_view key = trimmed(text.substr(0, begin)), written = trimmed(text.substr(end)),
                          value = without_quotes(written);
-  if (key.empty()) return refuse("the key is missing; see p2p_admin facts --keys");
-  if (key.starts_with('!')) return refuse("a condition cannot be negated; use != instead");
+  if (key.empty())
+    return refuse(
+        "the name of a fact is missing before the operator, as in os.id=debian; list the names with: "
+        "p2p_admin facts --keys");
+  if (key.starts_with('!')) return refuse("a condition cannot begin with !; write KEY!=VALUE instead");
   if (written.empty())
     return refuse("the value is missing; write KEY=* for any value, or KEY=\"\" for an empty one");
   if (value == written && joins_conditions(value))

@@ -15,7 +15,11 @@ Value report_of_part(const FactSet& base, const FactSet& current) {
 
 /// Null when the changes are for another set than `stored`.
 Result<FactSetPtr> apply_part(const FactSetPtr& stored, const Value& part) {
-  const auto malformed = [] { return fail(Errc::invalid_params, "the report of facts is malformed"); };
+  const auto malformed = [] {
+    return fail(Errc::invalid_params,
+                "the coordinator refused a machine's facts, because the message that carried them is "
+                "malformed; check that both nodes run the same release");
+  };
   if (!part["digest"].is_string() || !part["base"].is_string() || !part["changes"].is_array())
     return malformed();
   const std::string &digest = part["digest"].as_string(), &base = part["base"].as_string();

@@ -23,7 +23,9 @@ void FactReporter::report_in(std::chrono::milliseconds delay) {
 }
 
 void FactReporter::report(NodeDone done) {
-  if (!current_.is_known()) return done(fail(Errc::unavailable, "no facts have been collected yet"));
+  if (!current_.is_known())
+    return done(
+        fail(Errc::unavailable, "this node has not collected its facts yet; try again in a few seconds"));
   waiting_.push_back(std::move(done));
   report_in({});
 }
@@ -51,7 +53,9 @@ void FactReporter::take_response(const MachineFacts& sent, const Result<Value>& 
     return end(Value::object());
   }
   if (resend.is_array() && prepare_resend(resend)) return send();
-  end(fail(Errc::unavailable, "the coordinator sent an invalid response"));
+  end(fail(Errc::unavailable,
+           "the coordinator sent an invalid response to this node's facts; check that both nodes run the "
+           "same release"));
 }
 
 bool FactReporter::prepare_resend(const Value& names) {
@@ -72,7 +76,7 @@ void FactReporter::end(const Result<Value>& response) {
   // A coordinator that is off, or of an older release, is visible in `status`.
   if (failures_ == failures_before_warning && response.error().code() != Errc::node_unreachable &&
       response.error().code() != Errc::not_found)
-    log_.warn("Facts", "this machine's facts cannot be reported to the coordinator: {}; it is retried",
+    log_.warn("Facts", "this machine's facts cannot be reported to the coordinator: {}; this node will retry",
               response.error().message());
   schedule(std::exchange(is_due_, false) ? std::chrono::seconds(0) : pause);
   for (NodeDone& done : std::exchange(served_, {})) done(response);

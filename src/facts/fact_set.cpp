@@ -47,7 +47,9 @@ Result<void> check_fact(const FactSet::Fact& fact, std::string_view previous_key
     return refuse(Errc::too_large,
                   "the value is longer than " + std::to_string(FactSet::max_value) + " bytes");
   if (fact.key <= previous_key || std::ranges::any_of(fact.key, &is_control_character))
-    return refuse(Errc::invalid_params, "the key is invalid or out of order");
+    return refuse(Errc::invalid_params,
+                  "the key is empty, has a control character, is repeated, or is not in sorted order; if it "
+                  "comes from a file in facts.dir, rename it there");
   if (!is_fact_value(fact.json)) return refuse(Errc::invalid_params, "the value is invalid");
   return {};
 }
@@ -76,7 +78,8 @@ Result<FactSetPtr> FactSet::parse(std::string text) {
   if (text.size() > max_bytes)
     return fail(Errc::too_large, "the facts take more than " + std::to_string(max_bytes) + " bytes");
   if (!is_utf8(text) || (!text.empty() && text.back() != '\n'))
-    return fail(Errc::invalid_params, "the facts are not complete lines of UTF-8");
+    return fail(Errc::invalid_params,
+                "the list of facts is not valid UTF-8 text, or its last line is cut off");
   auto set = std::make_shared<FactSet>();
   std::string_view previous_key;
   for (std::size_t start = 0, end = 0; start < text.size(); start = end + 1) {

@@ -52,7 +52,9 @@ void FactStore::load() {
     }
   }
   if (error && error != std::errc::no_such_file_or_directory)
-    log_.warn("Facts", "{} cannot be read: {}; the facts of machines that are off are unknown",
+    log_.warn("Facts",
+              "{} cannot be read: {}; the facts of machines that are off stay unknown until those machines "
+              "return; make this folder readable for the node's user, and restart the node",
               folder_.native(), error.message());
 }
 
@@ -136,7 +138,9 @@ void FactStore::saved(const std::map<File, std::string>& failures) {
   is_saving_ = false;
   for (const auto& [file, why] : failures) unsaved_.insert(file);
   if (!failures.empty() && failure_.empty())
-    log_.warn("Facts", "facts cannot be saved: {}; they are kept in memory, and saving is retried",
+    log_.warn("Facts",
+              "facts cannot be saved: {}; the node keeps them in memory and will retry; check that the state "
+              "directory is writable and has free space",
               failures.begin()->second);
   failure_ = failures.empty() ? "" : failures.begin()->second;
 }

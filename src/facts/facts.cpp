@@ -46,16 +46,18 @@ std::vector<Collector> all_collectors(const Config& config) {
 }
 
 std::string why_no_facts(const ClusterMember* member) {
-  if (member == nullptr) return "the coordinator does not know this machine";
+  if (member == nullptr)
+    return "the coordinator does not know this machine; check that `p2p_admin nodes` lists it";
   if (!member->is_node()) return "not a p2p_admin node";
   if (!member->is_self && system_service::number(member->tag("proto_level")) < facts_level)
-    return "runs an older release, which has no facts";
+    return "runs an older release, which has no facts; upgrade p2p_admin there";
   return member->is_living() ? "has not reported facts yet" : "is off, and has not reported facts";
 }
 
 Value refresh_account(FanOutRow& row) {
   if (row.error && row.error->code() == Errc::not_found)
-    row = FanOutRow::of(row.node, fail(Errc::method_not_found, "runs an older release, which has no facts"));
+    row = FanOutRow::of(row.node, fail(Errc::method_not_found,
+                                       "runs an older release, which has no facts; upgrade p2p_admin there"));
   Value account{{"node_id", row.node}, {"outcome", row.outcome}};
   if (row.error) account.set("error", row.take_value()["error"]);
   return account;
@@ -201,7 +203,7 @@ void Facts::ask(Value question, NodeDone done) {
         if (response) return done(std::move(response));
         answer_alone(question,
                      response.error().code() == Errc::not_found
-                         ? "the coordinator runs an older release"
+                         ? "the coordinator runs an older release, which does not store facts; upgrade it"
                          : "the coordinator did not answer: " + response.error().message(),
                      std::move(done));
       });
@@ -241,8 +243,10 @@ void Facts::answer_alone(const Value& question, const std::string& why, NodeDone
     } else if (question["where"].size() == 0 && question["kind"] != Value("keys")) {
       machine.why_unknown = why;
     } else {
-      return done(fail(Errc::node_unreachable, "the facts of other machines are not available: " + why,
-                       Value{{"hint", "the coordinator keeps them; see p2p_admin status"}}));
+      return done(fail(
+          Errc::node_unreachable, "the facts of other machines are not available: " + why,
+          Value{{"hint",
+                 "only the coordinator stores the facts of all machines; check it with: p2p_admin status"}}));
     }
   }
   answer(question, std::move(machines), std::move(done));
@@ -258,7 +262,9 @@ void Facts::answer(const Value& question, std::vector<QueriedMachine> machines, 
         try {
           return query.answer(machines, now);
         } catch (const std::bad_alloc&) {
-          return fail(Errc::overloaded, "not enough memory for these facts; ask for fewer");
+          return fail(Errc::overloaded,
+                      "the node does not have enough memory to list these facts; request fewer keys, or "
+                      "select fewer machines");
         }
       },
       std::move(done));

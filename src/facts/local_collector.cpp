@@ -67,7 +67,10 @@ Result<void> add_local_file(const std::filesystem::path& path, const std::string
   const Result<FactSetPtr> set = facts ? FactSet::make(*facts) : fail(facts.error());
   if (!set) return refuse(set.error().message());
   if (bytes + (*set)->text().size() > max_local_bytes)
-    return refuse(fmt::format("the facts of all files may take at most {} KiB", max_local_bytes / 1024));
+    return refuse(
+        fmt::format("with this file, the facts from the folder facts.dir exceed the limit of {} KiB in "
+                    "total; shorten or remove some of its files",
+                    max_local_bytes / 1024));
   for (const auto& [key, value] : *facts)
     if (all.contains(key)) return refuse("another file has the key " + key + " too");
   bytes += (*set)->text().size();

@@ -79,7 +79,10 @@ void add_list(Collected& found, const std::string& key, Array items, std::size_t
   if (items.size() <= most)
     found.facts[key] = std::move(items);
   else
-    found.stale[key] = fmt::format("there are {}, and at most {} can be listed", items.size(), most);
+    found.stale[key] = fmt::format(
+        "the machine has {} entries for this fact, but its list can hold at most {}; the other facts are not "
+        "affected",
+        items.size(), most);
 }
 
 void add_addresses(Collected& found) {

@@ -26,7 +26,9 @@ Error Leadership::not_leader() const {
   const ClusterViewPtr view = peers_.members();
   const ClusterMember* const coordinator = coordinator_in(*view);
   if (coordinator == nullptr)
-    return error.with("hint", "no coordinator is reachable from here; see p2p_admin nodes");
+    return error.with("hint",
+                      "this worker cannot reach the coordinator; check with `p2p_admin nodes` that the "
+                      "coordinator is running, then try again");
   const std::string address = coordinator->endpoint.text();
   return error.with("coordinator", address).with("hint", "send it to the coordinator: --coord " + address);
 }

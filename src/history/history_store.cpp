@@ -24,8 +24,9 @@ void HistoryStore::save(const std::vector<MinuteRecord>& records, Job done) {
 
 void HistoryStore::read(Steps steps, ReadDone done) {
   if (readers_.size() >= max_readers)
-    return done(
-        fail(Errc::overloaded, "history: too many requests are waiting for the file; try again shortly"));
+    return done(fail(Errc::overloaded,
+                     "history: too many requests are already waiting to read this node's history file; try "
+                     "again in a few seconds"));
   readers_.push_back({std::move(steps), std::move(done)});
   start_next();
 }
@@ -33,7 +34,8 @@ void HistoryStore::read(Steps steps, ReadDone done) {
 std::string HistoryStore::problem() const {
   if (!write_error_.empty()) return "the history cannot be saved: " + write_error_;
   return unsaved_.size() < unsaved_when_stalled ? ""
-                                                : "the history cannot be saved: the disk does not respond";
+                                                : "the history cannot be saved: the disk does not respond; "
+                                                  "check the disk that holds the node's state directory";
 }
 
 void HistoryStore::start_next() {
@@ -61,7 +63,8 @@ void HistoryStore::report_write(const Result<void>& written) {
   std::string error = written ? std::string() : written.error().message();
   if (error == write_error_) return;
   write_error_ = std::move(error);
-  if (written) return log_.info("History", "the history is being saved again");
+  if (written)
+    return log_.info("History", "the history of this machine's metrics can be saved to disk again");
   log_.warn("History", "{}; the node keeps the last {} minutes in memory and keeps trying", problem(),
             max_unsaved);
 }

@@ -100,7 +100,9 @@ TEST_F(StoredHistory, a_disk_that_hangs_blocks_one_thread_and_is_a_problem) {
                [&](const Result<Value>& result) { refused += result ? 0 : 1; });
   EXPECT_EQ(loop.held(), 1U);
   EXPECT_EQ(refused, 1U);
-  EXPECT_EQ(store.problem(), "the history cannot be saved: the disk does not respond");
+  EXPECT_EQ(store.problem(),
+            "the history cannot be saved: the disk does not respond; check the disk that holds the node's "
+            "state directory");
 }
 
 }  // namespace

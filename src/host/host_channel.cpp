@@ -158,7 +158,8 @@ HostChannel::~HostChannel() { *alive_ = false; }
 Result<std::int64_t> HostChannel::send_request(std::string_view method, const Value& params) {
   if (stream_ == nullptr)
     return fail(Errc::unavailable,
-                "the node's connection to the service's process is closed, so the request was not sent");
+                "the node's connection to the service's process is closed, so the request was not sent; try "
+                "again when the service is running, or see the node's log");
   stream_->flush_soon();
   if (!Frame(stream_->output()).id(++last_id_).method(method).member("params", params).close())
     return fail(

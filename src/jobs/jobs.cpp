@@ -40,7 +40,9 @@ Jobs::Jobs(Parts parts, std::string node_id, std::string folder)
       calls_{parts_.loop, parts_.peers, [this](const std::string& node) { return known(node).is_up; },
              [this](const std::string& node) { return known(node).protocol_level; }} {
   if (!files_) {
-    parts_.log.error("Jobs", "jobs cannot be stored: {}; new jobs are refused until this is fixed",
+    parts_.log.error("Jobs",
+                     "jobs cannot be stored: {}; new jobs are refused until this is fixed; check that the "
+                     "state directory is writable and has free space",
                      files_.error().message());
     return;
   }

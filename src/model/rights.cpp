@@ -28,7 +28,8 @@ Error beyond_rules(const Caller& caller, std::span<const Rule> rules, const Want
       });
   const std::string hint = !selections.empty()
                                ? fmt::format("your rules allow it with {}", fmt::join(selections, ", or "))
-                           : needs_account ? "add --as with the account of your rule: p2p_admin allow ls"
+                           : needs_account ? "add --as ACCOUNT, with the Unix account that your rule names; "
+                                             "list your rules with: p2p_admin allow ls"
                            : caller.role_hint.empty() ? "list your rules: p2p_admin allow ls"
                                                       : caller.role_hint;
   return {Errc::forbidden,
@@ -137,7 +138,10 @@ Result<CallerPtr> Rights::admit_job(const CallerPtr& caller, const std::string& 
   Result<CallerPtr> admitted = admit(caller, {.action = Action::reboot}, nodes);
   if (!admitted || reboot["check"].is_null()) return admitted;
   admitted = admit(*admitted, {.action = Action::run, .account = "root"}, nodes);
-  if (!admitted) admitted.error().with("hint", "the command of --check runs as root; reboot without it");
+  if (!admitted)
+    admitted.error().with("hint",
+                          "--check runs its command as root, which your rules do not allow; omit --check, or "
+                          "ask an administrator");
   return admitted;
 }
 

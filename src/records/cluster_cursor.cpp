@@ -26,10 +26,14 @@ const std::string& later_end(const RowOrder& order, const std::string& a, const 
 Result<PageEnd> PageEnd::read(std::string_view text) {
   Result<Value> parts = json::parse(text);
   if (!parts || !parts->is_array() || parts->size() != 3)
-    return fail(Errc::invalid_params, "before: invalid cursor; start again without it");
+    return fail(Errc::invalid_params,
+                "before: invalid cursor (the value that marks where the previous page of results ended); "
+                "omit `before` to get the first page");
   Array& items = parts->make_array();
   if (!items[0].is_object() || !items[1].is_string() || !items[2].is_string())
-    return fail(Errc::invalid_params, "before: invalid cursor; start again without it");
+    return fail(Errc::invalid_params,
+                "before: invalid cursor (the value that marks where the previous page of results ended); "
+                "omit `before` to get the first page");
   return PageEnd{.key = std::move(items[0]), .node = items[1].as_string(), .position = items[2].as_string()};
 }
 

@@ -95,7 +95,7 @@ Result<JournalQuery> JournalQuery::read(const system_service::JournalFilter& fil
     return fail(Errc::invalid_params,
                 fmt::format("grep: longer than {} bytes; use a shorter text", max_grep));
   if (filter.follow && !filter.until.empty())
-    return fail(Errc::invalid_params, "until: not valid when following; omit one of the two");
+    return fail(Errc::invalid_params, "until: not valid together with follow; omit one of the two");
   JournalQuery query;
   for (const std::string& unit : filter.units) {
     Result<std::string> name = full_unit_name(unit);

@@ -57,7 +57,9 @@ Result<JournalScan> JournalScan::begin(const system_service::JournalFilter& filt
   Result<JournalQuery> query = JournalQuery::read(filter, now);
   if (!query) return fail(query.error());
   if (filter.after.size() > JournalEntry::max_field || filter.after.contains('\0'))
-    return fail(Errc::invalid_params, "after: not a position in the journal; start again without it");
+    return fail(Errc::invalid_params,
+                "after: expected the `position` of a journal entry from an earlier response; pass that value "
+                "unchanged, or omit `after`");
   JournalScan scan;
   scan.query_ = *std::move(query);
   scan.node_ = std::move(node);
@@ -76,7 +78,10 @@ Result<void> JournalScan::continue_page(const std::string& before) {
   if (!end) return fail(end.error());
   const Value& text = end->key["timestamp"];
   const auto time = text.is_string() ? read_rfc3339(text.as_string()) : std::nullopt;
-  if (!time) return fail(Errc::invalid_params, "before: invalid journal cursor; start again without it");
+  if (!time)
+    return fail(Errc::invalid_params,
+                "before: invalid journal cursor (the value that marks where the previous page of results "
+                "ended); omit `before` to get the first page");
   const std::int64_t last = journal_time(*time) - (node_ < end->node ? 1 : 0);
   if (node_ == end->node && last <= query_.until) shown_until_ = end->position;
   query_.until = std::min(query_.until, last);

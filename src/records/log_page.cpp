@@ -23,7 +23,10 @@ class LineFilter {
     if (!end) throw Error(end.error());
     const Value& time = end->key["timestamp"];
     const auto parsed = time.is_string() ? read_rfc3339(time.as_string()) : std::nullopt;
-    if (!parsed) throw Error(Errc::invalid_params, "before: invalid log cursor; start again without it");
+    if (!parsed)
+      throw Error(Errc::invalid_params,
+                  "before: invalid log cursor (the value that marks where the previous page of results "
+                  "ended); omit `before` to get the first page");
     time_ = shown_time(*parsed);
     // of the lines at that time: those before the last one shown, all or none
     before_number_ = origin.node == end->node  ? origin.number_in(end->position)

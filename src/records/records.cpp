@@ -73,8 +73,10 @@ void add_streams(MetricsText& text, const FollowedStreams& streams) {
   text.gauge("p2p_log_followers", "Open log streams", static_cast<double>(streams.open(log_streams).size()));
   text.gauge("p2p_event_followers", "Open event streams",
              static_cast<double>(streams.open(event_streams).size()));
-  text.counter("p2p_log_missed_total", "Log lines that slow clients of log streams missed",
-               static_cast<double>(streams.counts(log_streams).missed));
+  text.counter(
+      "p2p_log_missed_total",
+      "Log lines that were not sent to a client following the log (logs -f), because it read too slowly",
+      static_cast<double>(streams.counts(log_streams).missed));
 }
 
 std::string program_path(const Config& config) {

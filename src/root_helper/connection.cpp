@@ -140,12 +140,14 @@ Outcome<Request> receive_request(int connection, Descriptors& descriptors) {
   std::string header(1, *first), body;
   if (!receive_until(connection, header, header_bytes))
     return std::unexpected(
-        "the command was not run: the connection to the root helper ended before the whole request arrived");
+        "the command was not run: the connection to the root helper ended before the whole request arrived; "
+        "run the command again");
   const Outcome<std::size_t> size = parse_header(header);
   if (!size) return std::unexpected(size.error());
   if (!receive_until(connection, body, *size))
     return std::unexpected(
-        "the command was not run: the connection to the root helper ended before the whole request arrived");
+        "the command was not run: the connection to the root helper ended before the whole request arrived; "
+        "run the command again");
   return parse_body(body);
 }
 

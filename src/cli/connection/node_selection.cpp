@@ -102,8 +102,10 @@ std::string fact_warnings(const Value& response) {
   if (const Value& ids = response["stale_facts"]; ids.is_array())
     for (const Value& id : ids.as_array()) stale.push_back(cell_text(id));
   if (!stale.empty())
-    text +=
-        fmt::format("warning: --where selects {} by a stale fact\n", names_text(stale, max_names_in_warning));
+    text += fmt::format(
+        "warning: --where selects {} by a stale fact, whose value may have changed since it was collected; "
+        "to collect it again, or see why that fails, run: p2p_admin facts --refresh\n",
+        names_text(stale, max_names_in_warning));
   return text;
 }
 

@@ -41,7 +41,10 @@ void resolve_where(ApiContext& api, const Request& request, HttpExchange& exchan
   if (auto allowed = check_access(policies::read_cluster, *request.caller); !allowed)
     return respond_error(api, request, exchange, allowed.error());
   if (!api.settings.match_facts)
-    return respond_error(api, request, exchange, Error(Errc::unavailable, "where: this node has no facts"));
+    return respond_error(
+        api, request, exchange,
+        Error(Errc::unavailable,
+              "where: this node cannot select machines by their facts; select them by name or by label"));
   api.settings.match_facts(std::move(conditions),
                            [&api, &exchange, waiting = std::make_unique<WholeRequestCopy>(request),
                             others = std::move(others), next = std::move(next)](const Result<Value>& found) {
@@ -92,10 +95,10 @@ void resolve_where_in(ApiContext& api, const Request& request, HttpExchange& exc
   Result<NodeSelector> others = read_selector(select);
   if (!others) return respond_error(api, request, exchange, others.error());
   if (conditions->empty() || others->among)
-    return respond_error(
-        api, request, exchange,
-        Error(Errc::invalid_params,
-              "select.where: expected at least one condition, and no member among beside it"));
+    return respond_error(api, request, exchange,
+                         Error(Errc::invalid_params,
+                               "select.where: expected at least one condition, such as os.id=debian; it "
+                               "cannot be combined with the field select.among"));
   resolve_where(api, request, exchange, *std::move(conditions), *std::move(others),
                 [body = std::move(body), select = std::move(select), handler = std::move(handler)](
                     ApiContext& context, const Request& resolved, HttpExchange& waiting) mutable {
