@@ -165,7 +165,9 @@ Result<WantedAction> read_asked_act(const Value& body) {
   if (is_pattern(act->object))
     return fail(Errc::invalid_params, words->action + ": expected one unit or method, not a glob");
   if (words->ports.empty() == (act->action == Action::forward))
-    return fail(Errc::invalid_params, "--port: forward needs it, and no other action takes it");
+    return fail(Errc::invalid_params,
+                "--port: required for the action forward and not allowed for other actions; give a port only "
+                "with forward");
   if (act->action == Action::call && has_own_action(MethodPath::parse(act->object).value_or(MethodPath())))
     return fail(
         Errc::invalid_params,
@@ -259,15 +261,15 @@ std::vector<Route> rule_routes(AccessControl* control) {
                           Errc::audit_unavailable}}},
       {.verb = "DELETE", .pattern = "/admin/rules/{id}", .handler = bound(&remove_rule, control),
        .policy = policies::manage_access,
-       .doc = {.id = "removeRule", .tag = "Access", .summary = "Remove a rule and end the work that it allowed",
+       .doc = {.id = "removeRule", .tag = "Access", .summary = "Remove a rule and stop the running calls, jobs and sessions that it allowed",
                .parameters = {{"id", "rule_id"}}, .response = rule_change_schema,
                .errors = {Errc::not_found, Errc::unavailable, Errc::audit_unavailable}}},
       {.verb = "GET", .pattern = "/auth/rules", .handler = &list_own_rules, .policy = read_own,
-       .doc = {.id = "listOwnRules", .tag = "Access", .summary = "List the rules that apply to this token",
+       .doc = {.id = "listOwnRules", .tag = "Access", .summary = "List the rules that apply to the caller's access token",
                .response = rule_list_schema}},
       {.verb = "POST", .pattern = "/auth/can", .handler = with_where(bound(&ask_can, control)), .policy = read_own,
        .doc = {.id = "can", .tag = "Access", .summary = "Check whether a user may do an action on some machines",
-               .description = "Asking about another user requires the admin role. `select` is as in a broadcast.",
+               .description = "Asking about another user requires the admin role. `select` chooses the machines, with the same selectors as in a broadcast.",
                .body = R"({"type": "object", "required": ["action"], "properties": {
                  "user": {"type": "string"}, "action": {"type": "string"}, "as": {"type": "string"},
                  "port": {"type": "integer"}, "select": {"type": "object"}}})",

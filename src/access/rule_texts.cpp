@@ -48,7 +48,10 @@ Value describe_rule(const User& user, const Rule& rule, const ClusterView& machi
     if (member.role() == "coordinator" && rule.amounts_to_root())
       warnings.push_back("it includes the coordinator " + member.id + ", which controls the whole cluster");
   }
-  if (selected.size() == 0) warnings.emplace_back("no machine matches this rule at the moment");
+  if (selected.size() == 0)
+    warnings.emplace_back(
+        "no machine matches this rule at the moment; check its node names and labels, unless it is meant for "
+        "machines that will match later");
   if (!older.empty())
     warnings.push_back(fmt::format("this rule has no effect on {} until p2p_admin is upgraded there",
                                    fmt::join(older, ", ")));
@@ -75,10 +78,12 @@ Value describe_decision(const Rights& rights, const CallerPtr& user, const Wante
   if (!admitted) {
     const bool is_older =
         std::ranges::any_of(rules, [&](const Rule& each) { return each.allows(act, machine); });
-    return row(false, {},
-               is_older ? "an earlier release runs there, which does not know rules"
-                        : fmt::format("{} has the {} role, and no rule allows {} there", user->subject,
-                                      role_name(user->role), act.text()));
+    return row(
+        false, {},
+        is_older
+            ? "the machine runs an earlier release, which does not support rules; upgrade p2p_admin there"
+            : fmt::format("{} has the {} role, and no rule allows {} there", user->subject,
+                          role_name(user->role), act.text()));
   }
   const Rule& rule = *std::ranges::find(rules, (*admitted)->rules.back(), &Rule::id);
   return row(true, rule.id, fmt::format("rule {}: {} {}", rule.id, rule.action, rule.selection_text()));

@@ -139,7 +139,9 @@ void add_rules(MergedTable& merged, User& user, const User& same) {
     else
       merged.table.removed_rules.push_back(rule.id);
     merged.notes.push_back(fmt::format("the rule {} of {} {}", rule.id, user.name,
-                                       fits ? "was restored" : "is removed, because the user has too many"));
+                                       fits ? "was restored"
+                                            : "is removed, because the user has too many rules (to keep it, "
+                                              "remove another rule and add this one again)"));
   }
 }
 

@@ -114,7 +114,8 @@ Result<CallerPtr> Authenticator::authenticate_peer(std::string_view token, const
                 "not a node's token: only other nodes may send this request, not users or programs");
   if (claims->request != request.hash())
     return fail(Errc::unauthenticated,
-                "request refused: the calling node's token was signed for another request");
+                "request refused: the calling node's token was signed for another request; check that no "
+                "proxy changes the requests between nodes");
   return std::make_shared<const Caller>(caller_of(std::move(*claims)));
 }
 

@@ -55,11 +55,14 @@ TEST_F(AuthenticatorTest, a_peer_token_is_valid_for_one_request_to_one_node) {
   EXPECT_EQ(outcome(drain, peer_audience("web-1", "a-2")), "other audience")
       << "another instance of the node";
   EXPECT_EQ(outcome({"POST", "/peer/drain", "{ }"}, to_web),
-            "request refused: the calling node's token was signed for another request");
+            "request refused: the calling node's token was signed for another request; check that no proxy "
+            "changes the requests between nodes");
   EXPECT_EQ(outcome({"GET", "/peer/drain", "{}"}, to_web),
-            "request refused: the calling node's token was signed for another request");
+            "request refused: the calling node's token was signed for another request; check that no proxy "
+            "changes the requests between nodes");
   EXPECT_EQ(outcome({"POST", "/peer/drain?a", "{}"}, to_web),
-            "request refused: the calling node's token was signed for another request");
+            "request refused: the calling node's token was signed for another request; check that no proxy "
+            "changes the requests between nodes");
   EXPECT_EQ(outcome(drain, to_web, 59), "ok db-1") << "within the leeway";
   EXPECT_EQ(outcome(drain, to_web, 62), "expired 32 s ago");
   EXPECT_EQ(auth.authenticate(token, now()).error().message(), "other audience");

@@ -185,7 +185,7 @@ class Deploy(ClusterCase):
         note = "greeter on w1: files differ from the deployed version: main.py"
         until(lambda: note in self.program("deploy", "ls"), lambda: self.program("deploy", "ls"), 60)
         self.assertIn("files differ", self.program("status"))
-        self.assertIn("replace files that were edited by hand (a copy is kept) on 1 node: w1", self.deploy("one"))
+        self.assertIn("edited by hand (and saves them in services/.deploy/kept) on 1 node: w1", self.deploy("one"))
         self.wait_version(self.nodes[1], "one")
         self.assertEqual((self.installed("w1") / "orders.db").read_text(), "orders")
         self.assertNotIn("differ", self.program("deploy", "ls"))

@@ -78,7 +78,7 @@ class Journal(unittest.TestCase):
     def test_older_releases_are_named(self):
         page = {"entries": [], "nodes": [{"node_id": "old-1", "outcome": "no_such_method"}], "next_cursor": None}
         for response, text in (((404, problem("not_found", 404)), "runs an older release that cannot read journals"),
-                               ((200, page), "not included: old-1: its release cannot read the journal")):
+                               ((200, page), "not included: old-1: it runs an older release that cannot read")):
             with StubNode(lambda *_, response=response: response) as stub:
                 done = self.logs("--journal", "--coord", stub.at)
             self.assertNotEqual(done.code, 0)

@@ -75,7 +75,8 @@ class DashboardServer final : public HttpHandler {
         gate_->admit(request, owner ? std::optional(*owner) : std::nullopt, loop_.clock().now());
     if (!action) return refuse(request, exchange, action.error());
     if (request.oversized)
-      return refuse(request, exchange, Error(Errc::too_large, "the request body is too large"));
+      return refuse(request, exchange,
+                    Error(Errc::too_large, "the request body exceeds the limit of 16 MiB; send less data"));
     const std::string cookie = gate_->cookie_header();
     switch (*action) {
       case UiAction::log_in:

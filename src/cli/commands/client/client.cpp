@@ -161,7 +161,8 @@ class Tour {
     const Result<CallOutcome> outcome = call_method(client_, {.method = "system.get_sytem_info"});
     if (outcome)
       return fail(Errc::internal,
-                  "a demonstration call to an unknown method should have failed, but succeeded");
+                  "a demonstration call to an unknown method should have failed, but succeeded; this is a "
+                  "bug, so please report it to the maintainers of p2p_admin");
     if (outcome.error().code() != Errc::method_not_found) return fail(outcome.error());
     const Error error = with_method_hint(client_, "system.get_sytem_info", outcome.error());
     return error.message() + "; " + cell_text(error.detail()["hint"]);
@@ -177,8 +178,10 @@ class Tour {
     const Result<CallOutcome> second = call_method(client_, call);
     if (!second) return fail(second.error());
     if (second->path != "cache")
-      return fail(Errc::internal,
-                  "a repeated demonstration call should have been answered from the cache, but was not");
+      return fail(
+          Errc::internal,
+          "a repeated demonstration call should have been answered from the cache, but was not; run the "
+          "command again, and if this persists, check that the node's setting cache.memory is not 0");
     return fmt::format("first call {}, second call {} from the cache: {:.1f}x as fast",
                        text_of_milliseconds(milliseconds(first->took)),
                        text_of_milliseconds(milliseconds(second->took)),

@@ -99,8 +99,10 @@ std::string plan_text(const Value& deployment) {
   const auto edited = nodes_where(
       deployment, [](const Value& node) { return number_at(node, "step") > 0 && node["edits"].is_string(); });
   if (!edited.empty())
-    text +=
-        fmt::format("replace files that were edited by hand (a copy is kept) on {}\n", counted_nodes(edited));
+    text += fmt::format(
+        "the rollout replaces files that were edited by hand (and saves them in services/.deploy/kept) on "
+        "{}\n",
+        counted_nodes(edited));
   return text + removal_line(deployment) + pending_line(deployment);
 }
 

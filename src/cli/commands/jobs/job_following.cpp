@@ -151,7 +151,8 @@ Result<Value> JobReader::follow(NodeSession& session) {
     const Instant now = cli_.clock.now();
     if (!lost_since_)
       cli_.terminal.note(
-          fmt::format("--- {} does not respond; the job continues, reconnecting ---\n", client.address()));
+          fmt::format("--- {} does not respond; the job continues, and this command is reconnecting ---\n",
+                      client.address()));
     // A silent job shows no row, but a connection that lasted has received keep-alives.
     if (!lost_since_ || now - began > 2 * max_silence) lost_since_ = now;
     if (now - *lost_since_ > longest_outage_)

@@ -109,7 +109,7 @@ bool warn_about_machines(const Invocation& args, CliContext& cli, const FactQuer
       are_all_known = false;
     } else if (args.has("count") &&
                (machine["status"] == Value("dead") || machine["status"] == Value("left"))) {
-      warnings.add(machine, "off; counted with the last known facts");
+      warnings.add(machine, "off, so --count uses the last known facts");
     }
     if (machine["errors"].is_object())
       for (const auto& [group, reason] : machine["errors"].as_object())
@@ -175,20 +175,20 @@ Command facts_command() {
             .purpose =
                 "a fact such as os.version, or a glob such as 'packages.*ssl*'; a leading '!' excludes keys",
             .takes_rest = true}},
-      .options = {{"--count", "", "count the machines that have the same values"},
-                  {"--keys", "",
-                   "list the keys that the machines have; packages are listed only if a KEY matches them"},
-                  {"--refresh", "",
-                   "make the machines collect their facts first; requires the operator role"}},
+      .options =
+          {{"--count", "", "print each combination of values once, with the number of machines that have it"},
+           {"--keys", "",
+            "list the keys that the machines have; packages are listed only if a KEY matches them"},
+           {"--refresh", "",
+            "make the machines collect their facts again before they are shown; requires the operator role"}},
       .option_sets = request_options | selector_options,
       .examples = {"p2p_admin facts os.version kernel packages.openssl", "p2p_admin facts --node web-1",
                    "p2p_admin facts kernel --count",
                    "p2p_admin facts packages.openssl --where 'packages.openssl<3.0.15' -o csv"},
       .description =
           "Without a KEY, it shows the host name, OS, kernel and architecture of each machine, or all facts "
-          "except packages if --node names one machine. A machine that is off has its last known facts; AGE "
-          "is "
-          "the time since it confirmed them.\n"
+          "except packages if --node names one machine. For a machine that is off, the last known facts are "
+          "shown. The column AGE is the time since the machine last confirmed that its facts were current.\n"
           "Exits with status 7 if a selected machine has no facts or could not be refreshed.",
       .any_node = true,
       .label = "facts [KEY...]",

@@ -87,10 +87,10 @@ void print_history_charts(CliContext& cli, const Value& history, const HistoryTi
                             history_figures_width;
   const auto steps_per_bar = static_cast<std::int64_t>((times.count + width - 1) / width);
   cli.terminal.out(history_charts(history["series"], width));
-  cli.terminal.out(fmt::format("{} from {} to {}; a bar covers {}, and a blank is a gap\n",
-                               cell_text(history["node_id"]), local_minute_text(times.start),
-                               local_minute_text(times.of_step(times.count)),
-                               duration_text(times.step * steps_per_bar)));
+  cli.terminal.out(
+      fmt::format("{} from {} to {}; each bar covers {}, and a blank means that nothing was recorded\n",
+                  cell_text(history["node_id"]), local_minute_text(times.start),
+                  local_minute_text(times.of_step(times.count)), duration_text(times.step * steps_per_bar)));
 }
 
 void warn_about_history(Terminal& terminal, const Value& history) {
@@ -147,14 +147,16 @@ Command history_command() {
                    "begin this long ago, such as 24h or 7d, or at a time such as 'yesterday 14:30'",
                    "an hour before the end"},
                   {"--until", "TIME", "end at this time", "now"},
-                  {"--step", "DUR", "the time that one value covers, in whole minutes", "at most 360 steps"}},
+                  {"--step", "DUR", "the time span of each row or value, in whole minutes, such as 5m or 1h",
+                   "chosen to give at most 360 values"}},
       .option_sets = request_options,
       .examples = {"p2p_admin history web-1 --since 24h",
                    "p2p_admin history web-1 --since 'yesterday 14:00' --until 'yesterday 15:00' -o wide",
                    "p2p_admin history web-1 --since 7d --step 1h -o csv"},
       .description =
-          "Each node keeps a week of history, with the average and the peak of each minute. The charts "
-          "show the peaks, from 0 to 100% or to the highest one. With -o wide or -o csv, each step is a row.",
+          "Each node keeps a week of history, with the average and the peak of each minute. The charts show "
+          "the peaks. Percentages are drawn on a scale from 0 to 100%, and other metrics from 0 to their "
+          "highest peak. With -o wide or -o csv, one row is printed for each --step interval.",
       .any_node = true,
       .prints_list = true};
 }

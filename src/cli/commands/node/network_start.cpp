@@ -82,8 +82,9 @@ Result<void> check_other_workers(const Config& config) {
   if (running.empty() || (has_joined && !own_runs)) return {};
   return fail(Errc::conflict, "a worker is already running on this machine: " + running,
               Value{{"hint",
-                     "stop it before starting it with other options; to run a second worker, add "
-                     "--join-token TOKEN --node-id NAME"}});
+                     "stop it before starting it with other options; or, to run a second worker beside it, "
+                     "create a token with 'p2p_admin token join' on the coordinator, then add --join-token "
+                     "TOKEN --node-id NAME to this command"}});
 }
 
 /// Whether it is a worker with a certificate from another machine. The coordinator may be restored anywhere.

@@ -40,7 +40,8 @@ Error with_release_hint(Error error, const P2PClient& client) {
 /// Why a node gives no entries.
 std::string journal_failure_text(const Value& outcome, const Value& message) {
   if (outcome == Value("dead")) return "the machine is off, or its node is not running";
-  if (outcome == Value("no_such_method")) return "its release cannot read the journal; upgrade it";
+  if (outcome == Value("no_such_method"))
+    return "it runs an older release that cannot read the journal; upgrade p2p_admin there";
   return cell_text(message.is_string() ? message : outcome);
 }
 

@@ -69,7 +69,9 @@ Result<int> follow_log_rows(const Invocation& args, CliContext& cli, NodeSession
   if (response->status >= 400) return fail(parse_response(*response, session.client().address()).error());
   if (broken) return fail(*broken);
   if (is_revoked && asks_for_journal(args))
-    return fail(Errc::unauthenticated, "the token was revoked, or the rule that allowed this was removed");
+    return fail(Errc::unauthenticated,
+                "the token was revoked, or the rule that allowed you to read the journal was removed; ask an "
+                "administrator for access");
   if (is_revoked) return fail(Errc::unauthenticated, "the token was revoked");
   return fail(
       Errc::node_unreachable,

@@ -365,7 +365,8 @@ Command logs_command() {
       .description =
           "Merges the lines of all nodes by time. With --follow, nodes that join later are included.\n"
           "With --unit, --journal or --priority, it reads the machines' systemd journals instead of the "
-          "nodes' own logs. That requires the admin role or the rule `logs`.",
+          "nodes' own logs. That requires the admin role, or a rule that allows the action `logs` (see "
+          "`allow`).",
       .any_node = true,
       .prints_list = true};
 }
