@@ -116,7 +116,8 @@ Result<void> AccessFeature::open_inventory() {
       .services_of =
           [this](const ClusterMember& member) { return all_service_names(member, *node_.view.catalogue()); },
       .signer = [this] { return node_.leadership.signer(); },
-      .access_table = [this] { return table(); }});
+      .access_table = [this] { return table(); },
+      .loop = &node_.loop});
   node_.peers.use_inventory([&inventory] { return inventory.view(); });
   return inventory.load();
 }

@@ -6,6 +6,7 @@
 
 #include "access/change_outcome.hpp"
 #include "base/digest.hpp"
+#include "base/json.hpp"
 #include "pki/serial_number.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/node_id.hpp"
@@ -51,13 +52,19 @@ std::unexpected<Error> name_is_taken(const Machine& owner) {
              "choose another name with --node-id; the join token is still valid. " + remedy + owner.name}});
 }
 
+/// The same machine tries again: the response was lost, or it could not save it.
+bool is_repeated_join(const Machine& owner, const Machine& joining) {
+  return owner.state == Machine::State::joining &&
+         owner.endpoint.address_text() == joining.endpoint.address_text();
+}
+
 /// Whether the certificate of `owner` has to be revoked before `joining` gets its name; conflict if it may not get it.
 Result<bool> must_revoke_owner(const Machine* owner, const Machine& joining, const JoinTerms& terms) {
   if (owner == nullptr || owner->state == Machine::State::removed) return false;
-  // The same machine tries again: the response was lost, or it could not save it.
-  if (owner->state == Machine::State::joining &&
-      owner->endpoint.address_text() == joining.endpoint.address_text())
-    return false;
+  // Labels belong to the name, so the earlier machine would gain those that it did not have.
+  if (owner->is_ephemeral && !joining.joined_with.empty() && joining.joined_with != owner->joined_with)
+    return true;
+  if (is_repeated_join(*owner, joining)) return false;
   if (!terms.replaces.empty()) return true;
   // Revocations are kept for ever, and an autoscaler reuses names without end.
   if (owner->is_ephemeral) return !joining.is_ephemeral;
@@ -257,11 +264,15 @@ Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const E
                                      "join token is still valid"}});
   Machine machine{.name = node_id, .endpoint = from.unmapped(), .is_ephemeral = terms.is_ephemeral};
   machine.labels.values = terms.labels;
+  if (terms.is_ephemeral && !terms.labels.empty())
+    machine.joined_with = base64url(as_text(sha256(json::dump(labels_value(terms.labels)))));
   if (std::string hostname = text_value(request["hostname"]); is_host_name(hostname))
     machine.hostname = std::move(hostname);
-  const Result<bool> must_revoke =
-      must_revoke_owner(parts_.inventory->inventory().find(node_id), machine, terms);
+  const Machine* const owner = parts_.inventory->inventory().find(node_id);
+  const Result<bool> must_revoke = must_revoke_owner(owner, machine, terms);
   if (!must_revoke) return fail(must_revoke.error());
+  if (!*must_revoke && owner != nullptr && owner->state != Machine::State::removed)
+    machine.shares_name = owner->shares_name || !is_repeated_join(*owner, machine);
   return Admission{std::move(changed), token_id, std::move(machine), *must_revoke};
 }
 

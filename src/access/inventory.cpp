@@ -155,6 +155,10 @@ void Inventory::drop(const std::string& name, MachineState state, WallTime wall)
   const Machine* const known = find(name);
   if (known == nullptr) return;
   Machine dropped{.name = name, .state = state, .is_ephemeral = known->is_ephemeral};
+  if (state == MachineState::forgotten) {
+    dropped.joined_with = known->joined_with;
+    dropped.shares_name = known->shares_name;
+  }
   if (const auto instance = known->tags.find("inst");
       state == MachineState::removed && instance != known->tags.end())
     dropped.tags.insert(*instance);
@@ -211,6 +215,7 @@ void Inventory::seed(Machine machine) {
 void Inventory::recover(Machine machine) {
   if (machine.is_dropped()) return;
   machine.labels = {};
+  machine.joined_with.clear();  // it is not signed, and could prevent a revocation
   const Machine* const known = find(machine.name);
   if (known == nullptr) return seed(std::move(machine));
   if (!machine.is_ephemeral || presumed_permanent_.erase(machine.name) == 0) return;

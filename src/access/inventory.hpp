@@ -46,6 +46,9 @@ struct Machine {
   WallTime last_seen{};  ///< zero: never
   std::uint64_t revision = 0;
   SignedLabels labels{};  ///< Inventory::labels_of says whether they count
+  /// Of an ephemeral machine: the digest of the labels of its join token. Empty if there were none, or they were changed.
+  std::string joined_with{};
+  bool shares_name = false;  ///< an earlier ephemeral machine still has a valid certificate for this name
 
   [[nodiscard]] bool is_dropped() const noexcept {
     return state == State::forgotten || state == State::removed;
@@ -59,6 +62,8 @@ struct Machine {
   /// invalid_params when it is damaged or over a limit.
   [[nodiscard]] static Result<Machine> read(const Value& document);
 };
+
+using LabelsByMachine = std::map<std::string, SignedLabels, std::less<>>;
 
 /// What an Inventory needs from the cluster's CA and its access table.
 struct LabelNotary {
@@ -129,7 +134,9 @@ class Inventory {
   /// invalid document changes nothing. Labels replace those of the copy only if they are genuine and newer, or come
   /// from this node's own file.
   [[nodiscard]] Result<std::vector<std::string>> merge(const Value& changes, bool is_own_file = false);
-  /// The same for the labels of one machine. Returns whether they count now.
+  /// The labels in `changes` whose signatures `merge` would verify.
+  [[nodiscard]] LabelsByMachine unverified_labels(const Value& changes) const;
+  /// As `merge`, for the labels of one machine. Returns whether they count now.
   [[nodiscard]] bool take_labels(std::string_view name, const SignedLabels& labels);
 
  private:

@@ -51,6 +51,8 @@ Value Machine::document() const {
             {"last_seen", std::clamp<std::int64_t>(seen, 0, latest_last_seen)},
             {"revision", static_cast<std::int64_t>(revision)}};
   if (labels.serial != 0) row.set("labels", labels.document());
+  if (!joined_with.empty()) row.set("joined_with", joined_with);
+  if (shares_name) row.set("shares_name", true);
   return row;
 }
 
@@ -80,7 +82,9 @@ Result<Machine> Machine::read(const Value& document) {
                  .is_ephemeral = document["ephemeral"] == Value(true),
                  .last_seen = WallTime(std::chrono::seconds(document["last_seen"].as_int())),
                  .revision = static_cast<std::uint64_t>(document["revision"].as_int()),
-                 .labels = *std::move(labels)};
+                 .labels = *std::move(labels),
+                 .joined_with = document["joined_with"].get<std::string>("").substr(0, Inventory::max_text),
+                 .shares_name = document["shares_name"] == Value(true)};
 }
 
 Value Inventory::changes(std::uint64_t since) const {

@@ -31,6 +31,7 @@ Result<void> Inventory::set_labels(std::string_view name, Labels values, WallTim
   if (known == machines_.end()) return {};
   Machine& machine = known->second;
   if (auto done = sign_labels(machine, std::move(values), machine.labels.serial, wall); !done) return done;
+  machine.joined_with.clear();
   machine.revision = ++revision_;
   return {};
 }
@@ -46,6 +47,7 @@ Result<void> Inventory::recover_labels(std::string_view name, SignedLabels offer
     machine.labels = std::move(offered);
   else if (auto done = sign_labels(machine, {}, offered.serial, wall); !done)
     return done;
+  machine.joined_with.clear();
   machine.revision = ++revision_;
   return {};
 }
@@ -63,6 +65,20 @@ SignedLabels Inventory::newer_labels(const Machine& offered, const SignedLabels&
     return labels;
   // A coordinator of an earlier release forgets a machine without signing anything.
   return offered.is_dropped() ? SignedLabels{.serial = held.serial} : held;
+}
+
+LabelsByMachine Inventory::unverified_labels(const Value& changes) const {
+  LabelsByMachine unverified;
+  const Value& rows = changes["machines"];
+  if (!rows.is_array() || rows.size() > max_machines) return unverified;  // `merge` reports what is invalid
+  for (const Value& row : rows.as_array()) {
+    Result<SignedLabels> labels = SignedLabels::read(row["labels"]);
+    if (!labels || labels->signature.empty() || !row["name"].is_string()) continue;
+    const Machine* const known = find(row["name"].as_string());
+    if (known == nullptr || (*labels != known->labels && labels->serial >= known->labels.serial))
+      unverified.emplace(row["name"].as_string(), *std::move(labels));
+  }
+  return unverified;
 }
 
 bool Inventory::take_labels(std::string_view name, const SignedLabels& labels) {

@@ -9,6 +9,7 @@
 
 #include "audit/audit_reader.hpp"
 #include "base/json.hpp"
+#include "base/pool_job.hpp"
 #include "net/host_port.hpp"
 #include "state/node_id.hpp"
 
@@ -279,6 +280,9 @@ LabelNotary InventorySync::notary() const {
           },
           .is_genuine =
               [this](std::string_view machine, const SignedLabels& labels) {
+                if (const auto known = verified_.find(machine);
+                    known != verified_.end() && known->second == labels)
+                  return true;
                 const std::string* const ca = parts_.signer().ca_certificate;
                 return ca != nullptr && labels.is_signed_by(*ca, parts_.cluster_id, machine);
               },
@@ -308,6 +312,12 @@ Result<Array> InventorySync::change_labels(const LabelChange& change) {
                   fmt::format("{} would have {} labels, but the limit is {}; nothing was changed", name,
                               labels.size(), max_labels));
     rows.push_back(Value{{"node_id", name}, {"labels", labels_value(labels)}, {"changed", labels != before}});
+    if (machine->shares_name && !change.set.empty())
+      rows.back().set("warning",
+                      fmt::format("{0}: an earlier ephemeral machine of this name still has a valid "
+                                  "certificate, and could use these labels; to revoke both "
+                                  "machines: p2p_admin forget {0} --remove",
+                                  name));
     // Also without a change: a machine that is off may hold labels that a restore has lost.
     if (auto set = next.set_labels(name, std::move(labels), parts_.clock.wall()); !set)
       return fail(set.error());
@@ -350,22 +360,49 @@ void InventorySync::request_when_due() {
   poll_at_ = now + poll_interval + spacing();
   parts_.peers.request(
       route, {.node = coordinator->id, .body = request},
-      [this, instance = std::move(instance), returned](const Result<Value>& response) {
-        is_requesting_ = false;
-        if (response) lost_.resize(lost_.size() - returned);
-        const Result<void> taken = take_response(response);
-        if (taken) {
-          synced_instance_ = instance;
-          return;
-        }
-        parts_.log.debug(
-            "Inventory",
-            "cannot fetch the inventory from the coordinator, so this node keeps its own copy for now: {}",
-            taken.error().message());
-        if (returned > 0) synced_instance_.clear();  // the next full copy shows again what is lost
-        poll_at_ = {};
-        not_before_ = parts_.clock.now() + retry_pause + spacing();
+      [this, instance = std::move(instance), returned](Result<Value> response) {
+        const auto kept = std::make_shared<const Result<Value>>(std::move(response));
+        verify_labels(*kept, [this, kept, instance, returned] { finish_request(*kept, instance, returned); });
       });
+}
+
+/// The first response has a signature for every machine, and a thousand of them would hold up the loop.
+void InventorySync::verify_labels(const Result<Value>& changes, Job done) {
+  const std::string* const ca = parts_.signer ? parts_.signer().ca_certificate : nullptr;
+  if (!changes || ca == nullptr) return done();
+  LabelsByMachine unverified = inventory_.unverified_labels(*changes);
+  if (unverified.empty()) return done();
+  run_on_pool(
+      *parts_.loop, alive_,
+      [all = std::move(unverified), certificate = *ca, cluster_id = parts_.cluster_id]() mutable {
+        std::erase_if(all, [&](const auto& each) {
+          return !each.second.is_signed_by(certificate, cluster_id, each.first);
+        });
+        return std::move(all);
+      },
+      [this, done = std::move(done)](LabelsByMachine genuine) mutable {
+        verified_ = std::move(genuine);
+        done();
+        verified_.clear();
+      });
+}
+
+void InventorySync::finish_request(const Result<Value>& response, const std::string& instance,
+                                   std::size_t returned) {
+  is_requesting_ = false;
+  if (response) lost_.resize(lost_.size() - returned);
+  const Result<void> taken = take_response(response);
+  if (taken) {
+    synced_instance_ = instance;
+    return;
+  }
+  parts_.log.debug(
+      "Inventory",
+      "cannot fetch the inventory from the coordinator, so this node keeps its own copy for now: {}",
+      taken.error().message());
+  if (returned > 0) synced_instance_.clear();  // the next full copy shows again what is lost
+  poll_at_ = {};
+  not_before_ = parts_.clock.now() + retry_pause + spacing();
 }
 
 /// Besides entries of the copy, members that went off before the coordinator was upgraded: it has never recorded them.

@@ -4,13 +4,14 @@
 // that have changed (POST /peer/inventory); they also poll, because an event may be lost. After the coordinator or the
 // worker has restarted, the worker requests all entries and sends back those that the coordinator has lost.
 //
-// Threads:  the main loop. Writes one file, which takes milliseconds.
+// Threads:  the main loop. Writes one file, which takes milliseconds. A worker verifies the labels that it fetches on the pool.
 // Lifetime: everything that `Parts` refers to outlives it.
 #pragma once
 
 #include <chrono>
 #include <filesystem>
 #include <functional>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
@@ -19,6 +20,7 @@
 #include "access/inventory.hpp"
 #include "auth/access_table.hpp"
 #include "base/clock.hpp"
+#include "base/executor.hpp"
 #include "base/log.hpp"
 #include "fleet/peers.hpp"
 #include "fleet/table_signer.hpp"
@@ -58,6 +60,7 @@ class InventorySync {
     Inventory::ServicesOf services_of{};
     std::function<TableSigner()> signer{};           ///< for labels; not called before `seed`
     std::function<AccessTablePtr()> access_table{};  ///< null until it has been read
+    Executor* loop = nullptr;                        ///< required with `signer` on a worker
   };
 
   explicit InventorySync(Parts parts) : parts_(std::move(parts)) { inventory_.use_notary(notary()); }
@@ -94,7 +97,8 @@ class InventorySync {
 
   [[nodiscard]] Result<void> enrol(Machine joining);
   [[nodiscard]] Result<void> drop(const std::string& name, Machine::State state);
-  /// Returns {"node_id", "labels", "changed"} for each machine. node_not_found; invalid_params for too many labels.
+  /// Returns {"node_id", "labels", "changed", "warning"?} for each machine. node_not_found; invalid_params for too many
+  /// labels.
   [[nodiscard]] Result<Array> change_labels(const LabelChange& change);
   /// The response to the request of a worker.
   [[nodiscard]] Result<Value> exchange(const std::string& worker, const Value& request);
@@ -107,6 +111,8 @@ class InventorySync {
   void changed();
   void announce_when_due();
   void request_when_due();
+  void verify_labels(const Result<Value>& changes, Job done);
+  void finish_request(const Result<Value>& response, const std::string& instance, std::size_t returned);
   [[nodiscard]] Result<void> take_response(const Result<Value>& changes);
   void find_lost_labels(const Value& rows);
   void find_lost(const std::vector<std::string>& of_copy);
@@ -129,6 +135,8 @@ class InventorySync {
   std::vector<Machine> lost_;    // what the coordinator lacks
   bool is_requesting_ = false;
   Instant poll_at_{}, not_before_{};
+  LabelsByMachine verified_;  // the genuine labels of the response that is being merged
+  std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
 };
 
 }  // namespace p2p

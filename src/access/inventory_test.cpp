@@ -116,6 +116,36 @@ struct InventoryTest : testing::Test {
   }
 };
 
+TEST_F(InventoryTest, a_worker_verifies_the_signatures_of_labels_on_the_pool) {
+  const ClusterCa ca = ClusterCa::create(std::string(32, 'a'), clock.wall()).value();
+  const ClusterCa other = ClusterCa::create(std::string(32, 'b'), clock.wall()).value();
+  const ClusterCa* signing = &ca;
+  int uses_of_certificate = 0;
+  InventorySync::Parts of_hub = parts("hub"), of_worker = parts("w");
+  of_hub.signer = [&] { return TableSigner{&ca.certificate(), signing}; };
+  of_worker.signer = [&] {
+    ++uses_of_certificate;
+    return TableSigner{&ca.certificate(), nullptr};
+  };
+  of_hub.access_table = of_worker.access_table = [] { return AccessTablePtr(); };
+  of_worker.loop = &loop;
+  hub.emplace(std::move(of_hub));
+  worker.emplace(std::move(of_worker));
+  const Labels prod{{"env", "prod"}};
+  for (int i = 0; i < 10; ++i)
+    ASSERT_TRUE(hub->enrol({.name = "m" + std::to_string(i), .labels = {.values = prod}}));
+  signing = &other;
+  ASSERT_TRUE(hub->enrol({.name = "forged", .labels = {.values = prod}}));
+  pass(3s);
+  EXPECT_EQ(worker->inventory().find("m0"), nullptr);
+  EXPECT_EQ(loop.held(), 1U);
+  loop.run_pool();
+  ASSERT_NE(worker->inventory().find("m9"), nullptr);
+  EXPECT_EQ(worker->inventory().find("m9")->labels.values, prod);
+  EXPECT_EQ(worker->inventory().find("forged")->labels.values, Labels());
+  EXPECT_LT(uses_of_certificate, 10) << "the loop does not verify the genuine ones again";
+}
+
 TEST_F(InventoryTest, a_machine_that_is_off_is_known_after_restarts_with_all_that_selects_it) {
   set("db", MemberStatus::alive);
   pass(10s);

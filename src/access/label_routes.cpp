@@ -49,7 +49,9 @@ Result<LabelChange> read_label_change(const Value& body) {
   if (!nodes || !remove || !set) return fail(!nodes ? nodes.error() : !remove ? remove.error() : set.error());
   if (nodes->empty()) return fail(Errc::invalid_params, "nodes: expected the name of at least one node");
   if (set->empty() && remove->empty())
-    return fail(Errc::invalid_params, "nothing to change; give labels in set, or keys in remove");
+    return fail(Errc::invalid_params,
+                "nothing to change; give the labels to set in the field `set`, or the keys of the labels to "
+                "remove in the field `remove`");
   for (const std::string& key : *remove) {
     if (auto valid = check_label_key(key); !valid) return fail(std::move(valid.error()));
     if (set->contains(key))
@@ -124,7 +126,8 @@ void add_label_routes(NodeContext& node, InventorySync* inventory) {
       {.verb = "POST", .pattern = "/admin/labels", .handler = std::bind_front(&change_labels, std::ref(node), inventory),
        .policy = policies::manage_nodes,
        .doc = {.id = "changeLabels", .tag = "Administration", .summary = "Set and remove labels of machines",
-               .description = "Changes all of the machines or none. `GET /cluster/nodes` shows the labels.",
+               .description = "The change applies to all machines in `nodes`, or to none if it is refused for one of "
+                              "them. `GET /cluster/nodes` shows the labels.",
                .body = R"({"type": "object", "required": ["nodes"], "additionalProperties": false, "properties": {
                  "nodes": {"type": "array", "items": {"type": "string"}, "description": "Node ids, without globs"},
                  "set": {"type": "object", "additionalProperties": {"type": "string"}},
@@ -134,6 +137,7 @@ void add_label_routes(NodeContext& node, InventorySync* inventory) {
                  "items": {"type": "object", "required": ["node_id", "labels", "changed", "confirmed"], "properties": {
                  "node_id": {"type": "string"}, "labels": {"type": "object", "additionalProperties": {"type": "string"}},
                  "changed": {"type": "boolean"},
+                 "warning": {"type": "string", "description": "Why another machine could use these labels"},
                  "confirmed": {"type": "boolean", "description": "Whether the machine itself has stored its labels"},
                  "reason": {"type": "string", "description": "Why it has not confirmed"}}}}}})",
                .errors = {Errc::invalid_params, Errc::node_not_found, Errc::unavailable, Errc::audit_unavailable}}},

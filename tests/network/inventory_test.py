@@ -89,6 +89,19 @@ class Missing(NetworkCase):
             second.stop()
             until(lambda: list(rows(hub)) == ["hub"], hub.text, 30)
 
+    def test_an_ephemeral_machine_cannot_return_to_the_labels_of_the_next_owner_of_its_name(self):
+        with cluster("hub", spare=["auto1", "other"]) as net:
+            hub, first, second = net["hub"], net["auto1"], net["other"]
+            first.start(*join_words(hub, "--ephemeral", "--label", "env=lab"))
+            hub.wait_nodes("hub", "auto1")
+            first.stop()
+            hub.wait_nodes("hub")
+            second.start(*join_words(hub, "--ephemeral", "--label", "env=prod"), "--node-id", "auto1")
+            ping(hub, "auto1")
+            self.assertEqual(rows(hub)["auto1"]["labels"], {"env": "prod"})
+            first.beside("worker")
+            until(lambda: "was removed from the cluster" in first.text(), first.text, 30)
+
 
 class Names(NetworkCase):
     def setUp(self):

@@ -49,8 +49,9 @@ Result<LabelWords> read_label_words(const std::vector<std::string>& words) {
     if (!is_change && !read.changes.empty())
       return fail(
           Errc::invalid_params,
-          fmt::format("'{0}' is no change of a label; write {0}=VALUE to set it, or {0}- to remove it",
-                      escape_control(word)),
+          fmt::format(
+              "'{0}': expected a label change here; write {0}=VALUE to set that label, or {0}- to remove it",
+              escape_control(word)),
           Value{{"hint", "the names of nodes come first: p2p_admin label web-1 web-2 env=prod"}});
     (is_change ? read.changes : read.nodes).push_back(word);
     if (!is_change) continue;
@@ -105,6 +106,7 @@ Result<int> change_labels(const Invocation& args, CliContext& cli, NodeSession& 
   print_list(cli, label_list, *changed);
   int status = 0;
   for (const Value& row : (*changed)["nodes"].as_array()) {
+    if (row["warning"].is_string()) cli.terminal.err("warning: " + cell_text(row["warning"]) + '\n');
     if (row["confirmed"] == Value(true)) continue;
     cli.terminal.err(fmt::format("warning: {} has not confirmed its labels: {}\n", cell_text(row["node_id"]),
                                  cell_text(row["reason"])));
@@ -125,7 +127,8 @@ Result<int> run_label(const Invocation& given, CliContext& cli) {
       for (const std::string_view name : split_text(word, ',')) nodes.emplace_back(name);
   }
   if (nodes.empty() && !words->nodes.empty())
-    return fail(Errc::invalid_params, "label: the name of a node is empty");
+    return fail(Errc::invalid_params,
+                "label: a node name is empty; give a name or a glob, as in: p2p_admin label web-1 env=prod");
   args.set_values("node", std::move(nodes));
   const bool has_selectors = selectors_of(args).size() > 0;
   if (!words->changes.empty() && !has_selectors)
@@ -145,25 +148,24 @@ Result<int> run_label(const Invocation& given, CliContext& cli) {
 }  // namespace
 
 Command label_command() {
-  return {
-      .name = "label",
-      .purpose = "set, remove or list the labels of machines",
-      .run = &run_label,
-      .arguments = {{.name = "WORD",
-                     .purpose =
-                         "names or globs of nodes, then KEY=VALUE to set a label or KEY- to remove one",
-                     .takes_rest = true,
-                     .value_kind = ValueKind::node}},
-      .option_sets = fleet_change_options,
-      .examples = {"p2p_admin label web-3 env=prod team=shop", "p2p_admin label 'db-*' team- --yes",
-                   "p2p_admin label", "p2p_admin label --label env=prod"},
-      .description =
-          "Without a change, lists the labels. Commands select by them with --label, and rules grant rights "
-          "by "
-          "them. Changing labels requires the admin role and network mode, and asks for confirmation unless "
-          "each machine is named.",
-      .label = "label [NODE] [K=V]",
-      .prints_list = true};
+  return {.name = "label",
+          .purpose = "set, remove or list the labels of machines",
+          .run = &run_label,
+          .arguments = {{.name = "WORD",
+                         .purpose =
+                             "names or globs of nodes, then KEY=VALUE to set a label or KEY- to remove one",
+                         .takes_rest = true,
+                         .value_kind = ValueKind::node}},
+          .option_sets = fleet_change_options,
+          .examples = {"p2p_admin label web-3 env=prod team=shop", "p2p_admin label 'db-*' team- --yes",
+                       "p2p_admin label", "p2p_admin label --label env=prod"},
+          .description =
+              "Without KEY=VALUE or KEY-, it lists the labels. Other commands select machines by label with "
+              "--label, and `allow` can grant a right on all machines that have a label. Changing labels "
+              "requires the admin role and network mode, and asks for confirmation unless you give the exact "
+              "name of each machine.",
+          .label = "label [NODE] [K=V]",
+          .prints_list = true};
 }
 
 }  // namespace p2p
