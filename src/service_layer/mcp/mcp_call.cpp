@@ -207,7 +207,9 @@ void run_route(ApiContext& api, const Request& request, McpReply reply, const Ro
                Handler handler) {
   const Request plain = as_json_request(request);
   auto* exchange = new RouteAsTool(std::move(reply));  // deletes itself
-  if (const auto allowed = check_access(policy, *request.caller); !allowed)
+  if (const auto allowed =
+          check_access(policy, *request.caller, api.runner.rights().actions_held(*request.caller));
+      !allowed)
     return respond_error(api, plain, *exchange, allowed.error());
   handler(plain, *exchange);
 }
@@ -303,7 +305,7 @@ void call_tool(ApiContext& api, const Request& request, HttpExchange& exchange, 
                        respond_json(api, plain, route, short_node_rows(api.node.cluster_nodes()["nodes"]));
                      });
   if (name == Value(mcp::broadcast_tool))
-    return run_route(api, request, std::move(reply), policies::broadcast,
+    return run_route(api, request, std::move(reply), broadcast_with_rules,
                      [&](const Request& plain, HttpExchange& route) {
                        Result<Value> body = broadcast_body(arguments);
                        if (!body) return respond_error(api, plain, route, body.error());

@@ -77,7 +77,7 @@ Result<Value> list_tools(const ApiContext& api, const Request& request, const Va
   const Value& cursor = params["cursor"];
   if (!cursor.is_null() && !cursor.is_string())
     return fail(Errc::invalid_params, "cursor: expected a string");
-  return mcp::list_tools(*api.node.catalogue(), *request.caller,
+  return mcp::list_tools(*api.node.catalogue(), api.runner.rights(), request.caller,
                          cursor.is_string() ? std::string_view(cursor.as_string()) : std::string_view());
 }
 

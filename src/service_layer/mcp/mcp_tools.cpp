@@ -4,6 +4,7 @@
 
 #include "auth/policy.hpp"
 #include "base/json.hpp"
+#include "service_layer/rpc/broadcasts.hpp"
 
 namespace p2p::mcp {
 namespace {
@@ -65,12 +66,24 @@ Value annotations(const MethodPolicy& policy) {
   return Value{{"readOnlyHint", false}, {"idempotentHint", policy.idempotent}};
 }
 
-bool may_call(const Caller& caller, const CatalogueView& view, const OfferedMethod& method) {
+/// Whether a call with suitable arguments is admitted on `nodes`, although the role is below that of the method.
+bool is_admitted(const Rights& rights, const CallerPtr& caller, const OfferedMethod& method,
+                 const Rights::Nodes& nodes) {
   const MethodPath path{method.service, method.name};
-  return covers(caller.role, method.policy.role) &&
-         std::ranges::any_of(view.nodes_offering(method.path), [&](const CatalogueView::Node* node) {
-           return caller.may_call(path, node->id);
-         });
+  if (path != MethodPath{"system", "service_action"})
+    return rights.admit_call(caller, path, Value::object(), method.policy.role, nodes).has_value();
+  return rights.admit_call(caller, path, {{"action", "status"}}, method.policy.role, nodes) ||
+         rights.admit(caller, {.action = Action::unit, .is_follow_up = true}, nodes);  // any unit
+}
+
+bool may_call(const Rights& rights, const CallerPtr& caller, const CatalogueView& view,
+              const OfferedMethod& method) {
+  const MethodPath path{method.service, method.name};
+  const bool has_role = covers(caller->role, method.policy.role);
+  if (!has_role && !is_admitted(rights, caller, method, {})) return false;
+  return std::ranges::any_of(view.nodes_offering(method.path), [&](const CatalogueView::Node* node) {
+    return caller->may_call(path, node->id) && (has_role || is_admitted(rights, caller, method, {node->id}));
+  });
 }
 
 }  // namespace
@@ -101,21 +114,26 @@ Value describe_tool(const OfferedMethod& method, bool has_one_result_schema) {
   return tool;
 }
 
-Result<Value> list_tools(const CatalogueView& view, const Caller& caller, std::string_view cursor) {
+Result<Value> list_tools(const CatalogueView& view, const Rights& rights, const CallerPtr& caller,
+                         std::string_view cursor) {
   Value tools = Value::array();
   auto next = view.methods().begin();
   if (cursor.empty()) {
-    if (check_access(policies::read_cluster, caller)) tools.push_back(describe_list_nodes());
-    if (check_access(policies::broadcast, caller)) tools.push_back(describe_broadcast());
+    if (check_access(policies::read_cluster, *caller)) tools.push_back(describe_list_nodes());
+    if (check_access(broadcast_with_rules, *caller, rights.actions_held(*caller)))
+      tools.push_back(describe_broadcast());
   } else {
     const auto last = method_of_tool(cursor);
-    if (!last) return fail(Errc::invalid_params, "cursor: not valid for this list; start again without it");
+    if (!last)
+      return fail(Errc::invalid_params,
+                  "cursor: expected the nextCursor of the previous tools/list response; omit cursor to get "
+                  "the first page");
     next = view.methods().upper_bound(last->text());
   }
   std::string last_name;
   for (; next != view.methods().end(); ++next) {
     const OfferedMethod& method = *view.describe(next->first);
-    if (!may_call(caller, view, method)) continue;
+    if (!may_call(rights, caller, view, method)) continue;
     if (tools.size() >= page_size) return Value{{"tools", std::move(tools)}, {"nextCursor", last_name}};
     last_name = tool_name({method.service, method.name});
     tools.push_back(describe_tool(method, std::ranges::all_of(next->second, [&](const auto& offer) {

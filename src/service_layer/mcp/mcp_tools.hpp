@@ -1,5 +1,5 @@
-// The tools of the Model Context Protocol: each public method of the cluster that the caller may call, and two
-// for the cluster itself, `list_nodes` and `broadcast`.
+// The tools of the Model Context Protocol: each public method of the cluster that the caller may call by a role
+// or a rule, and two for the cluster itself, `list_nodes` and `broadcast`.
 //
 // A tool is named SERVICE-METHOD. No method has a hyphen in its name, so the last one separates the two; a dot
 // or a slash would do as well, but many assistants refuse them.
@@ -15,6 +15,7 @@
 #include "base/result.hpp"
 #include "bridge/catalogue_view.hpp"
 #include "model/caller.hpp"
+#include "model/rights.hpp"
 
 namespace p2p::mcp {
 
@@ -34,8 +35,8 @@ inline constexpr std::size_t page_size = 250;
 
 /// The result of tools/list: {"tools", "nextCursor"?}. An empty cursor is the first page; invalid_params for one
 /// that no page had.
-[[nodiscard]] Result<Value> list_tools(const CatalogueView& view, const Caller& caller,
-                                       std::string_view cursor);
+[[nodiscard]] Result<Value> list_tools(const CatalogueView& view, const Rights& rights,
+                                       const CallerPtr& caller, std::string_view cursor);
 
 /// Whether the method itself has a parameter named `_node`, which then has no other meaning.
 [[nodiscard]] bool has_node_parameter(const OfferedMethod& method);

@@ -41,6 +41,32 @@ Caller caller_with(Role role) {
 }
 const Caller viewing = caller_with(Role::viewer), operating = caller_with(Role::operator_);
 
+Result<Value> tools_for(const CatalogueView& view, const Caller& caller, std::string_view cursor,
+                        const Rights& rights = {}) {
+  return mcp::list_tools(view, rights, std::make_shared<const Caller>(caller), cursor);
+}
+
+TEST(McpTools, a_rule_adds_the_tools_that_it_allows_on_a_node_that_has_them) {
+  const MethodPolicy admin{.role = Role::admin};
+  const CatalogueView view(
+      {node_with("a", {offered_method("shop", "put"), offered_method("shop", "wipe", admin)}),
+       node_with("b", {offered_method("system", "execute_command", admin),
+                       offered_method("system", "service_action", admin)})});
+  Caller user = viewing;
+  user.user_id = 7;
+  const auto names = [&](const Caller& caller, const char* action, const char* node) {
+    const Rights rights({{"assistant", {7, {Rule{.id = "r", .action = action, .nodes = {node}}}}}},
+                        [](const Rights::Nodes& ids) { return std::vector<RuleMachine>{{ids.at(0)}}; });
+    return tool_names(tools_for(view, caller, "", rights).value());
+  };
+  EXPECT_EQ(names(user, "call:shop/w*", "a"), "list_nodes broadcast shop-wipe ");
+  EXPECT_EQ(names(user, "call:shop/w*", "b"), "list_nodes broadcast ");
+  EXPECT_EQ(names(user, "call:system/*", "b"), "list_nodes broadcast ");
+  EXPECT_EQ(names(user, "unit:nginx", "b"), "list_nodes broadcast system-service_action ");
+  EXPECT_EQ(names(viewing, "call:shop/*", "a"), "list_nodes ") << "a token with only her name";
+  EXPECT_EQ(names(operating, "logs", "a"), "list_nodes broadcast shop-put system-service_action ");
+}
+
 TEST(McpTools, a_name_leads_back_to_its_method_even_with_hyphens_and_underscores) {
   const MethodPath path{"my-web_shop", "get_all"};
   EXPECT_EQ(mcp::tool_name(path), "my-web_shop-get_all");
@@ -54,11 +80,11 @@ TEST(McpTools, a_caller_sees_the_tools_that_its_role_and_scopes_permit) {
   const CatalogueView view(
       {node_with("a", {offered_method("shop", "get", {.role = Role::viewer}), offered_method("shop", "put"),
                        offered_method("shop", "wipe", {.role = Role::admin})})});
-  EXPECT_EQ(tool_names(*mcp::list_tools(view, viewing, "")), "list_nodes shop-get ");
-  EXPECT_EQ(tool_names(*mcp::list_tools(view, operating, "")), "list_nodes broadcast shop-get shop-put ");
+  EXPECT_EQ(tool_names(*tools_for(view, viewing, "")), "list_nodes shop-get ");
+  EXPECT_EQ(tool_names(*tools_for(view, operating, "")), "list_nodes broadcast shop-get shop-put ");
   Caller narrow = operating;
   narrow.scopes = {{"rpc:shop/put"}};
-  EXPECT_EQ(tool_names(*mcp::list_tools(view, narrow, "")), "shop-put ");
+  EXPECT_EQ(tool_names(*tools_for(view, narrow, "")), "shop-put ");
 }
 
 TEST(McpTools, a_tool_has_the_schemas_of_its_method_and_an_argument_for_the_node) {
@@ -98,7 +124,7 @@ TEST(McpTools, nodes_that_return_different_things_promise_no_result_schema) {
   OfferedMethod newer = offered_method("shop", "get");
   newer.result = R"({"type":"object","required":["b"]})";
   const CatalogueView view({node_with("a", {offered_method("shop", "get")}), node_with("b", {newer})});
-  const Value page = *mcp::list_tools(view, operating, "");
+  const Value page = *tools_for(view, operating, "");
   EXPECT_EQ(page["tools"][2]["name"], Value("shop-get"));
   EXPECT_EQ(page["tools"][2].find("outputSchema"), nullptr);
 }
@@ -111,14 +137,14 @@ TEST(McpTools, pages_have_each_tool_once) {
   std::size_t tools = 0, pages = 0;
   std::string cursor;
   do {
-    const Result<Value> page = mcp::list_tools(view, operating, cursor);
+    const Result<Value> page = tools_for(view, operating, cursor);
     ASSERT_TRUE(page);
     EXPECT_LE((*page)["tools"].size(), mcp::page_size);
     tools += (*page)["tools"].size();
     cursor = (*page)["nextCursor"].is_string() ? (*page)["nextCursor"].as_string() : "";
   } while (!cursor.empty() && ++pages < 10);
   EXPECT_EQ(tools, 2 * mcp::page_size + 2) << "with list_nodes and broadcast";
-  EXPECT_FALSE(mcp::list_tools(view, operating, "page 2"));
+  EXPECT_FALSE(tools_for(view, operating, "page 2"));
 }
 
 }  // namespace

@@ -96,8 +96,7 @@ void cancel(ApiContext& api, const Request& request, HttpExchange& exchange) {
 }  // namespace
 
 std::vector<Route> broadcast_routes() {
-  RoutePolicy policy = policies::broadcast;
-  policy.rules = actions_of(Action::unit, Action::call);
+  const RoutePolicy& policy = broadcast_with_rules;
   // clang-format off
   return {
       {.verb = "POST", .pattern = "/admin/broadcast", .handler = &broadcast, .policy = policy,

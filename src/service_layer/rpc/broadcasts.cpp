@@ -161,9 +161,9 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     p2p::begin_stream(owner_.api_, **request_, *exchange_, content_type_of(format_));
     Value ids = Value::array();
     for (const std::string& node : broadcast_->nodes()) ids.push_back(node);
-    send("start",
-         json::dump(Value{{"broadcast_id", id}, {"total_count", broadcast_->nodes().size()}, {"nodes", ids}}),
-         true);
+    Value start{{"broadcast_id", id}, {"total_count", broadcast_->nodes().size()}, {"nodes", ids}};
+    if (const auto& match = (**request_).fact_match) match->report_in(start);
+    send("start", json::dump(start), true);
     schedule_keepalive();
   }
 

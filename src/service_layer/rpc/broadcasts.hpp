@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "auth/policy.hpp"
 #include "base/random.hpp"
 #include "fleet/broadcast.hpp"
 #include "service_layer/api_context.hpp"
@@ -65,6 +66,11 @@ class Broadcasts {
   std::uint64_t last_number_ = 0;
   std::map<std::string, std::uint64_t> counts_by_stop_reason_, counts_by_outcome_;
 };
+
+/// For those who call `start_broadcast`, which checks the rules.
+inline constexpr RoutePolicy broadcast_with_rules{.min_role = policies::broadcast.min_role,
+                                                  .scope = policies::broadcast.scope,
+                                                  .rules = actions_of(Action::unit, Action::call)};
 
 /// Handles POST /admin/broadcast: `body` holds the options. Responds with an error when they are invalid or
 /// not allowed.
