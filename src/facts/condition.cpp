@@ -29,6 +29,14 @@ bool joins_conditions(std::string_view value) {
   });
 }
 
+/// Why facts that `key` names, or could name, are not collected; null if they are.
+const Value* failure_of_key(const Value& stale_groups, const KeyPattern& key) {
+  for (const auto& [group, reason] : stale_groups.as_object())
+    if (is_in_group(key.prefix(), group) || (key.is_glob() && group.starts_with(key.prefix())))
+      return &reason;
+  return nullptr;
+}
+
 }  // namespace
 
 std::optional<double> parse_fact_number(std::string_view text) {
@@ -80,6 +88,11 @@ Result<Condition> Condition::parse(std::string_view text) {
     return refuse("the value is missing; write KEY=* for any value, or KEY=\"\" for an empty one");
   if (value == written && joins_conditions(value))
     return refuse("conditions cannot be joined; repeat --where for each one that must hold");
+  if (value == written &&
+      value.find_first_of(",|") != value.npos)  // `os.id!=debian,ubuntu` would always hold
+    return refuse(
+        "a list of values is not supported; use a glob, repeat --where with !=, or write KEY='a,b' if it is "
+        "one value");
   Condition condition(std::string(key), op->second, std::string(value));
   if (!condition.is_equality() && is_pattern(value)) return refuse("a glob works only with = and !=");
   return condition;
@@ -128,8 +141,9 @@ Verdict Condition::test(const MachineFacts& machine) const {
   const VersionRules rules =
       machine.value_of("package_manager") == Value("rpm") ? VersionRules::rpm : VersionRules::dpkg;
   const Value stale = machine.stale_groups();
-  const Value* const failure = stale_reason(stale, key_.prefix());
-  Verdict verdict{.reason = failure == nullptr ? "no such fact" : "not collected: " + failure->as_string()};
+  const Value* const failure = failure_of_key(stale, key_);
+  Verdict verdict{.reason = failure == nullptr ? "no such fact" : "not collected: " + failure->as_string(),
+                  .is_stale = failure != nullptr};
   bool is_compared = false, is_matched = false;
   const auto test_item = [&](const Value& item, bool is_package) {
     const Result<bool> result = matches(item, is_package, rules);
@@ -138,7 +152,6 @@ Verdict Condition::test(const MachineFacts& machine) const {
     is_matched = is_matched || result.value_or(false);
   };
   machine.each(key_, [&](const FactSet::Fact& fact) {
-    verdict.is_stale = verdict.is_stale || stale_reason(stale, fact.key) != nullptr;
     if (is_matched) return;
     const Value value = fact.value();
     const bool is_package = fact.key.starts_with("packages.");
@@ -146,9 +159,13 @@ Verdict Condition::test(const MachineFacts& machine) const {
     is_compared = is_compared || value.size() == 0;
     for (const Value& item : value.as_array()) test_item(item, is_package);
   });
-  if (is_compared)
-    verdict.outcome =
-        is_matched == (op_ != Operator::not_equal) ? Verdict::Outcome::holds : Verdict::Outcome::fails;
+  if (!is_compared) return verdict;
+  if (is_matched == (op_ != Operator::not_equal))
+    verdict.outcome = Verdict::Outcome::holds;
+  else if (failure == nullptr)
+    verdict.outcome = Verdict::Outcome::fails;
+  else
+    verdict.reason = "the last known value does not match, but is stale: " + failure->as_string();
   return verdict;
 }
 

@@ -32,8 +32,8 @@ class Condition {
   [[nodiscard]] static Result<Condition> parse(std::string_view text);
 
   [[nodiscard]] const std::string& key() const noexcept { return key_.text(); }
-  /// Undecided when the machine lacks the fact, or its type does not fit the value. Of several facts or items one must
-  /// match; for `!=`, none may be equal.
+  /// Undecided when the machine lacks the fact, its type does not fit the value, or it fails and is marked as stale. Of
+  /// several facts or items one must match; for `!=`, none may be equal.
   [[nodiscard]] Verdict test(const MachineFacts& machine) const;
 
  private:

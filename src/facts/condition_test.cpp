@@ -78,10 +78,22 @@ TEST(Condition, a_missing_fact_decides_nothing_and_a_stale_one_is_used) {
   EXPECT_TRUE(Condition::parse("os.id=debian").value().test(machine).is_stale);
 }
 
+TEST(Condition, a_machine_is_not_ruled_out_by_facts_that_cannot_be_collected) {
+  const MachineFacts machine = machine_with({{"units.failed", Value::array()},
+                                             {"~units", "no bus"},
+                                             {"disks./.used_percent", 10},
+                                             {"~disks./nfs", "hangs"}});
+  expect_verdicts(machine, "the last known value does not match",
+                  {"units.failed=*", "disks.*.used_percent>90"});
+  expect_verdicts(machine, "no", {"disks./.used_percent>90"});
+}
+
 TEST(Condition, what_would_select_the_wrong_machines_is_refused) {
-  for (const char* text : {"", "os.id", "=x", "a=", "a!=", "a=>1", "a<>1", "a=~x", "a<<1", "a<1.*", "!a=1",
-                           "a!=1 and b=2", "a!=1,b=2", "a!=1 || b<2", "a=\x1b[0m", "a=\xff"})
+  for (const char* text :
+       {"", "os.id", "=x", "a=", "a!=", "a=>1", "a<>1", "a=~x", "a<<1", "a<1.*", "!a=1", "a!=1 and b=2",
+        "a!=1,b=2", "a!=1 || b<2", "a=\x1b[0m", "a=\xff", "a!=x,y", "a=x|y", "a>1,5G"})
     EXPECT_FALSE(Condition::parse(text)) << text;
+  expect_verdicts(machine_with({{"a", "x,y"}}), "yes", {"a='x,y'"});
 }
 
 }  // namespace

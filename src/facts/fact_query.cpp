@@ -115,6 +115,7 @@ Value FactQuery::page_of(Selection selection, WallTime now) const {
                        .set("machines", std::move(rows))
                        .set("keys", std::move(columns))
                        .set("lacking", std::move(selection.lacking))
+                       .set("stale_facts", std::move(selection.stale))
                        .set("total", selection.matching.size())
                        .set("next_cursor", std::move(last)));
 }

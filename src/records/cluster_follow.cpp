@@ -1,5 +1,6 @@
 #include "records/cluster_follow.hpp"
 
+#include "base/json.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/lists/read_nodes.hpp"
 
@@ -26,6 +27,14 @@ class ClusterLogStream final : public FollowedStream {
 
 }  // namespace
 
+void send_selection(const Request& request, HttpExchange& exchange, FollowedStream::Format format) {
+  if (request.fact_match == nullptr) return;
+  Value selection = Value::object();
+  request.fact_match->report_in(selection);
+  const std::string line = json::dump(selection) + '\n';
+  exchange.send(format == FollowedStream::Format::ndjson ? line : "event: selection\ndata: " + line + '\n');
+}
+
 std::optional<FollowedStream::Format> begin_log_stream(ApiContext& api, const Request& request,
                                                        HttpExchange& exchange, const StreamKind& kind) {
   if (const auto admitted = api.streams.admit(kind); !admitted) {
@@ -34,10 +43,13 @@ std::optional<FollowedStream::Format> begin_log_stream(ApiContext& api, const Re
   }
   const bool events = request.headers.accept.find("text/event-stream") != std::string_view::npos;
   begin_stream(api, request, exchange, events ? "text/event-stream" : "application/x-ndjson");
-  if (request.http.method != "HEAD")
-    return events ? FollowedStream::Format::event_stream : FollowedStream::Format::ndjson;
-  exchange.end();
-  return std::nullopt;
+  if (request.http.method == "HEAD") {
+    exchange.end();
+    return std::nullopt;
+  }
+  const auto format = events ? FollowedStream::Format::event_stream : FollowedStream::Format::ndjson;
+  send_selection(request, exchange, format);
+  return format;
 }
 
 void follow_cluster_log(ApiContext& api, const Request& request, HttpExchange& exchange,

@@ -1,4 +1,5 @@
 // GET /events: a stream of what happens to nodes and services.
+#include "records/cluster_follow.hpp"
 #include "records/cluster_page.hpp"
 #include "records/event_follow.hpp"
 #include "records/records.hpp"
@@ -22,6 +23,7 @@ void follow_events(NodeContext& context, ApiContext& api, const Request& request
     return respond_error(api, request, exchange, admitted.error());
   begin_stream(api, request, exchange, "text/event-stream");
   if (request.http.method == "HEAD") return exchange.end();
+  send_selection(request, exchange, FollowedStream::Format::event_stream);
   const auto open_log = [&](std::function<void()> on_rows) {
     ClusterLog::Query log{.caller = cluster_reader(request, "read_log"),
                           .peer = request.http.client_name().text(),
@@ -52,7 +54,7 @@ std::vector<Route> event_routes(NodeContext& context) {
                               "that reconnects sends the last `id` as `Last-Event-ID` and receives either "
                               "all missed events or the event `reset`.",
                .response = R"({"type": "string",
-                 "description": "Server-sent events `node`, `service`, `samples`, `log`, `call` and `reset`"})",
+                 "description": "Server-sent events `node`, `service`, `samples`, `log`, `call`, `reset` and `selection`"})",
                .media = "text/event-stream"}},
   };
   // clang-format on

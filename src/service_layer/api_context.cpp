@@ -175,8 +175,7 @@ void respond_error(ApiContext& api, const Request& request, HttpExchange& exchan
   log_internal_error(api, request.http.path, error, request.trace);
   api.response_headers.clear();
   append_error_headers(error, api.response_headers);
-  api.response_body.clear();
-  json::write(problem(error, request.http.path, request.trace), api.response_body);
+  write_body(api, request, problem(error, request.http.path, request.trace));
   respond(api, request, exchange, api.response_body, "application/problem+json",
           error_entry(error.code()).http_status);
 }

@@ -1,10 +1,12 @@
 """--where and --label in local mode: on the command line, over HTTP and with MCP."""
 
+import contextlib
+import http.client
 import json
 
 from fleet import Fleet
 from session import main
-from wire import until
+from wire import LOOP, until
 
 NOTHING, LACKED = "kernel=none", "local.rack!=7"
 
@@ -45,6 +47,21 @@ class Where(Fleet):
         done = self.cli("run", "-q", "--role", "worker", "--where", LACKED, "--", "true")
         self.assertEqual(done.code, 8, done)
         self.assertIn(f"warning: --where leaves out {', '.join(self.ids)} (local.rack", done.err)
+
+    def test_streams_and_refusals_also_report_machines_that_lack_the_fact(self):
+        def first_object(method, path, body=None, accept="application/x-ndjson"):
+            headers = {"Authorization": f"Bearer {self.coordinator.token()}", "Accept": accept, "Content-Type": "application/json"}
+            with contextlib.closing(http.client.HTTPConnection(LOOP, self.coordinator.port, timeout=30)) as connection:
+                connection.request(method, path, body and json.dumps(body), headers)
+                return json.loads(next(line for line in connection.getresponse() if b"{" in line).removeprefix(b"data: "))
+
+        query, select = f"role=worker&where={LACKED}", {"role": "worker", "where": LACKED}
+        for first in (first_object("GET", f"/cluster/logs?follow=1&{query}"),
+                      first_object("GET", f"/cluster/journal?follow=1&{query}", accept="text/event-stream"),
+                      first_object("GET", f"/events?{query}"),
+                      first_object("POST", "/admin/broadcast", {"method": "system/ping", "select": select})["start"],
+                      self.coordinator.post("/jobs", {"command": "true", "select": select}).json):
+            self.assertEqual([row["node_id"] for row in first["lacking"]], self.ids)
 
     def test_every_command_with_selectors_accepts_conditions(self):
         where = "--where", "kernel=*", "--label", "!env", "--tag", "zone=a"

@@ -128,6 +128,7 @@ class EventFollower {
     return event.has_value() && !cli_.terminal.reader_has_gone();
   }
   void show(const ServerSentEvent& event) {
+    if (event.name == "selection") return;  // its warnings were printed when the selectors were checked
     if (event.name == "end") {
       end_ = event.data["end"].is_string() ? event.data["end"].as_string() : "";
     } else if (event.name == "reset") {
