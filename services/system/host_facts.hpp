@@ -9,6 +9,9 @@
 
 namespace system_service {
 
+/// The value of a variable in the text of os-release(5), without its quotes and escapes; empty if it is missing.
+[[nodiscard]] std::string os_release_value(std::string_view os_release, std::string_view name);
+
 /// PRETTY_NAME in the text of os-release, without quotes; "Linux" if it is missing.
 [[nodiscard]] std::string pretty_name(std::string_view os_release);
 

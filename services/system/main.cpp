@@ -229,8 +229,7 @@ Task<> Run::refresh_disks() {
     std::vector<std::string> mounts;
     std::optional<Limits> limits;
   };
-  Found found =
-      co_await run_blocking([] { return Found{real_mounts(read_machine_mounts()), read_limits()}; });
+  Found found = co_await run_blocking([] { return Found{read_real_mounts(), read_limits()}; });
   limits_ = found.limits;
   disks_.begin_round(found.mounts);
   while (disks_.try_add_worker()) spawn("disk usage", [this] { return query_mounts(); });

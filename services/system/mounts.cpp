@@ -4,7 +4,9 @@
 #include <array>
 #include <cerrno>
 
+#include <fcntl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/un.h>
 
@@ -15,7 +17,6 @@
 namespace system_service {
 namespace {
 
-constexpr std::size_t max_mounts = 64;
 constexpr std::string_view disks_socket = "/run/p2p-admin-disks.sock";
 
 /// File systems that hold files although their device is not a path.
@@ -25,6 +26,8 @@ constexpr std::array<std::string_view, 16> without_device = {
 
 bool holds_files(std::string_view device, std::string_view type, std::string_view mount) {
   if (type == "overlay") return mount == "/";
+  if (mount.starts_with("/dev/"))
+    return false;  // a container's /dev/console, which a sandbox hides from `is_file`
   if (type == "squashfs" || type == "iso9660" || type == "erofs") return false;
   return device.starts_with('/') || std::ranges::find(without_device, type) != without_device.end();
 }
@@ -68,6 +71,13 @@ std::string_view device_at(std::string_view mount, std::string_view mounts_text)
   return device;
 }
 
+/// Such as /etc/hosts in a container. Uses only cached attributes, since the file system may hang.
+bool is_mounted_file(const std::string& mount) {
+  struct statx about{};
+  return ::statx(AT_FDCWD, mount.c_str(), AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, STATX_TYPE, &about) == 0 &&
+         (about.stx_mask & STATX_TYPE) != 0 && !S_ISDIR(about.stx_mode);
+}
+
 bool may_use_disks_socket() { return ::access(disks_socket.data(), W_OK) == 0; }
 
 /// Blocks for as long as the file system does, like statvfs.
@@ -99,19 +109,26 @@ bool is_hidden_mount(std::string_view mount, std::string_view own, std::string_v
   return device.empty() || device != device_at(mount, machine);
 }
 
-std::vector<std::string> real_mounts(std::string_view mounts_text) {
+std::vector<std::string> real_mounts(std::string_view mounts_text, std::size_t most, IsMountedFile is_file) {
   std::vector<std::string> mounts;
   std::vector<std::string_view> devices;
-  while (!mounts_text.empty() && mounts.size() < max_mounts) {
+  while (!mounts_text.empty() && mounts.size() < most) {
     auto [device, mount, type] = next_mount_entry(mounts_text);
     if (mount.empty() || !holds_files(device, type, mount)) continue;
     if (std::ranges::find(devices, device) != devices.end() ||
         std::ranges::find(mounts, mount) != mounts.end())
       continue;
+    // A path into a network file system is not looked up, since even that may wait for the server.
+    const bool is_local = device.starts_with("/dev/");
+    if (is_file != nullptr && is_local && is_file(mount)) continue;
     devices.push_back(device);
     mounts.push_back(std::move(mount));
   }
   return mounts;
+}
+
+std::vector<std::string> read_real_mounts(std::size_t most) {
+  return real_mounts(read_machine_mounts(), most, &is_mounted_file);
 }
 
 std::optional<DiskSpace> read_disk_space(const std::string& mount) {

@@ -57,6 +57,16 @@ Collection::Collection(Executor& loop, std::vector<Collector> collectors, std::f
     slots_.push_back({std::make_shared<Collector>(std::move(collector))});
 }
 
+void Collection::start_from(const FactSet& last_known) {
+  for (Slot& slot : slots_) {
+    if (slot.collector->is_for_packages) continue;
+    slot.failure = "not collected since the node started";
+    Collected nothing;
+    for (const std::string& group : slot.collector->groups) nothing.stale[group] = slot.failure;
+    slot.set = collected_set(std::move(nothing), last_known).value_or(nullptr);
+  }
+}
+
 Collection::~Collection() {
   stop();
   std::unique_lock lock(mailbox_->mutex);

@@ -32,6 +32,8 @@ class Collection {
   /// Unknown until the first round has ended.
   [[nodiscard]] const MachineFacts& facts() const noexcept { return facts_; }
 
+  /// Before the first round: the general facts of the node's last run, which stay as stale values where a collector fails.
+  void start_from(const FactSet& last_known);
   /// Starts a round, unless one is running.
   void collect();
   /// Runs `done` after a forced round that has begun after this call.

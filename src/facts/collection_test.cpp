@@ -87,6 +87,20 @@ TEST(Collection, a_collector_that_hangs_leaves_its_value_stale_and_the_others_cu
   EXPECT_EQ(collection.facts().stale_groups().size(), 0U);
 }
 
+TEST(Collection, a_collector_that_fails_after_a_restart_keeps_the_last_known_values) {
+  LoopForCollectors loop;
+  const Collector broken{
+      {"units"}, [](const CollectOrder&) -> Result<Collected> { return fail(Errc::unavailable, "no bus"); }};
+  Collection collection(loop, {broken, collector_of("runs", std::make_shared<CountingCollector>(1))}, [] {});
+  collection.start_from(
+      *FactSet::make({{"units.failed", "a"}, {"runs", 7}, {"runs.gone", 7}, {"~runs", "hangs"}}).value());
+  collection.collect();
+  loop.take_result();
+  loop.take_result();
+  EXPECT_EQ(collection.facts().parts[MachineFacts::general]->text(),
+            "runs\t1\nunits.failed\t\"a\"\n~units\t\"no bus\"\n");
+}
+
 TEST(Collection, a_refresh_does_not_count_the_round_that_was_already_running) {
   LoopForCollectors loop;
   Collection collection(loop, {collector_of("runs", std::make_shared<CountingCollector>(100))}, [] {});

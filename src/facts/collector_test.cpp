@@ -79,6 +79,15 @@ TEST_F(Collectors, a_reboot_is_pending_for_a_marker_or_a_newer_kernel_of_the_sam
             "reboot.pending\ttrue\nreboot.reason\t\"required by dbus, libc6\"\n");
 }
 
+TEST_F(Collectors, the_boot_time_follows_a_clock_that_is_corrected_after_the_start) {
+  root.put("proc/meminfo", "MemTotal: 1 kB\n");
+  root.put("proc/stat", "cpu 1\nbtime 60\n");
+  Collector machine = machine_collector(settings);
+  EXPECT_EQ(run(machine).value().facts["boot_time"], Value("1970-01-01T00:01:00Z"));
+  root.put("proc/stat", "cpu 1\nbtime 1800000000\n");
+  EXPECT_EQ(run(machine).value().facts["boot_time"], Value("2027-01-15T08:00:00Z"));
+}
+
 TEST_F(Collectors, only_listening_sockets_are_ports) {
   root.put("proc/net/tcp", "sl\n 0: 00000000:0016 00000000:0000 0A\n 1: 0100007F:9C40 0100007F:0016 01\n");
   root.put("proc/net/tcp6", "sl\n 0: 00:0016 00:0000 0A\n 1: 00:01BB 00:0000 0A\n");

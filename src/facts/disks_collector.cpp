@@ -35,10 +35,14 @@ class DisksCollector {
   explicit DisksCollector(int full_percent) : full_percent_(full_percent) {}
 
   Result<Collected> collect() {
-    const std::vector<std::string> names = system_service::real_mounts(system_service::read_machine_mounts());
+    Collected found;
+    std::vector<std::string> names = system_service::read_real_mounts(max_disks + 1);
+    if (names.size() > max_disks) {
+      names.pop_back();
+      found.stale["disks.full"] = "only the first " + std::to_string(max_disks) + " file systems are checked";
+    }
     std::erase_if(mounts_,
                   [&](const auto& entry) { return std::ranges::find(names, entry.first) == names.end(); });
-    Collected found;
     Array full;
     std::chrono::milliseconds wait = first_wait;
     for (const std::string& name : names) {
@@ -58,7 +62,8 @@ class DisksCollector {
   }
 
  private:
-  /// Halved after each file system that hangs, so that all waits together stay within the collector's limit.
+  static constexpr std::size_t max_disks = 256;  // each is queried in every round
+  /// Halved after each file system that hangs, so that dozens of them stay within the collector's limit.
   static constexpr std::chrono::milliseconds first_wait{2000}, least_wait{50};
 
   struct Mount {

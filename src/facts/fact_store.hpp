@@ -1,5 +1,6 @@
-// FactStore: the last known facts of every machine, on the coordinator. Each part of a machine's facts has a file,
-// ID.general or ID.packages, whose first line has `as_of` in seconds and the digest of the rest.
+// FactStore: the last known facts of every machine, on the coordinator; a worker keeps only its own general ones. Each
+// part of a machine's facts has a file, ID.general or ID.packages, whose first line has `as_of` in seconds and the digest
+// of the rest.
 //
 // Files are written on the pool and not synced: a running machine sends again what a crash has lost. Machines with equal
 // packages share them in memory.

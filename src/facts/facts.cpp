@@ -70,10 +70,10 @@ Facts::Facts(NodeContext& node)
       collection_(node.loop, all_collectors(node.config), [this] { own_facts_changed(); }),
       reporter_(node.loop, node.log, collection_.facts(), std::bind_front(&Facts::send_report, this)),
       store_(node.loop, node.log, node.state.path() / node.home / "facts") {
-  if (node.facts.role == "coordinator") {
-    keeper_ = node.facts.node_id;
-    store_.load();
-  }
+  if (node.facts.role == "coordinator") keeper_ = node.facts.node_id;
+  store_.load();
+  if (const MachineFacts own = store_.of(node.facts.node_id); own.is_known())
+    collection_.start_from(*own.parts[MachineFacts::general]);
   next_save_ = node.clock.now() + fact_save_interval;
   node.peers.handle(report_route, [this](const PeerCall& call, NodeDone reply) {
     reply(take_report(call.from.subject, call.body));
@@ -121,7 +121,7 @@ std::vector<FeatureProblem> Facts::problems() const {
 }
 
 void Facts::save(Job done) {
-  if (node_.facts.role != "coordinator") return done();
+  if (node_.facts.role != "coordinator") return store_.save(std::move(done));
   const ClusterViewPtr machines = node_.peers.machines();
   store_.keep_only([&](const std::string& id) {
     const ClusterMember* const member = machines->find(id);
@@ -139,6 +139,8 @@ void Facts::own_facts_changed() {
     if (logged_failures_[group] != reason && reasons.insert(reason.as_string()).second)
       node_.log.warn("Facts", "the facts '{}' cannot be collected: {}", group, reason.as_string());
   logged_failures_ = std::move(failures);
+  if (!is_keeper())  // for the next start; the keeper stores its own report
+    store_.put(node_.facts.node_id, {{collection_.facts().parts[MachineFacts::general]}, node_.clock.wall()});
   reporter_.report_in(is_keeper() ? std::chrono::milliseconds(0) : least_report_delay);
 }
 

@@ -40,7 +40,7 @@ std::string container_manager(const std::filesystem::path& root) {
   return path_exists(root / ".dockerenv") ? "docker" : "";
 }
 
-/// What does not change until the next boot.
+/// What hardly changes until the next boot.
 FactMap read_boot_facts(const std::filesystem::path& root) {
   const std::string cpu = small_file(root / "proc/cpuinfo"), stat = read_text(root / "proc/stat");
   FactMap facts;
@@ -168,7 +168,10 @@ Result<Collected> collect_ports(const std::filesystem::path& root) {
 Collector machine_collector(const CollectorSettings& settings) {
   return {{"addresses", "arch", "boot_time", "cpu", "hostname", "kernel", "memory", "os", "swap",
            "virtualization"},
-          [root = settings.root, boot_facts = FactMap()](const CollectOrder&) mutable {
+          [root = settings.root, boot_facts = FactMap(), round = 0U](const CollectOrder& order) mutable {
+            // The boot time changes when the clock is corrected, which often happens after the node has started.
+            constexpr unsigned rounds_per_read = 30;
+            if (++round % rounds_per_read == 2 || order.is_forced) boot_facts.clear();
             return collect_machine(root, boot_facts);
           }};
 }

@@ -7,6 +7,7 @@
 #include <iterator>
 #include <utility>
 
+#include <system/host_facts.hpp>
 #include <system/text_scan.hpp>
 
 #include "base/trimmed.hpp"
@@ -50,17 +51,13 @@ std::string kernel_flavour(std::string_view release) {
 }  // namespace
 
 void add_os_release(std::string_view text, FactMap& facts) {
-  constexpr std::array<WordPair, 4> keys{{{"ID=", "os.id"},
-                                          {"VERSION_ID=", "os.version"},
-                                          {"VERSION_CODENAME=", "os.codename"},
-                                          {"PRETTY_NAME=", "os.name"}}};
-  while (!text.empty()) {
-    const std::string_view line = next_line(text);
-    for (const auto& [start, key] : keys)
-      if (line.starts_with(start))
-        if (const std::string_view value = trimmed(line.substr(start.size()), " \t\r\"'"); !value.empty())
-          facts[std::string(key)] = value;
-  }
+  constexpr std::array<WordPair, 4> keys{{{"ID", "os.id"},
+                                          {"VERSION_ID", "os.version"},
+                                          {"VERSION_CODENAME", "os.codename"},
+                                          {"PRETTY_NAME", "os.name"}}};
+  for (const auto& [name, key] : keys)
+    if (std::string value = system_service::os_release_value(text, name); !value.empty())
+      facts[std::string(key)] = std::move(value);
 }
 
 std::string_view labelled_value(std::string_view text, std::string_view name) {

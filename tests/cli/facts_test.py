@@ -87,6 +87,22 @@ class Facts(ClusterCase):
         self.assertRegex(done.out, r"web +cache \(stale\)")
         self.assertRegex(done.err, r"warning: web: local.app cannot be collected: .*app.json: line 1")
         self.assertEqual(self.cli("facts", "kernel").err, "")
+        self.assertRegex(self.cli("nodes", "--where", "local.app.tier=db").err, "leaves out web .*but is stale")
+        self.assertEqual(self.ctl.get("/cluster/facts?where=local.app.tier=cache").json["stale_facts"], ["web"])
+
+    def test_stale_values_outlast_a_restart_of_their_node(self):
+        self.put("ctl", "{")
+        self.put("web", "{")
+        self.web.stop()
+        self.ctl.stop()
+        self.ctl = self.coordinator("--node-id", "ctl", port=self.ctl.port, env=self.settings("ctl"))
+        self.web = self.worker(self.ctl, args=["--node-id", "web"], port=self.web.port, env=self.settings("web"))
+        until(lambda: self.cli("facts", "local.app.tier").err.count("cannot be collected") == 2, self.web.log)
+        self.assertRegex(self.cli("facts", "local.app.tier").out, r"ctl +db \(stale\).*\nweb +web \(stale\)")
+
+    def test_a_machine_without_any_of_many_keys_has_a_row(self):
+        self.put("web", {f"many{n}": n for n in range(7)})
+        self.assertRegex(self.cli("facts", "local.app.many*", "--refresh").out, r"\nctl +- +- .*\n(web .*\n){7}7 facts of 2")
 
     def test_the_facts_of_a_machine_that_is_off_are_kept_until_it_is_forgotten(self):
         self.web.stop()

@@ -14,9 +14,13 @@ class Facts(MachinesTest):
 
     def test_the_facts_of_a_worker_follow_its_machine_and_outlast_it(self):
         self.ctl, web = self.cluster(workers=1, allow_root=False)
-        wait_for("the first report", lambda: self.ctl.succeeds("p2p_admin facts"))
+        web.run("rm /etc/systemd/system/p2p-admin@.service.d/disk.conf && systemctl daemon-reload && "
+                "systemctl restart p2p-admin@worker")
+        wait_for("the first report", lambda: self.ctl.succeeds("p2p_admin facts --refresh"))
         row = self.facts("'*'")
         self.assertNotIn("errors", row)
+        self.assertEqual([key for key in row["facts"] if key.endswith(".size")], ["disks./.size"])   # not /dev/console
+        of_host = row["facts"]["disks.full"]
         wanted = {"hostname": "web-1", "os.id": "debian", "addresses": [web.address], "reboot.pending": False,
                   "units.failed": [], "packages.p2p-admin": web.run("dpkg-query -W -f '${Version}' p2p-admin").out}
         self.assertEqual({key: row["facts"].get(key) for key in wanted}, wanted)
@@ -27,7 +31,8 @@ class Facts(MachinesTest):
         web.run("systemd-run --wait --unit broken false", code=1)
         web.put("/run/reboot-required", "")
         web.put("/etc/p2p_admin/facts.d/rack.json", '{"row": 7}')
-        wanted = {"disks.full": ["/home/data"], "units.failed": ["broken.service"], "reboot.pending": True, "local.rack.row": 7}
+        wanted = {"disks.full": [*of_host, "/home/data"], "units.failed": ["broken.service"], "reboot.pending": True,
+                  "local.rack.row": 7}
         self.assertEqual(self.facts("--refresh", *wanted)["facts"], wanted)
         status = self.ctl.run("p2p_admin status").out
         self.assertIn("problem: on web-1: disk /home/data is 94% full", status)
@@ -37,7 +42,7 @@ class Facts(MachinesTest):
         web.put("/usr/bin/systemctl", "#!/bin/sh\nexec sleep 600\n", 0o755)
         web.run("rm /home/data/full")
         row = self.facts("--refresh", "units.failed", "disks.full")
-        self.assertEqual(row["facts"], {"units.failed": ["broken.service"], "disks.full": []})
+        self.assertEqual(row["facts"], {"units.failed": ["broken.service"], "disks.full": of_host})
         self.assertEqual(row["stale"], {"units.failed": "systemctl did not finish within 9 s"})
         web.run("systemctl.real restart p2p-admin@worker")
         wait_for("the collector", lambda: web.succeeds("pgrep -u p2p_admin -x sleep"))

@@ -33,6 +33,14 @@ TEST(Mounts, a_device_is_listed_at_its_first_mount_point) {
       ElementsAre("/"));
 }
 
+TEST(Mounts, a_mounted_file_is_no_disk_and_does_not_hide_a_folder_of_its_device) {
+  EXPECT_THAT(
+      real_mounts(
+          "/dev/a /dev/console ext4 rw 0 0\n/dev/a /etc/hosts ext4 rw 0 0\n/dev/a /data ext4 rw 0 0\n",
+          max_mounts, [](const std::string& mount) { return mount == "/etc/hosts"; }),
+      ElementsAre("/data"));
+}
+
 TEST(Mounts, mount_points_with_blanks_are_decoded) {
   EXPECT_THAT(real_mounts("/dev/sdb1 /media/my\\040disk\\0 vfat rw 0 0\n"), ElementsAre("/media/my disk\\0"));
 }
@@ -42,6 +50,7 @@ TEST(Mounts, the_number_of_mounts_is_limited) {
   for (int i = 0; i < 1000; ++i)
     text += "/dev/x" + std::to_string(i) + " /m/" + std::to_string(i) + " ext4 rw 0 0\n";
   EXPECT_EQ(real_mounts(text).size(), 64U);
+  EXPECT_EQ(real_mounts(text, 300).size(), 300U);
 }
 
 TEST(Mounts, a_disk_is_hidden_when_the_sandbox_replaces_removes_or_covers_it) {
@@ -67,6 +76,21 @@ TEST(HostFacts, the_name_of_the_distribution_is_unquoted) {
   EXPECT_EQ(pretty_name("ID=debian\nPRETTY_NAME=\"Debian GNU/Linux 12\"\n"), "Debian GNU/Linux 12");
   EXPECT_EQ(pretty_name("PRETTY_NAME=Alpine"), "Alpine");
   EXPECT_EQ(pretty_name(""), "Linux");
+}
+
+TEST(HostFacts, os_release_is_read_as_a_shell_reads_it) {
+  const std::string_view text =
+      "\xEF\xBB\xBF"
+      "ID=debian\r\n#ID=old\nID_LIKE=x\n  VERSION_ID=11\nVERSION_ID=\"12\" # upgraded\n"
+      R"(NAME="Our \"OS\" #1 \x")"
+      "\nA='a\\b'\nB=two words \nC=c # why";
+  EXPECT_EQ(os_release_value(text, "ID"), "debian");
+  EXPECT_EQ(os_release_value(text, "VERSION_ID"), "12");
+  EXPECT_EQ(os_release_value(text, "NAME"), R"(Our "OS" #1 \x)");
+  EXPECT_EQ(os_release_value(text, "A"), "a\\b");
+  EXPECT_EQ(os_release_value(text, "B"), "two words");
+  EXPECT_EQ(os_release_value(text, "C"), "c");
+  EXPECT_EQ(os_release_value(text, "VERSION"), "");
 }
 
 }  // namespace

@@ -131,6 +131,8 @@ FactTable facts_in_lines(const FactColumns& columns, const Array& machines) {
   FactTable table{is_one ? Array{"KEY", "VALUE"} : Array{"NODE", "KEY", "VALUE", "AGE"}};
   for (const Value& machine : machines) {
     const Array values = columns.values_of(machine);
+    if (!is_one && std::ranges::all_of(values, &Value::is_null))
+      table.rows.push_back({machine["node_id"], Value(), Value(), age_of_facts(machine)});
     for (std::size_t i = 0; i < values.size(); ++i) {
       if (values[i].is_null()) continue;
       Array cells{columns.keys[i], marked_fact_text(machine, columns.keys[i].as_string(), values[i])};
@@ -189,7 +191,9 @@ void print_machine_facts(CliContext& cli, const Value& document, bool is_long) {
   if (cli.output == OutputFormat::csv) return facts_for_spreadsheets(columns, machines).print(cli, {});
   if (!is_long) return facts_in_columns(columns, machines).print(cli, quantity(machines.size(), "machine"));
   const FactTable table = facts_in_lines(columns, machines);
-  table.print(cli, quantity(table.rows.size(), "fact") + " of " +
+  std::size_t facts = 0;
+  for (const Value& machine : machines) facts += machine["facts"].size();
+  table.print(cli, quantity(facts, "fact") + " of " +
                        (machines.size() == 1
                             ? cell_text(machines[0]["node_id"]) + ", age " + age_of_facts(machines[0])
                             : quantity(machines.size(), "machine")));
