@@ -9,11 +9,11 @@
 namespace p2p {
 namespace {
 
-/// Some spreadsheets skip leading blanks, and some accept the full-width forms of these signs.
+/// Some spreadsheets skip leading blanks or an empty pair of quotes, and some accept the full-width forms of these signs.
 bool looks_like_formula(std::string_view text) {
   constexpr std::string_view signs[] = {"=", "+", "-", "@", "\uff1d", "\uff0b", "\uff0d", "\uff20"};
   if (text.starts_with('\t')) return true;
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(" \t\n")));
+  text.remove_prefix(std::min(text.size(), text.find_first_not_of(" \t\n\"")));
   return std::ranges::any_of(signs, [text](std::string_view sign) { return text.starts_with(sign); });
 }
 

@@ -15,6 +15,7 @@ TEST(Csv, a_formula_stays_text_and_a_negative_number_stays_a_number) {
   EXPECT_EQ(csv_line({"=1+1", "+1", "-1", "@A1", " =1", "\uff1d1", -1, "a=b"}),
             "'=1+1,'+1,'-1,'@A1,' =1,'\uff1d1,-1,a=b\n");
   EXPECT_EQ(csv_line({"\t=1", "a;=1", "a\n=1", "a\n\tb"}), "\"'\t'=1\",\"a;'=1\",\"a\n'=1\",\"a\n\tb\"\n");
+  EXPECT_EQ(csv_line({"a;\"=1"}), "\"a;'\"\"=1\"\n");
   EXPECT_EQ(csv_line({Value::array({"=1"}), Value{{"=k", 1}}}), "'=1,'=k=1\n");
 }
 
