@@ -40,6 +40,10 @@ kept_builds = KeptBuilds(PROGRAM)
 # Only where the headers that it compiles beforehand have a place.
 COMPILER = {"P2P_SERVICES_COMPILER": str(pathlib.Path(__file__).with_name("quick_compiler.py").resolve())}
 COMPILER = COMPILER if (PROGRAM.parent / "sdk").is_dir() else {}
+# A full disk or a failed unit of the machine that runs the tests must not be a problem in `status`.
+HEALTHY_HOST = {"P2P_FACTS_DISK_FULL_PERCENT": "0"}
+if os.path.isdir("/run/systemd/system"):
+    HEALTHY_HOST["PATH"] = f"{pathlib.Path(__file__).resolve().with_name('healthy_host')}:{os.environ['PATH']}:/usr/sbin:/sbin"
 # AddressSanitizer keeps freed memory back for a while: then nothing can be said of how much a node needs.
 SANITIZED = PROGRAM.exists() and b"__asan_init" in PROGRAM.read_bytes()
 
@@ -179,7 +183,7 @@ class Node:
                 stdout=log,
                 stderr=log,
                 cwd=self.folders.path,
-                env=environment(self.folders, **{**COMPILER, **self.env}),
+                env=environment(self.folders, **{**COMPILER, **HEALTHY_HOST, **self.env}),
                 pass_fds=[writing],
                 preexec_fn=die_with(os.getpid()),
                 restore_signals=self.restore_signals,

@@ -207,6 +207,8 @@ class Machine:
             (units / unit).symlink_to("/dev/null")
         # A sandbox mounts its own /proc, which has the host's boot id.
         (units / "p2p-admin@.service.d/boot-id.conf").write_text(f"[Service]\nBindReadOnlyPaths=/run/boot_id:{BOOT_ID}\n")
+        # The machine's disk is as full as the host's.
+        (units / "p2p-admin@.service.d/disk.conf").write_text("[Service]\nEnvironment=P2P_FACTS_DISK_FULL_PERCENT=0\n")
 
     def _power_on(self) -> None:
         words = in_cgroup(self._cgroup, *self.network.enter, "unshare", "--mount", "--uts", "--ipc", "--pid", "--fork",

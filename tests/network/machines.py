@@ -22,7 +22,7 @@ import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "api")]
-from node import COMPILER, PROGRAM, as_files, kept_builds, sanitizer_report
+from node import COMPILER, HEALTHY_HOST, PROGRAM, as_files, kept_builds, sanitizer_report
 from wire import until
 
 PATH = os.environ.get("PATH", "") + ":/usr/sbin:/sbin"
@@ -60,7 +60,8 @@ class Machine:
         for path in (self.home, self.home / "services"):
             os.chown(path, self.user, self.user)
         self.state = self.home / ".local/state/p2p_admin"
-        self.env = {"PATH": PATH, "HOME": str(self.home), "REDIS_URL": "", **QUICK, **COMPILER, **SANITIZER_OPTIONS}
+        self.env = {"PATH": PATH, "HOME": str(self.home), "REDIS_URL": "", **QUICK, **COMPILER, **HEALTHY_HOST,
+                    **SANITIZER_OPTIONS}
         self.program = PROGRAM
         self.node, self.others, self.log = None, [], self.home / "log"
 
