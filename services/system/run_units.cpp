@@ -259,6 +259,11 @@ Task<ServiceActionResult> Run::service_action(std::string service_name, std::str
     if (result.log.empty() && !is_by_rule) result.log = co_await read_unit_log(unit, {});
   }
   result.warning = unit_warning(unit, state, done.err);
+  if (!shows_log && state.load == "loaded")
+    result.warning += std::string(result.warning.empty() ? "" : "; ") +
+                      "the status omits the unit's journal lines, which require the admin role; with a rule "
+                      "for logs, use: p2p_admin logs --unit " +
+                      unit;
   result.unit_file_state = std::move(state.file_state);
   result.service_name = std::move(service_name);
   result.action = std::move(action);

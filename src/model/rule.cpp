@@ -19,6 +19,16 @@ constexpr std::array<std::string_view, 9> action_words{"run",  "shell", "cp",   
 constexpr std::string_view packaged_account = "p2p_admin";
 constexpr std::int64_t highest_port = 65535;
 
+/// The methods that `call:system/*` opens, and that show or change the work of others.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 6> far_reaching_methods{{
+    {"system/terminate_process", "can terminate other users' processes"},
+    {"system/read_audit", "shows the audit log, with the commands of all users"},
+    {"system/read_log", "shows the log of the node and of all its services"},
+    {"system/list_processes", "shows the command lines of all processes"},
+    {"system/get_process_info", "shows the command line of any process"},
+    {"system/invalidate_results", "drops the cached results of any service"},
+}};
+
 std::unexpected<Error> invalid_rule(std::string why) { return fail(Errc::invalid_params, std::move(why)); }
 
 std::optional<Action> action_in(std::string_view text) {
@@ -82,7 +92,7 @@ Result<void> check_rule_account(const WantedAction& act, const std::string& acco
         act.text()));
   if (account.empty()) return {};
   if (!runs_under_account(act.action))
-    return invalid_rule("--as: only rules for run, shell and cp have an account");
+    return invalid_rule("--as: only rules for run, shell and cp can name a Unix account; omit --as");
   if (!is_made_of(account, "._-@$\\"))
     return invalid_rule("--as: expected the name of one Unix account, such as postgres");
   return {};
@@ -216,7 +226,7 @@ Result<void> Rule::check() const {
   if (act->action == Action::forward && ports.empty())
     return invalid_rule("forward: the rule must name ports; add --port PORT");
   if (act->action != Action::forward && !ports.empty())
-    return invalid_rule("--port: only rules for forward have ports");
+    return invalid_rule("--port: only rules for the action forward can name ports; omit --port");
   if (auto checked = check_rule_account(*act, account); !checked) return checked;
   return check_rule_selection(*this);
 }
@@ -230,17 +240,17 @@ bool Rule::amounts_to_root() const {
 std::vector<std::string> Rule::warnings() const {
   std::vector<std::string> all;
   if (amounts_to_root())
-    all.push_back(
-        fmt::format("this rule amounts to root on its machines: {}",
-                    kind() == Action::deploy ? "a service runs any code under the node's own account"
-                    : kind() == Action::unit
-                        ? "it includes units that open root access, such as debug-shell.service, unless "
-                          "system.services_allow leaves them out"
-                        : "it names the account root"));
-  if (covers({.action = Action::call, .object = "system/terminate_process"}))
-    all.emplace_back("this rule includes system/terminate_process, which ends the processes of other users");
-  if (covers({.action = Action::call, .object = "system/read_audit"}))
-    all.emplace_back("this rule includes system/read_audit, which shows the commands of all users");
+    all.push_back(fmt::format(
+        "this rule amounts to root access on the machines that it selects: {}",
+        kind() == Action::deploy
+            ? "a deployed service can run any code as the node's user, who can read the node's keys"
+        : kind() == Action::unit
+            ? "it includes systemd units that give root access, such as debug-shell.service, unless "
+              "the setting system.services_allow excludes them"
+            : "it names the account root"));
+  for (const auto& [method, effect] : far_reaching_methods)
+    if (covers({.action = Action::call, .object = std::string(method)}))
+      all.push_back(fmt::format("this rule lets its user call {}, which {}", method, effect));
   return all;
 }
 

@@ -75,6 +75,17 @@ TEST(Rule, those_that_amount_to_root_have_a_warning) {
     EXPECT_TRUE(rule.warnings().empty()) << rule.action;
 }
 
+TEST(Rule, one_for_methods_of_system_names_those_that_reach_the_work_of_others) {
+  std::string text;
+  for (const std::string& warning : Rule{.action = "call:system/*"}.warnings()) text += warning + '\n';
+  for (const char* method : {"terminate_process", "read_audit", "read_log", "list_processes",
+                             "get_process_info", "invalidate_results"})
+    EXPECT_TRUE(text.contains(method)) << method;
+  EXPECT_EQ(Rule{.action = "call:system/read_*"}.warnings().size(), 2U);
+  for (const char* action : {"call:system/ping", "call:shop/*"})
+    EXPECT_TRUE(Rule{.action = action}.warnings().empty()) << action;
+}
+
 TEST(Rule, its_size_is_limited) {
   EXPECT_FALSE(Rule::read({{"action", "unit:" + std::string(Rule::max_bytes, 'a')}}));
   EXPECT_FALSE(Rule::read({{"action", "logs"}, {"nodes", Array(Rule::max_terms + 1, "a")}}));

@@ -27,7 +27,8 @@ The expected output must match exactly, with these exceptions:
 A comment on the line before a block changes how it is treated:
 
     <!-- guide: background -->              The command starts a node, which keeps running. The next block runs when the
-                                            node is ready and all running nodes know about it.
+                                            node is ready and all running nodes know about it. A coordinator with
+                                            `--listen 0.0.0.0` begins network mode, which has users, labels and rules.
     <!-- guide: file services/a/x.toml -->  The block is written to this file. If that changes a service, the next block
                                             runs when the node has loaded it.
     <!-- guide: varies k7m2xq "4s ago" -->  These values in the expected output differ from run to run. Each matches any
@@ -50,6 +51,7 @@ import shlex
 import shutil
 import signal
 import socket
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -225,7 +227,7 @@ class Guide:
         self.port = self.ports["8001"]
         self.workers, self.ports_of_workers = [], []
         self.shell = Shell(self.folder, self.environment())
-        self.node = self.token = None
+        self.node = self.token = self.tls = None
 
     def environment(self):
         clean = {name: os.environ[name] for name in KEPT if name in os.environ}
@@ -325,6 +327,9 @@ class Guide:
             self.ready(node, int(port[1]))
             return self.until(self.all_know_all, "the nodes do not know one another", READY_SECONDS, node)
         self.services = pathlib.Path(folder.strip()) / "services"
+        if "--listen 0.0.0.0" in command:  # its CA does not exist yet, and the runner connects only to loopback
+            self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+            self.tls.check_hostname, self.tls.verify_mode = False, ssl.CERT_NONE
         command = f"exec {words[0]} --port {self.port}{command.removeprefix(words[0])}"
         self.node = self.launch(command, folder.strip(), "node.log")
         return self.ready(self.node, self.port)
@@ -352,7 +357,9 @@ class Guide:
     # ---- the node
 
     def ask(self, verb, path, body=None, token=None, port=None):
-        connection = http.client.HTTPConnection("127.0.0.1", port or self.port, timeout=10)
+        address = ("127.0.0.1", port or self.port)
+        connection = (http.client.HTTPSConnection(*address, timeout=10, context=self.tls) if self.tls
+                      else http.client.HTTPConnection(*address, timeout=10))
         headers = {"Content-Type": "application/json"} if body else {}
         if token:
             headers["Authorization"] = "Bearer " + token
@@ -375,7 +382,9 @@ class Guide:
             time.sleep(0.05)
 
     def services_now(self):
-        if self.token is None:
+        if self.token is None and self.tls:
+            self.token = self.shell.run("p2p_admin token issue -q")[1].strip()
+        elif self.token is None:
             self.token = json.loads(self.ask("POST", "/auth/token", '{"node_id": "guide"}')[1])["access_token"]
         return json.loads(self.ask("GET", "/local/services", token=self.token)[1])["services"]
 

@@ -74,6 +74,22 @@ class Rules(MachinesTest):
         self.assertIn("I am shop", self.ctl.run(f"{dan} {replay}").out)
         self.assertIn("has no shell", self.refusal(f"{ida} {replay}"))
 
+    def test_a_rule_for_another_account_does_not_reattach_to_a_shell(self):
+        self.ctl.run("p2p_admin label web-1 shift=night")
+        lea = self.user("lea", "shell --label shift=night --as shop", "shell --node web-1 --as nobody")
+        shell = self.ctl.start(f"{lea} shell web-1 --as shop", stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
+                               stderr=subprocess.DEVNULL)
+        self.addCleanup(shell.communicate, timeout=30)
+        shell.stdin.write(b"touch /home/shop/opened\n")
+        shell.stdin.flush()
+        wait_for("the shell", lambda: self.web.succeeds("test -e /home/shop/opened"))
+        listed = self.ctl.run("p2p_admin audit --action channel.shell --user lea").out
+        attach = f"{lea} shell web-1 --attach " + re.findall(r"--replay (\w+)", listed)[0]
+        self.ctl.run("p2p_admin label web-1 shift-")
+        self.assertIn("no rule allows shell --as shop", self.refusal(attach))
+        self.ctl.run("p2p_admin label web-1 shift=night")
+        self.assertIn("I am shop", self.ctl.run(attach, "echo I am $(id -un); exit\n").out)
+
     def test_removing_a_rule_ends_her_job_and_her_shell(self):
         kim = self.user("kim", "run --node web-1 --as shop", "shell --node web-1 --as shop")
         self.ctl.run(f"{kim} run --node web-1 --as shop --detach -- sleep 1001")

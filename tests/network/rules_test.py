@@ -3,12 +3,14 @@
 import concurrent.futures
 import json
 import os
+import pathlib
+import shutil
 import subprocess
 import sys
 import unittest
 
 sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
+from machines import Machines, NetworkCase, cluster
 from wire import until
 
 SERVICE = '''
@@ -137,7 +139,7 @@ class Rules(NetworkCase):
         self.assert_refused(self.ran("run", "run", "--as", "nobody", "--node", "web1,db1", "--", "true"))
         self.assert_refused(self.ran("run", "run", "--node", "web1", "--", "true"), "add --as")
         self.assert_refused(self.ran("run", "reboot", "--node", "web1", "--yes"))
-        self.assert_refused(self.ran("reboot", "reboot", "--node", "web1", "--check", "id", "--yes"), "runs as root")
+        self.assert_refused(self.ran("reboot", "reboot", "--node", "web1", "--check", "id", "--yes"), "as root, which")
         self.assert_refused(self.ran("logs", "logs", "--unit", "nginx"))
         self.assert_refused(self.ran("forward", "forward", "web1", "7001", "--stdio"))
         self.assert_refused(self.ran("forward", "forward", "web1", f"{self.db.address}:7000", "--stdio"), "another host")
@@ -206,6 +208,33 @@ class Rules(NetworkCase):
         self.assertEqual(json.loads(self.curl(self.token("deploy"), "/deployments/greeter"))["select"], {"nodes": ["web1"]})
         self.assertEqual(self.ran("deploy", "deploy", "rm", "greeter", "--yes").returncode, 0)
 
+    def test_her_rollback_stores_the_checked_machines_and_not_the_earlier_selector(self):
+        self.add_user("ria")
+        self.allow("ria", "deploy:clock", "--node", "web1")
+        folder = self.ctl.home / "clock"
+        folder.mkdir()
+        self.addCleanup(self.ctl.run, "deploy", "rm", "clock", "--yes")
+        for version, nodes in (("one", "web*"), ("two", "web1")):
+            (folder / "main.py").write_text(SERVICE + f"# {version}\n")
+            self.ctl.run("deploy", "./clock", "--node", nodes, "--healthy-for", "0s", "--yes")
+        done = self.ran("ria", "deploy", "rollback", "clock", "--yes")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("# one", (self.web.home / "services/clock/main.py").read_text())
+        self.assertEqual(json.loads(self.curl(self.token("ria"), "/deployments/clock"))["select"], {"nodes": ["web1"]})
+
+    def test_an_assistant_lists_and_uses_the_tools_of_her_rules(self):
+        self.add_user("ada")
+        self.allow("ada", "call:shop/flush", "--node", "web1")
+        token = self.token("ada")
+
+        def ask(method, **params):
+            return self.post(token, "/mcp", {"jsonrpc": "2.0", "id": 1, "method": method, "params": params})["result"]
+
+        self.assertEqual([tool["name"] for tool in ask("tools/list")["tools"] if "shop" in tool["name"]], ["shop-flush"])
+        for node, text in (("web1", "flushed"), ("db1", "no rule allows")):
+            for name, arguments in (("shop-flush", {"_node": node}), ("broadcast", {"tool": "shop-flush", "nodes": [node]})):
+                self.assertIn(text, ask("tools/call", name=name, arguments=arguments)["content"][0]["text"])
+
     def test_allow_warns_and_lists_and_can_names_the_rule(self):
         self.assertIn("amounts to root", self.ctl.ran("allow", "unit", "deploy:x", "--node", "web1", "--dry-run").stderr)
         self.assertIn("add --as", self.ctl.run("allow", "unit", "shell", "--node", "web1", code=2))
@@ -220,6 +249,43 @@ class Rules(NetworkCase):
         self.assertIn("no   ctl, db1", done.stdout)
         self.assert_refused(self.ran("unit", "can", "run", "logs"), "requires the admin role")
         self.assert_refused(self.ran("unit", "allow", "unit", "logs", "--node", "*"), "requires the admin role")
+
+
+class OwnCluster(NetworkCase):
+    def test_a_repeated_allow_names_the_machine_that_still_lacks_the_rule(self):
+        with cluster("ctl", "web1") as net:
+            ctl, words = net["ctl"], ("allow", "eve", "logs", "--node", "web1")
+            ctl.run("user", "add", "eve", "--role", "viewer")
+            net["web1"].stop()
+            for sentence in ("eve may use logs", "exists already"):
+                done = ctl.ran(*words)
+                self.assertEqual(done.returncode, 7, done.stdout + done.stderr)
+                self.assertIn(sentence, done.stdout)
+                self.assertIn("web1", done.stderr)
+            net["web1"].start("worker")
+            ctl.wait_nodes("ctl", "web1")
+            self.assertIn("confirmed by 1 other node", ctl.run(*words))
+            self.assertEqual(len(ctl.json("allow", "ls")["rules"]), 1)
+
+    def test_only_an_administrator_gets_older_journal_lines_with_a_unit(self):
+        with Machines("ctl") as net:
+            ctl = net["ctl"]
+            programs = ctl.home / "bin"
+            shutil.copytree(pathlib.Path(__file__).resolve().parents[1] / "guide/programs", programs)
+            (programs / "journalctl").write_text('#!/bin/sh\ncase "$*" in *--since=*) ;; *) echo "an older line" ;; esac\n')
+            ctl.start("coordinator", "--listen", "0.0.0.0", "--node-id", "ctl",
+                      env={"PATH": f"{programs}:{ctl.env['PATH']}", "P2P_SYSTEM_SERVICES_ALLOW": "shop.service"})
+            keys = {name: ctl.run("user", "add", name, "--role", role, "--api-key", "-q").strip()
+                    for name, role in (("ada", "admin"), ("olga", "operator"), ("eve", "viewer"))}
+            ctl.run("allow", "eve", "unit:shop", "--node", "ctl")
+
+            def unit(user, verb):
+                done = ctl.ran("unit", verb, "shop", "--node", "ctl", env={"P2P_API_TOKEN": keys[user], "P2P_COORD": ctl.at})
+                self.assertIn("failed", done.stdout, done.stderr)
+                return "an older line" in done.stdout, "omits the unit's journal lines" in done.stderr
+
+            self.assertEqual([unit(user, "restart") for user in ("ada", "eve")], [(True, False), (False, False)])
+            self.assertEqual([unit(user, "status") for user in keys], [(True, False), (False, True), (False, True)])
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@
 
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/commands/access/rule_arguments.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/cells.hpp"
@@ -117,7 +118,7 @@ Command allow_command() {
                    .prints_list = true};
   const Command rm{
       .name = "rm",
-      .purpose = "remove a rule and end the work that it allowed",
+      .purpose = "remove a rule and stop the running jobs and sessions that it allowed",
       .run = &connected<remove_rule>,
       .arguments = {{.name = "ID", .purpose = "the id of the rule, from allow ls", .required = true}},
       .option_sets = request_options | confirmation_options,
@@ -125,47 +126,43 @@ Command allow_command() {
       .description =
           "Exits with status 7 if a machine is off or unreachable; that machine gets the change "
           "when it reconnects."};
-  return {.name = "allow",
-          .purpose = "let a user do one action on some machines (also ls, rm)",
-          .run = &add_rule,
-          .arguments =
-              {{.name = "USER",
-                .purpose = "the name of the user",
-                .required = true,
-                .value_kind = ValueKind::user},
-               {.name = "ACTION",
-                .purpose =
-                    "run, shell, cp, forward, reboot, logs, unit:GLOB, call:SERVICE/METHOD or deploy:SERVICE",
-                .required = true}},
-          .options = {{.names = "--node",
-                       .value = "GLOB",
-                       .purpose = "on machines with this node id; '*' means all, and a leading ! excludes",
-                       .value_kind = ValueKind::node,
-                       .repeatable = true,
-                       .list = true},
-                      {.names = "--label",
-                       .value = "KEY=VALUE",
-                       .purpose = "on machines with this label; with several, all must match",
-                       .value_kind = ValueKind::label,
-                       .repeatable = true},
-                      {"--as", "ACCOUNT", "the Unix account; required for run, shell and cp"},
-                      {.names = "--port",
-                       .value = "PORT",
-                       .purpose = "a port; required for forward; repeat it for several",
-                       .repeatable = true},
-                      {.names = "--dry-run",
-                       .purpose = "print the machines and warnings without adding the rule"}},
-          .option_sets = request_options | confirmation_options,
-          .examples = {"p2p_admin allow eve unit:nginx --label team=shop",
-                       "p2p_admin allow dan shell --node 'db-*' --as postgres",
-                       "p2p_admin allow dan forward --node db-1 --port 5432"},
-          .subcommands = {ls, rm},
-          .description =
-              "A rule adds to the user's role. It also applies to machines that get a matching name or label "
-              "later. "
-              "Warns if the rule amounts to root.\n"
-              "Exits with status 7 if a machine is off or unreachable; that machine gets the rule when it "
-              "reconnects."};
+  return {
+      .name = "allow",
+      .purpose = "let a user do one action on some machines (also ls, rm)",
+      .run = &add_rule,
+      .arguments = user_and_action(
+          "run, shell, cp, forward, reboot, logs, unit:GLOB, call:SERVICE/METHOD or deploy:SERVICE"),
+      .options =
+          {{.names = "--node",
+            .value = "GLOB",
+            .purpose = "allow the action on the machines with this name or glob; '*' means all, and !NAME "
+                       "excludes one",
+            .value_kind = ValueKind::node,
+            .repeatable = true,
+            .list = true},
+           {.names = "--label",
+            .value = "KEY=VALUE",
+            .purpose = "allow the action on the machines with this label; if repeated, all must match",
+            .value_kind = ValueKind::label,
+            .repeatable = true},
+           {"--as", "ACCOUNT", "the Unix account that the user may act as; required for run, shell and cp"},
+           {.names = "--port",
+            .value = "PORT",
+            .purpose =
+                "a port on the machines that the user may forward to; required for forward; repeatable",
+            .repeatable = true},
+           {.names = "--dry-run",
+            .purpose = "print the matching machines and any warnings, without adding the rule"}},
+      .option_sets = request_options | confirmation_options,
+      .examples = {"p2p_admin allow eve unit:nginx --label team=shop",
+                   "p2p_admin allow dan shell --node 'db-*' --as postgres",
+                   "p2p_admin allow dan forward --node db-1 --port 5432"},
+      .subcommands = {ls, rm},
+      .description =
+          "A rule grants a right in addition to those of the user's role. It also applies to machines that "
+          "get a matching name or label later. Warns if the rule would let the user gain root access.\n"
+          "Exits with status 7 if a machine is off or unreachable; that machine gets the rule when it "
+          "reconnects."};
 }
 
 }  // namespace p2p

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "cli/command_line/invocation.hpp"
+#include "cli/commands/access/rule_arguments.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/formats.hpp"
@@ -49,28 +50,22 @@ Result<int> ask_can(const Invocation& args, CliContext& cli, NodeSession& sessio
 }  // namespace
 
 Command can_command() {
-  return {.name = "can",
-          .purpose = "show whether a user may do an action on some machines, and why",
-          .run = &connected<ask_can>,
-          .arguments =
-              {{.name = "USER",
-                .purpose = "the name of the user",
-                .required = true,
-                .value_kind = ValueKind::user},
-               {.name = "ACTION",
-                .purpose =
-                    "run, shell, cp, forward, reboot, logs, unit:NAME, call:SERVICE/METHOD or deploy:SERVICE",
-                .required = true}},
-          .options = {{"--as", "ACCOUNT", "the Unix account, for run, shell and cp"},
-                      {"--port", "PORT", "the port, for forward"}},
-          .option_sets = request_options | selector_options,
-          .examples = {"p2p_admin can eve unit:nginx --node db-1", "p2p_admin can dan shell --as postgres"},
-          .description =
-              "Prints yes or no for the selected machines, with the role or the rule that decides. Unless "
-              "you select "
-              "nodes, all machines are checked. Asking about another user requires the admin role.\n"
-              "Exits with status 0 if the action is allowed on every selected machine, and with status 1 if "
-              "it is not."};
+  return {
+      .name = "can",
+      .purpose = "show whether a user may do an action on some machines, and why",
+      .run = &connected<ask_can>,
+      .arguments = user_and_action(
+          "run, shell, cp, forward, reboot, logs, unit:NAME, call:SERVICE/METHOD or deploy:SERVICE"),
+      .options = {{"--as", "ACCOUNT", "the Unix account that the user would act as, for run, shell and cp"},
+                  {"--port", "PORT", "the port, for forward"}},
+      .option_sets = request_options | selector_options,
+      .examples = {"p2p_admin can eve unit:nginx --node db-1", "p2p_admin can dan shell --as postgres"},
+      .description =
+          "Prints yes or no for the selected machines, with the role or the rule that decides. Unless "
+          "you select "
+          "nodes, all machines are checked. Asking about another user requires the admin role.\n"
+          "Exits with status 0 if the action is allowed on every selected machine, and with status 1 if "
+          "it is not."};
 }
 
 }  // namespace p2p
