@@ -27,6 +27,24 @@ void Channel::queue(Type type, std::string_view body) {
 
 void Channel::queue(const Value& message) { queue(Type::message, json::dump(message)); }
 
+void Channel::queue_bulk(std::string_view data) {
+  constexpr std::size_t first_part = (16 << 10) - ChannelFrame::head_size;  // fills one TLS record
+  if (queued() > 0 || data.size() < 4 * first_part || data.size() > ChannelFrame::max_body)
+    return queue(Type::data, data);
+  output_.clear();
+  sent_ = 0;
+  append_channel_head(output_, Type::data, data.size());
+  output_ += data.substr(0, first_part);
+  data.remove_prefix(first_part);
+  if (flush_some() && queued() == 0)
+    while (!data.empty()) {
+      const std::ptrdiff_t written = socket_.write(data);
+      if (written < 0) break;
+      data.remove_prefix(static_cast<std::size_t>(written));
+    }
+  output_ += data;
+}
+
 Result<void> Channel::send(Type type, std::string_view body) {
   queue(type, body);
   return flush();

@@ -49,6 +49,9 @@ class Channel {
 
   void queue(Type type, std::string_view body = {});
   void queue(const Value& message);
+  /// The same for data, except that a large piece is sent without a copy as far as the socket accepts it. `flush_some`
+  /// reports a failure.
+  void queue_bulk(std::string_view data);
   /// Bytes that the socket has not accepted yet. There is no limit: stop producing when it is high.
   [[nodiscard]] std::size_t queued() const noexcept { return output_.size() - sent_; }
   /// Sends as much as the socket accepts. While `queued` is not 0, poll for POLLOUT.

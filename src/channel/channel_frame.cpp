@@ -32,12 +32,16 @@ Result<Value> ChannelFrame::message() const {
   return document;
 }
 
+void append_channel_head(std::string& out, ChannelFrame::Type type, std::size_t body_size) {
+  out += static_cast<char>(type);
+  for (int shift = 24; shift >= 0; shift -= 8) out += static_cast<char>(body_size >> shift);
+}
+
 void append_channel_frame(std::string& out, ChannelFrame::Type type, std::string_view body) {
   do {
     const std::string_view part =
         type == ChannelFrame::Type::data ? body.substr(0, ChannelFrame::max_body) : body;
-    out += static_cast<char>(type);
-    for (int shift = 24; shift >= 0; shift -= 8) out += static_cast<char>(part.size() >> shift);
+    append_channel_head(out, type, part.size());
     out += part;
     body.remove_prefix(part.size());
   } while (!body.empty());

@@ -30,6 +30,7 @@ struct ChannelFrame {
   [[nodiscard]] Result<Value> message() const;
 };
 
+void append_channel_head(std::string& out, ChannelFrame::Type type, std::size_t body_size);
 /// Data of more than `max_body` bytes becomes several frames. The peer refuses other frames of that size.
 void append_channel_frame(std::string& out, ChannelFrame::Type type, std::string_view body);
 /// The body of an error frame.

@@ -41,6 +41,24 @@ std::string random_bytes(std::mt19937& random, std::size_t size) {
   return bytes;
 }
 
+TEST(Channel, bulk_data_arrives_in_order_however_much_the_socket_accepts_at_once) {
+  std::mt19937 random(34);
+  Spliced ends;
+  std::string sent, received;
+  auto sending = std::async(std::launch::async, [&] {
+    for (int count = 0; count < 20; ++count) {
+      const std::string piece = random_bytes(random, random() % (ChannelFrame::max_body * 5 / 4));
+      sent += piece;
+      ends.client->queue_bulk(piece);
+      if (count % 4 != 0) (void)ends.client->flush();
+    }
+    EXPECT_TRUE(ends.client->send(Type::end));
+  });
+  for (ChannelFrame frame; (frame = ends.task->receive().value()).type == Type::data;) received += frame.body;
+  sending.get();
+  EXPECT_TRUE(received == sent);
+}
+
 TEST(Channel, data_of_any_size_arrives_whole_although_its_sender_closes_at_once) {
   std::mt19937 random(33);
   const std::string sent = random_bytes(random, (3 * ChannelFrame::max_body) + 17);

@@ -150,7 +150,7 @@ class TreeSender {
 
   Result<void> send_piece(std::uint64_t id, std::string_view piece, Sha256& sum) {
     sum.add(piece);
-    channel_.queue(Channel::Type::data, piece);
+    channel_.queue_bulk(piece);
     limit_queue();
     listener_.on_bytes(piece.size(), false);
     if (broken_ || !open_.contains(id)) return fail(Errc::cancelled, "the receiver has given up");
