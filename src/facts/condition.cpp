@@ -29,6 +29,18 @@ bool joins_conditions(std::string_view value) {
   });
 }
 
+bool begins_with_digit(std::string_view text) { return !text.empty() && text[0] >= '0' && text[0] <= '9'; }
+
+/// Whether `value` is written like the fact boot_time, up to the end of one of its fields. Times are compared as text, so
+/// `boot_time>7d` would hold on every machine.
+bool is_utc_time(std::string_view value) {
+  constexpr std::string_view form = "0000-00-00T00:00:00Z";
+  std::string shape(value);
+  std::ranges::replace_if(shape, [](char c) { return c >= '0' && c <= '9'; }, '0');
+  return shape == form ||
+         (form.starts_with(shape) && shape.ends_with('0') && !begins_with_digit(form.substr(shape.size())));
+}
+
 /// Why facts that `key` names, or could name, are not collected; null if they are.
 const Value* failure_of_key(const Value& stale_groups, const KeyPattern& key) {
   for (const auto& [group, reason] : stale_groups.as_object())
@@ -95,6 +107,10 @@ Result<Condition> Condition::parse(std::string_view text) {
         "one value");
   Condition condition(std::string(key), op->second, std::string(value));
   if (!condition.is_equality() && is_pattern(value)) return refuse("a glob works only with = and !=");
+  if (key == "boot_time" && !condition.is_equality() && !is_utc_time(value))
+    return refuse("expected a date or a time in UTC, such as 2026-12-01 or 2026-12-01T06:30");
+  if (key == "addresses" && value.contains('/'))
+    return refuse("a network prefix is not supported; use a glob, such as addresses=10.0.1.*");
   return condition;
 }
 
@@ -124,7 +140,13 @@ bool Condition::matches_text(const std::string& text, bool is_package, VersionRu
 }
 
 Result<bool> Condition::matches(const Value& item, bool is_package, VersionRules rules) const {
-  if (item.is_string()) return matches_text(item.as_string(), is_package, rules);
+  if (item.is_string()) {
+    // `packages.openssl<v1` would hold on every machine.
+    if (is_package && !is_pattern(value_) && begins_with_digit(item.as_string()) &&
+        !begins_with_digit(value_))
+      return fail(Errc::invalid_request, "the fact is a version, but '" + value_ + "' is not; write 3.0.15");
+    return matches_text(item.as_string(), is_package, rules);
+  }
   if (is_pattern(value_)) return matches_glob(value_, json::dump(item));
   if (item.kind() == Value::Kind::boolean) {
     const std::string word = lower_case(value_);

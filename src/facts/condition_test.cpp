@@ -96,5 +96,26 @@ TEST(Condition, what_would_select_the_wrong_machines_is_refused) {
   expect_verdicts(machine_with({{"a", "x,y"}}), "yes", {"a='x,y'"});
 }
 
+TEST(Condition, a_boot_time_is_compared_only_with_a_time_in_its_own_format) {
+  for (const char* text : {"boot_time>7d", "boot_time<30", "boot_time<yesterday", "boot_time<01.04.2026",
+                           "boot_time<2026-03-09 09:00", "boot_time<2026-03-09T11:00:00+02:00",
+                           "boot_time<2026-", "boot_time<202", "boot_time<''"})
+    EXPECT_FALSE(Condition::parse(text)) << text;
+  expect_verdicts(machine_with({{"boot_time", "2026-03-09T10:00:00Z"}}), "yes",
+                  {"boot_time<2027", "boot_time<2026-04", "boot_time>2026-03-09T09:59",
+                   "boot_time<=2026-03-09T10:00:00Z", "boot_time=2026-03-*"});
+}
+
+TEST(Condition, a_network_prefix_is_refused_because_it_would_equal_no_address) {
+  EXPECT_FALSE(Condition::parse("addresses!=10.0.1.0/24"));
+  expect_verdicts(machine_with({{"addresses", Value::array({"10.0.1.7"})}}), "yes", {"addresses=10.0.1.*"});
+}
+
+TEST(Condition, a_package_is_not_compared_with_a_word) {
+  const MachineFacts machine = machine_with({}, {{"packages.ssl", "3.0.15-1"}, {"packages.tex", "svn5-1"}});
+  expect_verdicts(machine, "the fact is a version", {"packages.ssl<v1.1", "packages.ssl!=installed"});
+  expect_verdicts(machine, "yes", {"packages.tex<svn6"});
+}
+
 }  // namespace
 }  // namespace p2p
