@@ -75,6 +75,18 @@ class Journal(unittest.TestCase):
             self.assertEqual((done.code, done.out), (2, ""), done)
             self.assertIn(text, done.err)
 
+    def test_an_unreachable_machine_is_named_once(self):
+        account = {"node_id": "web-2", "outcome": "unreachable", "error": {"message": "web-2: cannot connect"}}
+        with StubNode(lambda *_: (200, {"entries": [], "nodes": [account], "next_cursor": None})) as stub:
+            done = self.logs("--journal", "--coord", stub.at)
+        self.assertEqual((done.code, done.err), (7, "not included: web-2: cannot connect\n"))
+
+    def test_a_lost_connection_while_following_gives_no_advice_about_calls(self):
+        row = b'{"node": "web-2", "outcome": "unreachable", "reason": "web-2: the method may have run"}\n'
+        with StubNode(lambda *_: (200, row, {"Content-Type": "application/x-ndjson"})) as stub:
+            done = self.logs("--journal", "-f", "--coord", stub.at)
+        self.assertIn("--- web-2 is not followed for now: it cannot be reached ---\n", done.err)
+
     def test_older_releases_are_named(self):
         page = {"entries": [], "nodes": [{"node_id": "old-1", "outcome": "no_such_method"}], "next_cursor": None}
         for response, text in (((404, problem("not_found", 404)), "runs an older release that cannot read journals"),

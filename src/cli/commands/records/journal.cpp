@@ -37,12 +37,13 @@ Error with_release_hint(Error error, const P2PClient& client) {
           Value{{"hint", "upgrade that node, or connect to another one with --coord"}}};
 }
 
-/// Why a node gives no entries.
-std::string journal_failure_text(const Value& outcome, const Value& message) {
+/// Why a node gives no entries. The text does not begin with the node's name, which the caller prints.
+std::string journal_failure_text(const std::string& node, const Value& outcome, const Value& message) {
   if (outcome == Value("dead")) return "the machine is off, or its node is not running";
   if (outcome == Value("no_such_method"))
     return "it runs an older release that cannot read the journal; upgrade p2p_admin there";
-  return cell_text(message.is_string() ? message : outcome);
+  const std::string text = cell_text(message.is_string() ? message : outcome);
+  return text.starts_with(node + ": ") ? text.substr(node.size() + 2) : text;
 }
 
 /// Names on stderr the nodes of which entries are missing. Returns whether there are none.
@@ -56,7 +57,7 @@ bool report_missing_journals(const Invocation& args, CliContext& cli, const Valu
       missing["it did not respond in time; if it is up, narrow the search with --since or --unit"].push_back(
           node);
     else if (account["outcome"] != Value("ok"))
-      missing[journal_failure_text(account["outcome"], error["message"])].push_back(node);
+      missing[journal_failure_text(node, account["outcome"], error["message"])].push_back(node);
     else if (account["warning"].is_string())
       partial[cell_text(account["warning"])].push_back(node);
   }
@@ -88,8 +89,11 @@ class JournalPrinter {
       return remark(node + (silent_.erase(node) > 0 ? " is responding again; following its journal"
                                                     : " has joined; following its journal too"));
     silent_.insert(node);
-    remark(fmt::format("{} is not followed for now: {}", node,
-                       journal_failure_text(row["outcome"], row["reason"])));
+    // The message of a lost call advises checking its effect, but reading a journal has none.
+    const std::string why = row["outcome"] == Value("unreachable")
+                                ? "it cannot be reached"
+                                : journal_failure_text(node, row["outcome"], row["reason"]);
+    remark(fmt::format("{} is not followed for now: {}", node, why));
   }
 
  private:
