@@ -3,9 +3,11 @@
 #
 #   bin/                     p2p_admin, p2p_as_root
 #   lib/p2p_admin/           what the program starts and loads: libp2psdk.so, the host of isolated services, python/
+#   lib/python3/dist-packages/  the Python client, where Debian's python3 finds it if the prefix is /usr
 #   include/p2p_admin/       the SDK for C++: component p2p-admin-dev, like the next
 #   lib/cmake/p2p/           find_package(p2p)
 #   share/                   man pages and completions, made from the program's own texts
+#   share/ansible/collections/  the Ansible collection p2p_admin.cluster
 #   share/p2p_admin/monitoring/  a dashboard for Grafana, alerts for Prometheus
 #
 # src/cli/settings/environment.cpp finds these places from the program's own.
@@ -33,6 +35,9 @@ install(CODE "set(CMAKE_INSTALL_DO_STRIP ON)" COMPONENT p2p-admin-dev)
 install(TARGETS p2p_admin p2p_as_root DESTINATION bin)
 install(TARGETS p2p_service_host p2psdk DESTINATION ${private})
 install(DIRECTORY ${sdk}/python/service_framework DESTINATION ${private}/python PATTERN __pycache__ EXCLUDE)
+install(DIRECTORY ${sdk}/ansible/plugins/plugin_utils/p2p_client DESTINATION lib/python3/dist-packages PATTERN __pycache__ EXCLUDE)
+install(DIRECTORY ${sdk}/ansible/ DESTINATION share/ansible/collections/ansible_collections/p2p_admin/cluster
+  PATTERN __pycache__ EXCLUDE PATTERN tests EXCLUDE)
 install(DIRECTORY ${texts}/share DESTINATION .)
 install(DIRECTORY ${packaging}/monitoring DESTINATION share/p2p_admin)
 

@@ -1,4 +1,7 @@
-"""Packs the SDK for pip (PEP 517 and 660), with nothing but the standard library."""
+"""Packs the typed package beside this file for pip (PEP 517 and 660), with nothing but the standard library.
+
+sdk/client has a link to this file.
+"""
 
 import base64
 import hashlib
@@ -7,8 +10,8 @@ import re
 import tomllib
 import zipfile
 
-HERE = pathlib.Path(__file__).resolve().parent
-PACKAGE = HERE / "service_framework"
+HERE = pathlib.Path(__file__).absolute().parent
+PACKAGE = next(HERE.glob("*/py.typed")).parent
 
 
 def facts() -> tuple[str, str]:
@@ -48,4 +51,4 @@ def build_wheel(wheel_directory: str, config_settings: object = None, metadata_d
 
 def build_editable(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
     del config_settings, metadata_directory
-    return write_wheel(wheel_directory, {"p2p_service_framework.pth": f"{HERE}\n".encode()})
+    return write_wheel(wheel_directory, {f"{PACKAGE.name}.pth": f"{HERE}\n".encode()})

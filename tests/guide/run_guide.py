@@ -233,6 +233,9 @@ class Guide:
         clean = {name: os.environ[name] for name in KEPT if name in os.environ}
         clean["PATH"] = f"{PROGRAM.parent}:{STAND_INS}:{clean.get('PATH', '/usr/bin:/bin')}"
         clean.update(HOME=str(self.folder), P2P_COORD=f"127.0.0.1:{self.port}", NO_COLOR="1", no_proxy="127.0.0.1")
+        clean["ANSIBLE_COLLECTIONS_PATH"] = str(PROGRAM.parent / "share/ansible/collections")
+        if "p2p_client" in self.page:  # as if it were installed
+            clean.update(PYTHONPATH=str(ROOT / "sdk/client"), PYTHONDONTWRITEBYTECODE="1")
         if self.page.count("\n```cpp\n") > MANY:
             clean["P2P_SERVICES_COMPILER"] = str(QUICK_COMPILER)
         return clean

@@ -1,5 +1,5 @@
 # Every host against docs/protocol/service-host.md: conformance.py plays the node. And what else can be said of hosts
-# without one: the tests of the SDK in Python and of the example in Node.js.
+# without one: the tests of the SDK in Python and of the example in Node.js. The unit tests of the other Python packages are here too.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 set(seconds 120)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
@@ -22,6 +22,8 @@ target_link_libraries(p2p_conformance PRIVATE p2psdk)
 conforms(cpp $<TARGET_FILE:p2p_service_host> $<TARGET_FILE:p2p_conformance>)
 conforms(python ${Python3_EXECUTABLE} -s -m service_framework)
 host_test(python_sdk ${Python3_EXECUTABLE} -m unittest discover -s sdk/python/tests)
+host_test(python_client ${Python3_EXECUTABLE} -m unittest discover -s sdk/client/tests)
+host_test(ansible_plugins ${Python3_EXECUTABLE} -m unittest discover -s sdk/ansible/tests)
 
 find_program(NODE_JS node)
 if(NODE_JS)

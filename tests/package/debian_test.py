@@ -131,6 +131,8 @@ class InDebian(unittest.TestCase):
         node = self.start()
         self.assertEqual(node.call("hello.greet"), '"hello world"')
         self.assertIn("p2p-admin-dev", node.failure_of("native"))
+        self.assertEqual(self.inside("/usr/bin/python3", "-c", "import p2p_client; print(p2p_client.Cluster('db-1'))"),
+                         "Cluster('db-1:8001')\n")
 
         self.install(self.earlier("p2p-admin-dev"))
         before = self.version()

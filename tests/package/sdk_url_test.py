@@ -1,6 +1,7 @@
-"""The SDK from the URL of the repository: pip and CMake's FetchContent, both from a local clone."""
+"""The SDK and the Python client from the URL of the repository: pip and CMake's FetchContent, both from a local clone."""
 
 import os
+import shutil
 import subprocess
 import unittest
 
@@ -18,6 +19,12 @@ class Run(BaseService):
     async def greet(self) -> int:
         return self.node_id
 """
+TYPED_CLIENT = """from p2p_client import AsyncCluster, Cluster
+def code() -> str:
+    return Cluster().run("true", role="worker")[0].exit_code
+async def limit() -> None:
+    await AsyncCluster().run("true", timeout="5s")
+"""
 
 
 class FromUrl(unittest.TestCase):
@@ -29,7 +36,7 @@ class FromUrl(unittest.TestCase):
         for name in map(os.fsdecode, filter(None, files)):
             path = repository / name
             path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_bytes((ROOT / name).read_bytes())
+            shutil.copyfile(ROOT / name, path, follow_symlinks=False)
         git = ("git", "-C", repository, "-c", "user.name=test", "-c", "user.email=test@localhost")
         run("git", "init", "-q", "-b", "main", repository)
         run(*git, "add", "-A")
@@ -46,6 +53,18 @@ class FromUrl(unittest.TestCase):
         put(place / "main.py", TYPED)
         found = run("mypy", "--strict", "--python-executable", python, place / "main.py", code=1, cwd=place)
         self.assertIn('Incompatible return value type (got "str", expected "int")', found)
+
+    def test_pip_installs_the_typed_client_without_an_index(self):
+        place = temporary_folder(self)
+        run("python3", "-m", "venv", place / "venv")
+        python = place / "venv/bin/python"
+        run(python, "-m", "pip", "install", "--no-index", "--disable-pip-version-check",
+            f"git+{self.url}#subdirectory=sdk/client", env={"HOME": str(place)})
+        self.assertEqual(run(python, "-c", "import p2p_client as c; print(c.AsyncCluster('db-1'))", cwd=place),
+                         "AsyncCluster('db-1:8001')\n")
+        put(place / "main.py", TYPED_CLIENT)
+        found = run("mypy", "--strict", "--python-executable", python, place / "main.py", code=1, cwd=place)
+        self.assertRegex(found, r"main.py:3: error: Incompatible return value.*\n.*main.py:5: error: Argument \"timeout\"")
 
     def test_cmake_fetches_the_sdk_alone(self):
         project = temporary_folder(self)
