@@ -67,8 +67,8 @@ class JobStream final : public FollowedStream, private RpcCall {
     if (has_ended_) return later(&JobStream::end_job);
     const bool is_time_over = result || result.error().code() == Errc::timeout;  // of the method
     if (is_time_over) return later(&JobStream::start);
-    error_ = result.error().message();
     const Errc code = result.error().code();
+    error_ = Value{{"error", result.error().message()}, {"code", errc_name(code)}};
     const bool is_final =
         code == Errc::not_found || code == Errc::forbidden || code == Errc::method_not_found;
     if (is_final || ++retries_ > max_job_retries) return later(&JobStream::end_with_error);
@@ -88,7 +88,7 @@ class JobStream final : public FollowedStream, private RpcCall {
   void end_job() { finish_stream(); }
   void end_with_error() {
     std::string text;
-    add_object("error", json::dump(Value{{"error", error_}}), {}, text);
+    add_object("error", json::dump(error_), {}, text);
     send(text);
     finish_stream();
   }
@@ -98,7 +98,7 @@ class JobStream final : public FollowedStream, private RpcCall {
   FollowedJob query_;
   bool is_running_ = false, is_closed_ = false, has_ended_ = false;
   int retries_ = 0;
-  std::string error_;
+  Value error_;  // the last row of a stream that fails
   Executor::TimerId timer_ = 0;
   const std::shared_ptr<JobStream*> self_;
 };

@@ -8,6 +8,16 @@ import unittest
 from machines import MachinesTest, wait_for
 
 NGINX = "[Service]\nExecStart=/bin/sleep infinity\n"
+CLIENT = """
+from p2p_client import Cluster, Forbidden
+with Cluster() as cluster:
+    print(cluster.run("echo $(id -un):$(cat)", stdin="in", label="team=shop", user="shop").check()[0].stdout, end="")
+    print([(each.node, each.ok) for each in cluster.cp("/etc/hostname", ":from-python", role="worker", user="shop")])
+    try:
+        cluster.run("id", node="web-1", user="root")
+    except Forbidden as error:
+        print(error.code)
+"""
 
 
 class Rules(MachinesTest):
@@ -60,6 +70,12 @@ class Rules(MachinesTest):
         self.assertNotIn("Started billing", row["result"]["stdout"])
         self.assertIn("needs role admin", self.refusal(f"{line} restart billing --node web-1"))
 
+    def test_the_installed_python_client_works_under_the_account_of_the_rule(self):
+        self.user("pia", *(f"{action} --label team=shop --as shop" for action in ("run", "cp")))
+        self.assertEqual(self.ctl.run("runuser -l pia -c python3", CLIENT).out,
+                         "shop:in\n[('web-1', True), ('web-2', False)]\nforbidden\n")
+        self.assertEqual(self.web.run("stat -c %U /home/shop/from-python").out, "shop\n")
+
     def test_commands_copies_and_shells_run_under_the_account_of_the_rule(self):
         rules = [f"{action} --node web-1 --as {account}" for action in ("run", "cp", "shell") for account in ("shop", "twin")]
         dan, ida = self.user("dan", *rules), self.user("ida", rules[4])
@@ -92,7 +108,9 @@ class Rules(MachinesTest):
 
     def test_removing_a_rule_ends_her_job_and_her_shell(self):
         kim = self.user("kim", "run --node web-1 --as shop", "shell --node web-1 --as shop")
-        self.ctl.run(f"{kim} run --node web-1 --as shop --detach -- sleep 1001")
+        job = self.ctl.start(f"{kim} run --node web-1 --as shop -- 'echo begun; sleep 1001'", stdout=subprocess.PIPE,
+                             stderr=subprocess.PIPE, text=True)
+        self.assertIn("begun", job.stdout.readline())
         shell = self.ctl.start(f"{kim} shell web-1 --as shop", stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
                                stderr=subprocess.DEVNULL)
         self.addCleanup(shell.communicate, timeout=30)
@@ -104,6 +122,8 @@ class Rules(MachinesTest):
             self.assertTrue(self.web.succeeds(command))
             self.ctl.run(f"p2p_admin allow rm {rule['id']}")
             wait_for(f"the end of {rule['action']}", lambda command=command: not self.web.succeeds(command), 15)
+        self.assertIn("removing a rule cancels the jobs", job.communicate(timeout=30)[1])
+        self.assertEqual(job.returncode, 4)
 
 
 if __name__ == "__main__":

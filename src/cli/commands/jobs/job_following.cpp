@@ -20,6 +20,16 @@ Error lost_error(const std::string& job, Error why) {
   return std::move(why).with("hint", "the job continues; to reattach: p2p_admin jobs attach " + job);
 }
 
+/// Why the stream of a job has ended early. Earlier releases send no `code`.
+Error stream_error(const std::string& job, const Value& code, const std::string& why) {
+  if (code == Value(errc_name(Errc::forbidden)))
+    return Error(Errc::forbidden, "you may no longer read job " + job + ": " + why)
+        .with("hint",
+              "removing a rule cancels the jobs that it allowed; list your rules: p2p_admin allow ls");
+  return lost_error(job,
+                    Error(Errc::node_unreachable, "the node that stores the job does not respond: " + why));
+}
+
 JobView view_of(const Invocation& args) {
   if (wants_raw_view(args)) return JobView::raw;
   return args.values_of("group").empty() ? JobView::lines : JobView::groups;
@@ -93,8 +103,7 @@ bool JobReader::take_row(const ByteRow& stored) {
   if (!row || row->find("end") != nullptr)
     return true;  // of the stream: the node stops, the token has expired
   if (const Value& why = (*row)["error"]; why.is_string() && row->find("node_id") == nullptr) {
-    keeper_error_ =
-        Error(Errc::node_unreachable, "the node that stores the job does not respond: " + why.as_string());
+    keeper_error_ = stream_error(id_, (*row)["code"], why.as_string());
     return true;
   }
   if (std::exchange(lost_since_, std::nullopt)) cli_.terminal.note("--- reconnected ---\n");
@@ -145,7 +154,7 @@ Result<Value> JobReader::follow(NodeSession& session) {
           Errc::unauthenticated, "your token was revoked, which cancels the jobs that were started with it",
           Value{
               {"hint", "if you still have access, see the job's result with: p2p_admin jobs attach " + id_}});
-    if (keeper_error_) return fail(lost_error(id_, *keeper_error_));
+    if (keeper_error_) return fail(*keeper_error_);
     if (!read && fall_back_to_lines(read.error())) continue;
     if (!read && !may_pass(read.error())) return fail(read.error());
     const Instant now = cli_.clock.now();
