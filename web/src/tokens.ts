@@ -1,5 +1,8 @@
 // The tokens that open the cluster. Nodes store no access token, but their audit logs tell which were issued and revoked.
 import type { Account } from './model.ts';
+import { texts } from './texts.ts';
+
+const t = texts({ en: { uses: { one: '1 use left', other: '{n} uses left' } }, ru: { uses: 'осталось использований: {n}' } });
 
 export interface AuditRecord {
   seq: number;
@@ -65,6 +68,6 @@ export function otherTokens(users: User[], enrolments: Enrolment[]): Token[] {
   const nobody = { by: '', node: '' };
   return [
     ...users.flatMap((user) => (user.api_keys ?? []).map((key) => ({ ...nobody, kind: 'key' as const, id: key.id, subject: user.name, rights: user.role, until: key.expires }))),
-    ...enrolments.map((one) => ({ ...nobody, kind: one.purpose === 'join' ? ('join' as const) : ('claim' as const), id: one.id, subject: '', rights: `× ${one.uses_left}`, until: one.expires })),
+    ...enrolments.map((one) => ({ ...nobody, kind: one.purpose === 'join' ? ('join' as const) : ('claim' as const), id: one.id, subject: '', rights: t('uses', { n: one.uses_left }), until: one.expires })),
   ];
 }

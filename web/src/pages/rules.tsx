@@ -48,12 +48,12 @@ export function Rules({ users }: { users: User[] }) {
   const remove = ({ id, user, action, machines }: Rule) =>
     ask({ title: t('removeTitle'), effect: t('removeEffect', { user, action }), nodes: machines, command: `p2p_admin allow rm ${id}`, run: async () => changed(await (await send('DELETE', path`/admin/rules/${id}`)).json()) });
   const columns: Column<Rule>[] = [
-    { id: 'user', title: t('user'), value: (rule) => rule.user },
+    { id: 'user', title: t('user'), value: (rule) => rule.user, cell: (rule) => <>{rule.user}{rule.warnings.length > 0 && <span class="bad" aria-hidden="true"> ▲</span>}</> },
     { id: 'action', title: t('action'), value: (rule) => [rule.action, ...rule.ports].join(' ') },
     { id: 'as', title: t('account'), value: (rule) => rule.as },
     { id: 'selects', title: t('selects'), value: (rule) => [...rule.nodes, ...rule.labels].join(' '), cell: (rule) => <><code>{rule.nodes.join(' ')}</code> {rule.labels.map((label) => <span key={label} class="chip">{label}</span>)}</> },
     { id: 'machines', title: t('machines'), value: (rule) => rule.machines.join(' '), cell: (rule) => <span class="wrap">{rule.machines.length > 0 ? <Names of={rule.machines} most={3} /> : '–'}</span> },
-    { id: 'warnings', title: t('warnings'), value: (rule) => rule.warnings.join('\n'), cell: (rule) => <span class="wrap bad">{rule.warnings.map((warning) => `▲ ${warning}`).join('\n')}</span> },
+    { id: 'warnings', title: t('warnings'), value: (rule) => rule.warnings.join('\n'), cell: (rule) => <span class={rule.warnings.length > 0 ? 'wrap long bad' : ''}>{rule.warnings.map((warning) => `▲ ${warning}`).join('\n')}</span> },
     { id: 'remove', title: '', value: () => '', cell: (rule) => <button type="button" onClick={() => remove(rule)}>{t('remove')}</button> },
   ];
   return (
