@@ -129,7 +129,7 @@ void ServiceRegistry::try_start(Slot& at) {
                         if (std::exchange(late.has_waited_long, true)) return;
                         log_.warn("Registry",
                                   "{} has not started after 30 s: it must {}, which is not running; it "
-                                  "starts as soon as that service runs",
+                                  "depends on that service, and starts as soon as that service runs",
                                   late.service, late.step);
                       });
     return;

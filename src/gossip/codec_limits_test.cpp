@@ -182,11 +182,11 @@ TEST(CodecLimits, a_message_that_decompresses_over_the_limit_is_refused) {
   const auto user = [](std::size_t size) { return compressed("\x08" + Bytes(size, 'a')); };
   EXPECT_EQ(datagram_refusal(user(packet_limit - 1)), "accepted");
   EXPECT_EQ(datagram_refusal(user(packet_limit)),
-            "the compressed gossip message inflates to more than 65536 bytes");
+            "the compressed gossip message expands to more than 65536 bytes");
   const Bytes stream = compressed(push_pull(0, {}, 5'000, Bytes(5'000, 's')));
   EXPECT_TRUE(decode_stream(stream, 6'000));
   EXPECT_EQ(decode_stream(stream, 5'000).error().message(),
-            "the compressed gossip message inflates to more than 5000 bytes");
+            "the compressed gossip message expands to more than 5000 bytes");
 }
 
 TEST(CodecLimits, unknown_compression_algorithms_are_refused) {

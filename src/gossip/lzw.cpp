@@ -58,7 +58,7 @@ class Decoder {
                     "malformed gossip message: the compressed data uses an undefined code");
       if (!emit(code))
         return fail(Errc::too_large,
-                    fmt::format("the compressed gossip message inflates to more than {} bytes", limit_));
+                    fmt::format("the compressed gossip message expands to more than {} bytes", limit_));
       grow(code);
     }
   }

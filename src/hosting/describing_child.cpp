@@ -80,9 +80,10 @@ HostingResult<Value> DescribingChild::parse_result(const ChildResult& end, const
                     end.signal, ::sigabbrev_np(end.signal), when, last_lines));
   Result<Value> description = json::parse(output);
   if (end.exit_code != 0 || !description || !description->is_object())
-    return failed_step("load", fmt::format("the service exited with status {}{}; look for an exit in its "
-                                           "constructor, destructor or global code{}",
-                                           end.exit_code, when, last_lines));
+    return failed_step("load",
+                       fmt::format("the service exited with status {}{}; look for a call to exit() in its "
+                                   "constructor, its destructor or the initialisers of global variables{}",
+                                   end.exit_code, when, last_lines));
   const Value* error = description->find("error");
   if (error == nullptr) return *std::move(description);
   FailureReason reason{"load", error->as_string(), {}, 0, 0, {}};
