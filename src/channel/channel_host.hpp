@@ -57,6 +57,7 @@ struct ChannelKind {
   /// On both nodes, first of all, for a caller who is not an admin: returns what Rights::admit does. Without it, only admins
   /// may open this kind.
   std::function<Result<CallerPtr>(const ChannelRequest& request)> admit{};
+  int protocol_level = 4;  ///< from which nodes have this kind
 };
 
 class ChannelHost {

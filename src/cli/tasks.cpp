@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "exec/exec_task.hpp"
 #include "files/files_task.hpp"
 #include "gateway/forward_task.hpp"
 #include "jobs/command_task.hpp"
@@ -10,7 +11,8 @@
 namespace p2p {
 
 std::span<const TaskKind> task_kinds() {
-  static constexpr std::array<TaskKind, 5> kinds{{{"command", &serve_command},
+  static constexpr std::array<TaskKind, 6> kinds{{{"command", &serve_command},
+                                                  {"exec", &serve_exec},
                                                   {"files", &serve_files},
                                                   {"shell", &serve_shell},
                                                   {"recording", &serve_recording},

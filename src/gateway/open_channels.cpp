@@ -15,13 +15,12 @@ Value audited_params(const ChannelRequest& request) {
   return params;
 }
 
-Result<void> check_other_node(const NodeContext& node, const std::string& id) {
-  constexpr std::int64_t channel_level = 4;  // the protocol level from which nodes accept channels
+Result<void> check_other_node(const NodeContext& node, const std::string& id, const ChannelKind& kind) {
   const ClusterViewPtr machines = node.peers.machines();
   const ClusterMember* const machine = machines->find(id);
   if (machine == nullptr) return fail(Errc::node_not_found, "no node " + id.substr(0, 255));
   if (!machine->is_living()) return fail(Errc::node_unreachable, id + ": the machine is off or unreachable");
-  if (protocol_level_of(node.view.row_of(*machine)) < channel_level)
+  if (protocol_level_of(node.view.row_of(*machine)) < kind.protocol_level)
     return fail(Errc::unavailable, id + " runs an earlier release, which lacks this command; upgrade it");
   return {};
 }
@@ -90,7 +89,8 @@ void OpenChannels::reach(Number number) {
 
 void OpenChannels::pass_on(Number number, const Opening& opening) {
   const ChannelRequest& request = opening.request;
-  if (auto checked = check_other_node(node_, request.node); !checked) return close(number, checked.error());
+  if (auto checked = check_other_node(node_, request.node, *node_.channels.find(opening.kind)); !checked)
+    return close(number, checked.error());
   Value body{{"kind", opening.kind},
              {"id", request.id},
              {"as", request.user},

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "audit/exec_actions.hpp"
 #include "base/json.hpp"
 #include "base/lower_case.hpp"
 #include "records/audit_match.hpp"
@@ -125,7 +126,9 @@ std::vector<Value> OwnRecords::read_audit(const system_service::AuditFilter& fil
   };
   UnfinishedCalls calls;
   query.filter = [&](std::string_view line) {
-    return calls.is_shown(line) && is_after_end(line) && (!matches || matches(line));
+    // exec.end sums up the commands that have ended. One playbook would otherwise fill many pages.
+    return calls.is_shown(line) && is_after_end(line) && (!matches || matches(line)) &&
+           (!filter.action.empty() || action_of_audit_line(line) != audit_exec_command_action);
   };
   query.limit = static_cast<std::size_t>(filter.limit);
   const Result<std::vector<std::string>> lines = sources_.audit.read_latest(query);

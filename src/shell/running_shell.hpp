@@ -6,8 +6,8 @@
 
 #include <deque>
 
+#include "channel/blocked_signals.hpp"
 #include "channel/channel.hpp"
-#include "shell/blocked_signals.hpp"
 #include "shell/shell_process.hpp"
 #include "shell/shell_stream.hpp"
 

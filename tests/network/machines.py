@@ -22,7 +22,7 @@ import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "api")]
-from node import COMPILER, HEALTHY_HOST, PROGRAM, as_files, kept_builds, sanitizer_report
+from node import COMPILER, HEALTHY_HOST, PROGRAM, as_files, kept_builds, libc, sanitizer_report
 from wire import until
 
 PATH = os.environ.get("PATH", "") + ":/usr/sbin:/sbin"
@@ -288,5 +288,16 @@ WHY_NOT = why_not()
 
 
 @unittest.skipIf(WHY_NOT, WHY_NOT)
+@contextlib.contextmanager
+def network_of(machine):
+    """Within the block, this thread uses the network of that machine."""
+    with open("/proc/thread-self/ns/net") as before, open(f"/run/netns/{machine.space}") as wanted:
+        assert libc.setns(wanted.fileno(), 0) == 0
+        try:
+            yield
+        finally:
+            assert libc.setns(before.fileno(), 0) == 0
+
+
 class NetworkCase(unittest.TestCase):
     """Skipped where there can be no machines."""

@@ -48,8 +48,9 @@ RULES = {
 OWN_JOBS = {"list_jobs", "get_job", "read_job", "cancel_job"}
 METHODS = {"run": OWN_JOBS, "reboot": OWN_JOBS, "logs": {"read_journal"}, "unit": {"service_action"},
            "call": {"get_process_info"}}
-CHANNELS = {"run": {"input"}, "shell": {"shell", "recording"}, "cp": {"files"}, "forward": {"forward"}}
+CHANNELS = {"run": {"input", "exec"}, "shell": {"shell", "recording"}, "cp": {"files"}, "forward": {"forward"}}
 CHANNEL_QUERIES = {
+    "exec": {"as": "nobody"},
     "shell": {"as": "nobody"},
     "recording": {"params": '{"id":"abc"}'},
     "files": {"as": "nobody", "params": '{"to":"/tmp/x"}'},

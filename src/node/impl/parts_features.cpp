@@ -2,6 +2,7 @@
 
 #include "control/control.hpp"
 #include "deploy/deploy.hpp"
+#include "exec/exec_feature.hpp"
 #include "facts/facts_feature.hpp"
 #include "files/files_feature.hpp"
 #include "gateway/gateway_feature.hpp"
@@ -27,8 +28,9 @@ Result<void> P2PAdminSystem::Parts::install_features() {
     });
   };
   const auto records = [this](NodeContext& given) { return install_records(given, loop); };
+  const auto exec = [this](NodeContext& given) { return install_exec(given, loop); };
   const std::vector<std::function<Installed(NodeContext&)>> all{
-      records,         install_jobs,   install_gateway, install_files,   install_shell,
+      records,         install_jobs,   install_gateway, install_files,   install_shell, exec,
       install_control, install_deploy, install_facts,   install_history, reachability};
   for (const auto& install : all) {
     Installed feature = install(*context);

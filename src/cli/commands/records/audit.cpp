@@ -312,7 +312,8 @@ Command audit_command() {
           .description =
               "Prints one line for each action that requires the operator or admin role, such as running a "
               "command or restarting a unit. The newest record is last. -o wide adds the user's role and "
-              "address, and the trace id.\n"
+              "address, and the trace id. An Ansible play has one line for each machine; to list its "
+              "commands, add --action exec.command.\n"
               "Exits with status 7 if the records of a selected node could not be fetched.",
           .prints_list = true};
 }

@@ -6,6 +6,7 @@
 
 #include "base/json.hpp"
 #include "base/log.hpp"
+#include "cli/commands/records/audit_exec.hpp"
 #include "cli/output/csv.hpp"
 #include "cli/output/log_lines.hpp"
 #include "state/ownership.hpp"
@@ -138,6 +139,7 @@ std::string text_of_act(const Value& record) {
   if (action == "token.issue" && record["jti"].is_string())
     return fmt::format("token.issue {}, id {}", object, cell_text(record["jti"]));
   if (action == "channel.shell" || action == "shell.end") return text_of_shell(record);
+  if (is_exec_record(record)) return text_of_exec(record);
   if (action == "channel.recording")
     return fmt::format("read the recording {} on {}", cell_text(record["params"]["params"]["id"]), object);
   if (action.starts_with("channel.")) {
@@ -200,7 +202,7 @@ std::string AuditLines::text(const Value& all_records, const TableStyle& style) 
   };
   remember_jobs(all_records);
   Value records = Value::array();
-  for (const Value& record : all_records.as_array())
+  for (const Value& record : style.wide ? all_records.as_array() : merge_exec_records(all_records.as_array()))
     if (style.wide || !is_told_by_job(record)) records.push_back(record);
   for (const Value& record : records.as_array()) {
     widen(time_, local_day_and_time_text(record["ts"], style.now));

@@ -17,7 +17,7 @@ namespace p2p {
 class AuditLines {
  public:
   /// The lines of these records, oldest first, each with a line end; the first ones have a heading above them. What a job
-  /// started on each of its nodes has lines of its own only in a wide table.
+  /// started on each of its nodes has lines of its own only in a wide table, and so do the channels of an Ansible play.
   [[nodiscard]] std::string text(const Value& all_records, const TableStyle& style);
 
   /// The same for -o csv, with all records.

@@ -26,6 +26,35 @@ TEST(AuditLines, the_end_of_a_job_tells_a_failure_from_a_command_that_did_not_ru
   EXPECT_EQ(text_of_act(record("job.end", "j", end)), "1 of 3 ok, failed on web-1, not run on db-1: job j");
 }
 
+TEST(AuditLines, a_play_has_one_line_for_each_machine_whatever_its_channels) {
+  const auto channel = [](const char* node, const char* outcome, Value group = "g") {
+    const Value params{{"id", "c"}, {"as", "root"}, {"params", Value{{"title", "play"}, {"group", group}}}};
+    return record("channel.exec", node, params).set("node", "hub").set("outcome", outcome);
+  };
+  const auto summary = [](const char* first, const char* last, Value failed) {
+    return record("exec.end", "web-1",
+                  {{"title", "play"},
+                   {"group", "g"},
+                   {"steps", 3},
+                   {"first_step", first},
+                   {"last_step", last},
+                   {"failed_steps", failed.size()},
+                   {"failed_names", failed}})
+        .set("outcome", "ended");
+  };
+  const Value records =
+      Value::array({summary("a", "reboot", Value::array()), channel("web-1", "closed"),
+                    channel("web-1", "node_unreachable"), channel("db-1", "node_unreachable"),
+                    summary("reboot", "z", Value::array({"Check\x1b[2J"})), channel("web-1", "closed"),
+                    channel("web-2", "invalid_params", 7)});
+  const std::string lines = AuditLines().text(records, {});
+  EXPECT_EQ(std::ranges::count(lines, '\n'), 4) << lines;
+  EXPECT_THAT(lines, testing::ContainsRegex(
+                         "web-1 +ended +play as root: 5 tasks, 1 with a non-zero exit status: Check"));
+  EXPECT_THAT(lines, testing::ContainsRegex("db-1 +node_unreachable +play as root\n"));
+  EXPECT_FALSE(lines.contains('\x1b'));
+}
+
 TEST(AuditLines, an_act_reads_like_the_command_that_did_it) {
   EXPECT_EQ(text_of_act(record("rpc", "system/execute_command@web-1", {{"command", "apt-get update"}})),
             "run -- apt-get update");

@@ -10,8 +10,8 @@
 
 #include <termios.h>
 
+#include "channel/blocked_signals.hpp"
 #include "cli/output/terminal.hpp"
-#include "shell/blocked_signals.hpp"
 #include "shell/recorder.hpp"
 
 namespace p2p {
