@@ -15,6 +15,9 @@ set_target_properties(p2p_admin PROPERTIES BUILD_RPATH "$ORIGIN" INSTALL_RPATH "
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/sdk)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/sdk/cpp/include ${CMAKE_BINARY_DIR}/sdk/include SYMBOLIC)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/sdk/python ${CMAKE_BINARY_DIR}/sdk/python SYMBOLIC)
+set(collections ${CMAKE_BINARY_DIR}/share/ansible/collections/ansible_collections/p2p_admin)
+file(MAKE_DIRECTORY ${collections})
+file(CREATE_LINK ${PROJECT_SOURCE_DIR}/sdk/ansible ${collections}/cluster SYMBOLIC)
 # The linker keeps the first copy of an inline function that several folders have compiled. The hot folders come first, so
 # that it is not the copy that was compiled for size.
 if(P2P_RELEASE)
