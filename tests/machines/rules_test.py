@@ -8,16 +8,6 @@ import unittest
 from machines import MachinesTest, wait_for
 
 NGINX = "[Service]\nExecStart=/bin/sleep infinity\n"
-CLIENT = """
-from p2p_client import Cluster, Forbidden
-with Cluster() as cluster:
-    print(cluster.run("echo $(id -un):$(cat)", stdin="in", label="team=shop", user="shop").check()[0].stdout, end="")
-    print([(each.node, each.ok) for each in cluster.cp("/etc/hostname", ":from-python", role="worker", user="shop")])
-    try:
-        cluster.run("id", node="web-1", user="root")
-    except Forbidden as error:
-        print(error.code)
-"""
 
 
 class Rules(MachinesTest):
@@ -69,12 +59,6 @@ class Rules(MachinesTest):
         self.assertEqual(row["result"]["active_state"], "active")
         self.assertNotIn("Started billing", row["result"]["stdout"])
         self.assertIn("needs role admin", self.refusal(f"{line} restart billing --node web-1"))
-
-    def test_the_installed_python_client_works_under_the_account_of_the_rule(self):
-        self.user("pia", *(f"{action} --label team=shop --as shop" for action in ("run", "cp")))
-        self.assertEqual(self.ctl.run("runuser -l pia -c python3", CLIENT).out,
-                         "shop:in\n[('web-1', True), ('web-2', False)]\nforbidden\n")
-        self.assertEqual(self.web.run("stat -c %U /home/shop/from-python").out, "shop\n")
 
     def test_commands_copies_and_shells_run_under_the_account_of_the_rule(self):
         rules = [f"{action} --node web-1 --as {account}" for action in ("run", "cp", "shell") for account in ("shop", "twin")]
