@@ -31,6 +31,7 @@ Result<NodeTls> NodeTls::open(const StateDir& state, CertificateIdentity self,
   if (auto loaded = tls.load_ca(state); !loaded) return fail(std::move(loaded.error()));
   Result<std::optional<NodeCertificate>> saved = read_node_certificate(state, tls.self_.node_id);
   if (!saved) return fail(std::move(saved.error()));
+  std::string still_valid;
   if (*saved) {
     const Result<CertificateInfo> info = read_certificate((*saved)->certificate);
     if (!info) return fail(info.error());
@@ -40,6 +41,8 @@ Result<NodeTls> NodeTls::open(const StateDir& state, CertificateIdentity self,
       if (auto used = tls.use((*saved)->certificate); !used) return fail(std::move(used.error()));
       return tls;
     }
+    if (info->identity == tls.self_ && info->valid_from <= now && now < info->valid_until)
+      still_valid = (*saved)->certificate;
   }
   if (!tls.ca_)
     return fail(Errc::unauthenticated,
@@ -47,7 +50,11 @@ Result<NodeTls> NodeTls::open(const StateDir& state, CertificateIdentity self,
                 Value{{"hint",
                        "on the coordinator: p2p_admin token join; then here: p2p_admin worker --coord "
                        "HOST:PORT --join-token TOKEN"}});
-  if (auto issued = tls.issue(state, hosts, now); !issued) return fail(std::move(issued.error()));
+  Result<void> ready = tls.issue(state, hosts, now);
+  // A full disk must not keep the coordinator down. CertificateRenewal retries if a new certificate is needed.
+  if (!ready && ready.error().detail()["reason"] == Value("disk_full") && !still_valid.empty())
+    ready = tls.use(still_valid);
+  if (!ready) return fail(std::move(ready.error()));
   return tls;
 }
 
