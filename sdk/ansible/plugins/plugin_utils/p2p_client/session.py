@@ -21,6 +21,7 @@ from .settings import Settings, find_settings
 from .waiting import after, sleep
 
 _FIRST_PAUSE, _LONGEST_PAUSE = 0.1, 5.0
+_UNKNOWN_TO_NODE = ("unknown member", "unknown query parameter", "unknown path")
 _METHOD_ROUTES = ("/rpc", "/local/call/", "/mcp")
 
 
@@ -130,7 +131,7 @@ class Session:
             endpoint.release(response)
         if not error:
             return response
-        if error.code == "invalid_request" and error.message.startswith(("unknown member", "unknown query parameter")):
+        if error.code in ("invalid_request", "not_found") and error.message.startswith(_UNKNOWN_TO_NODE):
             error.hint = error.hint or f"{endpoint.address} may run an earlier release; upgrade it"
         effect = effect_of(error, request.path)
         is_refused = error.code == "unauthenticated" and (

@@ -1,0 +1,34 @@
+"""The Python client as the package installs it, for a user whose rules name an account."""
+
+import unittest
+
+from machines import MachinesTest
+
+CLIENT = """
+from p2p_client import Cluster, Forbidden
+with Cluster() as cluster:
+    print(cluster.run("echo $(id -un):$(cat)", stdin="in", label="team=shop", user="shop").check()[0].stdout, end="")
+    print(sorted(each.node for each in cluster.cp("/etc/hostname", ":from-python", user="shop") if each.ok))
+    try:
+        cluster.run("id", node="web-1", user="root")
+    except Forbidden as error:
+        print(error.code)
+"""
+
+
+class PythonClient(MachinesTest):
+    def test_it_works_under_the_account_of_the_rule(self):
+        ctl, web = self.cluster(workers=1)
+        web.run("useradd -m shop")
+        ctl.run('useradd -m pia && runuser -l pia -c "$(p2p_admin user add pia --role viewer -q)"')
+        ctl.run("p2p_admin label web-1 team=shop")
+        for action in ("run", "cp"):
+            ctl.run(f"p2p_admin allow pia {action} --label team=shop --as shop")
+        self.assertEqual(ctl.run("runuser -l pia -c python3", CLIENT).out, "shop:in\n['web-1']\nforbidden\n")
+        self.assertEqual(web.run("stat -c %U /home/shop/from-python").out, "shop\n")
+        ctl.run("ls /usr/lib/python3/dist-packages/p2p_client/__pycache__/cluster.*.pyc")
+        ctl.run("dpkg --remove p2p-admin && test ! -e /usr/lib/python3/dist-packages/p2p_client")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
