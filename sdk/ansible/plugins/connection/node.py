@@ -157,7 +157,7 @@ class Connection(ConnectionBase):
         stderr = bytearray()
         with Request(RUN_FOLDER, self._run_request()) as request:
             request.send(wire.INPUT, (line or ":").encode(errors="surrogateescape"))
-            result = self._become(request, write, stderr) if becomes else None
+            result = self._await_become(request, write, stderr) if becomes else None
             if not result:
                 request.feed(chunks)
             while not result:
@@ -173,7 +173,7 @@ class Connection(ConnectionBase):
                               "which is now closed; redirect its output, or use async")
         return result["status"], bytes(stderr)
 
-    def _become(self, request, write, stderr):
+    def _await_become(self, request, write, stderr):
         """Returns when the command itself has started, or with the message `exit` if the become program has given up."""
         password = self.become.get_option("become_pass", playcontext=self._play_context)
         dialogue = BecomeDialogue(self.become, str(password).encode(errors="surrogateescape") if password else None)
