@@ -34,7 +34,7 @@ options:
     env: [{name: ANSIBLE_REMOTE_USER}]
     cli: [{name: user}]
     keyword: [{name: remote_user}]
-    vars: [{name: ansible_user}]
+    vars: [{name: ansible_user}, {name: ansible_ssh_user}]
   sandbox:
     description: Runs tasks under the node's own account, inside its sandbox, instead of I(remote_user). Needs no root socket.
     type: bool

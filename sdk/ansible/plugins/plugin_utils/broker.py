@@ -11,6 +11,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import resource
 import select
 import shutil
 import signal
@@ -26,6 +27,7 @@ from idle_channels import IdleChannels, Key
 WATCH_SECONDS = 0.1      # how long the broker may outlive Ansible
 PING_SECONDS = 5         # after which a kept channel is replaced
 OPEN_RETRIES = 2         # of opening a channel; each delays the report of a machine that is off
+DESCRIPTORS = 4096       # two for each fork of Ansible and one for each idle channel; macOS starts with 256
 HEARTBEAT_SECONDS = 10   # a node sends a frame at least this often while a command runs
 
 
@@ -169,6 +171,9 @@ def is_running(pid: int) -> bool:
 
 def main(listener: socket.socket, ansible: int, link: str) -> None:
     broker = Broker()
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    with contextlib.suppress(ValueError, OSError):   # the hard limit is lower
+        resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, DESCRIPTORS), hard))
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     listener.settimeout(WATCH_SECONDS)
     try:
