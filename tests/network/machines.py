@@ -287,7 +287,6 @@ def cluster(*names, v6=False, services=None, spare=()):
 WHY_NOT = why_not()
 
 
-@unittest.skipIf(WHY_NOT, WHY_NOT)
 @contextlib.contextmanager
 def network_of(machine):
     """Within the block, this thread uses the network of that machine."""
@@ -299,5 +298,6 @@ def network_of(machine):
             assert libc.setns(before.fileno(), 0) == 0
 
 
+@unittest.skipIf(WHY_NOT, WHY_NOT)
 class NetworkCase(unittest.TestCase):
     """Skipped where there can be no machines."""
