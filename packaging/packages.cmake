@@ -10,7 +10,8 @@ set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${CPACK_P2P_LIBRARIES})
 set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_DEPENDS "adduser, python3 (>= 3.11)")
-set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_RECOMMENDS python3-venv)   # for services with a requirements.txt
+# For services with a requirements.txt, and for logins in the Python client. A node needs neither.
+set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_RECOMMENDS "python3-venv, python3-cryptography")
 set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SUGGESTS "p2p-admin-dev, redis-server")
 set(CPACK_DEBIAN_P2P-ADMIN_DESCRIPTION "commands and remote calls on a fleet of machines
 One program runs on every machine. It finds the others, runs the services that

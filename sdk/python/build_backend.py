@@ -22,6 +22,7 @@ def facts() -> tuple[str, str]:
     metadata = (
         f"Metadata-Version: 2.1\nName: {project['name']}\nVersion: {found[1]}\nSummary: {project['description']}\n"
         f"Requires-Python: {project['requires-python']}\nLicense: Apache-2.0\n")
+    metadata += "".join(f"Requires-Dist: {each}\n" for each in project.get("dependencies", ()))
     return f"{project['name'].replace('-', '_')}-{found[1]}", metadata
 
 

@@ -3,6 +3,7 @@
 import asyncio
 import concurrent.futures
 import contextlib
+import importlib.util
 import os
 import pathlib
 import random
@@ -20,6 +21,7 @@ from machines import NetworkCase, cluster, done, network_of
 from wire import until
 
 BINARY = random.Random(1).randbytes(5_000_000)
+DEBIANS_PYTHON = "/usr/bin/python3"  # for which ./run installs cryptography
 
 
 class PythonClient(NetworkCase):
@@ -112,7 +114,7 @@ class PythonClient(NetworkCase):
         running = self.pool.submit(client.run, f"touch {self.mark}; sleep 60", node="web1")
         until(self.mark.exists, "the command runs")
         self.ctl.run("user", "rm", "eve")
-        with contextlib.suppress(p2p.Unauthenticated):  # unless the end of the job arrives first
+        with contextlib.suppress(p2p.OutcomeUnknown):  # unless the end of the job arrives first
             self.assertEqual(running.result(30)[0].status, "cancelled")
         self.assertRaises(p2p.Unauthenticated, client.nodes)
 
@@ -140,4 +142,6 @@ class PythonClient(NetworkCase):
 
 
 if __name__ == "__main__":
+    if not importlib.util.find_spec("cryptography") and sys.executable != DEBIANS_PYTHON:
+        os.execv(DEBIANS_PYTHON, [DEBIANS_PYTHON, "-B", *sys.argv])
     unittest.main(verbosity=2)

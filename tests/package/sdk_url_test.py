@@ -56,10 +56,11 @@ class FromUrl(unittest.TestCase):
 
     def test_pip_installs_the_typed_client_without_an_index(self):
         place = temporary_folder(self)
-        run("python3", "-m", "venv", place / "venv")
+        run("/usr/bin/python3", "-m", "venv", "--system-site-packages", place / "venv")   # has Debian's cryptography
         python = place / "venv/bin/python"
-        run(python, "-m", "pip", "install", "--no-index", "--disable-pip-version-check",
-            f"git+{self.url}#subdirectory=sdk/client", env={"HOME": str(place)})
+        installed = run(python, "-m", "pip", "install", "--no-index", "--disable-pip-version-check",
+                        f"git+{self.url}#subdirectory=sdk/client", env={"HOME": str(place)})
+        self.assertIn("Requirement already satisfied: cryptography", installed)
         self.assertEqual(run(python, "-c", "import p2p_client as c; print(c.AsyncCluster('db-1'))", cwd=place),
                          "AsyncCluster('db-1:8001')\n")
         put(place / "main.py", TYPED_CLIENT)

@@ -11,7 +11,6 @@ sys.path.insert(0, str(PROJECT))
 from p2p_client import ConfigError
 from p2p_client.address import parse_address
 from p2p_client.credentials import ApiKey, Login
-from p2p_client.ed25519 import SigningKey
 from p2p_client.settings import find_settings
 
 CONTEXTS = """current = "prod"
@@ -92,11 +91,11 @@ class Settings(unittest.TestCase):
         for text in ("a:0", "a:65536", "a:b", "192.168.001.010", "940000", "a b", "a\r\nX: y", "[::1"):
             self.assertRaises(ConfigError, parse_address, text)
 
-    def test_signatures_match_test_2_of_rfc_8032(self):
-        key = SigningKey(bytes.fromhex("4ccd089b28ff96da9db6c346ec114e0f5b8a319f35aba624da8cf6ed4fb8a6fb"))
-        self.assertEqual(key.public_key.hex(), "3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c")
-        self.assertEqual(key.sign(b"\x72").hex(), "92a009a9f0d4cab8720e820b5f642540a2b27b5416503f8fb3762223ebdb69da"
-                                                  "085ac1e43e15996e458f3613d0f11d8c387b2eaeb4302aeeb00d291612bb0c00")
+    def test_a_login_says_what_to_install_if_cryptography_is_missing(self):
+        program = ("import p2p_client.credentials as c, p2p_client.trust as t\n"
+                   "c.Login('ann', 'c', bytes(32)).proof_for(t.Identity(cluster='c'))")
+        ran = subprocess.run([sys.executable, "-B", "-E", "-S", "-c", program], cwd=PROJECT, capture_output=True, text=True)
+        self.assertRegex(ran.stderr, "ConfigError: the login of ann needs the package cryptography.*python3-cryptography")
 
     def test_asyncio_is_imported_only_for_the_async_client(self):
         program = "import sys, p2p_client as c; a = 'asyncio' in sys.modules; c.AsyncCluster; print(a, 'asyncio' in sys.modules)"

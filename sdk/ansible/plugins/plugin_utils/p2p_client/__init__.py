@@ -5,7 +5,7 @@
         for result in cluster.run("uptime", role="worker"):
             print(result.node, result.exit_code, result.stdout)
 
-The package needs only the standard library, and imports itself relatively, so that the Ansible collection can contain it.
+The Ansible collection contains this package, so its imports are relative, and it needs no package that ansible-core lacks.
 """
 
 from typing import TYPE_CHECKING

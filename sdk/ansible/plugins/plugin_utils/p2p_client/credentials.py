@@ -7,12 +7,12 @@ import contextlib
 import hashlib
 import os
 import re
+import sys
 import time
 from dataclasses import dataclass, field
 
 from .config_files import checked_token, read_text, read_toml
 from .documents import dump, member, number, parse
-from .ed25519 import SigningKey
 from .errors import ConfigError, P2PError, UntrustedServer
 from .trust import Identity, base64url
 
@@ -30,8 +30,15 @@ class Login:
         if node.cluster != self.cluster:
             raise UntrustedServer(f"{self.user} is logged in to the cluster {self.cluster[:8]}, but the node that responded "
                                   f"belongs to {node.cluster[:8] or 'no cluster'}", "check the address and the context")
-        key, now = SigningKey(self.secret), int(time.time())
-        header = {"alg": "EdDSA", "typ": "at+jwt", "kid": base64url(hashlib.sha256(key.public_key).digest())[:16]}
+        try:  # only here, because the import is slow, and other credentials work without the package
+            from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+            from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+        except ImportError as error:
+            raise ConfigError(f"the login of {self.user} needs the package cryptography, which {sys.executable} cannot import",
+                              "install it (Debian: apt install python3-cryptography), or use an API key") from error
+        key, now = Ed25519PrivateKey.from_private_bytes(self.secret), int(time.time())
+        public_key = key.public_key().public_bytes(Encoding.Raw, PublicFormat.Raw)
+        header = {"alg": "EdDSA", "typ": "at+jwt", "kid": base64url(hashlib.sha256(public_key).digest())[:16]}
         claims = {"iss": f"p2p://{self.cluster}", "aud": node.uri, "sub": self.user, "iat": now, "nbf": now,
                   "exp": now + _SIGNATURE_SECONDS, "jti": base64url(os.urandom(16)), "amr": ["key"],
                   "role": "viewer"}  # nodes take the role from their list of users
