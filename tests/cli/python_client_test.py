@@ -205,6 +205,11 @@ class Calls(Case):
         self.assertEqual({ping("web-1") for _ in range(30)}, {"web-1"})
         self.assertEqual(os.waitpid(child, 0)[1], 0)
 
+    def test_such_a_method_is_not_called_again_if_the_token_has_expired_meanwhile(self):
+        with mock.patch("p2p_client.endpoint.Endpoint.refuses", return_value=True):
+            self.assertRaises(p2p.P2PError, self.cluster.proxy.shop.mark, path=str(self.mark), error="unauthenticated")
+        self.assertEqual(self.mark.read_text(), "x")
+
 
 class Access(Case):
     def expired(self):
@@ -300,6 +305,35 @@ class Run(Case):
         self.assertRaisesRegex(p2p.OutcomeUnknown, "may have started", cluster.run, f"printf y >> {self.mark}", node="web-1")
         self.assertTrue(cluster.attach(cluster.request("GET", "/jobs")["jobs"][0]["job_id"]).ok)
         self.assertEqual(self.mark.read_text(), "xy")
+
+    def test_a_token_that_is_refused_after_the_start_leaves_the_outcome_unknown(self):
+        cluster = self.through_cutter((b"follow=1", 0))
+        command = f"printf x >> {self.mark}"
+        real = p2p.session.exchange
+
+        def expiring(wire, request, token, deadline):
+            return real(wire, request, token if self.cutter.cuts else "expired", deadline)
+
+        with mock.patch("p2p_client.session.exchange", expiring), self.assertRaises(p2p.OutcomeUnknown) as caught:
+            cluster.run(command, node="web-1")
+        self.assertEqual(caught.exception.code, "unauthenticated")
+        self.assertTrue(self.cluster.attach(caught.exception.detail["job_id"]).ok)
+        self.assertEqual(self.mark.read_text(), "x")
+
+    def test_an_error_of_on_output_is_raised_as_it_is_and_cancels_the_job(self):
+        for error in (KeyError("mine"), p2p.Unreachable("of a call that the function makes")):
+            with self.assertRaises(type(error)) as caught:
+                self.cluster.run(f"echo $$ > {self.mark}; echo one; exec sleep 20", node="web-1",
+                                 on_output=mock.Mock(side_effect=error))
+            self.assertIs(caught.exception, error)
+            self.wait_gone()
+
+    def test_an_on_output_that_would_never_be_awaited_is_refused(self):
+        async def show(*_):
+            pass
+
+        self.assertRaisesRegex(p2p.InvalidParams, "on_output", self.cluster.run, f"touch {self.mark}", on_output=show)
+        self.assertFalse(self.mark.exists())
 
     def test_ctrl_c_cancels_the_job(self):
         program = f"import p2p_client; p2p_client.Cluster().run('echo $$ > {self.mark}; exec sleep 60', node='web-1')"

@@ -2,14 +2,23 @@
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from .documents import Document, member, number, optional, rows
+from .errors import InvalidParams, P2PError
 from .results import RunResult
 
 OnOutput = Callable[[str, str, bytes], object]  # the node, "stdout" or "stderr", and the bytes
 _MAX_NOTICES = 100
+
+
+class OnOutputFailed(Exception):
+    """Carries a P2PError of `on_output` past the code that would take it for an error of the job's connection."""
+
+    def __init__(self, error: P2PError) -> None:
+        self.error = error
 
 
 @dataclass
@@ -24,6 +33,8 @@ class _Output:
 
 class JobOutput:
     def __init__(self, max_output: int, on_output: OnOutput | None) -> None:
+        if inspect.iscoroutinefunction(on_output):
+            raise InvalidParams("on_output: an async function would never be awaited", "pass an ordinary function")
         self.position = 0  # where to resume
         self._max_output, self._on_output = max_output, on_output
         self._outputs: dict[str, _Output] = {}
@@ -56,7 +67,10 @@ class JobOutput:
         room = max(0, self._max_output - len(output.stdout) - len(output.stderr))
         (output.stderr if stream == "stderr" else output.stdout).extend(new[:room])
         if new and self._on_output:
-            self._on_output(node, stream, new)
+            try:
+                self._on_output(node, stream, new)
+            except P2PError as error:
+                raise OnOutputFailed(error) from None
 
     def results(self, job: Document) -> list[RunResult]:
         return [self._result(member(job, "job_id", str), row) for row in rows(job, "nodes")]

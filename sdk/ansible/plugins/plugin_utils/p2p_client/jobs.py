@@ -16,7 +16,7 @@ from .documents import Document, member
 from .errors import (InvalidParams, NodeNotFound, OutcomeUnknown, P2PError, Timeout, Unauthenticated, Unavailable, Unreachable,
                      outcome_unknown)
 from .exchange import Request, path_of
-from .job_output import JobOutput, OnOutput
+from .job_output import JobOutput, OnOutput, OnOutputFailed
 from .parsers import MAX_FRAME_BYTES
 from .results import Results, RunResult, names_text
 from .selection import Selection, Selector, check_selection
@@ -65,13 +65,11 @@ class _Follower:
         while not self._end:
             try:
                 await self._read_stream()
-            except Unauthenticated:
-                raise
             except P2PError as error:
                 # A node that restarts refuses requests, or does not know the other nodes, for a moment.
                 may_pass = isinstance(error, (Unreachable, Unavailable, Timeout, NodeNotFound))
                 if not may_pass or time.monotonic() - self._heard_at > RECONNECT_SECONDS:
-                    raise outcome_unknown(error, f"the job may continue; read its results with attach('{self._id}')")
+                    raise outcome_unknown(error, f"before you run it again, read the results of attach('{self._id}')")
                 await sleep(_RECONNECT_PAUSE)
 
     async def _read_stream(self) -> None:
@@ -158,10 +156,12 @@ async def _finish(session: Session, job: Document, output: JobOutput, stdin: byt
         results = output.results(await follower.follow())
     except (P2PError, GeneratorExit):
         raise
-    except BaseException:  # an interrupt, or an exception of on_output
+    except BaseException as error:  # an interrupt, or an exception of on_output
         if owns_job:
             await _cancel(session, job_id, selection)
         await follower.leave()
+        if isinstance(error, OnOutputFailed):
+            raise error.error from None
         raise
     if incomplete := [result.node for result in results if not result.output_complete]:
         selection.warn(f"job {job_id}: the output of {names_text(incomplete)} is incomplete; `notices` and `error` say why")
@@ -196,9 +196,10 @@ async def run(session: Session, /, command: str | Sequence[str] | None = None, *
         select=selection.select() or None, env=dict(env) if env else None, working_dir=cwd, timeout_ms=milliseconds(timeout),
         stdin=data is not None, batch=batch, batch_wait_ms=milliseconds(batch_wait or None),
         max_failures=0 if max_failures is None and batch is not None else max_failures, **{"as": session.account(user) or None})
+    output = JobOutput(max_output, on_output)
     await check_selection(session, selection)
     job = await _start(session, body, selection)
-    return await _finish(session, job, JobOutput(max_output, on_output), data, selection, owns_job=True)
+    return await _finish(session, job, output, data, selection, owns_job=True)
 
 
 async def attach(session: Session, /, job_id: str, *, max_output: int = MAX_OUTPUT_BYTES,

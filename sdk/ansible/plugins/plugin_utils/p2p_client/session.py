@@ -134,8 +134,9 @@ class Session:
         if error.code in ("invalid_request", "not_found") and error.message.startswith(_UNKNOWN_TO_NODE):
             error.hint = error.hint or f"{endpoint.address} may run an earlier release; upgrade it"
         effect = effect_of(error, request.path)
-        is_refused = error.code == "unauthenticated" and (
-            effect is Effect.NONE or await endpoint.refuses(token, wire.identity, deadline))
+        # The node's own refusal has `token_given`. A method could pass that on, or outlive its token, but hardly both.
+        is_refused = error.code == "unauthenticated" and (effect is Effect.NONE or (
+            error.detail.get("token_given") is True and await endpoint.refuses(token, wire.identity, deadline)))
         raise _Failure(error, effect, token if is_refused else "")
 
 
