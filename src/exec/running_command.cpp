@@ -45,6 +45,7 @@ class RunningCommand {
     if (!end_.broken) end_.broken = why;
     if (end_.is_input_complete) return;
     process_.kill();
+    process_.input.reset();  // a program that cannot be killed, such as sudo, would wait for input forever
     pending_input_.clear();
   }
 

@@ -4,13 +4,14 @@ import contextlib
 import json
 import pathlib
 import random
+import shutil
 import sys
 import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "sdk/client"))
 import p2p_client as p2p
-from machines import Machines, NetworkCase, done, network_of
+from machines import SETPRIV, Machines, NetworkCase, done, network_of
 from wire import until
 
 
@@ -88,8 +89,9 @@ class Exec(NetworkCase):
                 run(channel, "true", step=step, name=step)
                 _, out, _ = run(channel, line, b"hunter2", step=step, name=step + " again")
             if out:
+                rows = map(json.loads, out.splitlines())
                 self.assertIn(("exec.command", "First again"),
-                              [(row.get("starts"), row.get("params", {}).get("name")) for row in map(json.loads, out.splitlines())])
+                              [(row.get("starts"), row.get("params", {}).get("name")) for row in rows])
         until(lambda: "ended    play: 2 tasks, 1 with a non-zero exit status: Second\n" in self.audit(), "the summary")
         self.assertEqual(self.audit().count("play"), 1)
         self.assertIn("Second again, exit status 1, in play", self.audit("--action", "exec.command"))
@@ -107,6 +109,17 @@ class Exec(NetworkCase):
         self.mark.touch()
         until(lambda: not process.exists(), "the command has ended")
         self.assertFalse(self.mark.exists())
+
+    def test_a_command_that_cannot_be_killed_does_not_wait_forever_for_lost_input(self):
+        like_sudo = self.web.state.parent / "setpriv"
+        shutil.copy(SETPRIV, like_sudo)
+        self.addCleanup(like_sudo.unlink)
+        shutil.chown(like_sudo, 65534)
+        like_sudo.chmod(0o4755)
+        channel, process = self.started(f"exec {like_sudo} --reuid 65534 /bin/cat")
+        until(lambda: "Uid:\t65534\t" in (process / "status").read_text(), "the command has changed its account")
+        channel.close()
+        until(lambda: not process.exists(), "the command has ended")
 
     def test_revocation_kills_a_command_even_after_its_channel_has_closed(self):
         channel, process = self.started("sleep 100")
