@@ -28,6 +28,11 @@ class Init(Fleet):
         self.assertEqual(run(self.folders, "ansible", "init", self.file, "--context", "no", "--force").code, 0)
         self.assertTrue(self.file.read_text().endswith('\ncontext: "no"\n'))
 
+    def test_it_accepts_every_name_that_the_plugin_does(self):
+        for name in ("p2p.yaml", "prod.p2p.yml", "prod.p2p.yaml"):
+            self.works("ansible", "init", self.file.with_name(name))
+            self.assertTrue(self.file.with_name(name).exists())
+
     def test_it_keeps_an_edited_file_and_refuses_a_name_that_ansible_ignores(self):
         self.file.write_text("mine")
         self.assertIn("add --force", self.cli("ansible", "init", self.file).err)

@@ -28,7 +28,8 @@ std::string ansible_inventory_text(const Invocation& args, const NodeSession& se
 
 /// Ansible ignores an inventory file with another name.
 bool is_ansible_inventory_name(const std::string& name) {
-  return name == "p2p.yml" || name == "p2p.yaml" || name.ends_with(".p2p.yml");
+  const std::string dotted = '.' + name;
+  return dotted.ends_with(".p2p.yml") || dotted.ends_with(".p2p.yaml");
 }
 
 /// The collection is beside the program in a build tree, and under its prefix when it is installed.
