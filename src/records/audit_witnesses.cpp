@@ -12,6 +12,9 @@ namespace {
 
 // Every node reports to the coordinator, which thus gets at most ten reports per second; the others get far fewer.
 constexpr std::chrono::milliseconds coordinator_spacing_per_node{100}, spacing_per_node{10};
+// Each report costs a TLS handshake, so a node that writes records all the time, as during a playbook, reports less often.
+constexpr int max_quick_reports = 5;
+constexpr std::chrono::milliseconds spacing_when_busy{5000}, pause_that_ends_busy{2000};
 
 bool is_coordinator_member(const ClusterMember& member) { return member.role() == "coordinator"; }
 
@@ -181,7 +184,11 @@ void AuditWitnesses::take_response(const std::string& id, const AuditLink& told,
     const auto per_node =
         member != nullptr && is_coordinator_member(*member) ? coordinator_spacing_per_node : spacing_per_node;
     witness.told = told;
-    witness.not_before = now + std::max(spacing, per_node * static_cast<int>(ranked_.size()));
+    const bool has_paused = now > witness.not_before + pause_that_ends_busy;
+    witness.reports_in_a_row = has_paused ? 1 : std::min(witness.reports_in_a_row + 1, max_quick_reports);
+    const std::chrono::milliseconds least =
+        witness.reports_in_a_row == max_quick_reports ? spacing_when_busy : spacing;
+    witness.not_before = now + std::max(least, per_node * static_cast<int>(ranked_.size()));
   }
   search_log(id);
 }

@@ -72,6 +72,7 @@ class AuditWitnesses {
     AuditHeads settled, searched;
     AuditLink told;
     Instant not_before{};
+    int reports_in_a_row = 0;  // without a pause in the log
     bool is_requesting = false, has_responded = false, is_of_older_release = false;
     std::vector<std::function<void()>> waiting;  // for the response
   };

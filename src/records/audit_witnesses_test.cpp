@@ -94,6 +94,24 @@ TEST_F(AuditWitnessesTest, an_idle_node_among_500_sends_four_requests) {
   EXPECT_EQ(remembered_["hub"].size(), 1U);
 }
 
+TEST_F(AuditWitnessesTest, a_busy_node_reports_less_often_and_at_once_again_after_a_pause) {
+  set_workers(0, 3);
+  restart();
+  const auto write_and_wait = [this] {
+    write(1, 'a');
+    witnesses_->tick();
+    loop_.run_ready();
+    loop_.advance(std::chrono::seconds(1));
+  };
+  for (int second = 0; second < 60; ++second) write_and_wait();
+  EXPECT_LE(requests_, 4 * 17);
+  pass_a_minute();
+  for (int second = 0; second < 3; ++second) {
+    write_and_wait();
+    EXPECT_EQ(holders_of(chain_.back()), 4U);
+  }
+}
+
 TEST_F(AuditWitnessesTest, a_witness_keeps_one_head_of_an_intact_log_over_restarts) {
   set_workers(0, 0);
   for (int round = 0; round < 5; ++round) {
