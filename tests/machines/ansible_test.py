@@ -8,6 +8,7 @@ import json
 import os
 import random
 import re
+import shlex
 import shutil
 import subprocess
 import tempfile
@@ -235,6 +236,13 @@ class Scenarios:
             process.wait()
         self.interrupt("killed", kill, code=-9)
         self.assertFalse(folders[0].exists())
+
+    def test_a_login_works_like_an_api_key(self):
+        environment = {"XDG_CONFIG_HOME": str(self.work / "login"), "P2P_API_TOKEN": ""}
+        login = shlex.split(self.ctl.run("p2p_admin user add eve --role admin -q").out)
+        self.ansible(images.TREE / "p2p_admin", *login[1:], **environment)
+        self.raw("web-1", "touch /srv/by-eve", "-i", self.inventory("login.p2p.yml", coord=None), **environment)
+        self.web1.run("test -e /srv/by-eve")
 
     def test_a_task_for_the_control_node_does_not_run_on_a_machine(self):
         self.assertIn("delegate_to: localhost", self.raw("web-1", "echo", "-c", "local", code=2))

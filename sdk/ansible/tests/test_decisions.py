@@ -75,6 +75,10 @@ class HostNames(unittest.TestCase):
         self.assertEqual([host_names.host_name(name) for name in ("web-1", "localhost", "label_env_prod")],
                          ["web-1", "node@localhost", "node@label_env_prod"])
 
+    def test_a_machine_cannot_hide_a_group_of_the_user(self):
+        self.assertEqual([host_names.host_name(name, ["web-servers"], ["os-"]) for name in ("web_servers", "os_debian", "os-1")],
+                         ["node@web_servers", "node@os_debian", "os-1"])
+
 
 class Become(unittest.TestCase):
     SUDO = SimpleNamespace(name="sudo", check_success=lambda text: b"SUCCESS" in text,

@@ -125,8 +125,7 @@ class Connection(ConnectionBase):
 
     def exec_command(self, cmd, in_data=None, sudoable=True):
         super().exec_command(cmd, in_data=in_data, sudoable=sudoable)
-        data = in_data or b""
-        chunks = (data[at : at + wire.CHUNK_BYTES] for at in range(0, len(data), wire.CHUNK_BYTES))
+        chunks = [in_data[at : at + wire.CHUNK_BYTES] for at in range(0, len(in_data or b""), wire.CHUNK_BYTES)]
         # Ansible leaves the become program out if the account is already the right one.
         becomes = bool(sudoable and self.become and self.become.success and self.become.success in cmd)
         stdout = bytearray()

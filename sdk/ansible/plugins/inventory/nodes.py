@@ -90,8 +90,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
             if self.get_option("strict"):
                 raise AnsibleParserError(message)
             self.display.warning(message)
+        groups, prefixes = self._own_groups()
         for node in nodes:
-            self._add(node, {**_variables(node, facts.get(node.id)), **connection})
+            host = host_names.host_name(node.id, groups, prefixes)
+            self._add(host, node, {**_variables(node, facts.get(node.id)), **connection})
         # Workers inherit what is loaded now. Otherwise each task would compile the plugin and parse its options again.
         connection_loader.get(CONNECTION, class_only=True)
 
@@ -128,8 +130,13 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
                       "p2p_allow_protected": self.get_option("allow_protected")}
         return nodes, facts, {name: value for name, value in connection.items() if value}
 
-    def _add(self, node, variables):
-        host = host_names.host_name(node.id)
+    def _own_groups(self):
+        """The names of the groups that the user has defined so far, and the prefixes of the keyed groups."""
+        keyed = [entry for entry in self.get_option("keyed_groups") or () if isinstance(entry, dict)]
+        names = [*self.inventory.groups, *(self.get_option("groups") or ()), *(entry.get("parent_group", "") for entry in keyed)]
+        return names, [f"{entry['prefix']}{entry.get('separator', '_')}" for entry in keyed if entry.get("prefix")]
+
+    def _add(self, host, node, variables):
         if host != node.id:
             self.display.warning(f"{node.id}: this name has another meaning in Ansible, so the host is named {host}")
         self.inventory.add_host(host)

@@ -61,6 +61,9 @@ class Request:
     def feed(self, chunks: Iterable[bytes]) -> None:
         """Sends the rest of the input, from a thread, since the command's output must be read meanwhile."""
         self._socket.settimeout(None)
+        if not chunks:
+            self.send(wire.END)
+            return
         self._feeder = threading.Thread(target=self._feed, args=(chunks,), daemon=True)
         self._feeder.start()
 
@@ -126,7 +129,7 @@ def _start(folder: str) -> socket.socket:
         os.symlink(listener.getsockname(), link)
         ansible = multiprocessing.parent_process() or multiprocessing.current_process()
         script = os.path.join(os.path.dirname(__file__), "broker.py")
-        subprocess.Popen([sys.executable, "-B", "-S", script, str(listener.fileno()), str(ansible.pid), link],
+        subprocess.Popen([sys.executable, "-B", script, str(listener.fileno()), str(ansible.pid), link],
                          pass_fds=[listener.fileno()], start_new_session=True,
                          stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=log)
         peer = socket.socket(socket.AF_UNIX)

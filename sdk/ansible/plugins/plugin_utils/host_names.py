@@ -10,8 +10,15 @@ GROUP_PREFIXES = ("role_", "status_", "label_", "tag_")
 RESERVED = ("localhost", "127.0.0.1", "all", "ungrouped")
 
 
-def host_name(node_id: str) -> str:
-    return f"node@{node_id}" if node_id in RESERVED or node_id.startswith(GROUP_PREFIXES) else node_id
+def host_name(node_id: str, groups: Iterable[str] = (), prefixes: Iterable[str] = ()) -> str:
+    """`groups` and `prefixes` are those of the user's own groups. In a pattern, a host hides a group of the same name."""
+    could_be_group = node_id == _valid(node_id) and (
+        node_id in map(_valid, groups) or node_id.startswith((*GROUP_PREFIXES, *map(_valid, prefixes))))
+    return f"node@{node_id}" if node_id in RESERVED or could_be_group else node_id
+
+
+def _valid(group: str) -> str:
+    return re.sub(r"[^A-Za-z0-9_]", "_", str(group))
 
 
 def groups_of(node: Any) -> list[tuple[str, str]]:
@@ -19,7 +26,7 @@ def groups_of(node: Any) -> list[tuple[str, str]]:
     origins = [f"role {node.role}", f"status {node.status}"]
     for kind, pairs in (("label", node.labels), ("tag", node.tags)):
         origins += [f"{kind} {key}={value}" if value else f"{kind} {key}" for key, value in pairs.items()]
-    return [(re.sub(r"[^A-Za-z0-9_]", "_", origin), origin) for origin in origins]
+    return [(_valid(origin), origin) for origin in origins]
 
 
 def collisions(nodes: Iterable[Any]) -> list[str]:
