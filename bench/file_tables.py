@@ -5,111 +5,20 @@ All share this machine's cores and disk. Every command makes a new connection. `
 disk; the others do neither, so they are also shown with a `sync` after them."""
 import contextlib
 import os
-import pathlib
-import shutil
 import statistics
 import subprocess
 import time
 
-from harness import BUILD, CORES, goal, process, wait_until
+from harness import BUILD, goal
+from network import Network
 
-NETWORK = "10.78.0"
 SIZES = {True: {"large": 1_000_000_000, "spread": 200_000_000, "nodes": 30, "files": 10_000, "rounds": 5},
          False: {"large": 100_000_000, "spread": 10_000_000, "nodes": 6, "files": 1_000, "rounds": 3}}
 
 
-class Host:
-    """Its `disk` appears at place/target."""
-
-    def __init__(self, stack, place, name, number, switch=None):
-        self.stack, self.name, self.address, self.disk = stack, name, f"{NETWORK}.{number}", place / name
-        self.pid = stack.enter_context(process(["unshare", "--net", "--mount", "sleep", "infinity"], CORES)).pid
-        wait_until("a namespace", lambda: pathlib.Path(f"/proc/{self.pid}/comm").read_text() == "sleep\n")
-        self.enter = ["nsenter", f"--target={self.pid}", "--net", "--mount"]
-        self.env = {k: v for k, v in os.environ.items() if not k.startswith(("P2P_", "XDG_"))}
-        self.env |= {"REDIS_URL": "", "HOME": str(self.disk.with_suffix(".home"))}
-        self.disk.mkdir()
-        self.disk.with_suffix(".home").mkdir()
-        self.run("mount", "--bind", self.disk, place / "target")
-        if switch is None:
-            self.ip("link add name br0 type bridge", "link set br0 up")
-            return
-        switch.ip(f"link add name port{number} type veth peer name eth0 netns {self.pid}", f"link set port{number} master br0 up")
-        self.ip("link set lo up", f"address add {self.address}/24 dev eth0", "link set eth0 up",
-                f"route add default via {NETWORK}.254")
-
-    def run(self, *argv, check=True, **options):
-        ran = subprocess.run([*self.enter, *map(str, argv)], env=self.env, capture_output=True, text=True, check=False, **options)
-        if check and ran.returncode:
-            raise SystemExit(f"{argv}: {ran.stdout}{ran.stderr}")
-        return ran
-
-    def ip(self, *lines):
-        self.run("ip", "-batch", "-", input="\n".join(lines))
-
-    def serve(self, *argv):
-        log = self.stack.enter_context(open(self.disk.with_suffix(".log"), "ab"))
-        self.stack.enter_context(process([*self.enter, *argv], CORES, env=self.env, stdout=log, stderr=log))
-
-    def bytes_sent(self):
-        lines = pathlib.Path(f"/proc/{self.pid}/net/dev").read_text().splitlines()
-        return next(int(line.split(":")[1].split()[8]) for line in lines if "eth0:" in line)
-
-    def peaks_mib(self):
-        """The peak memory of its processes so far, by their names."""
-        peaks, network = {}, os.readlink(f"/proc/{self.pid}/ns/net")
-        for folder in pathlib.Path("/proc").glob("[0-9]*"):
-            with contextlib.suppress(OSError, KeyError):
-                if os.readlink(folder / "ns/net") == network and folder.name != str(self.pid):
-                    status = dict(line.split(":", 1) for line in (folder / "status").read_text().splitlines())
-                    name = f"{status['Name'].strip()} on {self.name}"
-                    peaks[name] = max(peaks.get(name, 0), int(status["VmHWM"].split()[0]) / 1024)
-        return peaks
-
-
-class Network:
-    """A client, a coordinator and workers. Each node also runs sshd."""
-
-    def __init__(self, stack, place):
-        self.stack, self.place, self.target, self.nodes = stack, place, f"{place}/target/", []
-        os.mkdir(self.target)
-        os.makedirs("/run/sshd", exist_ok=True)
-        for key in ("host", "user"):
-            subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", place / key], check=True)
-        self.ssh = f"-F none -i {place}/user -oStrictHostKeyChecking=no -oUserKnownHostsFile=/dev/null -oLogLevel=ERROR"
-        self.switch = Host(stack, place, "switch", 254)
-        self.client = Host(stack, place, "client", 253, self.switch)
-        self.ctl = self.add("ctl", "coordinator")
-        admin = ["env", f"P2P_STATE_DIR={place}/state", BUILD / "p2p_admin", "--coord", "127.0.0.1:8001"]
-        wait_until("the coordinator", lambda: self.ctl.run(*admin, "health", check=False).returncode == 0, 60, 0.2)
-        claim = self.ctl.run(*admin, "user", "add", "bench", "--role", "admin", "-q").stdout.split()[-1]
-        self.client.run(BUILD / "p2p_admin", "login", f"{self.ctl.address}:8001", "--claim", claim)
-
-    def add(self, name, role, *flags):
-        number = len(self.nodes) + 1
-        host = Host(self.stack, self.place, name, number, self.switch)
-        host.serve(BUILD / "p2p_admin", role, "--listen", "0.0.0.0", "--port", 8000 + number, "--node-id", name,
-                   "--state-dir", self.place / "state", "--services-dir", host.env["HOME"], *flags)
-        settings = [f"AuthorizedKeysFile={self.place}/user.pub", "StrictModes=no", "PidFile=none", "Subsystem=sftp internal-sftp"]
-        host.serve(shutil.which("sshd", path=os.environ["PATH"] + ":/usr/sbin"), "-D", "-f", "/dev/null", "-h",
-                   self.place / "host", *(f"-o{each}" for each in settings))
-        self.nodes.append(host)
-        return host
-
-    def workers(self, count):
-        while len(self.nodes) <= count:
-            self.add(f"web-{len(self.nodes)}", "worker", "--coord", f"{self.ctl.address}:8001")
-        alive = f": {count + 1} alive"
-        wait_until("the workers", lambda: alive in self.client.run(BUILD / "p2p_admin", "nodes").stdout, 120, 0.5)
-        return self.nodes[1:]
-
+class CopyNetwork(Network):
     def cp(self, source, nodes):
         return [BUILD / "p2p_admin", "cp", source, ":" + self.target, "--node", nodes]
-
-    def empty_disks(self):
-        for entry in (entry for node in self.nodes for entry in node.disk.iterdir()):
-            shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
-        os.sync()
 
     def timed(self, argv, source, hosts):
         """Seconds, without and with a `sync` after the command."""
@@ -205,5 +114,5 @@ def file_tables(place, full):
         print("\nfiles: not measured, because its network namespaces need root")
         return []
     with contextlib.ExitStack() as stack:
-        network = Network(stack, place)
+        network = CopyNetwork(stack, place)
         return [table(network, SIZES[full]) for table in (large_file_table, small_files_table, many_nodes_table)]

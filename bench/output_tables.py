@@ -74,7 +74,8 @@ def ssh_command(stack, place):
     if os.geteuid() == 0:
         os.makedirs("/run/sshd", exist_ok=True)
     sshd = shutil.which("sshd", path=os.environ["PATH"] + ":/usr/sbin")
-    settings = [f"ListenAddress=127.0.0.1:{port}", f"AuthorizedKeysFile={place}/user.pub", "StrictModes=no", "PidFile=none"]
+    settings = [f"ListenAddress=127.0.0.1:{port}", f"AuthorizedKeysFile={place}/user.pub", "StrictModes=no", "PidFile=none",
+                f"SetEnv=HOME={place}"]   # the user's .bashrc would count as the time of ssh
     argv = [sshd, "-D", "-f", "/dev/null", "-h", place / "host", *(f"-o{each}" for each in settings)]
     wait_for_port(port, stack.enter_context(process(argv, CORES)))
     ssh = ["ssh", "-F", "none", "-q", "-p", str(port), "-i", place / "user", "-S", place / "kept", "-oStrictHostKeyChecking=no",
