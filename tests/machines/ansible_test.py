@@ -245,7 +245,14 @@ class Scenarios:
         self.web1.run("test -e /srv/by-eve")
 
     def test_a_task_for_the_control_node_does_not_run_on_a_machine(self):
-        self.assertIn("delegate_to: localhost", self.raw("web-1", "echo", "-c", "local", code=2))
+        self.ansible("ansible-playbook", PLAYBOOKS / "local.yml", "-e", f"work={self.work}", PLACE="control")
+        self.raw("web-3", "touch $PLACE", "-c", "local", PLACE=str(self.work / "by-option"))
+        self.assertTrue((self.work / "by-option").exists())
+
+    def test_the_inventory_warns_of_a_selector_that_matches_nothing(self):
+        path = self.inventory("typo.p2p.yml", select={"node": "web-1,web-9,!web2"})
+        output = " ".join(self.ansible("ansible-inventory", "-i", path, "--graph").split())
+        self.assertEqual(re.findall(r"node '(\S+)' matches no machine", output), ["web-9", "!web2"])
 
     def test_the_inventory_has_groups_and_facts_and_never_evaluates_a_fact(self):
         self.web1.put("/etc/p2p_admin/facts.d/site.json", '{"note": "{{ 6 * 7 }}", "list": ["{{ 6 * 7 }}"]}')

@@ -34,12 +34,18 @@ class AuditNames(unittest.TestCase):
             return audit_names.current_task()
 
     def test_names_come_from_the_source_and_not_from_the_templated_task(self):
-        play = SimpleNamespace(_ds={"name": "Configure web"}, _uuid="1", get_path=lambda: "/home/a:b/site.yml:3")
+        play = SimpleNamespace(_ds={"name": "Configure web"}, _uuid="1", check_mode=False,
+                               get_path=lambda: "/home/a:b/site.yml:3")
         task = self.read(SimpleNamespace(_task=SimpleNamespace(
-            _ds={"name": "Set {{ secret }}"}, name="Set hunter2", action="ansible.builtin.apt", connection="ssh",
+            _ds={"name": "Set {{ secret }}"}, name="Set hunter2", action="ansible.builtin.apt",
             _parent=SimpleNamespace(_parent=SimpleNamespace(_play=play)))))
         self.assertEqual(audit_names.title(task), 'ansible play "Configure web" (site.yml)')
         self.assertEqual(audit_names.step_name(task), "Set {{ secret }} (apt)")
+
+    def test_the_title_says_that_a_play_only_checks(self):
+        play = SimpleNamespace(_uuid="1", check_mode=True, get_path=lambda: "site.yml:3")
+        task = self.read(SimpleNamespace(_task=SimpleNamespace(action="apt", _play=play)))
+        self.assertEqual(audit_names.title(task), "ansible play (site.yml) in check mode")
 
     def test_a_worker_without_the_private_attributes_gets_general_names(self):
         for worker in (object(), SimpleNamespace(_task=SimpleNamespace(_parent=None))):
@@ -48,7 +54,7 @@ class AuditNames(unittest.TestCase):
 
     def test_long_names_are_shortened_visibly_and_keep_their_ending(self):
         for length in range(300):
-            task = Task("я" * length + "\ud800", "apt", "\n€" * length + "x", "ü" * length + ".yml")
+            task = Task("я" * length + "\ud800", "apt", "\n€" * length + "x", "ü" * length + ".yml", play_checks=True)
             self.assertLessEqual(max(len(text.encode()) for text in (audit_names.title(task), audit_names.step_name(task))), 200)
         self.assertTrue(audit_names.step_name(task).endswith("я... (apt)"))
 

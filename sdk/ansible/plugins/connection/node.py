@@ -8,6 +8,7 @@ short_description: Run tasks through a p2p_admin cluster
 description:
   - Runs commands and copies files through the p2p_admin node of a machine, with the cluster's rules and audit log.
   - The credentials are those of the p2p_admin command line, which are a saved context or the variable P2P_API_TOKEN.
+  - A task whose keyword I(connection) is C(local) runs on the control node, unless it is delegated.
 author: The p2p_admin authors
 options:
   node:
@@ -79,6 +80,7 @@ import time
 from ansible import constants
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.plugins.connection import ConnectionBase
+from ansible.plugins.loader import connection_loader
 from ansible.utils.display import Display
 
 from ..plugin_utils import audit_names, wire
@@ -87,19 +89,40 @@ from ..plugin_utils.broker_client import BrokerError, Request, has_broker
 
 MAX_OUTPUT_BYTES = 1 << 30   # of stdout or stderr of one command, which Ansible needs in memory
 RUN_FOLDER = constants.DEFAULT_LOCAL_TMP   # private, new for each run of Ansible, and removed at its end
+LOCAL_PLUGINS = ("local", "ansible.builtin.local", "ansible.legacy.local")
 
 
 class Connection(ConnectionBase):
-    transport = "p2p_admin.cluster.node"
     has_pipelining = True
     has_tty = False
+    cwd = None   # Ansible sets it to the playbook's folder for local tasks
 
     def __init__(self, *args, **kwargs):
         super().__init__(*args, **kwargs)
         self._step = str(kwargs.get("task_uuid", ""))
         self._default_accounts = {}
+        self._load_local = functools.partial(connection_loader.get, "local", *args, **kwargs)
+        self._local = None
+
+    @property
+    def transport(self):
+        """The module `reboot` relies on this to refuse to reboot the control node."""
+        return self._local.transport if self._local else "p2p_admin.cluster.node"
+
+    def set_options(self, task_keys=None, var_options=None, direct=None):
+        """The inventory's variable ansible_connection overrides `connection: local` and `-c local`, so Ansible also gives such
+        tasks to this plugin. They go to Ansible's local plugin. Ansible calls this for each item of a loop."""
+        super().set_options(task_keys=task_keys, var_options=var_options, direct=direct)
+        keywords, self._local = task_keys or {}, None
+        if keywords.get("connection") in LOCAL_PLUGINS and not keywords.get("delegate_to"):
+            self._local = self._load_local()
+            self._local.set_options(task_keys=task_keys, var_options=var_options, direct=direct)
 
     def get_option(self, option, hostvars=None):
+        if self._local and option == "remote_user":
+            return self._local.default_user
+        if self._local and option == "pipelining":
+            return self._local.get_option(option, hostvars)
         value = super().get_option(option, hostvars)
         if option != "remote_user":
             return value
@@ -116,7 +139,7 @@ class Connection(ConnectionBase):
         self._connected = False
 
     def reset(self):
-        if not has_broker(RUN_FOLDER):
+        if self._local or not has_broker(RUN_FOLDER):
             return
         node = self.get_option("node")
         # For `meta: reset_connection`, ansible-core 2.14 does not evaluate the variables, so the node may be unknown.
@@ -124,6 +147,9 @@ class Connection(ConnectionBase):
             request.receive()
 
     def exec_command(self, cmd, in_data=None, sudoable=True):
+        if self._local:
+            self._local.become, self._local.cwd = self.become, self.cwd
+            return self._local.exec_command(cmd, in_data=in_data, sudoable=sudoable)
         super().exec_command(cmd, in_data=in_data, sudoable=sudoable)
         chunks = [in_data[at : at + wire.CHUNK_BYTES] for at in range(0, len(in_data or b""), wire.CHUNK_BYTES)]
         # Ansible leaves the become program out if the account is already the right one.
@@ -134,12 +160,18 @@ class Connection(ConnectionBase):
         return status, bytes(stdout), stderr
 
     def put_file(self, in_path, out_path):
+        if self._local:
+            self._local.put_file(in_path, out_path)
+            return
         super().put_file(in_path, out_path)
         with self._failures("reading the local file"), open(in_path, "rb") as source:
             chunks = iter(functools.partial(source.read, wire.CHUNK_BYTES), b"")
             self._transfer("written", f"cat > {shlex.quote(out_path)}", chunks, lambda _: None)
 
     def fetch_file(self, in_path, out_path):
+        if self._local:
+            self._local.fetch_file(in_path, out_path)
+            return
         super().fetch_file(in_path, out_path)
         with self._failures("writing the local file"), _replacement(os.path.realpath(out_path)) as target:
             self._transfer("read", f"cat < {shlex.quote(in_path)}", (), target.write)
@@ -195,9 +227,6 @@ class Connection(ConnectionBase):
 
     def _run_request(self):
         task, node = audit_names.current_task(), self.get_option("node")
-        if task.asks_for_local:
-            raise AnsibleError(f"{node}: the task asks for `connection: local`, but the variable ansible_connection takes "
-                               "precedence and would run it on this machine of the cluster; use `delegate_to: localhost`")
         account = self._account(super().get_option("remote_user"))
         Display().vvv(f"p2p_admin: command as {account or 'the user of the node'}", host=node)
         return {"op": "run", **self._cluster(), "node": node, "account": account,

@@ -65,6 +65,7 @@ from ansible.plugins.inventory import BaseInventoryPlugin, Constructable
 from ansible.plugins.loader import connection_loader
 
 from ..plugin_utils import host_names, p2p_client
+from ..plugin_utils.p2p_client.selection import Selection
 
 try:
     from ansible.utils.unsafe_proxy import wrap_var as never_a_template
@@ -117,6 +118,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
                 warnings.simplefilter("always", p2p_client.ClusterWarning)
                 nodes = cluster.nodes(**selectors)
                 facts = {row.node: row for row in cluster.facts(keys, **selectors)} if keys and nodes else {}
+                self._warn_of_idle_terms(cluster, Selection(selectors))
         except p2p_client.P2PError as error:
             raise AnsibleParserError(f"the machines of the cluster cannot be listed: {error}") from None
         for warning in caught:
@@ -129,6 +131,14 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
         connection = {"ansible_connection": CONNECTION, "p2p_coord": coord, "p2p_context": context,
                       "p2p_allow_protected": self.get_option("allow_protected")}
         return nodes, facts, {name: value for name, value in connection.items() if value}
+
+    def _warn_of_idle_terms(self, cluster, selection):
+        """A misspelt exclusion would let a playbook change the machine that it should spare."""
+        for name in ("node", "label", "tag"):
+            for term in selection.terms(name):
+                if not cluster.nodes(**{name: term.removeprefix("!")}):
+                    effect = ", so it excludes nothing" if term.startswith("!") else ""
+                    self.display.warning(f"select: {name} '{term}' matches no machine{effect}")
 
     def _own_groups(self):
         """The names of the groups that the user has defined so far, and the prefixes of the keyed groups."""

@@ -20,7 +20,7 @@ class Task(NamedTuple):
     play_name: str = ""
     play_file: str = ""
     play_id: str = ""
-    asks_for_local: bool = False   # by the keyword `connection` or the option -c
+    play_checks: bool = False   # by the option --check or the play's keyword check_mode
 
 
 def current_task() -> Task:
@@ -30,9 +30,8 @@ def current_task() -> Task:
         while getattr(parent, "_play", None) is None:
             parent = parent._parent
         play = parent._play
-        is_local = task.connection in ("local", "ansible.builtin.local") and not task.delegate_to
         return Task(_source_name(task), str(task.action), _source_name(play),
-                    os.path.basename(play.get_path().rpartition(":")[0]), str(play._uuid), is_local)
+                    os.path.basename(play.get_path().rpartition(":")[0]), str(play._uuid), play.check_mode is True)
     except (AttributeError, TypeError):
         return Task()
 
@@ -44,12 +43,14 @@ def _source_name(item: Any) -> str:
 
 
 def title(task: Task) -> str:
-    """ansible play "Configure web" (site.yml)"""
-    file = f" ({_shortened(task.play_file, MAX_SUFFIX_BYTES)})" if task.play_file else ""
+    """ansible play "Configure web" (site.yml) in check mode"""
+    suffix = f" ({_shortened(task.play_file, MAX_SUFFIX_BYTES)})" if task.play_file else ""
+    if task.play_checks:
+        suffix += " in check mode"
     if not task.play_name:
-        return f"ansible play{file}"
-    room = MAX_NAME_BYTES - len(f'ansible play ""{file}'.encode())
-    return f'ansible play "{_shortened(task.play_name, room)}"{file}'
+        return f"ansible play{suffix}"
+    room = MAX_NAME_BYTES - len(f'ansible play ""{suffix}'.encode())
+    return f'ansible play "{_shortened(task.play_name, room)}"{suffix}'
 
 
 def step_name(task: Task) -> str:
