@@ -211,9 +211,9 @@ class Scenarios:
         self.assertRegex(output, r"web-1 \| CHANGED.*\nweb-1\n")
         self.assertIn("web-3 | UNREACHABLE", output)
 
-    def interrupt(self, name, action, code):
+    def interrupt(self, name, action, code, task=None):
         """Calls `action` with Ansible's process while a task runs. The task must complete, and only once."""
-        process = self.start("ansible", "web-1", "-m", "shell", "-a", ONCE.format(name), "--timeout", 5)
+        process = self.start("ansible", "web-1", *(task or ("-m", "shell", "-a", ONCE.format(name))), "--timeout", 5)
         self.addCleanup(process.kill)
         wait_for("the task", lambda: self.web1.succeeds(f"test -s /srv/{name}"), 45)
         action(process)
@@ -236,6 +236,16 @@ class Scenarios:
             process.wait()
         self.interrupt("killed", kill, code=-9)
         self.assertFalse(folders[0].exists())
+
+    def test_a_task_with_temporary_files_is_unreachable_if_its_node_stops(self):
+        """Ansible then also fails to remove those files, which must not replace the task's result."""
+        self.addCleanup(wait_for, "web-1", lambda: self.ctl.succeeds("p2p_admin run --node web-1 -- true"))
+        self.addCleanup(self.web1.run, "systemctl start p2p-admin@worker")
+        (self.work / "stopped.sh").write_text(ONCE.format("stopped"))
+        output = self.interrupt("stopped", lambda _: self.web1.run("systemctl stop p2p-admin@worker"), code=4,
+                                task=("-m", "script", "-a", "stopped.sh"))
+        self.assertRegex(output, "UNREACHABLE(?s:.*)may have run and is not repeated: the connection to web-1 through ")
+        self.assertIn("Error deleting remote temporary files", output)
 
     def test_a_login_works_like_an_api_key(self):
         environment = {"XDG_CONFIG_HOME": str(self.work / "login"), "P2P_API_TOKEN": ""}

@@ -155,9 +155,20 @@ class Connection(ConnectionBase):
         # Ansible leaves the become program out if the account is already the right one.
         becomes = bool(sudoable and self.become and self.become.success and self.become.success in cmd)
         stdout = bytearray()
-        with self._failures("the command"):
-            status, stderr = self._run(cmd, chunks, functools.partial(_collect, stdout), becomes)
+        try:
+            with self._failures("the command"):
+                status, stderr = self._run(cmd, chunks, functools.partial(_collect, stdout), becomes)
+        except AnsibleConnectionFailure as error:
+            if not self._is_cleanup(cmd):
+                raise
+            return 255, b"", str(error).encode()
         return status, bytes(stdout), stderr
+
+    def _is_cleanup(self, cmd):
+        """Ansible removes a task's temporary folder even after a lost connection. It only warns if that command fails, but an
+        exception would replace the task's result: a task that may have run would count as failed, and start `rescue`."""
+        folder = self._shell.tmpdir
+        return bool(folder) and shlex.quote(self._shell.remove(folder, recurse=True)).removesuffix("'") in cmd
 
     def put_file(self, in_path, out_path):
         if self._local:

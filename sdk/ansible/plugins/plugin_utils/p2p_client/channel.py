@@ -116,4 +116,5 @@ async def open_channel(session: Session, /, node: str, kind: str, params: Docume
     if response.head.status != 101:
         response.wire.close()
         raise malformed("a response that does not open the channel")
+    response.wire.name = f"{node} through {response.wire.name}"  # in errors, since either of the two may have failed
     return Channel(response.wire, response.parser.buffer)
