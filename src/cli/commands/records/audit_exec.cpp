@@ -41,7 +41,10 @@ class ExecGroup {
     if (merged_.is_null()) merged_ = record;
     const Value& params = record["params"];
     if (params["as"].is_string()) accounts_.insert(params["as"].as_string());
-    add_outcome(record);
+    const bool is_relay = record["node"] != record["object"];
+    outcomes_.push_back({record["state"] == Value("unknown") ? "unknown" : text_or_empty(record["outcome"]),
+                         text_or_empty(params["id"]), is_relay});
+    if (!is_relay) known_to_machine_.insert(outcomes_.back().channel);
     if (recorded_action(record) != audit_exec_end_action) return;
     // A task that reboots the machine continues on the next channel.
     const bool continues = params["first_step"] != Value("") && params["first_step"] == last_step_;
@@ -63,29 +66,39 @@ class ExecGroup {
                          .set("starts", Value())
                          .set("state", Value())
                          .set("node", merged_["object"])
-                         .set("outcome", outcome_)
+                         .set("outcome", outcome())
                          .set("params", std::move(params)));
   }
 
  private:
-  /// The latest outcome counts, among those that say the most. Channels fail, for example, while a machine reboots.
-  void add_outcome(const Value& record) {
-    const std::string outcome =
-        record["state"] == Value("unknown") ? "unknown" : text_or_empty(record["outcome"]);
-    const int weight = outcome == "closed"    ? 0
-                       : outcome == "revoked" ? 2
-                       : outcome == "started" ? 3
-                       : outcome == "unknown" ? 4
-                                              : 1;
-    if (weight < weight_) return;
-    weight_ = weight;
-    outcome_ = outcome;
+  struct Outcome {
+    std::string text, channel;
+    bool is_relay = false;
+  };
+
+  /// The latest outcome counts, among those that say the most. Channels fail, for example, while a machine reboots. The
+  /// machine knows better than a node that has relayed the channel and has no record of its end.
+  [[nodiscard]] std::string outcome() const {
+    std::string best;
+    int best_weight = 0;
+    for (const auto& [text, channel, is_relay] : outcomes_) {
+      const bool is_unfinished = text == "started" || text == "unknown";
+      if (is_relay && is_unfinished && known_to_machine_.contains(channel)) continue;
+      const int weight = text == "closed"    ? 0
+                         : text == "revoked" ? 2
+                         : text == "started" ? 3
+                         : text == "unknown" ? 4
+                                             : 1;
+      if (weight < best_weight) continue;
+      best_weight = weight;
+      best = text;
+    }
+    return best;
   }
 
   Value merged_, last_step_;
-  std::set<std::string> accounts_;
-  std::string outcome_;
-  int weight_ = 0;
+  std::set<std::string> accounts_, known_to_machine_;
+  std::vector<Outcome> outcomes_;
   std::size_t steps_ = 0, failed_steps_ = 0;
   Array failed_names_;
 };

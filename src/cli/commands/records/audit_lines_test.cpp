@@ -34,6 +34,7 @@ TEST(AuditLines, a_play_has_one_line_for_each_machine_whatever_its_channels) {
   const auto summary = [](const char* first, const char* last, Value failed) {
     return record("exec.end", "web-1",
                   {{"title", "play"},
+                   {"id", "c"},
                    {"group", "g"},
                    {"steps", 3},
                    {"first_step", first},
@@ -42,11 +43,11 @@ TEST(AuditLines, a_play_has_one_line_for_each_machine_whatever_its_channels) {
                    {"failed_names", failed}})
         .set("outcome", "ended");
   };
-  const Value records =
-      Value::array({summary("a", "reboot", Value::array()), channel("web-1", "closed"),
-                    channel("web-1", "node_unreachable"), channel("db-1", "node_unreachable"),
-                    summary("reboot", "z", Value::array({"Check\x1b[2J"})), channel("web-1", "closed"),
-                    channel("web-2", "invalid_params", 7)});
+  const Value records = Value::array(
+      {summary("a", "reboot", Value::array()), channel("web-1", "closed"),
+       channel("web-1", "node_unreachable"), channel("db-1", "node_unreachable"),
+       summary("reboot", "z", Value::array({"Check\x1b[2J"})), channel("web-1", "closed"),
+       channel("web-1", "started").set("state", "unknown"), channel("web-2", "invalid_params", 7)});
   const std::string lines = AuditLines().text(records, {});
   EXPECT_EQ(std::ranges::count(lines, '\n'), 4) << lines;
   EXPECT_THAT(lines, testing::ContainsRegex(
