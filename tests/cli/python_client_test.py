@@ -287,6 +287,33 @@ class Run(Case):
             self.assertRaises(error, self.cluster.run, f"touch {self.mark}", **selectors)
         self.assertFalse(self.mark.exists())
 
+    def test_paths_are_accepted_wherever_a_word_is(self):
+        usr = pathlib.Path("/usr")
+        run = lambda *args, **options: self.cluster.run(*args, node="web-1", **options).check()[0].stdout
+        self.assertEqual(run(["echo", usr]) + run(pathlib.Path("/bin/pwd"), cwd=usr), "/usr\n/usr\n")
+        self.assertEqual(run(script='echo "$1 $WORD"', args=[usr], env={"WORD": usr}), "/usr /usr\n")
+        self.assertRaisesRegex(p2p.InvalidParams, "not int", run, ["sleep", 1])
+
+    def test_commas_separate_the_names_of_nodes(self):
+        for selectors in ({"node": "web-1,web-2"}, {"node": "web-[1,2]"}, {"node": "web-*, !db-1"}):
+            for results in (self.cluster.run("true", **selectors), self.cluster.broadcast("system.ping", **selectors)):
+                self.assertEqual(sorted(each.node for each in results.check()), ["web-1", "web-2"])
+
+    def test_a_limit_of_zero_or_a_time_with_a_unit_runs_nothing(self):
+        for options in ({"batch": 0}, {"batch": "0%"}, {"batch": -1}, {"timeout": "1s"}, {"batch": 1, "batch_wait": "1s"}):
+            self.assertRaises(p2p.InvalidParams, self.cluster.run, f"touch {self.mark}", **options)
+        for options in ({"batch": 0}, {"first": 0}, {"quorum": 0}, {"total_timeout": "1s"}):
+            self.assertRaises(p2p.InvalidParams, self.cluster.broadcast, "shop.mark", {"path": str(self.mark)}, **options)
+        self.assertFalse(self.mark.exists())
+        self.assertRaisesRegex(p2p.InvalidParams, "seconds", self.cluster.request, "GET", "/livez", timeout="1s")
+        self.assertRaisesRegex(p2p.ConfigError, "seconds", self.connect, timeout="5s")
+
+    def test_a_fact_that_no_machine_has_causes_a_warning(self):
+        self.cluster.request("POST", "/cluster/facts/refresh", {})
+        with self.assertWarns(p2p.ClusterWarning):
+            warning, = self.cluster.facts(["os.id", "os.idd", "memory.*", "!packages.*"], role="worker").warnings
+        self.assertIn("'os.idd'", warning)
+
     def test_what_is_left_out_causes_a_warning(self):
         self.cluster.request("POST", "/cluster/facts/refresh", {})
         with self.assertWarnsRegex(p2p.ClusterWarning, "leaves out web-1, web-2 .local.rack"):
@@ -385,6 +412,14 @@ class Copy(Case):
         self.assertEqual([(path.read_text(), path.stat().st_mode & 0o777) for path in (target, source)],
                          [("one\n", 0o640), ("one\n", 0o600)])
 
+    def test_a_mode_that_looks_decimal_copies_nothing(self):
+        source = self.secret("source", "one\n")
+        for mode in (644, 755, 400, -1):
+            self.assertRaisesRegex(p2p.InvalidParams, "octal", self.cluster.cp, source, f"web-1:{self.mark}", mode=mode)
+        self.assertFalse(self.mark.exists())
+        self.cluster.cp(source, f"web-1:{self.mark}", mode="644").check()
+        self.assertEqual(self.mark.stat().st_mode & 0o7777, 0o644)
+
     def test_failures_are_results_of_their_machine(self):
         results = self.cluster.cp(":/no/such/file", f"{self.place}/out/", node=["db-1", "web-1"])
         self.assertIsInstance(results[0].error, p2p.Unreachable)
@@ -467,6 +502,10 @@ class Async(Case, unittest.IsolatedAsyncioTestCase):
         self.assertTrue(waiting.ok and copied.ok and all(each["pong"] for each in pings))
         self.assertTrue((await self.cluster.cp(f":{self.mark}", f"{self.place}/back/", node="web-*")).ok)
         self.assertEqual([item async for item in self.cluster.stream("shop.count", {"to": 3})], [0, 1, 2])
+
+    def test_a_plain_with_says_what_to_write(self):
+        with self.assertRaisesRegex(TypeError, "async with"), self.cluster:
+            pass
 
     async def test_cancelling_a_task_cancels_its_call(self):
         await self.cancel_when_marked(self.cluster.proxy.shop.mark(path=str(self.mark), seconds=20))

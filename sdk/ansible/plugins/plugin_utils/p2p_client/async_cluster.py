@@ -7,7 +7,7 @@ import contextlib
 import functools
 import time
 from collections.abc import AsyncGenerator, Callable, Coroutine
-from typing import Any, Concatenate, ParamSpec, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
 from . import calls, copying, jobs, selection
 from .proxy import Proxy
@@ -109,6 +109,12 @@ class AsyncCluster(Client):
     @property
     def proxy(self) -> Proxy[Coroutine[Any, Any, Any]]:
         return Proxy(self._session, run_async)
+
+    if not TYPE_CHECKING:  # a type checker reports the mistake only if the methods are missing
+        def __enter__(self, *_):
+            raise TypeError("AsyncCluster needs 'async with'; without asyncio, use Cluster")
+
+        __exit__ = __enter__
 
     async def __aenter__(self) -> AsyncCluster:
         return self

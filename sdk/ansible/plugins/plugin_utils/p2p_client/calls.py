@@ -22,9 +22,17 @@ _MARGIN_SECONDS = 1  # the node's own timeout comes first, and says more
 
 def milliseconds(seconds: float | None) -> int | None:
     """Rounding must not give 0, which means no limit."""
-    if seconds is not None and not 0 < seconds < NEVER:
-        raise InvalidParams(f"{seconds}: expected a positive number of seconds")
+    if seconds is not None and not (isinstance(seconds, (int, float)) and 0 < seconds < NEVER):
+        raise InvalidParams(f"{seconds!r}: expected a positive number of seconds")
     return None if seconds is None else max(1, round(seconds * 1000))
+
+
+def amount(name: str, value: int | str | None) -> int | str | None:
+    """A number of machines, or a percentage. A computed 0 must not turn into "no limit"."""
+    if value is not None and not re.fullmatch(r"(?=.*[1-9])([0-9]+|[0-9.]+%)", str(value)):
+        raise InvalidParams(f"{name}={value!r}: expected at least 1, or a percentage such as '25%'",
+                            "for no limit, leave the argument out")
+    return value
 
 
 def without_none(**members: object) -> Document:
@@ -104,9 +112,10 @@ async def broadcast(session: Session, /, method: str, params: Mapping[str, Any] 
     session.check_unprotected(f"broadcast of {method}")
     selection = Selection(selectors)
     body = without_none(method="/".join(_method_path(method)), params=dict(params or {}), timeout_ms=milliseconds(timeout),
-                        select=selection.select() or {"nodes": ["*"]}, include_left=True, skip_off=True, batch=batch,
+                        select=selection.select() or {"nodes": ["*"]}, include_left=True, skip_off=True,
                         total_timeout_ms=milliseconds(total_timeout), batch_wait_ms=milliseconds(batch_wait or None),
-                        max_failures=max_failures, first=first, quorum=quorum)
+                        batch=amount("batch", batch), max_failures=max_failures, first=amount("first", first),
+                        quorum=amount("quorum", quorum))
     await check_selection(session, selection)
     found = rows(await session.post("/admin/broadcast", body, total_timeout + _MARGIN_SECONDS), "results")
     if not found:
@@ -123,6 +132,7 @@ async def request(session: Session, /, method: str, path: str, body: object = No
         raise InvalidParams(f"'{method} {path}' is not a request", "write for example request('GET', '/cluster/status')")
     if method != "GET":
         session.check_unprotected(f"{method} {path}")
+    milliseconds(timeout or None)
     path = quote(path, safe="/?&=%:,*!")
     if query:
         path += ("&" if "?" in path else "?") + urlencode(query, doseq=True, quote_via=quote)

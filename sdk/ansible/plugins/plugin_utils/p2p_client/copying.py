@@ -22,6 +22,7 @@ from .waiting import Steps, Tasks, blocking
 
 Path = str | os.PathLike[str]
 _PARALLEL_COPIES = 16
+_DECIMAL_MODES = (400, 440, 444, 500)  # the common modes that stay below 0o777 when they lack the 0o
 
 
 class _Operand(NamedTuple):
@@ -52,6 +53,15 @@ def _check_operands(sources: list[_Operand], target: _Operand) -> None:
         raise InvalidParams("cp: two sources have the same name", "copy them to different folders")
     if _Operand(sources[0].node or "", "~") in sources:
         raise InvalidParams("cp: :~ cannot be a source", "write :~/ to copy the contents of the home directory")
+
+
+def _mode_text(mode: int | str | None) -> str | None:
+    if not isinstance(mode, int):
+        return mode
+    if not 0 <= mode <= 0o777 or mode in _DECIMAL_MODES:
+        raise InvalidParams(f"cp: mode={mode} is {mode:#o} in octal, which may be a mistake",
+                            "write the octal digits as a text, such as '644' or '4755'")
+    return f"{mode:04o}"
 
 
 async def _plan_upload(paths: list[str], target: str, options: Document) -> _Plan:
@@ -106,8 +116,7 @@ async def cp(session: Session, /, source: Path | Sequence[Path], target: Path, *
     destination = _operand(target)
     _check_operands(sources, destination)
     is_upload, named = destination.node is not None, destination.node or sources[0].node
-    options = without_none(owner=owner and encode_name(owner), mode=f"{mode:04o}" if isinstance(mode, int) else mode,
-                           dry_run=dry_run or None, diff=diff or None)
+    options = without_none(owner=owner and encode_name(owner), mode=_mode_text(mode), dry_run=dry_run or None, diff=diff or None)
     if options and not is_upload:
         raise InvalidParams(f"cp: {', '.join(options)} can be used only for a copy to machines")
     if named and selectors:

@@ -10,7 +10,7 @@ import shlex
 import time
 from collections.abc import Mapping, Sequence
 
-from .calls import milliseconds, without_none
+from .calls import amount, milliseconds, without_none
 from .channel import open_channel
 from .documents import Document, member
 from .errors import (InvalidParams, NodeNotFound, OutcomeUnknown, P2PError, Timeout, Unauthenticated, Unavailable, Unreachable,
@@ -29,6 +29,7 @@ _MAX_SILENCE_SECONDS = 35  # the node sends a keep-alive every 15 s
 _RECONNECT_PAUSE = 0.5
 _CLEANUP_SECONDS = 3  # for each request after an interrupt
 _BEYOND_THE_END = 999_999_999_999_999_999
+Word = str | os.PathLike[str]
 
 
 class _Follower:
@@ -168,19 +169,29 @@ async def _finish(session: Session, job: Document, output: JobOutput, stdin: byt
     return Results(results, selection.warnings)
 
 
-def _what_runs(command: str | Sequence[str] | None, script: str | bytes | None, args: Sequence[str]) -> Document:
-    if (command is None) == (script is None) or isinstance(args, str) or (args and script is None):
+def _text(name: str, word: Word) -> str:
+    if not isinstance(word, (str, os.PathLike)):
+        raise InvalidParams(f"run: {name}: expected a text or a path, not {type(word).__name__}", "convert it with str()")
+    return os.fsdecode(word)
+
+
+def _what_runs(command: Word | Sequence[Word] | None, script: str | bytes | None, args: Sequence[Word]) -> Document:
+    if (command is None) == (script is None) or isinstance(args, (str, os.PathLike)) or (args and script is None):
         raise InvalidParams("run: expected either a command, or a script with an optional list of args")
+    if isinstance(command, str):
+        return {"command": command}
     if command is not None:
-        return {"command": command if isinstance(command, str) else command and f"exec {shlex.join(command)}"}
+        words = [_text("command", word) for word in ([command] if isinstance(command, os.PathLike) else command)]
+        return {"command": f"exec {shlex.join(words)}" if words else ""}
+    arguments = [_text("args", word) for word in args]
     if isinstance(script, bytes):
-        return {"script_base64": base64.b64encode(script).decode(), "arguments": list(args)}
-    return {"script": script, "arguments": list(args)}
+        return {"script_base64": base64.b64encode(script).decode(), "arguments": arguments}
+    return {"script": script, "arguments": arguments}
 
 
-async def run(session: Session, /, command: str | Sequence[str] | None = None, *, script: str | bytes | None = None,
-              args: Sequence[str] = (), user: str | None = None, stdin: str | bytes | None = None,
-              env: Mapping[str, str] | None = None, cwd: str | None = None, timeout: float | None = None,
+async def run(session: Session, /, command: Word | Sequence[Word] | None = None, *, script: str | bytes | None = None,
+              args: Sequence[Word] = (), user: str | None = None, stdin: str | bytes | None = None,
+              env: Mapping[str, Word] | None = None, cwd: Word | None = None, timeout: float | None = None,
               batch: int | str | None = None, batch_wait: float | None = None, max_failures: int | str | None = None,
               max_output: int = MAX_OUTPUT_BYTES, on_output: OnOutput | None = None, **selectors: Selector) -> Results[RunResult]:
     """Runs a command or a script on the selected machines, or on all, and returns a result for each, also for one that is off.
@@ -193,8 +204,9 @@ async def run(session: Session, /, command: str | Sequence[str] | None = None, *
     data = stdin.encode(errors="surrogateescape") if isinstance(stdin, str) else stdin
     # `stdin` is always sent: the releases that reject it would also alter the output, and leave out machines that are off.
     body = _what_runs(command, script, args) | without_none(
-        select=selection.select() or None, env=dict(env) if env else None, working_dir=cwd, timeout_ms=milliseconds(timeout),
-        stdin=data is not None, batch=batch, batch_wait_ms=milliseconds(batch_wait or None),
+        select=selection.select() or None, env={name: _text("env", value) for name, value in env.items()} if env else None,
+        working_dir=None if cwd is None else _text("cwd", cwd), timeout_ms=milliseconds(timeout),
+        stdin=data is not None, batch=amount("batch", batch), batch_wait_ms=milliseconds(batch_wait or None),
         max_failures=0 if max_failures is None and batch is not None else max_failures, **{"as": session.account(user) or None})
     output = JobOutput(max_output, on_output)
     await check_selection(session, selection)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
+from fnmatch import fnmatchcase
 
 from .documents import Document, malformed, member, optional, rows
 from .errors import Forbidden, InvalidParams, NodeNotFound
@@ -27,7 +28,8 @@ class Selection:
         return [(name, value) for name, values in self.values.items() for value in values]
 
     def select(self) -> Document:
-        return {_MEMBERS[name]: values for name, values in self.values.items()}
+        """A node splits names at commas in a query, but not in a body."""
+        return {_MEMBERS[name]: self.terms(name) if name == "node" else values for name, values in self.values.items()}
 
     def terms(self, name: str) -> list[str]:
         """A comma separates terms, except in a range such as web-[1,3]."""
@@ -98,9 +100,16 @@ async def facts(session: Session, /, keys: str | Iterable[str] | None = None, **
     selection = Selection(selectors)
     wanted = "*" if keys is None else keys if isinstance(keys, str) else ",".join(keys)
     found = await _pages(session, "facts", "machines", [("keys", wanted)], selection)
-    return Results((Facts(member(row, "node_id", str), member(row, "status", str), member(row, "facts", dict),
-                          optional(row, "as_of", str), member(row, "stale", dict), member(row, "errors", dict),
-                          optional(row, "error", str)) for row in found), selection.warnings)
+    machines = [Facts(member(row, "node_id", str), member(row, "status", str), member(row, "facts", dict),
+                      optional(row, "as_of", str), member(row, "stale", dict), member(row, "errors", dict),
+                      optional(row, "error", str)) for row in found]
+    if any(not machine.error for machine in machines):
+        names = {name for machine in machines for name in (*machine.facts, *machine.errors)}
+        for key in filter(None, map(str.strip, wanted.split(","))):
+            is_found = any(fnmatchcase(name, key) or name.startswith(f"{key}.") or key.startswith(f"{name}.") for name in names)
+            if not is_found and key != "*" and not key.startswith("!"):
+                selection.warn(f"no selected machine has a fact '{key}'; list the facts with: p2p_admin facts")
+    return Results(machines, selection.warnings)
 
 
 def _range_members(term: str) -> list[str]:

@@ -129,7 +129,7 @@ def find_settings(coord: str | None, context: str | None, token: str | None, tok
         raise ConfigError(f"{ca_file}: not a certificate in PEM format", "save the CA's certificate: p2p_admin ca > ca.pem")
     if timeout is None:
         timeout = _timeout(environment.get("P2P_TIMEOUT")) if environment.get("P2P_TIMEOUT") else DEFAULT_TIMEOUT
-    if not timeout > 0:
+    if not isinstance(timeout, (int, float)) or not timeout > 0:
         raise ConfigError("timeout: expected a positive number of seconds")
     state_dir = (environment.path(environment.get("P2P_STATE_DIR") or environment.get("P2P_NODE_STATE_DIR"))
                  or environment.folder("XDG_STATE_HOME", ".local/state"))
