@@ -112,6 +112,7 @@ void add_revocations(AccessTable& table, const AccessTable& other) {
              node.epoch.merge(same.epoch);
            });
   add_missing(table.spent_tokens, other.spent_tokens);
+  if (other.roster.is_newer_than(table.roster)) table.roster = other.roster;
 }
 
 /// Adds the keys of the same user in another table, up to the limit.

@@ -122,6 +122,29 @@ TEST_F(AccessMerge, what_a_spent_token_has_granted_after_a_restore_is_ended) {
   EXPECT_EQ(table.gossip_keys.size(), 2U) << "two keys make the coordinator replace them";
 }
 
+TEST_F(AccessMerge, a_standby_that_was_promoted_stays_the_writer_whatever_the_earlier_writer_did) {
+  const auto with_standby = [](const char* id) {
+    return
+        [=](AccessTable& table) { return table.add_standby({"hub", "10.0.0.1:8001"}, id, "10.0.0.2:8001"); };
+  };
+  const auto promoting = [](AccessTable& table) { return table.promote_standby("hub2", backup_day); };
+  const AccessTable both = changed(backup, "first", with_standby("hub2"));
+  const AccessTable promoted = changed(both, "second", promoting);
+  AccessTable earlier = changed(both, "first", removing("eve"));
+  for (int count = 0; count < 3; ++count) earlier = changed(earlier, "first", with_standby("hub2"));
+  for (const AccessTable& table : {merged(promoted, earlier).table, merged(earlier, promoted).table}) {
+    ASSERT_EQ(table.coordinators().size(), 1U);
+    EXPECT_EQ(table.coordinators().front().node_id, "hub2");
+    EXPECT_NE(table.node_epoch("hub"), 0U);
+    EXPECT_EQ(user_names(table), "");
+  }
+  EXPECT_FALSE(with_standby("hub3")(earlier));
+  earlier =
+      changed(earlier, "first", [](AccessTable& table) { return table.remove_node("hub2", backup_day); });
+  EXPECT_FALSE(promoting(earlier)) << "it was removed";
+  EXPECT_TRUE(with_standby("hub3")(earlier));
+}
+
 TEST_F(AccessMerge, the_uses_of_a_token_in_both_tables_add_up) {
   const auto join = [](const char* node) {
     return [=](AccessTable& table) {

@@ -113,6 +113,25 @@ struct AccessTable {
     std::string key;                ///< Ed25519 public key, 32 bytes
     std::optional<WallTime> until;  ///< set when it was replaced: when the coordinator removes it
   };
+  struct Coordinator {
+    std::string node_id;
+    std::string address;  ///< IP:PORT
+    std::uint64_t epoch =
+        0;  ///< of its certificates when it joined; it stops being a standby when they are revoked
+    bool operator==(const Coordinator&) const = default;
+  };
+  /// The coordinators of a cluster that has, or has had, a standby.
+  struct Roster {
+    static constexpr std::size_t max_members = 2;
+    std::uint64_t term = 0;    ///< how often a standby has become the writer
+    std::uint64_t serial = 0;  ///< counts all changes
+    std::vector<Coordinator>
+        members{};  ///< the writer first. Empty: any coordinator with the CA's key is the writer
+
+    [[nodiscard]] bool is_newer_than(const Roster& other) const noexcept {
+      return term != other.term ? term > other.term : serial > other.serial;
+    }
+  };
 
   std::uint64_t version = 0;
   std::vector<Writer> history{};  ///< empty: an earlier release wrote all versions
@@ -126,6 +145,10 @@ struct AccessTable {
   std::vector<VerificationKey> token_keys{};
   std::vector<std::string> gossip_keys{};  ///< 1 to 3 keys of 32 bytes; the first encrypts. Secret
   std::vector<std::string> removed_rules{};
+  Roster roster{};
+
+  /// The members of the roster that have not been removed.
+  [[nodiscard]] std::vector<Coordinator> coordinators() const;
 
   [[nodiscard]] const User* find_user(std::string_view name) const noexcept;
   /// The user with this public key.
@@ -172,6 +195,10 @@ struct AccessTable {
   [[nodiscard]] Result<void> revoke_subject(const std::string& subject, WallTime now);
   [[nodiscard]] Result<void> remove_node(const std::string& node_id, WallTime now);
   [[nodiscard]] Result<void> spend_token(SpentToken spent);
+  /// conflict when there is another standby.
+  [[nodiscard]] Result<void> add_standby(Coordinator writer, const std::string& node_id, std::string address);
+  /// Makes this standby the writer, and removes the other coordinators from the cluster. conflict when it is no standby.
+  [[nodiscard]] Result<void> promote_standby(const std::string& node_id, WallTime now);
   /// As `remove_user`, `revoke_subject` and `remove_node`, but without limits, since a merge cannot refuse.
   void end_user(const std::string& name, WallTime now);
   void end_tokens_of(const std::string& subject, WallTime now);

@@ -178,6 +178,26 @@ void read_history(Reader& reader, const Value& document, AccessTable& table) {
       [&](const Value& row) { return read_spent(reader, row); });
 }
 
+Value roster_value(const AccessTable::Roster& roster) {
+  const auto row = [](const AccessTable::Coordinator& member) {
+    return Value{
+        {"node_id", member.node_id}, {"address", member.address}, {"epoch", count_value(member.epoch)}};
+  };
+  return {{"term", count_value(roster.term)},
+          {"serial", count_value(roster.serial)},
+          {"members", list_of(roster.members, row)}};
+}
+
+AccessTable::Roster read_roster(Reader& reader, const Value& roster) {
+  using Coordinator = AccessTable::Coordinator;
+  constexpr std::size_t max_listed = 16;  // leaves room for later releases
+  return {reader.count(roster["term"]), reader.count(roster["serial"]),
+          reader.optional_list<Coordinator>(roster, "members", max_listed, [&](const Value& row) {
+            return Coordinator{reader.text(row, "node_id"), reader.text(row, "address"),
+                               reader.count(row["epoch"])};
+          })};
+}
+
 User read_user(Reader& reader, const Value& row) {
   User user;
   user.name = reader.text(row, "name");
@@ -226,19 +246,21 @@ Secret AccessTable::serialise() const {
     if (verifying.until) row.set("until", time_value(*verifying.until));
     return row;
   };
-  return Secret(json::dump(Value{{"format", table_format},
-                                 {"version", static_cast<std::int64_t>(version)},
-                                 {"users", list_of(users, [](const User& user) { return row_of(user); })},
-                                 {"history", list_of(history, writer)},
-                                 {"removed_users", list_of(removed_users, removed_user)},
-                                 {"removed_api_keys", list_of(removed_api_keys, removed_key)},
-                                 {"removed_rules", list_of(removed_rules, removed_key)},
-                                 {"spent_tokens", list_of(spent_tokens, spent_row)},
-                                 {"revoked_tokens", list_of(revoked_tokens, token)},
-                                 {"revoked_subjects", list_of(revoked_subjects, subject)},
-                                 {"removed_nodes", list_of(removed_nodes, node)},
-                                 {"token_keys", list_of(token_keys, key)},
-                                 {"gossip_keys", list_of(gossip_keys, encoded)}}));
+  Value document{{"format", table_format},
+                 {"version", static_cast<std::int64_t>(version)},
+                 {"users", list_of(users, [](const User& user) { return row_of(user); })},
+                 {"history", list_of(history, writer)},
+                 {"removed_users", list_of(removed_users, removed_user)},
+                 {"removed_api_keys", list_of(removed_api_keys, removed_key)},
+                 {"removed_rules", list_of(removed_rules, removed_key)},
+                 {"spent_tokens", list_of(spent_tokens, spent_row)},
+                 {"revoked_tokens", list_of(revoked_tokens, token)},
+                 {"revoked_subjects", list_of(revoked_subjects, subject)},
+                 {"removed_nodes", list_of(removed_nodes, node)},
+                 {"token_keys", list_of(token_keys, key)},
+                 {"gossip_keys", list_of(gossip_keys, encoded)}};
+  if (!roster.members.empty()) document.set("coordinators", roster_value(roster));
+  return Secret(json::dump(document));
 }
 
 Result<AccessTable> AccessTable::parse(std::string_view json) {
@@ -275,6 +297,7 @@ Result<AccessTable> AccessTable::parse(std::string_view json) {
                            row["forgotten"] == Value(true)};
       });
   read_history(reader, *document, table);
+  table.roster = read_roster(reader, (*document)["coordinators"]);
   table.token_keys = reader.list<VerificationKey>(*document, "token_keys", 8, [&](const Value& row) {
     return VerificationKey{reader.key(row["key"]), reader.optional_time(row, "until")};
   });
