@@ -106,6 +106,15 @@ groups:
           description: >-
             The coordinator renews it 30 days before it expires, if it is running. When this alert clears, replace the
             copies that Prometheus, browsers and curl use with the output of: p2p_admin ca
+      - alert: P2pCoordinatorDown
+        expr: min by (job, coordinator, duty) (p2p_coordinator_up) == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "the {{ $labels.duty }} coordinator {{ $labels.coordinator }} is off or unreachable"
+          description: >-
+            Start it again. If the writer is lost for good, run: p2p_admin coordinators recover. If the standby is, run:
+            p2p_admin coordinators rm {{ $labels.coordinator }}
       - alert: P2pRedisDown
         expr: p2p_redis_up == 0
         for: 5m

@@ -21,6 +21,7 @@ void AccessFeature::activate(const ClusterKeys& keys) {
   start_certificate_files();
   if (!tls_)
     return node_.peers.set_tag(token_keys_tag, token_key_marks(authenticator_.keys(), keys.cluster_key));
+  coordinators_->ask_before_start();
   if (enrolment_ && !sync_->survey_before_start()) {
     enrolment_->hold_tokens();
     node_.loop.post_at(node_.clock.now() + until_workers_have_reported,
@@ -56,6 +57,7 @@ void AccessFeature::tick() {
   }
   renewal_->tick();
   sync_->tick();
+  coordinators_->tick();
   inventory_->set_hostname(node_.facts.hostname);
   inventory_->tick();
   control_->forget_removed(node_.peers.members());
@@ -114,7 +116,7 @@ void AccessFeature::forget_machine(std::string id, std::move_only_function<void(
   const ClusterMember* const member = view->find(id);
   const Machine* const machine = inventory_ ? inventory_->inventory().find(id) : nullptr;
   if (machine != nullptr && !machine->is_dropped() && (member == nullptr || !member->is_living())) {
-    if (!enrolment_) return done(fail(node_.leadership.not_leader()));
+    if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(allowed);
     if (auto dropped = inventory_->drop(id, Machine::State::forgotten); !dropped)
       return done(fail(dropped.error().code(),
                        dropped.error().message() + "; " + id + " was not removed from the inventory"));
@@ -126,7 +128,7 @@ void AccessFeature::forget_machine(std::string id, std::move_only_function<void(
 // ---------------------------------------------------------------- for administrators
 
 std::string AccessFeature::introduction() {
-  if (!enrolment_ || !store_->table()->users.empty()) return {};
+  if (!enrolment_ || !node_.leadership.is_leader() || !store_->table()->users.empty()) return {};
   const Result<Value> token = enrolment_->issue_join_token(Value::object(), {});
   const Result<Secret> claim = enrolment_->issue_claim({}, first_login_lifetime, {});
   const std::string address = node_.advertised().text();
@@ -162,6 +164,7 @@ void AccessFeature::add_metrics(MetricsText& text) const {
   add("cluster", tls_->certificate().valid_until);
   add("ca", tls_->ca_validity().until);
   if (const auto end = tls_->public_valid_until()) add("public", *end);
+  coordinators_->add_metrics(text);
 }
 
 std::vector<FeatureProblem> AccessFeature::problems() const {
@@ -170,6 +173,7 @@ std::vector<FeatureProblem> AccessFeature::problems() const {
   if (std::string problem = inventory_->problem(); !problem.empty())
     all.push_back({"inventory", std::move(problem)});
   for (std::string& problem : sync_->problems()) all.push_back({"access", std::move(problem)});
+  for (std::string& problem : coordinators_->problems()) all.push_back({"coordinators", std::move(problem)});
   return all;
 }
 

@@ -15,6 +15,7 @@
 #include "access/access_control.hpp"
 #include "access/certificate_files.hpp"
 #include "access/certificate_renewal.hpp"
+#include "access/coordinators.hpp"
 #include "access/peer_identity.hpp"
 #include "feature/feature.hpp"
 #include "model/rights.hpp"
@@ -30,6 +31,7 @@ class AccessFeature final : public Feature {
     std::function<void(const AccessTablePtr& table)> use_table;
     /// Each loop needs a key ring of its own.
     std::function<Result<void>(const std::function<Result<KeyRing>()>& make_ring)> use_token_keys;
+    std::function<void(const std::string& why)> exit;  ///< as in Coordinators::Parts
   };
 
   [[nodiscard]] static Result<std::unique_ptr<AccessFeature>> install(NodeContext& node,
@@ -47,6 +49,8 @@ class AccessFeature final : public Feature {
   [[nodiscard]] PeerIdentity& identity() noexcept { return *identity_; }
   /// Null in local mode.
   [[nodiscard]] AccessTablePtr table() const { return store_ ? store_->table() : nullptr; }
+  /// On a standby: the address of the writer, at which it joins gossip.
+  [[nodiscard]] std::vector<std::string> standby_seeds() const;
   /// The rules of `table`, for the main loop.
   [[nodiscard]] std::shared_ptr<const Rights> rights(const AccessTable& table) const;
   /// The same for the other loops, which see a change of labels up to a second later.
@@ -67,6 +71,8 @@ class AccessFeature final : public Feature {
   [[nodiscard]] Result<void> open_inventory();
   [[nodiscard]] Result<void> open_enrolment();
   [[nodiscard]] Result<void> open_table();
+  [[nodiscard]] Result<void> check_own_name() const;
+  void use_roster();
   void make_control();
   void add_routes();
   void find_addresses(AccessSync::Found found);
@@ -87,6 +93,7 @@ class AccessFeature final : public Feature {
   std::unique_ptr<AccessStore> store_;
   std::optional<AccessSync> sync_;
   std::optional<AccessControl> control_;
+  std::optional<Coordinators> coordinators_;
   std::optional<CertificateRenewal> renewal_;
   std::optional<CertificateFiles> certificate_files_;
   Instant drop_expired_at_{};

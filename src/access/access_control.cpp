@@ -88,7 +88,8 @@ CallerPtr AccessControl::caller_of(const User& user, std::string amr, WallTime n
 }
 
 Result<CallerPtr> AccessControl::authenticate_api_key(std::string_view text, WallTime now) const {
-  if (parts_.enrolment == nullptr) return fail(parts_.leadership.not_leader());
+  if (parts_.enrolment == nullptr || !parts_.leadership.check_may_order())
+    return fail(parts_.leadership.not_leader());
   const Result<ApiKeyText> key = ApiKeyText::parse(text);
   if (!key) return fail(key.error());
   const AccessTablePtr table = parts_.table.snapshot();
@@ -168,8 +169,11 @@ void AccessControl::revoke(const AccessStore::Edit& edit, Value result, Done don
       });
 }
 
-Result<void> AccessControl::spend_token(const AccessTable::SpentToken& use) {
-  return parts_.table.commit([&use](AccessTable& table) { return table.spend_token(use); });
+Result<void> AccessControl::spend_token(const AccessTable::SpentToken& use, const AccessStore::Edit& also) {
+  return parts_.table.commit([&](AccessTable& table) {
+    const Result<void> spent = table.spend_token(use);
+    return spent && also ? also(table) : spent;
+  });
 }
 
 void AccessControl::revoke_enrolment_token(const AccessTable::SpentToken& revocation, Done done) {
@@ -178,7 +182,7 @@ void AccessControl::revoke_enrolment_token(const AccessTable::SpentToken& revoca
 }
 
 void AccessControl::claim(const Value& request, Done done) {
-  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
   parts_.enrolment->when_known(
       request, [this, request, done = std::move(done)]() mutable { log_in(request, std::move(done)); });
 }
@@ -231,7 +235,7 @@ void AccessControl::log_in(const Value& request, Done done) {
 }
 
 void AccessControl::add_user(const Value& request, const Caller& by, Done done) {
-  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
   const Value& ttl = request["ttl_seconds"];
   if (!ttl.is_null() &&
       (ttl.kind() != Value::Kind::integer || ttl.as_int() < 1 || ttl.as_int() > max_ttl_seconds))
@@ -305,7 +309,7 @@ void AccessControl::add_credential(const std::string& name, Role role, const Val
 }
 
 void AccessControl::remove_user(std::string_view name, bool also_last_admin, Done done) {
-  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
   const std::string user(name);
   const AccessTablePtr table = parts_.table.snapshot();
   const auto is_other_admin = [&user](const User& one) {
@@ -348,7 +352,7 @@ void AccessControl::add_rule(const User& user, Rule rule, Done done) {
 }
 
 void AccessControl::remove_rule(const std::string& id, Done done) {
-  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
   Value result = Value::object();
   const AccessTablePtr table = parts_.table.snapshot();
   for (const User& user : table->users)
@@ -373,7 +377,7 @@ std::string AccessControl::id_that_begins_with(std::string_view part) const {
 }
 
 void AccessControl::revoke_tokens(const Value& request, Done done) {
-  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
   const std::string subject = text_of(request["subject"]), token = text_of(request["token"]);
   std::string id = text_of(request["id"]);
   if (!token.empty()) {

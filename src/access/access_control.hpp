@@ -70,9 +70,10 @@ class AccessControl {
 
   /// As `remove_node`, but the machine stays in the inventory: another one takes its place.
   void revoke_node(const std::string& node_id, Done done) { end_node(node_id, false, std::move(done)); }
-  /// Enters the use of a join token. The other nodes are not told one by one, since many machines join at once; they
+  /// Enters the use of a join token, and with it `also`. The other nodes are not told one by one, since many machines join at once; they
   /// notice the new version by gossip.
-  [[nodiscard]] Result<void> spend_token(const AccessTable::SpentToken& use);
+  [[nodiscard]] Result<void> spend_token(const AccessTable::SpentToken& use,
+                                         const AccessStore::Edit& also = {});
   void revoke_enrolment_token(const AccessTable::SpentToken& revocation, Done done);
   /// Removed nodes disappear from the list of nodes once gossip has found them dead.
   void cluster_changed(const ClusterViewPtr& view);
@@ -90,6 +91,9 @@ class AccessControl {
   using Confirmed = std::function<void(Result<Confirmations>)>;
   struct GossipKeyChange;
 
+  [[nodiscard]] bool is_writer() const {
+    return parts_.enrolment != nullptr && parts_.leadership.check_may_write().has_value();
+  }
   [[nodiscard]] Result<CallerPtr> authenticate_api_key(std::string_view text, WallTime now) const;
   [[nodiscard]] Result<CallerPtr> authenticate_assertion(std::string_view assertion, WallTime now);
   [[nodiscard]] CallerPtr caller_of(const User& user, std::string amr, WallTime now) const;

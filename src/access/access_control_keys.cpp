@@ -94,7 +94,7 @@ void AccessControl::remove_node(const std::string& node_id, Done done) {
 }
 
 void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done done) {
-  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
   if (node_id == parts_.self.node_id)
     return done(fail(Errc::conflict, node_id + " is the coordinator, which cannot be removed"));
   if (!is_node_id(node_id))
@@ -134,12 +134,12 @@ void AccessControl::forget_removed(const ClusterViewPtr& view) const {
     const ClusterMember* const member = removed.is_forgotten ? view->find(removed.node_id) : nullptr;
     if (!removed.is_forgotten || (member != nullptr && member->is_living())) continue;
     if (member != nullptr) parts_.peers.forget(removed.node_id);
-    if (parts_.enrolment != nullptr) (void)parts_.drop_machine(removed.node_id);  // the next call tries again
+    if (is_writer()) (void)parts_.drop_machine(removed.node_id);  // the next call tries again
   }
 }
 
 void AccessControl::rotate_key(const Value& request, Done done) {
-  if (parts_.enrolment == nullptr) return done(fail(parts_.leadership.not_leader()));
+  if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
   const Value& which = request["key"];
   if (which == Value("jwt")) return rotate_token_key(std::move(done));
   if (which != Value("gossip")) return done(fail(Errc::invalid_params, "key: expected jwt or gossip"));
@@ -189,7 +189,7 @@ void AccessControl::rotate_token_key(Done done) {
 /// A new key and not the same one again, which may have been retired because it was stolen. Other nodes refuse the tokens
 /// of a retired key anyway, so the new one signs at once. After a failure, `drop_expired` tries again.
 void AccessControl::replace_retired_signing_key() {
-  if (parts_.enrolment == nullptr || token_key_changes_ > 0) return;
+  if (!is_writer() || token_key_changes_ > 0) return;
   const auto is_own = [own = parts_.signing_key()](const auto& key) { return key.key == own && !key.until; };
   if (std::ranges::any_of(parts_.table.snapshot()->token_keys, is_own)) return;
   Secret seed = random_key(parts_.random);
@@ -206,7 +206,7 @@ void AccessControl::replace_retired_signing_key() {
 }
 
 void AccessControl::resume() {
-  if (parts_.enrolment == nullptr) return;
+  if (!is_writer()) return;
   const auto ignore = [](const Result<Confirmations>&) {};
   replace_retired_signing_key();
   if (const auto unrecorded = parts_.enrolment->unrecorded_tokens(); !unrecorded.empty())
@@ -226,7 +226,7 @@ void AccessControl::drop_expired() {
   const auto& keys = parts_.table.snapshot()->token_keys;
   const bool has_expired =
       std::ranges::any_of(keys, [now](const auto& key) { return key.until && *key.until <= now; });
-  if (parts_.enrolment != nullptr && has_expired)
+  if (is_writer() && has_expired)
     change([](AccessTable&) { return Result<void>(); }, [](const Result<Confirmations>&) {});
 }
 

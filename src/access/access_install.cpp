@@ -64,6 +64,7 @@ void AccessFeature::add_routes() {
        {token_routes(control), session_routes(control), access_routes(control), rule_routes(control)})
     node_.add_routes(routes);
   add_enrolment_routes(node_, enrolment(), inventory_ ? &*inventory_ : nullptr);
+  add_coordinator_routes(node_, coordinators_ ? &*coordinators_ : nullptr);
   if (!sync_)
     for (const PeerRoute& route : {access_spec.read_route(), access_spec.notice_route()})
       node_.peers.handle(route, [](const PeerCall&, NodeDone reply) { reply(fail(no_users())); });
@@ -86,6 +87,7 @@ Result<void> AccessFeature::open_network() {
     if (auto done = (this->*step)(); !done) return done;
   hooks_.use_tls(tls.server());
   node_.leadership.use_signer({&tls.ca_certificate(), enrolment_ ? &enrolment_->ca() : nullptr});
+  use_roster();
   identity_.emplace(node_, authenticator_, &tls, store_.get());
   renewal_.emplace(node_, tls, *identity_, enrolment(), [this] { hooks_.use_tls(tls_->server()); });
   make_control();
@@ -97,8 +99,42 @@ Result<void> AccessFeature::open_network() {
                    "cannot save this node's start options to network.json in its state directory: {}; "
                    "pass the same options again at the next start",
                    saved.error().message());
-  if (enrolment_) inventory_->seed(node_.audit.file());
+  if (enrolment_ && !node_.state.read(joined_coordinator_file)) inventory_->seed(node_.audit.file());
   return {};
+}
+
+void AccessFeature::use_roster() {
+  std::vector<std::string> ids, addresses;
+  for (const AccessTable::Coordinator& coordinator : store_->table()->coordinators()) {
+    ids.push_back(coordinator.node_id);
+    addresses.push_back(coordinator.address);
+  }
+  node_.leadership.use_coordinators(std::move(ids), std::move(addresses));
+  inventory_->set_coordinator(node_.leadership.is_leader());
+}
+
+/// The name decides which coordinator writes, so a standby that took the writer's name would be a second writer.
+Result<void> AccessFeature::check_own_name() const {
+  const AccessTablePtr table = store_->table();
+  const std::string& id = node_.facts.node_id;
+  const auto& members = table->roster.members;
+  if (!enrolment_ || members.empty()) return {};
+  const auto is_known = [&](const std::string& name) {
+    return table->node_epoch(name) != 0 ||
+           std::ranges::count(members, name, &AccessTable::Coordinator::node_id) > 0;
+  };
+  const std::optional<SavedStart> last = read_saved_start(node_.state, "coordinator").value_or(std::nullopt);
+  const std::string earlier = last && is_known(last->node_id) ? last->node_id : "";
+  if (earlier.empty() ? is_known(id) : id == earlier) return {};
+  return fail(
+      Errc::invalid_params, id + " is not the name of this coordinator",
+      Value{{"hint", "a coordinator cannot be renamed once the cluster has had a standby; start it with " +
+                         (earlier.empty() ? "its earlier --node-id" : "--node-id " + earlier)}});
+}
+
+std::vector<std::string> AccessFeature::standby_seeds() const {
+  if (!node_.leadership.is_standby()) return {};
+  return {node_.leadership.addresses().front()};
 }
 
 Result<void> AccessFeature::open_inventory() {
@@ -142,7 +178,10 @@ Result<void> AccessFeature::open_enrolment() {
        .revoke = [this](const std::string& id, NodeDone done) { control_->revoke_node(id, std::move(done)); },
        .spend = [this](const AccessTable::SpentToken& use) { return control_->spend_token(use); },
        .publish = [this](const AccessTable::SpentToken& revocation,
-                         NodeDone done) { control_->revoke_enrolment_token(revocation, std::move(done)); }});
+                         NodeDone done) { control_->revoke_enrolment_token(revocation, std::move(done)); },
+       .check_standby = [this](const std::string& id) { return coordinators_->check_standby(id); },
+       .add_standby = [this](const AccessTable::SpentToken& use,
+                             const Endpoint& address) { return coordinators_->add_standby(use, address); }});
   if (!opened) return fail(std::move(opened.error()));
   enrolment_.emplace(*std::move(opened)).check_hosts_with(claim_check(node_.peers, *tls_));
   return {};
@@ -155,9 +194,15 @@ Result<void> AccessFeature::open_table() {
                                   enrolment_ ? &enrolment_->ca() : nullptr, node_.clock, node_.random);
   if (!opened) return fail(std::move(opened.error()));
   store_ = *std::move(opened);
-  // A node that has the CA's key needs no join token, so it returns after a removal by starting again.
+  if (auto named = check_own_name(); !named) return named;
+  // A node that has the CA's key needs no join token, so it returns after a removal by starting again, unless it was one
+  // of two coordinators.
+  const std::vector<AccessTable::Coordinator> coordinators = store_->table()->coordinators();
+  const bool may_return =
+      !enrolment_ || coordinators.empty() ||
+      std::ranges::count(coordinators, node_.facts.node_id, &AccessTable::Coordinator::node_id) > 0;
   if (const std::uint64_t epoch = store_->table()->node_epoch(node_.facts.node_id);
-      epoch != 0 && tls_->ca() != nullptr) {
+      epoch != 0 && tls_->ca() != nullptr && may_return) {
     tls_->set_epoch(epoch);
     if (auto issued = tls_->issue(node_.state, std::vector(tls_->certificate().hosts), node_.clock.wall());
         !issued)
@@ -179,6 +224,7 @@ void AccessFeature::make_control() {
     event.params = Value{{"report", report}};
     node_.audit.record(event);
   };
+  hooks.find_writer = [this] { use_roster(); };
   hooks.find_addresses = std::bind_front(&AccessFeature::find_addresses, this);
   sync_.emplace(node_.peers, node_.leadership, node_.log, *store_, std::move(hooks));
   control_.emplace(AccessControl::Parts{
@@ -198,10 +244,11 @@ void AccessFeature::make_control() {
             const bool is_listed = machine != nullptr && machine->state != Machine::State::removed;
             return is_listed ? inventory_->drop(id, Machine::State::removed) : Result<void>();
           }});
+  coordinators_.emplace(Coordinators::Parts{node_, *tls_, *store_, sync_->table(), *control_, hooks_.exit});
 }
 
 /// On the coordinator: the machines of the inventory, without the nodes of this state directory, which a restore sets
-/// back too. On a worker: the configured coordinators.
+/// back too. On a worker: the coordinators of the table, and the configured ones.
 void AccessFeature::find_addresses(AccessSync::Found found) {
   if (enrolment_) {
     std::vector<ServerAddress> addresses;
@@ -212,9 +259,12 @@ void AccessFeature::find_addresses(AccessSync::Found found) {
     return found(std::move(addresses));
   }
   const auto problem = std::make_shared<std::string>();
+  std::vector<std::string> names = node_.leadership.addresses();
+  for (const std::string& name : node_.config.coordinators)
+    if (std::ranges::count(names, name) == 0) names.push_back(name);
   run_on_pool(
       node_.loop, alive_,
-      [names = node_.config.coordinators, v6 = node_.facts.listen.v6, problem] {
+      [names = std::move(names), v6 = node_.facts.listen.v6, problem] {
         return resolve_coordinators(names, v6, *problem);
       },
       [this, problem, found = std::move(found)](const std::vector<Endpoint>& endpoints) mutable {

@@ -55,14 +55,16 @@ Result<void> AccessStore::load(const std::string& file) {
   return {};
 }
 
-/// The coordinator continues its own table. A worker follows the highest version, as nodes of earlier releases do.
+/// A coordinator continues its own table. A worker follows the latest writer, and then the highest version, as nodes of
+/// earlier releases do.
 bool AccessStore::add(Copy copy) {
   const auto has_it = [&copy](const Copy& known) {
     return known.document.reveal() == copy.document.reveal() || p2p::includes(known.table, copy.table);
   };
   if (std::ranges::any_of(copies_, has_it)) return false;
+  const auto rank = [](const AccessTable& table) { return std::pair(table.roster.term, table.version); };
   const bool is_first = copies_.empty() || p2p::includes(copy.table, copies_.front().table) ||
-                        (ca_ == nullptr && copy.table.version > copies_.front().table.version);
+                        (ca_ == nullptr && rank(copy.table) > rank(copies_.front().table));
   std::erase_if(copies_, [&copy](const Copy& known) { return p2p::includes(copy.table, known.table); });
   copies_.insert(is_first ? copies_.begin() : copies_.end(), std::move(copy));
   return true;
@@ -85,6 +87,11 @@ Result<void> AccessStore::write(const Copy& first) {
   std::vector<FileChange> files;
   files.push_back({std::string(access_file), first.document.clone()});
   files.push_back(*std::move(gossip));
+  if (ca_ != nullptr && !first.table.roster.members.empty()) {
+    Result<FileChange> format = format_with_several_coordinators(state_);
+    if (!format) return fail(std::move(format.error()));
+    files.push_back(*std::move(format));
+  }
   const std::size_t others = copies_.size() - 1;
   for (std::size_t number = 1; number <= std::max(others, other_files_); ++number)
     files.push_back({other_access_file(number),
@@ -167,6 +174,13 @@ Result<std::vector<std::string>> AccessStore::merge() {
 bool AccessStore::includes(std::string_view document, std::string_view other) const {
   const Result<AccessTable> one = verify(document), another = verify(other);
   return one && another && p2p::includes(*one, *another);
+}
+
+std::vector<std::string_view> AccessStore::documents() const {
+  std::vector<std::string_view> all;
+  all.reserve(copies_.size());
+  for (const Copy& copy : copies_) all.push_back(copy.document.reveal());
+  return all;
 }
 
 std::vector<std::string_view> AccessStore::missing_in(std::string_view document) const {

@@ -50,6 +50,8 @@ class AccessStore final : public TableStore {
   [[nodiscard]] bool includes(std::string_view document, std::string_view other) const override;
   [[nodiscard]] std::string_view hash() const override { return hash_; }
   [[nodiscard]] bool has_diverged() const override { return copies_.size() > 1; }
+  /// `document`, and the tables that have diverged from it.
+  [[nodiscard]] std::vector<std::string_view> documents() const;
   [[nodiscard]] std::vector<std::string_view> missing_in(std::string_view document) const override;
   /// The table in a document; unauthenticated unless the CA has signed it.
   [[nodiscard]] static Result<AccessTable> verify(std::string_view document, std::string_view ca_certificate);

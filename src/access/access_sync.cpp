@@ -47,6 +47,7 @@ AccessSync::AccessSync(Peers& peers, const Leadership& leadership, Log& log, Acc
       table_(peers, leadership, log, access_spec, store),
       poll_at_(peers.loop().clock().now() + Replication::poll_interval) {
   table_.on_change([this](bool is_foreign) {
+    hooks_.find_writer();
     if (is_foreign) merge();
     if (std::exchange(save_error_, store_.save_error()).empty() && !save_error_.empty())
       log_.error("Access",
@@ -116,9 +117,9 @@ void AccessSync::tick() {
     if (save_error_.empty())
       log_.info("Access", "the access table (users and revocations) has now been saved");
   }
-  const bool is_coordinator = leadership_.is_leader();
+  const bool is_coordinator = leadership_.signer().may_sign();
   const bool is_cut_off =
-      is_coordinator ? is_alone() : Leadership::coordinator_in(*peers_.members()) == nullptr;
+      is_coordinator ? is_alone() : leadership_.coordinator_in(*peers_.members()) == nullptr;
   if (!is_cut_off || std::exchange(is_polling_, true)) return;
   hooks_.find_addresses([this, is_coordinator](std::vector<ServerAddress> addresses) {
     is_coordinator ? ask_machines(std::move(addresses)) : ask_coordinators(std::move(addresses));
@@ -155,6 +156,7 @@ bool AccessSync::survey_before_start() {
         "Access",
         "no other machine has responded to the coordinator yet; it will compare its users and "
         "revocations with theirs when one does; if other machines should be running, check the network");
+  hooks_.find_writer();
   merge();
   return has_answer;
 }

@@ -29,6 +29,8 @@ class AccessSync {
 
   using Found = std::move_only_function<void(std::vector<ServerAddress>)>;
   struct Hooks {
+    /// Tells Leadership who writes according to the current table. It runs before each merge and each `apply`.
+    std::function<void()> find_writer = [] {};
     /// The table has changed: all parts of the node use it from now on. `is_foreign`: it came from another node.
     std::function<void(bool is_foreign)> apply;
     /// The coordinator has merged diverged tables; `report` says what that has changed.

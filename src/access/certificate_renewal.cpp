@@ -84,7 +84,7 @@ void CertificateRenewal::request_certificate() {
 /// Reads the coordinator's clock from the Date header of a response, and renews the certificate if it is due by that.
 void CertificateRenewal::renew_at_coordinator(const ClusterView& view) {
   if (tls_.ca() != nullptr || node_.is_stopping) return;
-  const ClusterMember* const coordinator = Leadership::coordinator_in(view);
+  const ClusterMember* const coordinator = node_.leadership.coordinator_in(view);
   const auto hosts = claim().hosts();
   const bool is_due_here = tls_.is_due(node_.clock.wall());
   const std::string instance(coordinator == nullptr ? "" : coordinator->tag("inst"));

@@ -9,13 +9,14 @@
 #include "base/json.hpp"
 #include "pki/serial_number.hpp"
 #include "state/cluster_keys.hpp"
+#include "state/network_files.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::string_view register_file = "enrolment.json";
 constexpr std::int64_t max_uses = 10'000, default_ttl = 3600, max_ttl = 30 * 24 * 3600;
+constexpr std::int64_t coordinator_ttl = 600, max_port = 65535, usual_coordinator_port = 8001;
 
 Result<std::int64_t> read_number(const Value& parameters, const char* name, std::int64_t fallback,
                                  std::int64_t most) {
@@ -31,6 +32,7 @@ std::string text_value(const Value& value) { return value.is_string() ? value.as
 
 Value with_terms(Value token, const JoinTerms& terms) {
   if (terms.is_ephemeral) token.set("ephemeral", true);
+  if (terms.is_for_coordinator) token.set("coordinator", true);
   if (!terms.replaces.empty()) token.set("replace", terms.replaces);
   if (!terms.labels.empty()) token.set("labels", labels_value(terms.labels));
   return token;
@@ -108,17 +110,17 @@ void apply_table(EnrolmentRegister& tokens, const EnrolmentEntry& token, const A
 }  // namespace
 
 Result<Enrolment> Enrolment::open(ClusterCa ca, Parts parts) {
-  const Result<Secret> text = parts.state.read(register_file);
+  const Result<Secret> text = parts.state.read(enrolment_file);
   if (!text && text.error().code() != Errc::not_found) return fail(text.error());
   Result<EnrolmentRegister> tokens = text ? EnrolmentRegister::parse(text->reveal()) : EnrolmentRegister();
   if (!tokens)
     return fail(Errc::unavailable,
-                (parts.state.path() / register_file).native() + ": " + tokens.error().message());
+                (parts.state.path() / enrolment_file).native() + ": " + tokens.error().message());
   return Enrolment(std::move(ca), *std::move(tokens), std::move(parts));
 }
 
 Result<void> Enrolment::save(EnrolmentRegister changed) {
-  if (auto written = parts_.state.write(register_file, changed.serialise()); !written) return written;
+  if (auto written = parts_.state.write(enrolment_file, changed.serialise()); !written) return written;
   tokens_ = std::move(changed);
   return {};
 }
@@ -132,11 +134,19 @@ EnrolmentRegister Enrolment::tokens_for(std::string_view id) const {
 
 Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t uses) const {
   const Value &ephemeral = parameters["ephemeral"], &replace = parameters["replace"];
-  if (!ephemeral.is_null() && ephemeral.kind() != Value::Kind::boolean)
-    return fail(Errc::invalid_params, "ephemeral: expected true or false");
+  for (const char* flag : {"ephemeral", "coordinator"})
+    if (!parameters[flag].is_null() && parameters[flag].kind() != Value::Kind::boolean)
+      return fail(Errc::invalid_params, std::string(flag) + ": expected true or false");
   Result<Labels> labels = read_labels(parameters["labels"]);
   if (!labels) return fail(std::move(labels.error()));
   JoinTerms terms{ephemeral == Value(true), text_value(replace), *std::move(labels)};
+  terms.is_for_coordinator = parameters["coordinator"] == Value(true);
+  if (terms.is_for_coordinator) {
+    if (uses != 1 || terms.is_ephemeral)
+      return fail(Errc::invalid_params,
+                  "a token for a coordinator admits one permanent machine; omit --uses and --ephemeral");
+    if (auto possible = parts_.check_standby(terms.replaces); !possible) return fail(possible.error());
+  }
   if (replace.is_null()) return terms;
   if (!is_node_id(terms.replaces))
     return fail(Errc::invalid_params,
@@ -157,7 +167,9 @@ Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t us
 Result<Value> Enrolment::issue_join_token(const Value& parameters, const Caller& by) {
   const auto uses = read_number(parameters, "uses", 1, max_uses);
   if (!uses) return fail(uses.error());
-  const auto ttl = read_number(parameters, "ttl_seconds", default_ttl, max_ttl);
+  const auto ttl =
+      read_number(parameters, "ttl_seconds",
+                  parameters["coordinator"] == Value(true) ? coordinator_ttl : default_ttl, max_ttl);
   if (!ttl) return fail(ttl.error());
   const Result<JoinTerms> terms = read_terms(parameters, *uses);
   if (!terms) return fail(terms.error());
@@ -237,7 +249,26 @@ Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node, 
   return ca_.issue(signing_request.as_string(), node, hosts, issued, epoch);
 }
 
-Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const Endpoint& from) const {
+Result<void> Enrolment::check_role(const Value& request, const JoinTerms& terms) const {
+  const bool wants_standby = request["role"] == Value("coordinator");
+  if (wants_standby != terms.is_for_coordinator)
+    return fail(
+        Errc::conflict,
+        wants_standby ? "this join token is for workers, and is still valid"
+                      : "this join token is for a coordinator, and is still valid",
+        Value{
+            {"hint",
+             wants_standby
+                 ? "create one for a coordinator: p2p_admin token join --coordinator"
+                 : "use it with 'p2p_admin coordinator', or create one for workers: p2p_admin token join"}});
+  if (!wants_standby) return {};
+  if (auto port = read_number(request, "port", usual_coordinator_port, max_port); !port)
+    return fail(port.error());
+  return parts_.check_standby(text_value(request["node_id"]));
+}
+
+Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const Endpoint& from,
+                                                   const std::string& worker) const {
   const std::string node_id = text_value(request["node_id"]);
   const std::string for_what =
       hex(as_text(sha256(node_id + '\n' + text_value(request["certificate_request"]))));
@@ -251,6 +282,7 @@ Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const E
   if (!is_node_id(node_id))
     return fail(Errc::invalid_params, "node_id: expected 1 to 63 characters of a-z, 0-9, '.', '_' and '-'");
   const JoinTerms terms = changed.find(token_id)->terms;
+  if (auto fits = check_role(request, terms); !fits) return fail(std::move(fits.error()));
   if (!terms.replaces.empty() && terms.replaces != node_id)
     return fail(
         Errc::conflict,
@@ -269,11 +301,23 @@ Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const E
   if (std::string hostname = text_value(request["hostname"]); is_host_name(hostname))
     machine.hostname = std::move(hostname);
   const Machine* const owner = parts_.inventory->inventory().find(node_id);
+  if (terms.is_for_coordinator && worker == node_id && owner != nullptr && !owner->is_dropped() &&
+      terms.replaces.empty()) {
+    if (owner->is_ephemeral || !terms.labels.empty())
+      return fail(Errc::conflict,
+                  node_id + (owner->is_ephemeral ? " is an ephemeral machine"
+                                                 : " keeps its labels, but this token has labels too"),
+                  Value{{"hint",
+                         "to join it as a new machine, use a token from: p2p_admin token join --coordinator "
+                         "--replace " +
+                             node_id}});
+    return Admission{std::move(changed), token_id, std::move(machine), false, true, true};
+  }
   const Result<bool> must_revoke = must_revoke_owner(owner, machine, terms);
   if (!must_revoke) return fail(must_revoke.error());
   if (!*must_revoke && owner != nullptr && owner->state != Machine::State::removed)
     machine.shares_name = owner->shares_name || !is_repeated_join(*owner, machine);
-  return Admission{std::move(changed), token_id, std::move(machine), *must_revoke};
+  return Admission{std::move(changed), token_id, std::move(machine), *must_revoke, terms.is_for_coordinator};
 }
 
 void Enrolment::hold_tokens() {
@@ -291,14 +335,14 @@ void Enrolment::when_known(const Value& request, Job use) {
   held_requests_.push_back(std::move(use));
 }
 
-void Enrolment::join(const Value& request, const Endpoint& from, Done done) {
-  when_known(request, [this, request, from, done = std::move(done)]() mutable {
-    join_now(request, from, std::move(done));
+void Enrolment::join(const Value& request, const Endpoint& from, Done done, std::string worker) {
+  when_known(request, [this, request, from, worker = std::move(worker), done = std::move(done)]() mutable {
+    join_now(request, from, worker, std::move(done));
   });
 }
 
-void Enrolment::join_now(const Value& request, const Endpoint& from, Done done) {
-  Result<Admission> admission = check_join(request, from);
+void Enrolment::join_now(const Value& request, const Endpoint& from, const std::string& worker, Done done) {
+  Result<Admission> admission = check_join(request, from, worker);
   if (!admission) return done(fail(std::move(admission.error())));
   if (!admission->must_revoke) return done(admit(*std::move(admission), request, from));
   const std::string name = admission->machine.name;
@@ -308,7 +352,7 @@ void Enrolment::join_now(const Value& request, const Endpoint& from, Done done) 
   parts_.revoke(name, [this, name, request, from,
                        done = std::move(done)](const Result<Value>& revoked) mutable {
     if (!revoked) return done(fail(revoked.error()));
-    Result<Admission> again = check_join(request, from);  // the token may have been used meanwhile
+    Result<Admission> again = check_join(request, from, {});  // the token may have been used meanwhile
     Result<Value> joined = again ? admit(*std::move(again), request, from) : fail(std::move(again.error()));
     if (joined) return done(std::move(joined));
     done(fail(partly_done(joined.error(), "the earlier certificate of " + name +
@@ -323,22 +367,31 @@ Result<Value> Enrolment::admit(Admission admission, const Value& request, const 
   use.node_id = admission.machine.name;
   use.epoch = parts_.access_table()->node_epoch(use.node_id);
   const Result<std::string> certificate =
-      certificate_for({parts_.cluster_id, "worker", use.node_id}, request, from, use.epoch);
+      certificate_for({parts_.cluster_id, admission.is_standby ? "coordinator" : "worker", use.node_id},
+                      request, from, use.epoch);
   if (!certificate) return fail(certificate.error());
   // The name first: if the token cannot be saved, the same machine may try again with it.
-  if (auto enrolled = parts_.inventory->enrol(std::move(admission.machine)); !enrolled)
+  if (auto enrolled =
+          admission.is_promotion ? Result<void>() : parts_.inventory->enrol(std::move(admission.machine));
+      !enrolled)
     return fail(std::move(enrolled.error()));
   if (auto saved = save(std::move(admission.tokens)); !saved)
     return fail(partly_done(saved.error(), "this machine has not joined; the join token is still valid"));
-  if (auto spent = parts_.spend(std::move(use)); !spent)
+  Endpoint address = from.unmapped();
+  address.port =
+      static_cast<std::uint16_t>(read_number(request, "port", usual_coordinator_port, max_port).value_or(0));
+  if (auto spent = admission.is_standby ? parts_.add_standby(use, address) : parts_.spend(std::move(use));
+      !spent)
     return fail(partly_done(spent.error(),
                             "this machine has not joined, and one use of the join token is lost; try again, "
                             "with a new token if this one is used up"));
-  return Value{{"cluster_id", parts_.cluster_id},
-               {"certificate", *certificate},
-               {"ca_certificate", ca_.certificate()},
-               {"cluster_key", base64url(keys->cluster_key.reveal())},
-               {"access_table", parts_.access_document()}};
+  Value response{{"cluster_id", parts_.cluster_id},
+                 {"certificate", *certificate},
+                 {"ca_certificate", ca_.certificate()},
+                 {"cluster_key", base64url(keys->cluster_key.reveal())},
+                 {"access_table", parts_.access_document()}};
+  if (admission.is_standby) response.set("ca_key", ca_.private_key().reveal());
+  return response;
 }
 
 void Enrolment::renew(const Caller& node, std::string_view serial, const Value& request, const Endpoint& from,

@@ -47,11 +47,15 @@ class Enrolment {
     std::function<Result<void>(AccessTable::SpentToken)> spend = {};         ///< AccessControl::spend_token
     std::function<void(AccessTable::SpentToken, Done done)> publish =
         {};  ///< AccessControl::revoke_enrolment_token
+    /// Whether this machine may become the standby; the name is empty while a token is issued.
+    std::function<Result<void>(const std::string& node_id)> check_standby = {};
+    /// As `spend`, for the machine that has become the standby.
+    std::function<Result<void>(const AccessTable::SpentToken& use, const Endpoint& address)> add_standby = {};
   };
   /// unavailable when the register cannot be read.
   [[nodiscard]] static Result<Enrolment> open(ClusterCa ca, Parts parts);
 
-  /// Creates a join token. `parameters`: "uses", "ttl_seconds", "ephemeral", "replace", "labels". It ends when the token of `by` is
+  /// Creates a join token. `parameters`: "uses", "ttl_seconds", "ephemeral", "replace", "labels", "coordinator". It ends when the token of `by` is
   /// revoked.
   [[nodiscard]] Result<Value> issue_join_token(const Value& parameters, const Caller& by);
   /// The join tokens, without their secrets.
@@ -59,8 +63,9 @@ class Enrolment {
   /// not_found when there is no such token. `done` runs as for a change of AccessControl.
   void revoke_token(std::string_view id, Done done);
   /// Exchanges a join token for a certificate and the keys of the cluster. `from`: the machine's address.
+  /// `worker`: the id in its certificate if it is a member already, which lets it keep its name when it becomes the standby.
   /// May call `done` inside.
-  void join(const Value& request, const Endpoint& from, Done done);
+  void join(const Value& request, const Endpoint& from, Done done, std::string worker = {});
   /// The next certificate of a node that has sent its current one, with this `serial` number. May call `done` inside.
   void renew(const Caller& node, std::string_view serial, const Value& request, const Endpoint& from,
              Done done);
@@ -101,6 +106,8 @@ class Enrolment {
     std::string token_id;
     Machine machine;
     bool must_revoke = false;  ///< another machine has a valid certificate for the name
+    bool is_standby = false;
+    bool is_promotion = false;  ///< a worker becomes the standby, and keeps its entry in the inventory
   };
 
   Enrolment(ClusterCa ca, EnrolmentRegister tokens, Parts parts)
@@ -110,8 +117,10 @@ class Enrolment {
   /// The register, with what the access table knows of this token.
   [[nodiscard]] EnrolmentRegister tokens_for(std::string_view id) const;
   [[nodiscard]] Result<JoinTerms> read_terms(const Value& parameters, std::int64_t uses) const;
-  void join_now(const Value& request, const Endpoint& from, Done done);
-  [[nodiscard]] Result<Admission> check_join(const Value& request, const Endpoint& from) const;
+  void join_now(const Value& request, const Endpoint& from, const std::string& worker, Done done);
+  [[nodiscard]] Result<Admission> check_join(const Value& request, const Endpoint& from,
+                                             const std::string& worker) const;
+  [[nodiscard]] Result<void> check_role(const Value& request, const JoinTerms& terms) const;
   [[nodiscard]] Result<Value> admit(Admission admission, const Value& request, const Endpoint& from);
   [[nodiscard]] Result<std::string> certificate_for(const CertificateIdentity& node, const Value& request,
                                                     const Endpoint& from, std::uint64_t epoch,

@@ -10,8 +10,8 @@
 namespace p2p {
 namespace {
 
-using EnrolmentStep = void (*)(Enrolment& enrolment, const Request& request, const Value& body,
-                               NodeDone done);
+using EnrolmentStep =
+    std::function<void(Enrolment& enrolment, const Request& request, const Value& body, NodeDone done)>;
 
 Error no_enrolment(const Leadership& leadership) {
   if (leadership.is_networked()) return leadership.not_leader();
@@ -21,8 +21,9 @@ Error no_enrolment(const Leadership& leadership) {
 
 /// Runs `act` and records it under `action`. Without an `object`, that is the node which the body names.
 void run_enrolment(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange,
-                   const char* action, std::string object, EnrolmentStep act) {
-  if (enrolment == nullptr) return respond_error(api, request, exchange, no_enrolment(api.node.leadership()));
+                   const char* action, std::string object, const EnrolmentStep& act) {
+  if (enrolment == nullptr || !api.node.leadership().check_may_write())
+    return respond_error(api, request, exchange, no_enrolment(api.node.leadership()));
   const Result<Value> body = read_body(api, request);
   if (!body) return respond_error(api, request, exchange, body.error());
   for (const char* member : {"node_id", "replace"})
@@ -32,6 +33,10 @@ void run_enrolment(Enrolment* enrolment, ApiContext& api, const Request& request
   AuditEvent event = make_audit_event(request, action, std::move(object));
   if (const Value& labels = (*body)["labels"]; request.caller != nullptr && !labels.is_null())
     event.params = Value{{"labels", labels}};
+  if ((*body)["coordinator"] == Value(true) || (*body)["role"] == Value("coordinator")) {
+    if (event.params.is_null()) event.params = Value::object();
+    event.params.set("coordinator", true);
+  }
   act(*enrolment, request, *body,
       [&api, respond = responder(api, request, exchange), request_copy = copy_request(request),
        event = std::move(event)](Result<Value> done) {
@@ -43,9 +48,13 @@ void run_enrolment(Enrolment* enrolment, ApiContext& api, const Request& request
 void join(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange) {
   if (auto allowed = check_login_rate(api, request); !allowed)
     return respond_error(api, request, exchange, allowed.error());
+  std::string worker;
+  if (request.http.tls != nullptr)
+    if (const auto member = api.settings.identify_peer(*request.http.tls, {.accepts_returning = true}))
+      worker = (*member)->subject;
   run_enrolment(enrolment, api, request, exchange, "node.join", {},
-                [](Enrolment& at, const Request& joining, const Value& body, NodeDone done) {
-                  at.join(body, *joining.http.client, std::move(done));
+                [&worker](Enrolment& at, const Request& joining, const Value& body, NodeDone done) {
+                  at.join(body, *joining.http.client, std::move(done), worker);
                 });
 }
 
@@ -76,6 +85,8 @@ void revoke_token(Enrolment* enrolment, ApiContext& api, const Request& request,
 }
 
 void list_tokens(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  if (api.node.leadership().is_standby())
+    return respond_error(api, request, exchange, api.node.leadership().not_leader());
   respond_json(api, request, exchange,
                Value{{"tokens", enrolment == nullptr ? Value::array() : enrolment->tokens()}});
 }
@@ -85,13 +96,15 @@ void list_tokens(Enrolment* enrolment, ApiContext& api, const Request& request, 
 void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync* inventory) {
   add_label_routes(node, inventory);
   node.peers.handle(CertificateRenewal::route, [&node, enrolment](const PeerCall& call, NodeDone reply) {
-    if (enrolment == nullptr) return reply(fail(no_enrolment(node.leadership)));
+    if (enrolment == nullptr || !node.leadership.check_may_write())
+      return reply(fail(no_enrolment(node.leadership)));
     renew(node, *enrolment, call, std::move(reply));
   });
   node.peers.handle(InventorySync::route,
                     [&node, enrolment, inventory](const PeerCall& call, NodeDone reply) {
-                      reply(enrolment == nullptr ? fail(no_enrolment(node.leadership))
-                                                 : inventory->exchange(call.from.subject, call.body));
+                      reply(enrolment == nullptr || !node.leadership.check_may_write()
+                                ? fail(no_enrolment(node.leadership))
+                                : inventory->exchange(call.from.subject, call.body));
                     });
   // clang-format off
   node.add_routes({
@@ -110,7 +123,8 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                  "required": ["id", "uses_left", "expires"], "properties": {"id": {"type": "string"},
                  "purpose": {"type": "string"}, "uses_left": {"type": "integer"},
                  "expires": {"type": "string", "format": "date-time"}, "ephemeral": {"type": "boolean"},
-                 "replace": {"type": "string"}, "labels": {"type": "object"}}}}}})"}},
+                 "coordinator": {"type": "boolean"}, "replace": {"type": "string"}, "labels": {"type": "object"}}}}}})",
+               .errors = {Errc::unavailable}}},
       {.verb = "POST", .pattern = "/admin/join-tokens", .handler = bound(&issue_join_token, enrolment),
        .policy = policies::manage_nodes, .accepts_idempotency_key = true,
        .doc = {.id = "createJoinToken", .tag = "Access", .summary = "Create a join token",
@@ -120,12 +134,14 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                  "description": "Machines that join with it are removed from the inventory automatically."},
                  "labels": {"type": "object", "additionalProperties": {"type": "string"},
                  "description": "The labels of the machines that join with it."},
+                 "coordinator": {"type": "boolean", "default": false, "description":
+                 "The machine becomes the standby coordinator and gets the key of the CA. The default lifetime is then 600 s."},
                  "replace": {"type": "string",
                  "description": "The name of the machine that the joining one replaces."}}})",
                .example = R"({"uses": 40, "ttl_seconds": 86400})",
                .response = R"({"type": "object", "required": ["token", "id", "uses", "expires_in"],
                  "properties": {"token": {"type": "string"}, "id": {"type": "string"},
-                 "uses": {"type": "integer"}, "expires_in": {"type": "integer"},
+                 "uses": {"type": "integer"}, "expires_in": {"type": "integer"}, "coordinator": {"type": "boolean"},
                  "ephemeral": {"type": "boolean"}, "replace": {"type": "string"}, "labels": {"type": "object"}}})",
                .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::unavailable,
                           Errc::audit_unavailable}}},

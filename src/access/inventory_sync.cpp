@@ -20,11 +20,13 @@ constexpr std::int64_t inventory_format = 1;
 constexpr std::uint16_t usual_port = 8001;  // an audit record has only the port of the connection
 constexpr std::size_t max_seed_records = 100'000, max_seed_bytes = std::size_t{1} << 30;
 
-/// Null when none is alive, or it is of a release without an inventory.
-const ClusterMember* coordinator_with_inventory(const ClusterView& view) {
-  const auto found = std::ranges::find_if(view.members(), [](const ClusterMember& member) {
+/// The writer; null when it is not alive, or is of a release without an inventory. `table` may be null.
+const ClusterMember* coordinator_with_inventory(const ClusterView& view, const AccessTablePtr& table) {
+  const bool has_roster = table != nullptr && !table->roster.members.empty();
+  const auto found = std::ranges::find_if(view.members(), [&](const ClusterMember& member) {
     return member.role() == "coordinator" && member.status == MemberStatus::alive &&
-           !member.tag("proto_level").empty();
+           !member.tag("proto_level").empty() &&
+           (!has_roster || member.id == table->roster.members.front().node_id);
   });
   return found == view.members().end() ? nullptr : &*found;
 }
@@ -345,7 +347,8 @@ Result<void> InventorySync::take_own_labels(const Value& document) {
 void InventorySync::request_when_due() {
   const Instant now = parts_.clock.now();
   const ClusterViewPtr members = parts_.peers.members();
-  const ClusterMember* const coordinator = coordinator_with_inventory(*members);
+  const ClusterMember* const coordinator =
+      coordinator_with_inventory(*members, parts_.access_table ? parts_.access_table() : nullptr);
   if (coordinator == nullptr || is_requesting_ || now < not_before_) return;
   std::string instance(coordinator->tag("inst"));
   const bool is_synced = instance == synced_instance_;
@@ -390,6 +393,7 @@ void InventorySync::verify_labels(const Result<Value>& changes, Job done) {
 void InventorySync::finish_request(const Result<Value>& response, const std::string& instance,
                                    std::size_t returned) {
   is_requesting_ = false;
+  if (parts_.is_coordinator) return;  // it has become the writer meanwhile
   if (response) lost_.resize(lost_.size() - returned);
   const Result<void> taken = take_response(response);
   if (taken) {

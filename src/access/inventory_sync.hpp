@@ -81,6 +81,8 @@ class InventorySync {
     if (hostname != parts_.hostname) poll_at_ = {};
     parts_.hostname = hostname;
   }
+  /// A standby follows the writer as a worker does, until it becomes the writer.
+  void set_coordinator(bool is_writer) noexcept { parts_.is_coordinator = is_writer; }
   /// Writes the file; a failure becomes the `problem`, and `tick` tries again.
   void save();
 

@@ -35,20 +35,20 @@ Result<void> check_local_coordinators(const Config& config) {
                     ": is on another machine, and this machine has not joined its cluster");
 }
 
-/// A cluster of several machines has one coordinator.
+/// A state directory has at most one coordinator.
 Result<void> check_only_coordinator(const StateDir& state, const CaFiles& ca) {
   if (!ca.private_key)
-    return fail(Errc::invalid_params,
-                "this machine is a worker of another coordinator; a cluster of several machines has only one "
-                "coordinator",
+    return fail(Errc::invalid_params, "this machine belongs to a cluster in which it is not a coordinator",
                 Value{{"hint",
-                       "start this node with 'p2p_admin worker', or create a separate cluster with another "
-                       "--state-dir"}});
+                       "start this node with 'p2p_admin worker'. To make it the standby coordinator, add "
+                       "--coord HOST:PORT and "
+                       "--join-token with a token from 'p2p_admin token join --coordinator'. For a separate "
+                       "cluster, use another --state-dir"}});
   const Result<std::optional<SavedStart>> last = read_saved_start(state, "coordinator");
   if (!last || !*last || !is_node_running(state, (*last)->port)) return {};
   return fail(Errc::conflict, fmt::format("the coordinator is already running on port {}", (*last)->port),
               Value{{"hint",
-                     "a cluster of several machines has only one coordinator; start more nodes with: "
+                     "a machine can run only one coordinator of a cluster; start more nodes with: "
                      "p2p_admin worker"}});
 }
 

@@ -11,14 +11,16 @@ PeerRequest proof_request(std::string_view token) { return {"101", "/peer", toke
 
 }  // namespace
 
-Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, bool accepts_returning) const {
+Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, const RoutePolicy& policy) const {
+  const bool accepts_returning = policy.accepts_returning;
   if (tls_ == nullptr)
     return fail(Errc::unauthenticated,
                 "request refused: the caller identified itself with a certificate, but this node is in local "
                 "mode, which accepts no certificates and no other machines");
   const Result<CertificateIdentity> identity = tls_->identify(peer);
   if (!identity) return fail(identity.error());
-  if (is_removed(identity->node_id, peer))
+  const bool is_revoked = is_removed(identity->node_id, peer);
+  if (is_revoked && (!policy.accepts_removed_coordinator || identity->role != "coordinator"))
     return fail(Errc::forbidden, identity->node_id + " was removed from the cluster",
                 Value{{"hint", "it can rejoin with a new join token: p2p_admin token join"}});
   if (peer.is_early && !accepts_returning)
@@ -34,7 +36,7 @@ Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, bool accepts_retur
   auto caller = std::make_shared<Caller>();
   caller->subject = identity->node_id;
   caller->role = Role::node;
-  caller->amr = "certificate";
+  caller->amr = is_revoked ? revoked_certificate : "certificate";
   caller->expires = WallTime::max();
   if (identity->role != "coordinator") {
     caller->scopes = {{"read:cluster"}};

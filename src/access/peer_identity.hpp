@@ -18,6 +18,8 @@ namespace p2p {
 
 class PeerIdentity {
  public:
+  static constexpr std::string_view revoked_certificate = "revoked certificate";  ///< as Caller::amr
+
   /// `tls` and `store` are null in local mode.
   PeerIdentity(const NodeContext& node, Authenticator& authenticator, const NodeTls* tls,
                const AccessStore* store)
@@ -26,8 +28,8 @@ class PeerIdentity {
   // In network mode.
 
   /// The node with this certificate. unauthenticated when the certificate is missing, has expired or belongs to another
-  /// cluster; forbidden when the node was removed or, unless `accepts_returning`, is not a live member.
-  [[nodiscard]] Result<CallerPtr> identify(const TlsPeer& peer, bool accepts_returning) const;
+  /// cluster; forbidden when the node was removed or is not a live member, unless `policy` accepts that.
+  [[nodiscard]] Result<CallerPtr> identify(const TlsPeer& peer, const RoutePolicy& policy) const;
   /// How to reach a member, which must not have been removed.
   [[nodiscard]] ServerAddress address_of(const ClusterMember& member) const;
   /// The highest role of the users for whom the node at the other end may call: for a worker, operator.

@@ -8,7 +8,10 @@ namespace {
 
 void respond_token(ApiContext& api, const Request& request, HttpExchange& exchange, const TokenGrant& grant,
                    const IssuedToken& token) {
-  respond_json(api, request, exchange, token_response(grant, token));
+  Value response = token_response(grant, token);
+  if (const auto& addresses = api.node.leadership().addresses(); !addresses.empty())
+    response.set("coordinators", Array(addresses.begin(), addresses.end()));
+  respond_json(api, request, exchange, response);
 }
 
 void token(AccessControl* access, ApiContext& api, const Request& request, HttpExchange& exchange) {

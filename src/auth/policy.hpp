@@ -30,6 +30,7 @@ struct RoutePolicy {
   std::string_view scope{};   ///< required of tokens that have scopes; empty: none
   /// also nodes that return after a long time: their certificate has expired, or gossip does not know them
   bool accepts_returning = false;
+  bool accepts_removed_coordinator = false;  ///< its Caller then has the `amr` "revoked certificate"
   /// runs shell commands or shows their output, so a token with scopes also needs one that permits such commands
   bool runs_commands = false;
   /// A user with a rule for one of these reaches the handler with any role. The handler must then ask Rights.

@@ -24,7 +24,7 @@ void run_for_user(NodeCommands& commands, ApiContext& api, const Request& reques
     return respond_error(api, request, exchange, empty.error());
   const bool is_forwarded =
       command_request.command != NodeCommand::forget && request.path_params[0] != api.settings.self.node_id;
-  if (auto allowed = is_forwarded ? api.node.leadership().check_may_write() : Result<void>(); !allowed)
+  if (auto allowed = is_forwarded ? api.node.leadership().check_may_order() : Result<void>(); !allowed)
     return respond_error(api, request, exchange, allowed.error());
   if (command_request.command == NodeCommand::forget &&
       !is_start_recorded(api, request, exchange, node_action(command_request.command),

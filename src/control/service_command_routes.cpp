@@ -39,7 +39,7 @@ void run_on_nodes(NodeContext& node, ServiceAction action, const AuditEvent& eve
                   std::vector<std::string> nodes, const Responder& respond) {
   const std::string& self = node.facts.node_id;
   const bool is_forwarded = std::ranges::any_of(nodes, [&](const std::string& id) { return id != self; });
-  if (auto allowed = node.leadership.check_may_write(); !allowed && is_forwarded)
+  if (auto allowed = node.leadership.check_may_order(); !allowed && is_forwarded)
     return respond(fail(allowed.error()));
   const Value order{
       {"service", event.object}, {"act", action_name(action)}, {"actor", forwarded_actor(*event.caller)}};

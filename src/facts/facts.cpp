@@ -98,9 +98,9 @@ void Facts::tick() {
 }
 
 void Facts::cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) {
-  const bool is_sole = node_.leadership.is_networked() && node_.facts.role == "coordinator";
+  const bool is_sole = node_.leadership.is_networked() && node_.leadership.is_leader();
   const ClusterMember* const keeper =
-      is_sole ? view->find(node_.facts.node_id) : Leadership::coordinator_in(*view);
+      is_sole ? view->find(node_.facts.node_id) : node_.leadership.coordinator_in(*view);
   if (keeper == nullptr && node_.facts.role == "coordinator") return;  // it is starting or stopping
   const std::string id = keeper == nullptr ? "" : keeper->id,
                     instance(keeper == nullptr ? "" : keeper->tag("inst"));

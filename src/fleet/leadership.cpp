@@ -4,8 +4,18 @@
 
 namespace p2p {
 
+bool Leadership::is_writer() const {
+  return signer_.may_sign() && !has_resigned_ &&
+         (coordinators_.empty() || coordinators_.front() == peers_.self());
+}
+
+bool Leadership::is_standby() const {
+  return signer_.may_sign() && !has_resigned_ && !is_writer() &&
+         std::ranges::count(coordinators_, peers_.self()) > 0;
+}
+
 bool Leadership::is_leader() const {
-  if (is_networked()) return signer_.may_sign();
+  if (is_networked()) return is_writer();
   const ClusterViewPtr view = peers_.members();
   if (!view->joined) return false;
   const ClusterMember* leader = nullptr;
@@ -17,14 +27,25 @@ bool Leadership::is_leader() const {
   return leader != nullptr && leader->is_self;
 }
 
-Result<void> Leadership::check_may_write() const {
-  return signer_.may_sign() ? Result<void>() : fail(not_leader());
-}
+Result<void> Leadership::check_may_write() const { return is_writer() ? Result<void>() : fail(not_leader()); }
+
+Result<void> Leadership::check_may_order() const { return is_standby() ? Result<void>() : check_may_write(); }
 
 Error Leadership::not_leader() const {
-  Error error(Errc::unavailable, "only the coordinator can do this, and " + peers_.self() + " is a worker");
+  const std::string& self = peers_.self();
+  if (signer_.may_sign() && !is_standby())
+    return Error(Errc::unavailable, self + " is no longer a coordinator of this cluster")
+        .with("hint", "connect to the current coordinator: --coord HOST:PORT");
+  Error error(Errc::unavailable, is_standby()
+                                     ? "only the writer " + coordinators_.front() + " can do this, and " +
+                                           self + " is its standby"
+                                     : "only the coordinator can do this, and " + self + " is a worker");
   const ClusterViewPtr view = peers_.members();
   const ClusterMember* const coordinator = coordinator_in(*view);
+  if (is_standby() && (coordinator == nullptr || coordinator->is_self))
+    return error.with("hint", coordinators_.front() +
+                                  " is off or unreachable; start it again or, if it is lost for good, make " +
+                                  self + " the writer: p2p_admin coordinators recover");
   if (coordinator == nullptr)
     return error.with("hint",
                       "this worker cannot reach the coordinator; check with `p2p_admin nodes` that the "
@@ -33,11 +54,15 @@ Error Leadership::not_leader() const {
   return error.with("coordinator", address).with("hint", "send it to the coordinator: --coord " + address);
 }
 
-const ClusterMember* Leadership::coordinator_in(const ClusterView& view) {
-  const auto found = std::ranges::find_if(view.members(), [](const ClusterMember& member) {
+const ClusterMember* Leadership::coordinator_in(const ClusterView& view) const {
+  const auto is_available = [](const ClusterMember& member) {
     return member.role() == "coordinator" && member.status == MemberStatus::alive;
-  });
-  return found == view.members().end() ? nullptr : &*found;
+  };
+  for (const std::string& id : coordinators_)
+    if (const ClusterMember* const member = view.find(id); member != nullptr && is_available(*member))
+      return member;
+  const auto found = std::ranges::find_if(view.members(), is_available);
+  return !coordinators_.empty() || found == view.members().end() ? nullptr : &*found;
 }
 
 void Leadership::forward_to_leader(const PeerRoute& route, PeerMessage message, NodeDone done) const {

@@ -1,13 +1,15 @@
 // Leadership: which node may change replicated tables and give orders to other nodes, and which one does the work that
 // must be done once for the cluster, such as rollouts.
 //
-// In network mode both are the coordinator, which signs with the key of the CA. In local mode all nodes share a state
+// In network mode every coordinator may give orders, and one of them, the *writer*, also changes the tables and leads. A
+// second coordinator is its *standby*. In local mode all nodes share a state
 // directory, so any of them may write; the leader is the first live coordinator or, without one, the first live node.
 //
 // Threads: the main loop.
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "fleet/peers.hpp"
 #include "fleet/table_signer.hpp"
@@ -24,20 +26,36 @@ class Leadership {
   [[nodiscard]] const TableSigner& signer() const noexcept { return signer_; }
   [[nodiscard]] bool is_networked() const noexcept { return signer_.ca_certificate != nullptr; }
 
+  /// The ids and addresses of the coordinators, the writer first. Empty: the cluster has never had a standby.
+  void use_coordinators(std::vector<std::string> ids, std::vector<std::string> addresses) {
+    coordinators_ = std::move(ids);
+    addresses_ = std::move(addresses);
+  }
+  [[nodiscard]] const std::vector<std::string>& addresses() const noexcept { return addresses_; }
+  /// This node is a coordinator that the cluster has removed, although its own table does not say so.
+  void resign() noexcept { has_resigned_ = true; }
+
   [[nodiscard]] bool is_leader() const;
-  /// `not_leader` on a worker in network mode.
+  [[nodiscard]] bool is_standby() const;
+  /// `not_leader` in network mode, unless this node is the writer.
   [[nodiscard]] Result<void> check_may_write() const;
+  /// The same for work on other nodes, which a standby may do too.
+  [[nodiscard]] Result<void> check_may_order() const;
   /// The error that tells a client to send its request to the coordinator.
   [[nodiscard]] Error not_leader() const;
 
-  /// Null when no coordinator in `view` is alive.
-  [[nodiscard]] static const ClusterMember* coordinator_in(const ClusterView& view);
+  /// The writer if it is alive in `view`, else the standby; null when neither is.
+  [[nodiscard]] const ClusterMember* coordinator_in(const ClusterView& view) const;
   /// Sends a request to the coordinator; node_unreachable, inside this call, when none is alive.
   void forward_to_leader(const PeerRoute& route, PeerMessage message, NodeDone done) const;
 
  private:
+  [[nodiscard]] bool is_writer() const;
+
   Peers& peers_;
   TableSigner signer_;
+  std::vector<std::string> coordinators_, addresses_;
+  bool has_resigned_ = false;
 };
 
 }  // namespace p2p

@@ -39,6 +39,7 @@ struct PeerRoute {
   std::string_view scope{};  ///< in network mode, workers have only "read:cluster"
   /// Also accepts nodes that return after a long time: their certificate has expired, or gossip does not know them.
   bool accepts_returning = false;
+  bool accepts_removed_coordinator = false;  ///< as in RoutePolicy
   std::string_view content_type{};  ///< if set, the handler replies with a string, which is sent as it is
   std::size_t max_request = 0;      ///< bytes, if more than http.max_body are needed
   std::size_t max_response = std::size_t{1024} * 1024;

@@ -101,6 +101,10 @@ class Replication {
   [[nodiscard]] const Unstored& unstored() const noexcept { return unstored_; }
 
  protected:
+  /// A standby could sign a table, but must not. The store refuses a worker.
+  [[nodiscard]] Result<void> check_may_commit() const {
+    return leadership_.signer().may_sign() ? leadership_.check_may_write() : Result<void>();
+  }
   /// Notifies all other nodes. `done` runs when each has confirmed or failed.
   void confirm(Confirmed done);
   [[nodiscard]] std::vector<std::uint64_t> announced_versions() const;
@@ -145,6 +149,7 @@ class ReplicatedTable : public Replication {
 
   /// Writes the next version, which the other nodes notice by gossip. After an error nothing has changed.
   [[nodiscard]] Result<void> commit(const typename Store::Edit& edit) {
+    if (auto allowed = check_may_commit(); !allowed) return allowed;
     Result<void> written = typed_store_.change(edit, announced_versions());
     if (written) changed(false);
     return written;

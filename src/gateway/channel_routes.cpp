@@ -15,7 +15,7 @@ constexpr std::size_t max_channel_id = 64;
 
 /// In network mode, other nodes accept channels only from the coordinator.
 Result<void> check_may_open(const ApiContext& api, std::string_view node) {
-  return node == api.settings.self.node_id ? Result<void>() : api.node.leadership().check_may_write();
+  return node == api.settings.self.node_id ? Result<void>() : api.node.leadership().check_may_order();
 }
 
 void list_channels(const OpenChannels& channels, ApiContext& api, const Request& request,

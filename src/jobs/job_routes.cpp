@@ -56,7 +56,7 @@ void call_owner(ApiContext& api, const Request& request, std::string_view method
   if (owner.empty())
     return done(fail(Errc::not_found, "no job " + std::string(job.substr(0, 300)),
                      Value{{"hint", "GET /jobs lists the jobs; an id looks like k7m2xq-web-1"}}));
-  if (auto allowed = api.node.leadership().check_may_write(); !allowed && owner != api.settings.self.node_id)
+  if (auto allowed = api.node.leadership().check_may_order(); !allowed && owner != api.settings.self.node_id)
     return done(fail(allowed.error()));
   CallRequest call;
   call.path = {"system", method};
@@ -71,7 +71,7 @@ void start_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange
   Result<Value> body = json::parse(request.http.body, api.settings.json);
   if (!body) return respond_error(api, request, exchange, body.error());
   const bool is_only_here = (*body)["select"]["nodes"] == Value::array({api.settings.self.node_id});
-  if (auto allowed = api.node.leadership().check_may_write(); !allowed && !is_only_here)
+  if (auto allowed = api.node.leadership().check_may_order(); !allowed && !is_only_here)
     return respond_error(api, request, exchange, allowed.error());
   const auto record = [&api, event = make_audit_event(request, "job.start", {})](
                           const Value& job, Value what_runs,

@@ -130,7 +130,7 @@ Result<std::unique_ptr<NodeCluster>> NodeCluster::make(const Config& config, con
   settings.advertise = cluster->advertised_ = *advertise;
   settings.tags = cluster->announced_tags_;
   settings.keys = std::move(keys);
-  if (config.role == "worker") settings.seeds = config.coordinators;
+  settings.seeds = config.role == "worker" ? config.coordinators : cluster->hooks_.seeds;
   settings.config = serf_config(config.gossip);
   settings.saved_members = std::move(remembered);
   settings.save_members = cluster->hooks_.save_members;

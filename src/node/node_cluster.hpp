@@ -51,6 +51,7 @@ class NodeCluster final : private GossipListener {
     std::function<void(const ClusterViewPtr&, const std::vector<gossip::MemberEvent>&)> changed = {};
     /// The view with the machines of the inventory, so that a request to one that is off is not "no such node".
     std::function<ClusterViewPtr()> fleet = {};
+    std::vector<std::string> seeds = {};  ///< where a coordinator joins; a worker uses join.coordinators
   };
 
   /// invalid_params when the tags are too large.

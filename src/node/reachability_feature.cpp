@@ -63,7 +63,7 @@ class ReachabilityFeature final : public Feature {
   void request_connection_back(int tries) {
     constexpr std::chrono::seconds pause{2};
     const ClusterViewPtr view = node_.peers.members();
-    const ClusterMember* const coordinator = Leadership::coordinator_in(*view);
+    const ClusterMember* const coordinator = node_.leadership.coordinator_in(*view);
     node_.leadership.forward_to_leader(
         Reachability::route, {},
         [this, tries, pause, id = coordinator == nullptr ? "" : coordinator->id](const Result<Value>& found) {

@@ -27,6 +27,7 @@ Value row_of(const EnrolmentEntry& token) {
   if (!token.user.empty()) row.set("user", token.user);
   if (!token.last_use.empty()) row.set("last_use", token.last_use);
   if (token.terms.is_ephemeral) row.set("ephemeral", true);
+  if (token.terms.is_for_coordinator) row.set("coordinator", true);
   if (!token.terms.replaces.empty()) row.set("replace", token.terms.replaces);
   if (const auto& labels = token.terms.labels; !labels.empty()) {
     Value pairs = Value::object();
@@ -63,6 +64,7 @@ std::optional<EnrolmentEntry> token_of(const Value& row) {
     if (!text->is_null() && !text->is_string()) return std::nullopt;
   JoinTerms terms{row["ephemeral"] == Value(true),
                   replaces.is_string() ? replaces.as_string() : std::string()};
+  terms.is_for_coordinator = row["coordinator"] == Value(true);
   if (const Value& labels = row["labels"]; !labels.is_null()) {
     if (!labels.is_object()) return std::nullopt;
     for (const auto& [key, value] : labels.as_object()) {

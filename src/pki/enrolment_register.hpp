@@ -37,6 +37,7 @@ struct JoinTerms {
   bool is_ephemeral = false;  ///< its machines leave the inventory by themselves
   std::string replaces{};  ///< it is only for this name, which another machine may have; empty: any free name
   std::map<std::string, std::string, std::less<>> labels{};  ///< that its machines get
+  bool is_for_coordinator = false;                           ///< its machine gets the key of the CA
 };
 
 struct EnrolmentEntry {

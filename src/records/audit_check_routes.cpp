@@ -36,7 +36,7 @@ void acknowledge_audit(AuditChecks& checks, ApiContext& api, const Request& requ
   if (!reason) return respond_error(api, request, exchange, reason.error());
   const std::string node(request.path_params[0].substr(0, 128));
   const bool is_here = node == api.settings.self.node_id;
-  if (auto allowed = api.node.leadership().check_may_write(); !allowed && !is_here)
+  if (auto allowed = api.node.leadership().check_may_order(); !allowed && !is_here)
     return respond_error(api, request, exchange, allowed.error());
   if (!is_start_recorded(api, request, exchange, acknowledge_action, node)) return;
   AuditEvent event = make_audit_event(request, acknowledge_action, node);

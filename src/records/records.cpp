@@ -12,14 +12,15 @@
 namespace p2p {
 namespace {
 
-/// What tells this installation from an earlier one with the same name. Deleting files must not change it: a worker gets
-/// another key only by joining again, and the coordinator is the same as long as the cluster is. In local mode a log
+/// What tells this installation from an earlier one with the same name. Deleting files must not change it: a machine gets
+/// another key only by joining again, and the first coordinator is the same as long as the cluster is. In local mode a log
 /// belongs to a port.
 Result<std::string> installation_of(const NodeContext& node) {
   const NodeFacts& self = node.facts;
   if (!node.leadership.is_networked()) return "port " + std::to_string(self.listen.port);
   const std::string& node_id = self.node_id;
-  if (self.role == "coordinator") return "coordinator " + self.cluster_id.substr(0, 16);
+  if (self.role == "coordinator" && !node.state.read(joined_coordinator_file))
+    return "coordinator " + self.cluster_id.substr(0, 16);
   const auto saved = read_node_certificate(node.state, node_id);
   if (!saved) return fail(saved.error());
   if (!*saved)

@@ -57,7 +57,7 @@ struct ApiSettings {
   RequestRates* request_rates = nullptr;                ///< shared by all loops; outlives them
   TraceSampler trace_sampler;
   /// Identify the node that sends a request: by its certificate, or in local mode by the token that it has signed.
-  std::function<Result<CallerPtr>(const TlsPeer& peer, bool accepts_returning)> identify_peer;
+  std::function<Result<CallerPtr>(const TlsPeer& peer, const RoutePolicy& policy)> identify_peer;
   std::function<Result<CallerPtr>(const PeerRequest& request, std::string_view token)> authenticate_peer;
   /// The header lines with which a response 101 proves this node's identity to the node that has sent the request.
   std::function<Result<std::string>(const Request& request)> prove_identity;

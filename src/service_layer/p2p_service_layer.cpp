@@ -197,7 +197,7 @@ bool P2PServiceLayer::query_is_safe(const Request& request, HttpExchange& exchan
 Result<CallerPtr> P2PServiceLayer::authenticate(const Request& request) {
   const bool by_peer = request.route->policy.access == Access::peer;
   if (by_peer && request.http.tls != nullptr)
-    return api_.settings.identify_peer(*request.http.tls, request.route->policy.accepts_returning);
+    return api_.settings.identify_peer(*request.http.tls, request.route->policy);
   const auto with_token = [](Error error) { return fail(std::move(error).with("token_given", true)); };
   if (request.headers.authorization.empty()) {
     auto session = by_peer ? std::nullopt : authenticate_session(api_, request);

@@ -14,7 +14,8 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t key_bytes = 32, id_bytes = 16, max_gossip_keys = 3;
-constexpr std::int64_t format = 1;
+// packaging/Debian.cmake reads the last number of the next line.
+constexpr std::int64_t format = 1, several_coordinators_format = 2;
 constexpr std::string_view id_file = "cluster.json", cluster_key_file = "cluster.key",
                            gossip_file = "gossip.keys", seed_file = "jwt/ed25519.seed";
 
@@ -98,8 +99,8 @@ bool is_cluster_id(const std::string& text) {
   return text.size() == 2 * id_bytes && text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
-Secret id_file_of(const std::string& cluster_id) {
-  return Secret(json::dump(Value{{"cluster_id", cluster_id}, {"format", format}}) + "\n");
+Secret id_file_of(const std::string& cluster_id, std::int64_t version = format) {
+  return Secret(json::dump(Value{{"cluster_id", cluster_id}, {"format", version}}) + "\n");
 }
 
 Result<std::string> cluster_id_of(const StateDir& state, const Result<Secret>& text) {
@@ -109,9 +110,10 @@ Result<std::string> cluster_id_of(const StateDir& state, const Result<Secret>& t
   const Value &id = (*document)["cluster_id"], &version = (*document)["format"];
   if (!id.is_string() || !is_cluster_id(id.as_string()))
     return damaged_file(state, id_file, "no cluster_id of 32 hexadecimal digits");
-  if (version != Value(format)) {
-    return fail(Errc::unavailable, (state.path() / id_file).native() + ": has a format other than " +
-                                       std::to_string(format) + "; run the newer p2p_admin that wrote it");
+  if (version != Value(format) && version != Value(several_coordinators_format)) {
+    return fail(Errc::unavailable,
+                (state.path() / id_file).native() +
+                    ": has a format other than 1 or 2; run the newer p2p_admin that wrote it");
   }
   return id.as_string();
 }
@@ -124,6 +126,16 @@ Result<std::string> read_cluster_id(const StateDir& state) {
   const auto text = state.read(id_file);
   if (!text && text.error().code() == Errc::not_found) return std::string();
   return cluster_id_of(state, text);
+}
+
+FileChange format_with_several_coordinators(const std::string& cluster_id) {
+  return {std::string(id_file), id_file_of(cluster_id, several_coordinators_format)};
+}
+
+Result<FileChange> format_with_several_coordinators(const StateDir& state) {
+  const Result<std::string> id = cluster_id_of(state, state.read(id_file));
+  if (!id) return fail(id.error());
+  return format_with_several_coordinators(*id);
 }
 
 Result<std::vector<FileChange>> files_of_keys(const ClusterKeys& keys) {

@@ -1,6 +1,6 @@
 // The id and keys of a cluster, created at the first start and never replaced.
 //
-//   cluster.json       {"cluster_id": 32 hexadecimal digits, "format": 1}
+//   cluster.json       {"cluster_id": 32 hexadecimal digits, "format": 1, or 2 on a coordinator that has had a second one}
 //   cluster.key        32 bytes; the keys for links between nodes are derived from it
 //   gossip.keys        1 to 3 keys of 32 bytes: AES-256, the first one encrypts
 //   jwt/ed25519.seed   32 bytes; signs tokens
@@ -31,6 +31,10 @@ struct ClusterKeys {
 
 /// The id in cluster.json; empty when there is no such file.
 [[nodiscard]] Result<std::string> read_cluster_id(const StateDir& state);
+
+/// cluster.json with format 2. Earlier releases refuse it, because they would act as the cluster's only coordinator.
+[[nodiscard]] FileChange format_with_several_coordinators(const std::string& cluster_id);
+[[nodiscard]] Result<FileChange> format_with_several_coordinators(const StateDir& state);
 
 /// The files that hold `keys`, for StateDir::write_together. invalid_params when `load_cluster_keys` would not
 /// accept them.

@@ -25,12 +25,20 @@ Result<Files> files_of_joined(const JoinedCluster& joined, Random& random) {
   if (!certificate) return fail(std::move(certificate.error()));
   files->push_back(*std::move(certificate));
   files->push_back({std::string(access_file), joined.access_table.clone()});
+  if (joined.ca_key.empty()) return files;
+  auto key = pem_file(ca_key_file, joined.ca_key.reveal());
+  if (!key) return fail(std::move(key.error()));
+  FileChange format = format_with_several_coordinators(joined.cluster_id);
+  std::erase_if(*files, [&](const FileChange& file) { return file.name == format.name; });
+  files->push_back(std::move(format));
+  files->push_back(*std::move(key));
+  files->push_back({std::string(joined_coordinator_file), Secret(std::string("1\n"))});
   return files;
 }
 
 /// Whatever belongs to a cluster and not to the machine: keys, certificates, join tokens, addresses of members.
 Result<Files> files_of_own_cluster(const StateDir& state) {
-  std::vector<std::string> names{"cluster.json", "cluster.key", "gossip.keys", "enrolment.json",
+  std::vector<std::string> names{"cluster.json", "cluster.key", "gossip.keys", std::string(enrolment_file),
                                  std::string(access_file)};
   for (std::size_t number = 1; number <= max_other_access_files; ++number)
     names.push_back(other_access_file(number));
@@ -110,6 +118,13 @@ Result<void> adopt_cluster(const StateDir& state, const JoinedCluster& joined, R
     }
   }
   std::ranges::move(*files, std::back_inserter(changes));
+  return state.write_together(changes);
+}
+
+Result<void> give_up_ca(const StateDir& state) {
+  Files changes;
+  for (const std::string_view name : {ca_key_file, joined_coordinator_file, enrolment_file})
+    changes.push_back({std::string(name), std::nullopt});
   return state.write_together(changes);
 }
 

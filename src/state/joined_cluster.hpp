@@ -23,6 +23,7 @@ struct JoinedCluster {
   std::vector<Secret> gossip_keys;
   std::string ca_certificate;
   Secret access_table;  ///< as the coordinator has signed it
+  Secret ca_key;        ///< empty unless the machine joins as a standby coordinator
 };
 
 /// Replaces the directory's own cluster by `joined`: all of it or, when it is interrupted early, nothing
@@ -35,5 +36,8 @@ struct JoinedCluster {
 /// conflict, with port and process, when a node is running here, since its keys must not change; also on the
 /// machine of the cluster's coordinator. invalid_params when a key has a wrong length.
 [[nodiscard]] Result<void> adopt_cluster(const StateDir& state, const JoinedCluster& joined, Random& random);
+
+/// For a coordinator that was removed from its cluster: deletes the key of the CA and the join and claim tokens.
+[[nodiscard]] Result<void> give_up_ca(const StateDir& state);
 
 }  // namespace p2p

@@ -1,7 +1,8 @@
 // The files of network mode, in which the nodes of a cluster run on several machines and speak TLS:
 //
 //   tls/ca.pem             the certificate of the cluster's CA; network mode is on when it exists
-//   tls/ca.key             its private key; only on the machine of the coordinator
+//   tls/ca.key             its private key; only on the machines of coordinators
+//   tls/joined             exists if this machine got that key by joining as a standby
 //   access.json            the access table, signed by the CA (access/access_store.hpp)
 //   access.other-N.json    access tables that have diverged from it, until they are merged
 //   tls/node-<id>.pem      the certificate of a node of this directory
@@ -22,7 +23,8 @@
 namespace p2p {
 
 inline constexpr std::string_view ca_certificate_file = "tls/ca.pem", ca_key_file = "tls/ca.key",
-                                  access_file = "access.json";
+                                  access_file = "access.json", joined_coordinator_file = "tls/joined",
+                                  enrolment_file = "enrolment.json";
 
 inline constexpr std::size_t max_other_access_files = 8;  ///< every restore can add one
 /// `number` counts from 1.

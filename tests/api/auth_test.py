@@ -127,6 +127,9 @@ ROUTES = [
     ("GET", "/peer/access", "node"),
     ("POST", "/peer/access", "node"),
     ("POST", "/peer/certificate", "node"),
+    ("POST", "/peer/coordinators", "node"),
+    ("GET", "/cluster/coordinators", "viewer"),
+    ("POST", "/admin/coordinators/recover", "admin"),
     ("POST", "/rpc/probe/echo", "viewer"),
     ("POST", "/rpc/probe.echo", "viewer"),
     ("POST", "/local/call/probe/echo", "viewer"),
@@ -167,6 +170,7 @@ DONE = {  # status for allowed callers, where it is not 200
 # These need other machines, so a node that only this one can reach has none of it: tests/network.
 DONE |= dict.fromkeys(("/auth/join", "/auth/claim", "/admin/join-tokens/0", "/admin/users", "/admin/users/eve",
                        "/admin/tokens/revoke", "/admin/keys/rotate", "/admin/nodes/nobody/remove",
+                       "/cluster/coordinators", "/admin/coordinators/recover",
                        "/admin/labels", "/admin/rules", "/admin/rules/0", "/auth/can"), 503)
 RANK = {"open": 0, "viewer": 1, "operator": 2, "admin": 3}
 

@@ -60,6 +60,15 @@ tests:
       - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
         eval_time: 80m
         exp_samples: [{labels: '{alertname="P2pCaExpires", job="p2p"}', value: 1}]
+  - name: a coordinator that is off is reported by its name
+    interval: 1m
+    input_series:
+      - {series: 'p2p_coordinator_up{job="p2p", instance="b:8001", coordinator="a", duty="writer"}', values: '0x10'}
+      - {series: 'p2p_coordinator_up{job="p2p", instance="b:8001", coordinator="b", duty="standby"}', values: '1x10'}
+    promql_expr_test:
+      - expr: count by (alertname, coordinator) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="P2pCoordinatorDown", coordinator="a"}', value: 1}]
   - name: everything that a node reports of itself
     interval: 1m
     input_series:

@@ -62,7 +62,7 @@ class Growing(NetworkCase):
             second.start(*words)
             self.assertEqual((second.state / "earlier" / own / "cluster.key").read_bytes(), key)
             second.wait_nodes("coordinator-8001", "web2")
-            self.assertIn("a worker of another coordinator", second.run("coordinator", code=78))
+            self.assertIn("in which it is not a coordinator", second.run("coordinator", code=78))
 
 
 if __name__ == "__main__":

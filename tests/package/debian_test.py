@@ -158,10 +158,10 @@ class InDebian(unittest.TestCase):
     def refuses_to_go_back(self):
         state = self.root / "var/lib/p2p_admin/cluster.json"
         known = state.read_text()
-        state.write_text(known.replace('"format":1', '"format":2'))
+        state.write_text(known.replace('"format":1', '"format":3'))
         before = self.version()
         text = self.install(self.with_version(package("p2p-admin"), "0.9"), options=["--allow-downgrades"], code=100)
-        self.assertIn("was written by a newer version (format 2; this one reads up to 1)", text)
+        self.assertIn("was written by a newer version (format 3; this one reads up to 2)", text)
         self.assertEqual(self.version(), before)
         state.write_text(known)
 

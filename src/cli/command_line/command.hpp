@@ -103,6 +103,8 @@ struct Command {
   bool any_node = false;
   std::string_view label{};  ///< label in the list of commands, if not the name: "nodes [NODE]"
   bool prints_list = false;  ///< it accepts -o csv
+  /// Without selectors it is about the node that it connects to, so the other coordinator must not take that node's place.
+  bool is_about_its_node = false;
 };
 
 [[nodiscard]] std::span<const Command> commands();

@@ -50,6 +50,12 @@ void use_credential(P2PClient::Settings& settings, CredentialPtr credential, con
   settings.on_token = [credential, &clock, address = settings.address](const Value& issued,
                                                                        const std::string& issuer) {
     credential->tokens().write(address, issuer, issued, clock.wall());
+    const Result<CertificateIdentity> node = CertificateIdentity::parse(issuer);
+    std::vector<std::string> coordinators;
+    if (issued["coordinators"].is_array())
+      for (const Value& each : issued["coordinators"].as_array()) coordinators.push_back(cell_text(each));
+    if (node && node->role == "coordinator") coordinators.push_back(address);  // it may be a host name
+    credential->tokens().add_coordinators(std::move(coordinators));
   };
 }
 

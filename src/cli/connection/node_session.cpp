@@ -136,6 +136,21 @@ Result<CredentialPtr> credential_of(const NodeTarget& target, const ClientEnviro
   return std::make_shared<const Credential>(*api_key, environment.cache_dir);
 }
 
+/// Where a command goes when the coordinator of `target` does not respond. An access token may be for that node alone, and a
+/// node that was named for a login is meant itself.
+std::vector<std::string> other_coordinators(const Invocation& args, const NodeTarget& target,
+                                            const ClientEnvironment& environment) {
+  const CredentialPtr credential = credential_of(target, environment).value_or(nullptr);
+  const bool is_named =
+      args.has("coord") || (!environment.coord.empty() && !args.has("context") && target.token.empty());
+  QueryBuilder selectors("");
+  if (credential == nullptr || is_named ||
+      (args.command->is_about_its_node && !add_selectors(args, selectors)))
+    return {};
+  std::vector<std::string> addresses = credential->tokens().read_coordinators();
+  return std::erase(addresses, target.coord) > 0 ? addresses : std::vector<std::string>();
+}
+
 /// The hint for a node that does not respond; for an address on this machine it includes how to start a node.
 std::string unreachable_hint(const std::string& coord) {
   std::string doctor = "p2p_admin doctor --coord " + coord;
@@ -209,9 +224,12 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open(const Invocation& args, C
                                                        bool limited) {
   Result<NodeTarget> target = resolve_node(args, cli.environment);
   if (!target) return fail(target.error());
-  auto session = args.command->any_node && !target->others.empty()
-                     ? open_any(args, cli, *target, limited)
-                     : open_at(args, cli, *std::move(target), limited);
+  std::vector<std::string> others = other_coordinators(args, *target, cli.environment);
+  for (const std::string& address : target->others)
+    if (args.command->any_node && std::ranges::count(others, address) == 0) others.push_back(address);
+  target->others = std::move(others);
+  auto session = !target->others.empty() ? open_any(args, cli, *target, limited)
+                                         : open_at(args, cli, *std::move(target), limited);
   if (!session || (args.command->option_sets & selector_options) == 0) return session;
   if (auto supported = check_selector_support(args, (*session)->client()); !supported)
     return fail(supported.error());
@@ -224,7 +242,7 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open_any(const Invocation& arg
                                                            const NodeTarget& target, bool limited) {
   const auto open_other = [&](const std::string& address) {
     NodeTarget next{.coord = address,
-                    .token = Secret(),
+                    .token = target.token.clone(),
                     .context = target.context,
                     .is_protected = target.is_protected,
                     .ca = target.ca,
@@ -277,6 +295,7 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open_at(const Invocation& args
   session->timeout_ = *timeout;
   session->has_limit_ = args.has("timeout") || !cli.environment.timeout.empty();
   if (args.has("timeout")) session->deadline_ = cli.clock.now() + *timeout;
+  session->credential_ = credential_of(target, cli.environment).value_or(nullptr);
   session->context_ = target.context;
   session->protected_ = target.is_protected;
   session->account_ = target.account;
@@ -316,6 +335,13 @@ void NodeSession::follow_to_coordinator(P2PClient::Settings& settings, const Nod
         fmt::format("{} cannot handle this request; sent to the coordinator at {}\n", from, address));
     return P2PClient::make(loop_, *std::move(connection));
   };
+}
+
+void NodeSession::remember_coordinators(const Value& rows) const {
+  std::vector<std::string> addresses;
+  for (const Value& row : rows.as_array())
+    if (row["address"].is_string()) addresses.push_back(row["address"].as_string());
+  if (credential_ != nullptr) credential_->tokens().add_coordinators(std::move(addresses));
 }
 
 void NodeSession::cancel_without_reader(Terminal& terminal) {

@@ -42,8 +42,8 @@ struct NodeTarget {
 
 class NodeSession {
  public:
-  /// When the node of the context is down and another one can do the same (Command::any_node), it connects there. That
-  /// is decided before the first request, so that nothing runs twice. `limited`: the timeout counts from now for the
+  /// When the node of the context is down and another one can do the same, it connects there: to the other
+  /// coordinator, and for Command::any_node also to a worker. That is decided before the first request, so that nothing runs twice. `limited`: the timeout counts from now for the
   /// whole command. Otherwise it applies to each request, and only an explicit --timeout limits the whole command.
   [[nodiscard]] static Result<std::unique_ptr<NodeSession>> open(const Invocation& args, CliContext& cli,
                                                                  bool limited = true);
@@ -60,6 +60,8 @@ class NodeSession {
   /// From now on cancels the running request when the reader of stdout has gone (`| head`). For streams that
   /// may be silent for a long time.
   void cancel_without_reader(Terminal& terminal);
+  /// Saves the addresses in these rows of GET /cluster/coordinators for later commands.
+  void remember_coordinators(const Value& rows) const;
   /// The time limit of one request.
   [[nodiscard]] std::chrono::milliseconds timeout() const noexcept { return timeout_; }
   /// Whether the user has set the limit: --timeout or P2P_TIMEOUT.
@@ -82,6 +84,7 @@ class NodeSession {
   Loop loop_;
   std::unique_ptr<P2PClient> client_;
   std::optional<Signals> signals_;
+  CredentialPtr credential_;
   std::string context_, account_;
   bool protected_ = false, has_limit_ = false;
   std::optional<Instant> deadline_;

@@ -48,23 +48,34 @@ void SavedTokens::write(const std::string& address, const std::string& issuer, c
   (void)write_secret_file(path(address), json::dump(saved));  // without it, the next command requests another
 }
 
-void SavedTokens::write_nodes(const std::vector<std::string>& addresses) const {
+void SavedTokens::write_addresses(const char* list, const std::vector<std::string>& addresses) const {
   if (cache_dir_.empty() || addresses.empty()) return;
   Value saved = Value::array();
   for (std::size_t i = 0; i < std::min(addresses.size(), max_nodes); ++i) saved.push_back(addresses[i]);
-  (void)write_secret_file(nodes_path(), json::dump(saved));  // the next token brings them again
+  (void)write_secret_file(cache_dir_ + '/' + prefix_ + list,
+                          json::dump(saved));  // the next token brings them again
 }
 
-std::vector<std::string> SavedTokens::read_nodes() const {
+std::vector<std::string> SavedTokens::read_addresses(const char* list) const {
+  const std::string file = cache_dir_ + '/' + prefix_ + list;
   std::error_code ignored;
-  if (cache_dir_.empty() || !std::filesystem::exists(nodes_path(), ignored)) return {};
-  const Result<Secret> text = read_secret_file(nodes_path());
+  if (cache_dir_.empty() || !std::filesystem::exists(file, ignored)) return {};
+  const Result<Secret> text = read_secret_file(file);
   const Result<Value> saved = text ? json::parse(text->reveal()) : fail(text.error());
   std::vector<std::string> addresses;
   if (!saved || !saved->is_array()) return addresses;
   for (const Value& address : saved->as_array())
     if (address.is_string() && addresses.size() < max_nodes) addresses.push_back(address.as_string());
   return addresses;
+}
+
+void SavedTokens::add_coordinators(std::vector<std::string> addresses) const {
+  const std::vector<std::string> earlier = read_coordinators();
+  addresses.insert(addresses.end(), earlier.begin(), earlier.end());
+  std::vector<std::string> distinct;
+  for (std::string& address : addresses)
+    if (std::ranges::count(distinct, address) == 0) distinct.push_back(std::move(address));
+  if (distinct != earlier) write_addresses("coordinators", distinct);
 }
 
 void SavedTokens::remove_all() const {

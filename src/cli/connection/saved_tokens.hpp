@@ -30,13 +30,17 @@ class SavedTokens {
   void write(const std::string& address, const std::string& issuer, const Value& issued, WallTime now) const;
   static constexpr std::size_t max_nodes = 8;  ///< a command tries all of them before it gives up
   /// Addresses of nodes that take this credential; at most max_nodes are kept.
-  void write_nodes(const std::vector<std::string>& addresses) const;
-  [[nodiscard]] std::vector<std::string> read_nodes() const;
+  void write_nodes(const std::vector<std::string>& addresses) const { write_addresses("nodes", addresses); }
+  [[nodiscard]] std::vector<std::string> read_nodes() const { return read_addresses("nodes"); }
+  /// Adds to the addresses of the coordinators. Earlier ones stay at the end, since a context may still name one of them.
+  void add_coordinators(std::vector<std::string> addresses) const;
+  [[nodiscard]] std::vector<std::string> read_coordinators() const { return read_addresses("coordinators"); }
   /// Deletes the tokens for all nodes, and their addresses.
   void remove_all() const;
 
  private:
-  [[nodiscard]] std::string nodes_path() const { return cache_dir_ + '/' + prefix_ + "nodes"; }
+  void write_addresses(const char* list, const std::vector<std::string>& addresses) const;
+  [[nodiscard]] std::vector<std::string> read_addresses(const char* list) const;
   [[nodiscard]] std::string path(const std::string& address) const;
 
   std::string cache_dir_, prefix_;

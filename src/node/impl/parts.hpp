@@ -187,6 +187,7 @@ struct P2PAdminSystem::Parts {
   [[nodiscard]] Result<void> make_loops(const Config& config, const ClusterKeys& keys);
   void make_watchdog();
   void stop_for_duplicate_id(const Endpoint& to);
+  void stop_as_removed_coordinator(const std::string& why);
   void stop_beside_other_coordinator(const ClusterView& view);
   void start_loops();
   void refresh_phase();

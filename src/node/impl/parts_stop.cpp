@@ -1,3 +1,6 @@
+#include <charconv>
+
+#include "access/access_sync.hpp"
 #include "base/units.hpp"
 #include "node/impl/parts.hpp"
 
@@ -7,6 +10,7 @@ namespace {
 constexpr int exit_no_coordinator = 3;                    // exit code: not reachable
 constexpr int exit_not_startable = 78;                    // exit code: a supervisor must not restart the node
 constexpr std::chrono::seconds cancelled_answer_time{1};  // to send responses for cancelled calls
+constexpr std::chrono::seconds table_fetch_time{2};
 
 }  // namespace
 
@@ -75,19 +79,37 @@ void P2PAdminSystem::Parts::stop_for_duplicate_id(const Endpoint& to) {
   stop();
 }
 
+/// It may be called before the loop runs.
+void P2PAdminSystem::Parts::stop_as_removed_coordinator(const std::string& why) {
+  log.error("Cluster", "{}", why);
+  exit_code = exit_not_startable;
+  loop.post([this] { stop(); });
+}
+
 /// Two coordinators would both change the access table, for example after one was moved to another machine and the old
-/// one is started again. The one that started later stops.
+/// one is started again. The one that started later stops. With a standby, the table says which one writes.
 void P2PAdminSystem::Parts::stop_beside_other_coordinator(const ClusterView& view) {
   if (!is_networked || facts.role != "coordinator" || stopping) return;
+  if (!access->table()->roster.members.empty()) return;
   for (const ClusterMember& member : view.members()) {
     const bool is_other = !member.is_self && member.role() == "coordinator" && member.is_living();
     if (!is_other || !started_before(member.tag("inst"), facts.instance)) continue;
-    log.error("Cluster",
-              "{} at {} is already the coordinator of this cluster, and there can be only one, so this node "
-              "exits; start it as a worker, or stop the other coordinator first",
-              member.id, member.endpoint.text());
-    exit_code = exit_not_startable;
-    return stop();
+    auto give_way = [this, id = member.id, address = member.endpoint.text()] {
+      if (stopping || !access->table()->roster.members.empty()) return;
+      log.error(
+          "Cluster",
+          "{} at {} is already the coordinator of this cluster, and there can be only one, so this node "
+          "exits; start it as a worker, or stop the other coordinator first",
+          id, address);
+      exit_code = exit_not_startable;
+      stop();
+    };
+    // After a restore, only the other's newer table may say that it is this node's standby.
+    const std::string_view tag = member.tag(access_spec.tag);
+    std::uint64_t version = 0;
+    std::from_chars(tag.data(), tag.data() + tag.size(), version);
+    if (version <= access->table()->version) return give_way();
+    loop.post_at(clock.now() + table_fetch_time, std::move(give_way));
   }
 }
 

@@ -46,6 +46,7 @@ std::vector<Route> peer_routes(const Peers& peers) {
     RoutePolicy policy = policies::peer;
     policy.scope = handled.route.scope;
     policy.accepts_returning = handled.route.accepts_returning;
+    policy.accepts_removed_coordinator = handled.route.accepts_removed_coordinator;
     routes.push_back({.verb = handled.route.verb,
                       .pattern = handled.route.pattern,
                       .handler = std::bind_front(&serve_peer, handled),

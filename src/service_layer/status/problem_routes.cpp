@@ -36,7 +36,7 @@ std::vector<Route> problem_routes() {
                .response = R"({"type": "object", "required": ["problems", "nodes"], "properties": {
                  "problems": {"type": "array", "items": {"type": "object", "required": ["kind"],
                  "properties": {"kind": {"type": "string", "enum": ["service", "folder", "audit", "config",
-                 "inventory", "access", "versions", "disk", "unit", "facts", "history"]},
+                 "inventory", "access", "versions", "disk", "unit", "facts", "history", "coordinators"]},
                  "service": {"type": "string"},
                  "nodes": {"type": "array", "items": {"type": "string"}}}}},
                  "nodes": {"$ref": "#/components/schemas/ReadNodes"}}})"}},

@@ -74,8 +74,10 @@ std::string doubt_about(const Invocation& args, const Value& revoked) {
 
 /// A coordinator of an earlier release ignores these options and issues an ordinary token.
 Result<void> check_terms(P2PClient& client, const Value& request, const Value& issued) {
-  for (const auto& [option, member] :
-       {std::pair{"ephemeral", "ephemeral"}, {"replace", "replace"}, {"label", "labels"}}) {
+  for (const auto& [option, member] : {std::pair{"ephemeral", "ephemeral"},
+                                       {"replace", "replace"},
+                                       {"coordinator", "coordinator"},
+                                       {"label", "labels"}}) {
     if (request[member] == issued[member]) continue;
     (void)client.remove("/admin/join-tokens/" + cell_text(issued["id"]));  // nobody has seen its secret
     return fail(
@@ -227,7 +229,7 @@ void warn_of_lost_labels(CliContext& cli, P2PClient& client, const std::string& 
 Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   const auto uses = args.number("uses", 1, 1, 10'000);
   if (!uses) return fail(uses.error());
-  const auto ttl = args.duration("ttl", std::chrono::hours(1));
+  const auto ttl = args.duration("ttl", std::chrono::minutes(args.has("coordinator") ? 10 : 60));
   if (!ttl) return fail(ttl.error());
   const Result<Labels> labels = labels_of_token(args);
   if (!labels) return fail(labels.error());
@@ -235,6 +237,7 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
   Value request{{"uses", *uses}, {"ttl_seconds", std::max<std::int64_t>(1, ttl->count() / 1000)}};
+  if (args.has("coordinator")) request.set("coordinator", true);
   if (args.has("ephemeral")) request.set("ephemeral", true);
   if (args.has("replace")) request.set("replace", args.text("replace"));
   if (!labels->empty()) request.set("labels", labels_value(*labels));
@@ -248,8 +251,10 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   }
   cli.terminal.out((*issued)["token"].as_string() + '\n');
   cli.terminal.note(fmt::format(
-      "join token for {}, valid for {}; to join, run: p2p_admin worker --coord {} --join-token TOKEN{}\n",
-      quantity(static_cast<std::size_t>(*uses), "machine"), rounded_text(*ttl), coordinator_address(client),
+      "join token for {}, valid for {}; to join, run: p2p_admin {} --coord {} --join-token TOKEN{}\n",
+      args.has("coordinator") ? "a standby coordinator"
+                              : quantity(static_cast<std::size_t>(*uses), "machine"),
+      rounded_text(*ttl), args.has("coordinator") ? "coordinator" : "worker", coordinator_address(client),
       args.has("replace") ? " --node-id " + args.text("replace") : ""));
   return 0;
 }
@@ -297,7 +302,10 @@ Command token_command() {
       .purpose = "create a token that lets other machines join the cluster",
       .run = &issue_join_token,
       .options = {{"--uses", "N", "how many machines can join with the token", "1"},
-                  {"--ttl", "DUR", "how long the token is valid", "1h"},
+                  {"--ttl", "DUR", "how long the token is valid", "1h, or 10m with --coordinator"},
+                  {.names = "--coordinator",
+                   .purpose =
+                       "let one machine join as the standby coordinator, which gets the key of the CA"},
                   {.names = "--label",
                    .value = "KEY=VALUE",
                    .purpose = "give this label to the machines that join with the token; repeatable",
@@ -315,7 +323,7 @@ Command token_command() {
       .examples = {"p2p_admin token join", "p2p_admin token join --uses 40 --ttl 24h",
                    "p2p_admin token join --ephemeral --uses 500 --ttl 720h",
                    "p2p_admin token join --label env=prod --label team=shop",
-                   "p2p_admin token join --replace web-1"}};
+                   "p2p_admin token join --replace web-1", "p2p_admin token join --coordinator"}};
   const Command ls{.name = "ls",
                    .purpose = "list join tokens (for machines) and claim tokens (for users), without secrets",
                    .run = &connected<list_join_tokens>,

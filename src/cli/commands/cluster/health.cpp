@@ -78,7 +78,8 @@ Command health_command() {
           .examples = {"p2p_admin health --timeout 2s", "p2p_admin health --ready -v"},
           .description =
               "Prints nothing by default. Exits with status 0 if the node is healthy, and with status 3 "
-              "otherwise. -v prints the reason, and -o json prints the result as JSON."};
+              "otherwise. -v prints the reason, and -o json prints the result as JSON.",
+          .is_about_its_node = true};
 }
 
 }  // namespace p2p

@@ -203,7 +203,8 @@ Command doctor_command() {
           .description =
               "Checks this machine and the node without changing anything. Exits with status 1 if any check "
               "reports FAIL.\nWith the Debian package, run it as root: it then checks the node's files with "
-              "the permissions of the user p2p_admin."};
+              "the permissions of the user p2p_admin.",
+          .is_about_its_node = true};
 }
 
 }  // namespace p2p

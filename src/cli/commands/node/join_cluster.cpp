@@ -67,6 +67,9 @@ Result<JoinedCluster> read_cluster(const Value& response, const EnrolmentToken& 
   joined.cluster_key = Secret(bytes_of(response["cluster_key"]));
   joined.ca_certificate = string_or_empty(response["ca_certificate"]);
   joined.access_table = Secret(string_or_empty(response["access_table"]));
+  joined.ca_key = Secret(string_or_empty(response["ca_key"]));
+  if (!joined.ca_key.empty() && !check_key_matches(joined.ca_key, joined.ca_certificate))
+    return invalid("its CA key does not match its CA certificate");
   if (public_key_hash(joined.ca_certificate).value_or("") != token.ca_key_hash)
     return invalid(
         "its CA certificate does not match the join token; check that --coord and the token belong to the "
@@ -140,9 +143,11 @@ Result<JoinResponse> try_coordinators(const JoinOrder& order, const TlsClientPtr
 
 /// Waits until a coordinator responds.
 Result<JoinResponse> request_certificate(const JoinOrder& order, const EnrolmentToken& token,
-                                         const Value& request, CliContext& cli) {
-  const Result<TlsClientPtr> tls = TlsClient::make(
-      {.server_name = node_server_name, .ca_key_hash = token.ca_key_hash, .checks_name = false});
+                                         const Value& request, const TlsCertificate* own, CliContext& cli) {
+  const Result<TlsClientPtr> tls = TlsClient::make({.server_name = node_server_name,
+                                                    .ca_key_hash = token.ca_key_hash,
+                                                    .checks_name = false,
+                                                    .certificate = own});
   if (!tls) return fail(tls.error());
   const std::string body = json::dump(request);
   const Instant began = cli.clock.now();
@@ -161,13 +166,37 @@ Result<JoinResponse> request_certificate(const JoinOrder& order, const Enrolment
   }
 }
 
+std::optional<TlsCertificate> own_tls_certificate(const StateDir& state, const std::string& node_id) {
+  const std::optional<NodeCertificate> own = read_node_certificate(state, node_id).value_or(std::nullopt);
+  const Result<CaFiles> ca = read_ca(state);
+  if (!ca || !own) return std::nullopt;
+  return TlsCertificate{own->certificate + ca->certificate, own->private_key.clone()};
+}
+
+/// Whether the machine has nothing to do with the token, because it has joined with this role already.
+Result<bool> has_joined(const JoinOrder& order, const EnrolmentToken& token, const StateDir& state,
+                        const Clock& clock) {
+  if (order.is_copy || !is_cluster_of(state, token)) return false;
+  const Result<CaFiles> ca = read_ca(state);
+  const bool has_ca_key = ca && ca->private_key;
+  if (order.standby_port ? !has_ca_key : !is_member(state, token, order.node_id)) return false;
+  if (!was_removed(order, state, clock).value_or(false)) return true;
+  if (!has_ca_key) return false;
+  return fail(
+      Errc::conflict,
+      order.node_id + " was a coordinator of this cluster, and may have revocations that the cluster lacks",
+      Value{{"hint",
+             "first run 'p2p_admin coordinator' without options: it hands them over and exits; the join "
+             "token is still valid"}});
+}
+
 }  // namespace
 
 std::optional<bool> was_removed(const JoinOrder& order, const StateDir& state, const Clock& clock) {
-  const auto own = read_node_certificate(state, order.node_id);
+  const std::optional<TlsCertificate> own = own_tls_certificate(state, order.node_id);
   const Result<CaFiles> ca = read_ca(state);
-  if (!ca || !own || !*own) return std::nullopt;
-  const TlsCertificate certificate{(*own)->certificate + ca->certificate, (*own)->private_key.clone()};
+  if (!ca || !own) return std::nullopt;
+  const TlsCertificate& certificate = *own;
   const Result<TlsClientPtr> tls = TlsClient::make({.server_name = node_server_name,
                                                     .ca = ca->certificate,
                                                     .checks_name = false,
@@ -190,23 +219,33 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
   if (token->purpose != EnrolmentToken::Purpose::join)
     return fail(Errc::invalid_params, "this is a claim token for p2p_admin login, not a join token",
                 Value{{"hint", "create a join token on the coordinator: p2p_admin token join"}});
-  if (!order.is_copy && is_member(state, *token, order.node_id) &&
-      !was_removed(order, state, cli.clock).value_or(false))
-    return std::optional<Endpoint>();
-  if (!is_cluster_of(state, *token))  // else other nodes may run here
+  const Result<bool> is_done = has_joined(order, *token, state, cli.clock);
+  if (!is_done) return fail(is_done.error());
+  if (*is_done) return std::optional<Endpoint>();
+  if (!is_cluster_of(state, *token) || order.standby_port)  // else other nodes may run here
     if (auto idle = keep_nodes_out(state); !idle) return fail(idle.error());
   if (auto room = check_room(state); !room) return fail(std::move(room.error()));
-  Result<Secret> key = make_private_key();
+  // A worker that becomes the standby proves its name, and keeps the key by which witnesses know its audit log.
+  const bool is_promotion = order.standby_port && !order.is_copy && is_member(state, *token, order.node_id) &&
+                            !was_removed(order, state, cli.clock).value_or(false);
+  const std::optional<TlsCertificate> own =
+      is_promotion ? own_tls_certificate(state, order.node_id) : std::nullopt;
+  Result<Secret> key = own ? own->private_key.clone() : make_private_key();
   if (!key) return fail(std::move(key.error()));
   const Result<std::string> signing_request = make_certificate_request(*key);
   if (!signing_request) return fail(signing_request.error());
-  const Value request{{"token_id", token->id},
-                      {"secret", std::string(token->secret.reveal())},
-                      {"node_id", order.node_id},
-                      {"hostname", host_name()},
-                      {"certificate_request", *signing_request}};
-  const Result<JoinResponse> response = request_certificate(order, *token, request, cli);
+  Value request{{"token_id", token->id},
+                {"secret", std::string(token->secret.reveal())},
+                {"node_id", order.node_id},
+                {"hostname", host_name()},
+                {"certificate_request", *signing_request}};
+  if (order.standby_port) request.set("role", "coordinator").set("port", *order.standby_port);
+  const Result<JoinResponse> response =
+      request_certificate(order, *token, request, own ? &*own : nullptr, cli);
   if (!response) return fail(response.error());
+  if (order.standby_port && !response->document["ca_key"].is_string())
+    return not_saved(
+        {Errc::unavailable, "the coordinator runs an earlier release, which admits no standby; upgrade it"});
   const Result<JoinedCluster> joined = read_cluster(response->document, *token);
   if (!joined) return fail(joined.error());
   const std::string certificate = string_or_empty(response->document["certificate"]);
@@ -215,8 +254,8 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
   if (auto adopted = adopt_cluster(state, *joined, random); !adopted) return not_saved(adopted.error());
   if (auto written = write_node_certificate(state, order.node_id, {certificate, std::move(*key)}); !written)
     return not_saved(written.error());
-  cli.terminal.err(
-      fmt::format("joined the cluster {} as {}\n", joined->cluster_id.substr(0, 4) + "…", order.node_id));
+  cli.terminal.err(fmt::format("joined the cluster {} as {}{}\n", joined->cluster_id.substr(0, 4) + "…",
+                               order.node_id, order.standby_port ? ", its standby coordinator" : ""));
   return response->from;
 }
 

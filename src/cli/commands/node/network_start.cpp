@@ -11,6 +11,7 @@
 #include "cli/commands/node/join_cluster.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/settings/credentials.hpp"
+#include "client/p2p_client.hpp"
 #include "node/node_cluster.hpp"
 #include "state/machine_traits.hpp"
 #include "state/network_files.hpp"
@@ -90,7 +91,7 @@ Result<void> check_other_workers(const Config& config) {
 /// Whether it is a worker with a certificate from another machine. The coordinator may be restored anywhere.
 bool is_enrolled_worker(const StateDir& state, const Config& config) {
   const Result<CaFiles> ca = read_ca(state);
-  if (config.role != "worker" || !ca || ca->private_key) return false;
+  if (!ca || ca->private_key) return false;
   const auto certificate = read_node_certificate(state, config.node_id);
   return certificate && *certificate;
 }
@@ -140,6 +141,16 @@ Error copy_not_joined(const std::string& notice, const std::string& original, co
                      original}}};
 }
 
+/// A worker that becomes the standby keeps its name, and its port, under which its data is stored.
+void take_over_from_worker(const StateDir& state, Config& config) {
+  const Result<CaFiles> ca = read_ca(state);
+  const std::optional<SavedStart> worker = read_saved_start(state, "worker").value_or(std::nullopt);
+  if (!ca || ca->private_key || !worker) return;
+  if (!is_configured(config, "node.id")) config.node_id = worker->node_id;
+  if (!is_configured(config, "node.port")) config.port = worker->port;
+  if (!is_configured(config, "node.advertise")) config.advertise = worker->advertise;
+}
+
 /// For a start without a join token.
 Result<void> check_same_machine(Config& config) {
   if (config.role != "worker") return {};
@@ -161,7 +172,11 @@ Result<void> check_same_machine(Config& config) {
 }  // namespace
 
 Result<Secret> read_join_token(const Invocation& args, const Environment& environment) {
-  if (args.command->name != "worker") return Secret();
+  // The first coordinator may share its environment with workers.
+  if (args.command->name != "worker" && !args.has("coord")) {
+    if (!args.has("join-token") && !args.has("join-token-file")) return Secret();
+    return fail(Errc::invalid_params, "a coordinator that joins a cluster needs --coord HOST:PORT");
+  }
   if (args.has("join-token")) return without_white_space(args.text("join-token"));
   if (args.has("join-token-file")) return read_token_file(args.text("join-token-file"));
   if (const auto text = environment.get("P2P_JOIN_TOKEN"); !text.empty()) return without_white_space(text);
@@ -221,14 +236,11 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
     if (auto alone = check_other_workers(config); !alone) return alone;
     return check_same_machine(config);
   }
-  if (config.role != "worker")
-    return fail(
-        Errc::invalid_params, "a coordinator runs its own cluster and cannot join another",
-        Value{{"hint",
-               "to join a cluster, start a worker: p2p_admin worker --coord HOST:PORT --join-token TOKEN"}});
   const Result<StateDir> state = StateDir::open(config.state_dir);
   if (!state) return fail(state.error());
+  if (config.role == "coordinator") take_over_from_worker(*state, config);
   JoinOrder order{config.coordinators, std::move(token), config.node_id, config.join_timeout};
+  if (config.role == "coordinator") order.standby_port = config.port.value_or(default_port);
   if (order.node_id.empty()) order.node_id = config.node_id = machine_name();
   const Result<std::string> copy = copy_notice(*state, config);
   if (!copy) return fail(Error(copy.error()).with("refused", true));
@@ -253,7 +265,10 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
   if (*joined && !is_configured(config, "node.address"))  // the nodes of a cluster share one family
     config.address = (*joined)->v6 ? "::" : "0.0.0.0";
   remember_machine(*state, config);
-  return {};
+  if (!*joined || !order.standby_port) return {};
+  // The node's first start may be that of another process, after `setup`.
+  return write_saved_start(*state, config.role,
+                           {config.address, *order.standby_port, config.node_id, {}, config.advertise});
 }
 
 }  // namespace p2p

@@ -14,6 +14,7 @@
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/errors.hpp"
 #include "node/p2p_admin_system.hpp"
+#include "state/network_files.hpp"
 
 namespace p2p {
 namespace {
@@ -34,7 +35,7 @@ constexpr std::array flag_keys = std::to_array<FlagKey>({{"port", "node.port"},
                                                          {"log-level", "log.level"},
                                                          {"log-format", "log.format"},
                                                          {"log-file", "log.file"}});
-constexpr std::array worker_keys =
+constexpr std::array join_keys =
     std::to_array<FlagKey>({{"coord", "join.coordinators"}, {"join-timeout", "join.timeout"}});
 
 /// Protects the keys in memory: no core dumps, and no access by other processes of the same user.
@@ -90,6 +91,11 @@ Result<int> run_node(const Invocation& args, CliContext& cli) {
   Result<Config> config = read_config(*sources);
   if (!config && config.error().detail()["usage"] == Value(true)) return fail(config.error());
   if (!config) return print_refusal(cli, config.error());
+  if (config->role == "coordinator" && args.has("coord") && join_token->empty() &&
+      !std::filesystem::exists(std::filesystem::path(config->state_dir) / joined_coordinator_file))
+    return fail(
+        Errc::invalid_params, "--coord: a coordinator needs --join-token to join a cluster as its standby",
+        Value{{"hint", "create the token on the first coordinator: p2p_admin token join --coordinator"}});
   if (auto joined = join_if_ordered(*std::move(join_token), *config, cli); !joined)
     return joined.error().detail()["refused"] == Value(true) ? Result<int>(print_refusal(cli, joined.error()))
                                                              : fail(joined.error());
@@ -164,6 +170,20 @@ std::vector<Option> node_options() {
       {.names = "-v,--verbose", .purpose = "same as --log-level debug"}};
 }
 
+std::vector<Option> with_join_options(const Option& coord, std::string_view token_purpose) {
+  std::vector<Option> options{
+      coord,
+      {"--join-token", "TOKEN", token_purpose},
+      {.names = "--join-token-file",
+       .value = "FILE",
+       .purpose = "read the join token from a file (env P2P_JOIN_TOKEN_FILE)",
+       .value_kind = ValueKind::file},
+      {"--join-timeout", "DUR",
+       "exit with status 3 if no coordinator responds within this time; 0 waits forever", "0"}};
+  std::ranges::copy(node_options(), std::back_inserter(options));
+  return options;
+}
+
 }  // namespace
 
 Result<ConfigSources> node_sources(const Invocation& args, Environment environment) {
@@ -179,8 +199,7 @@ Result<ConfigSources> node_sources(const Invocation& args, Environment environme
       sources.flags.push_back({entry.key, "--" + std::string(entry.flag), args.all(entry.flag)});
   };
   for (const FlagKey& entry : flag_keys) take(entry);
-  if (sources.role == "worker")
-    for (const FlagKey& entry : worker_keys) take(entry);
+  for (const FlagKey& entry : join_keys) take(entry);
   if (args.has("verbose")) sources.flags.push_back({"log.level", "--verbose", {"debug"}});
   return sources;
 }
@@ -189,30 +208,29 @@ Command coordinator_command() {
   return {.name = "coordinator",
           .purpose = "run a coordinator (default 127.0.0.1:8001)",
           .run = &run_node,
-          .options = node_options(),
+          .options = with_join_options(
+              {.names = "--coord",
+               .value = "HOST:PORT",
+               .purpose = "join the cluster of this coordinator, as its standby",
+               .repeatable = true,
+               .list = true},
+              "the token from `token join --coordinator`; with --coord (env P2P_JOIN_TOKEN)"),
           .option_sets = state_dir_options,
           .examples = {"p2p_admin coordinator --verbose",
                        "p2p_admin coordinator --port 9001 --services-dir /srv/services",
-                       "p2p_admin coordinator --listen 0.0.0.0"}};
+                       "p2p_admin coordinator --listen 0.0.0.0",
+                       "p2p_admin coordinator --coord 10.0.0.5:8001 --join-token p2pj1..."}};
 }
 
 Command worker_command() {
-  std::vector<Option> options{
+  std::vector<Option> options = with_join_options(
       {.names = "--coord,--coordinator",
        .value = "HOST:PORT",
        .purpose = "the coordinator to join; further addresses (repeated or comma-separated) are fallbacks",
        .default_value = "127.0.0.1:8001",
        .repeatable = true,
        .list = true},
-      {"--join-token", "TOKEN",
-       "the token from `token join`, needed to join a coordinator on another machine (env P2P_JOIN_TOKEN)"},
-      {.names = "--join-token-file",
-       .value = "FILE",
-       .purpose = "read the join token from a file (env P2P_JOIN_TOKEN_FILE)",
-       .value_kind = ValueKind::file},
-      {"--join-timeout", "DUR",
-       "exit with status 3 if no coordinator responds within this time; 0 waits forever", "0"}};
-  std::ranges::copy(node_options(), std::back_inserter(options));
+      "the token from `token join`, needed to join a coordinator on another machine (env P2P_JOIN_TOKEN)");
   return {.name = "worker",
           .purpose = "run a worker and join a coordinator",
           .run = &run_node,

@@ -58,7 +58,8 @@ Command service_command() {
                    .run = &connected<run_service_operation>,
                    .arguments = {acted_service},
                    .option_sets = fleet_change_options,
-                   .examples = {example}};
+                   .examples = {example},
+                   .is_about_its_node = true};
   };
   return {
       .name = "service",

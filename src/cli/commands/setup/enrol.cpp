@@ -57,12 +57,32 @@ Result<void> check_not_overridden(const PackagedUnit& unit, const std::vector<Fl
   return {};
 }
 
-Result<void> plan_coordinator(const StateDir& state, const Config& config, EnrolPlan& plan) {
+Result<void> join_as_standby(const StateDir& state, Config& config, EnrolOrder& order, EnrolPlan& plan,
+                             CliContext& cli) {
+  const bool was_coordinator = membership_of(state) == Membership::coordinator;
+  if (!was_coordinator && PackagedUnit::read("worker").is_in_use())
+    return fail(Errc::conflict,
+                "setup coordinator: this machine's worker is running or enabled, and the standby would take "
+                "its place",
+                Value{{"hint", "first run: systemctl disable --now p2p-admin@worker"}});
+  if (auto added = add_network_defaults(config); !added) return added;
+  config.join_timeout = order.timeout;
+  if (auto joined = join_if_ordered(std::move(order.token), config, cli); !joined) return joined;
+  plan.result.has_changed = !was_coordinator;
+  return {};
+}
+
+Result<void> plan_coordinator(const StateDir& state, Config& config, EnrolOrder& order, EnrolPlan& plan,
+                              CliContext& cli) {
+  if (!order.token.empty()) return join_as_standby(state, config, order, plan, cli);
   if (membership_of(state) == Membership::worker)
-    return fail(
-        Errc::conflict,
-        "setup coordinator: this machine is a worker in a cluster, so it cannot become a coordinator",
-        Value{{"hint", "to start a new cluster here, stop the worker and delete " + config.state_dir}});
+    return fail(Errc::conflict,
+                "setup coordinator: this machine is a worker in a cluster, so it cannot become a coordinator "
+                "without a join token",
+                Value{{"hint",
+                       "to make it the standby, add --coord and --join-token; to start a new cluster here, "
+                       "stop the worker and delete " +
+                           config.state_dir}});
   if (config.origins.contains("node.address")) {
     if (const Result<Endpoint> at = Endpoint::parse(config.address, 0); !at || !at->is_loopback()) return {};
     return fail(Errc::invalid_params, "node.address: no other machine can connect to " + config.address,
@@ -146,7 +166,7 @@ Result<EnrolPlan> plan_as_node(const PackagedUnit& unit, EnrolOrder& order, CliC
   for (const FlagSetting& setting : order.settings)
     plan.assignments.push_back({setting.key, find_config_key(setting.key)->get(*config)});
   const Result<void> planned = unit.role == "worker" ? plan_worker(unit, *state, *config, order, plan, cli)
-                                                     : plan_coordinator(*state, *config, plan);
+                                                     : plan_coordinator(*state, *config, order, plan, cli);
   if (!planned) return fail(planned.error());
   return plan;
 }

@@ -91,10 +91,19 @@ Result<StartedNode> check_joined(const PackagedUnit& unit, const std::string& st
   if (!self || !coordinators) return fail(self ? coordinators.error() : self.error());
   if ((*self)["nodes"].size() == 0 || (*coordinators)["nodes"].size() == 0)
     return fail(not_joined_yet(**client));
+  const Value roster = (*client)->get("/cluster/coordinators").value_or(Value::object())["coordinators"];
+  const bool is_standby = roster.size() > 1 && roster[1]["node_id"] == Value(id);
+  if (is_standby && roster[0]["status"] != Value("running"))
+    return fail(
+        Errc::node_unreachable,
+        "the standby is running, but has no contact with the writer at " + cell_text(roster[0]["address"]),
+        Value{{"hint",
+               "check that the writer is running and that no firewall blocks its port; the standby keeps "
+               "trying"}});
   if (unit.role == "worker")
     if (auto reached = check_both_directions(**client, *coordinators); !reached) return fail(reached.error());
   return StartedNode{id, cell_text(Cell::address, (*self)["nodes"][0], {}),
-                     cell_text(Cell::address, (*coordinators)["nodes"][0], {})};
+                     cell_text(Cell::address, (*coordinators)["nodes"][0], {}), is_standby};
 }
 
 }  // namespace

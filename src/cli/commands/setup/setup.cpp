@@ -39,11 +39,15 @@ Result<EnrolOrder> read_enrol_order(const Invocation& args) {
   for (const auto& [flag, key] : keys)
     if (std::vector<std::string> texts = args.values_of(flag); !texts.empty())
       order.settings.push_back({key, "--" + std::string(flag), std::move(texts)});
-  if (args.command->name != "worker") return order;
   const auto timeout = args.duration("join-timeout", default_setup_timeout);
   if (!timeout) return fail(timeout.error());
   Result<Secret> token = read_join_token(args, Environment::capture());
   if (!token) return fail(token.error());
+  if (args.command->name != "worker" && args.has("coord") && token->empty())
+    return fail(
+        Errc::invalid_params, "--coord: a coordinator needs --join-token to join a cluster as its standby",
+        Value{
+            {"hint", "create the token on the first coordinator: sudo p2p_admin token join --coordinator"}});
   order.timeout = *timeout;
   order.token = *std::move(token);
   return order;
@@ -69,15 +73,16 @@ void print_set_up_node(const std::string& role, const StartedNode& node, CliCont
                                 {"address", node.address},
                                 {"coordinator", node.coordinator},
                                 {"root_socket", allows_root}});
-  cli.terminal.out(
-      fmt::format("{} is running at {}{}\n", node.id, node.address,
-                  role == "worker" ? " and connected to the coordinator at " + node.coordinator : ""));
+  cli.terminal.out(fmt::format("{} is running at {}{}\n", node.id, node.address,
+                               role == "worker"  ? " and connected to the coordinator at " + node.coordinator
+                               : node.is_standby ? " as the standby coordinator"
+                                                 : ""));
   cli.terminal.note(allows_root
                         ? "the root socket is on (--allow-root): administrators of the cluster can act as "
                           "root on this machine\n"
                         : "the root socket is off, so commands cannot run as root or another user here; to "
                           "allow --as, run setup again with --allow-root\n");
-  if (role == "coordinator") cli.terminal.note(next_steps(node));
+  if (role == "coordinator" && !node.is_standby) cli.terminal.note(next_steps(node));
 }
 
 Result<int> set_up_node(const Invocation& args, CliContext& cli) {
@@ -106,15 +111,27 @@ Result<int> set_up_node(const Invocation& args, CliContext& cli) {
   return 0;
 }
 
-std::vector<Option> with_setup_options(std::vector<Option> own, std::string_view default_id) {
-  own.insert(own.end(),
-             {{.names = "--allow-root",
-               .purpose = "let the cluster's administrators and this node's services act as root on this "
-                          "machine (enables the root socket)"},
-              {"--node-id,--name", "NAME", "unique node id", default_id},
-              {"--address,--listen", "ADDR", "the address to listen on; use :: for IPv6", "0.0.0.0"},
-              {"--advertise", "HOST[:PORT]", "address that other nodes connect to", "detected"}});
-  return own;
+std::vector<Option> setup_options(std::string_view coord_purpose, std::string_view token_purpose,
+                                  std::string_view default_id) {
+  return {
+      {.names = "--coord,--coordinator",
+       .value = "HOST:PORT",
+       .purpose = coord_purpose,
+       .repeatable = true,
+       .list = true},
+      {"--join-token", "TOKEN", token_purpose},
+      {.names = "--join-token-file",
+       .value = "FILE",
+       .purpose = "read the join token from a file, or from standard input with - (env P2P_JOIN_TOKEN_FILE)",
+       .value_kind = ValueKind::file},
+      {"--join-timeout", "DUR",
+       "exit with status 3 if there is no contact with the coordinator within this time", "1m"},
+      {.names = "--allow-root",
+       .purpose = "let the cluster's administrators and this node's services act as root on this "
+                  "machine (enables the root socket)"},
+      {"--node-id,--name", "NAME", "unique node id", default_id},
+      {"--address,--listen", "ADDR", "the address to listen on; use :: for IPv6", "0.0.0.0"},
+      {"--advertise", "HOST[:PORT]", "address that other nodes connect to", "detected"}};
 }
 
 }  // namespace
@@ -122,11 +139,15 @@ std::vector<Option> with_setup_options(std::vector<Option> own, std::string_view
 Command setup_command() {
   const Command coordinator{
       .name = "coordinator",
-      .purpose = "make this machine the coordinator of a new cluster",
+      .purpose = "make this machine the coordinator of a new cluster, or a standby",
       .run = &set_up_node,
-      .options = with_setup_options({}, "coordinator-8001"),
+      .options = setup_options("join the cluster of this coordinator, as its standby",
+                               "the token from `token join --coordinator`; with --coord (env P2P_JOIN_TOKEN)",
+                               "coordinator-8001; for a standby, the host name"),
       .option_sets = message_options | output_options,
-      .examples = {"sudo p2p_admin setup coordinator --allow-root"},
+      .examples =
+          {"sudo p2p_admin setup coordinator --allow-root",
+           "sudo p2p_admin setup coordinator --coord 10.0.0.5:8001 --join-token p2pj1... --allow-root"},
       .description =
           "Makes the node listen on the network, enables and starts the systemd unit p2p-admin@coordinator, "
           "and prints how to log in and add machines. Other settings in /etc/p2p_admin/config.toml are kept, "
@@ -135,21 +156,9 @@ Command setup_command() {
       .name = "worker",
       .purpose = "join this machine to a cluster as a worker",
       .run = &set_up_node,
-      .options = with_setup_options(
-          {{.names = "--coord,--coordinator",
-            .value = "HOST:PORT",
-            .purpose = "the coordinator's address",
-            .repeatable = true,
-            .list = true},
-           {"--join-token", "TOKEN",
-            "the token from `token join`; not needed once the machine has joined (env P2P_JOIN_TOKEN)"},
-           {.names = "--join-token-file",
-            .value = "FILE",
-            .purpose =
-                "read the join token from a file, or from standard input with - (env P2P_JOIN_TOKEN_FILE)",
-            .value_kind = ValueKind::file},
-           {"--join-timeout", "DUR",
-            "exit with status 3 if there is no contact with the coordinator within this time", "1m"}},
+      .options = setup_options(
+          "the coordinator's address",
+          "the token from `token join`; not needed once the machine has joined (env P2P_JOIN_TOKEN)",
           "the host name"),
       .option_sets = message_options | output_options,
       .examples = {"sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token p2pj1... --allow-root",

@@ -1,0 +1,32 @@
+"""A standby coordinator with the installed package, when the writer loses power."""
+
+import unittest
+
+from machines import MachinesTest, wait_for
+
+
+class Standby(MachinesTest):
+    def test_a_worker_becomes_the_standby_and_replaces_the_writer(self):
+        ctl, standby, web = self.cluster(workers=2)
+        token = ctl.run("p2p_admin token join --coordinator -q").out.strip()
+        joining = f"p2p_admin setup coordinator --coord {ctl.address}:8001 --join-token {token}"
+        self.assertIn("disable --now p2p-admin@worker", standby.run(joining, code=1).err)
+        standby.run("systemctl disable --now p2p-admin@worker")
+        for _ in range(2):
+            self.assertIn("web-1 is running", standby.run(joining).out)
+        ctl.run("p2p_admin coordinators")
+
+        ctl.power_off()
+        standby.run("p2p_admin run --node web-2 --as root -- touch /root/served")
+        self.assertTrue(web.succeeds("test -e /root/served"))
+        wait_for("the writer to count as off", lambda: not standby.succeeds("p2p_admin coordinators"))
+        standby.run("p2p_admin coordinators recover --yes && p2p_admin user add ann")
+        self.assertIn("ann", web.run("p2p_admin user ls").out)
+
+        ctl.boot()
+        wait_for("the earlier writer to exit", lambda: ctl.succeeds("systemctl is-failed p2p-admin@coordinator"))
+        self.assertEqual(ctl.run("find /var/lib/p2p_admin -name ca.key").out, "")
+
+
+if __name__ == "__main__":
+    unittest.main()
