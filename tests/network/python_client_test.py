@@ -101,7 +101,7 @@ class PythonClient(NetworkCase):
     def test_a_token_is_saved_and_replaced_when_it_is_revoked(self):
         client = self.as_ann()
         client.nodes()
-        saved, = self.place.glob("p2p_admin/token-*")
+        saved, = self.place.glob("p2p_admin/token-*.python")
         first = saved.read_text()
         self.as_ann().nodes()
         self.assertEqual((saved.read_text(), saved.stat().st_mode & 0o777), (first, 0o600))

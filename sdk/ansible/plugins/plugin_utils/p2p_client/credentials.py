@@ -89,13 +89,29 @@ class Token:
         return self.issuer == node.uri and time.time() < self.renew_at
 
 
+def cache_path(cache_dir: str, credential: Login | ApiKey, name: str) -> str:
+    return f"{cache_dir}/token-{hashlib.sha256(credential.secret).hexdigest()[:16]}-{name}"
+
+
+def write_cache(path: str, content: bytes) -> None:
+    """Atomic. A failure is ignored, because the next token request brings the content again."""
+    staged = f"{path}.{os.urandom(8).hex()}"
+    try:
+        os.makedirs(os.path.dirname(path), 0o700, exist_ok=True)
+        with open(os.open(staged, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
+            file.write(content)
+        os.replace(staged, path)
+    except OSError:
+        with contextlib.suppress(OSError):
+            os.unlink(staged)
+
+
 class SavedToken:
     """Spares short programs a token request each. The file's name begins as those of the command line's tokens do, so that
     `p2p_admin logout` deletes it. A cache that cannot be used only costs that request."""
 
     def __init__(self, cache_dir: str, credential: Login | ApiKey, address: str) -> None:
-        secret, place = (hashlib.sha256(each).hexdigest()[:16] for each in (credential.secret, address.encode()))
-        self._folder, self._path = cache_dir, f"{cache_dir}/token-{secret}-{place}.python"
+        self._path = cache_path(cache_dir, credential, f"{hashlib.sha256(address.encode()).hexdigest()[:16]}.python")
 
     def read(self) -> Token | None:
         try:
@@ -105,12 +121,4 @@ class SavedToken:
             return None
 
     def write(self, token: Token) -> None:
-        staged = f"{self._path}.{os.urandom(8).hex()}"
-        try:
-            os.makedirs(self._folder, 0o700, exist_ok=True)
-            with open(os.open(staged, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
-                file.write(dump({"token": token.text, "issuer": token.issuer, "renew_at": token.renew_at}))
-            os.replace(staged, self._path)
-        except OSError:
-            with contextlib.suppress(OSError):
-                os.unlink(staged)
+        write_cache(self._path, dump({"token": token.text, "issuer": token.issuer, "renew_at": token.renew_at}))

@@ -14,6 +14,7 @@ import time
 
 from .address import Address
 from .config_files import checked_token, read_token
+from .coordinators import Coordinators
 from .credentials import Login, SavedToken, Token, api_key_in
 from .dialer import Dialer, is_on_this_machine
 from .documents import Document, dump, member, number
@@ -21,7 +22,7 @@ from .errors import ConfigError, ConnectionLost, P2PError, Timeout, Unauthentica
 from .exchange import Request, Response, exchange
 from .settings import Settings
 from .trust import Identity
-from .waiting import blocking, sleep
+from .waiting import NEVER, blocking, sleep
 from .wire import Wire
 
 _MAX_IDLE = 16
@@ -32,9 +33,10 @@ _LOCK_POLL_SECONDS = 0.005
 
 
 class Endpoint:
-    def __init__(self, address: Address, settings: Settings, must_be_coordinator: bool = False) -> None:
+    def __init__(self, address: Address, settings: Settings, coordinators: Coordinators,
+                 must_be_coordinator: bool = False) -> None:
         self.address, self._settings, self._must_be_coordinator = address, settings, must_be_coordinator
-        self._dialer = Dialer(address, settings)
+        self._dialer, self._coordinators = Dialer(address, settings), coordinators
         self._given_token = settings.token
         self._token: Token | None = None
         credential, cache_dir = settings.credential, settings.cache_dir
@@ -76,9 +78,9 @@ class Endpoint:
                                   "connect to the coordinator")
         return wire
 
-    async def open(self, deadline: float) -> tuple[Wire, str]:
+    async def open(self, deadline: float, connect_by: float = NEVER) -> tuple[Wire, str]:
         """A connection, and the token that may be sent on it."""
-        wire = await self._connect(deadline)
+        wire = await self._connect(min(deadline, connect_by))
         try:
             self._check_private(wire)
             return wire, self._given_token or await self._own_token(wire, deadline)
@@ -144,6 +146,8 @@ class Endpoint:
         seconds = number(issued, "expires_in")
         token = Token(checked_token(member(issued, "access_token", str), f"the response of {self.address}"), wire.identity.uri,
                       time.time() + max(seconds - _RENEW_SECONDS, seconds / 2))
+        issuer = self.address if wire.identity.role == "coordinator" else None  # it may be a host name
+        await blocking(lambda: self._coordinators.add(issued.get("coordinators"), issuer))
         if saved:
             await blocking(functools.partial(saved.write, token))
         return token

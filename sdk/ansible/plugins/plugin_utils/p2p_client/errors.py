@@ -112,7 +112,7 @@ class PartialFailure(P2PError):
 
 
 class ClusterWarning(UserWarning):
-    """Something was left out: a machine that lacks a fact, or a part of a command's output."""
+    """Something was left out, such as a machine that lacks a fact, or the client has turned to another coordinator."""
 
 
 _CLASSES: dict[str, type[P2PError]] = {

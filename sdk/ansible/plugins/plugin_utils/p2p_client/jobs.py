@@ -70,7 +70,8 @@ class _Follower:
                 # A node that restarts refuses requests, or does not know the other nodes, for a moment.
                 may_pass = isinstance(error, (Unreachable, Unavailable, Timeout, NodeNotFound))
                 if not may_pass or time.monotonic() - self._heard_at > RECONNECT_SECONDS:
-                    raise outcome_unknown(error, f"before you run it again, read the results of attach('{self._id}')")
+                    raise outcome_unknown(error, f"job {self._id} may still be running on the machines; before you run it "
+                                                 f"again, read its results from the node that stores it: attach('{self._id}')")
                 await sleep(_RECONNECT_PAUSE)
 
     async def _read_stream(self) -> None:

@@ -5,22 +5,27 @@ Threads: any.
 
 from __future__ import annotations
 
+import contextlib
 import enum
 import os
 import random
 import time
 from collections.abc import Mapping
 
-from .address import parse_address
+from .address import Address, parse_address
+from .coordinators import Coordinators
 from .credentials import Login
 from .documents import Document, dump, number
 from .endpoint import Endpoint
-from .errors import P2PError, ProtectedContext, Unavailable, Unreachable, outcome_unknown
+from .errors import P2PError, ProtectedContext, Timeout, Unavailable, Unreachable, UntrustedServer, outcome_unknown
 from .exchange import Request, Response, exchange
+from .results import warn
 from .settings import Settings, find_settings
-from .waiting import after, sleep
+from .waiting import NEVER, after, sleep
+from .wire import Wire
 
 _FIRST_PAUSE, _LONGEST_PAUSE = 0.1, 5.0
+_OTHER_COORDINATOR_WAIT = 2.0  # for a connection, before the other is tried; it doubles with each retry
 _UNKNOWN_TO_NODE = ("unknown member", "unknown query parameter", "unknown path")
 _METHOD_ROUTES = ("/rpc", "/local/call/", "/mcp")
 
@@ -56,13 +61,13 @@ class _Failure(Exception):
 class Session:
     def __init__(self, settings: Settings, retries: int, allow_protected: bool) -> None:
         self.settings, self._retries, self._allow_protected = settings, retries, allow_protected
-        self._first = Endpoint(settings.address, settings)
-        self._coordinator: Endpoint | None = None
+        self._coordinators = Coordinators(settings)
+        self._first = self._current = Endpoint(settings.address, settings, self._coordinators)
+        self._others: dict[Address, Endpoint] = {}
 
     def close(self) -> None:
-        self._first.close()
-        if self._coordinator:
-            self._coordinator.close()
+        for endpoint in (self._first, *self._others.values()):
+            endpoint.close()
 
     def check_unprotected(self, action: str) -> None:
         context = self.settings.context
@@ -82,17 +87,20 @@ class Session:
     async def send(self, request: Request, timeout: float | None = None) -> Response:
         """A successful response. The caller closes the connection of a streamed one. `timeout` covers all attempts."""
         deadline = after(timeout or self.settings.timeout)
-        endpoint, attempt, has_renewed, may_have_run = self._first, 0, False, False
+        named: Endpoint | None = None
+        renewed: set[Endpoint] = set()
+        attempt, may_have_run = 0, False
         while True:
             try:
-                return await self._attempt(endpoint, request, deadline)
+                endpoint, wire, token = await self._open([named] if named else self._candidates(), attempt, deadline)
+                return await self._attempt(endpoint, wire, token, request, deadline)
             except _Failure as caught:
                 error, effect, refused_token = caught.error, caught.effect, caught.refused_token
             may_have_run |= effect is Effect.POSSIBLE
-            if refused_token and not has_renewed and await endpoint.discard_token(refused_token):
-                has_renewed = True
-            elif effect is Effect.NONE and (other := self._endpoint_after(endpoint, error)):
-                endpoint, has_renewed = other, False
+            if refused_token and endpoint not in renewed and await endpoint.discard_token(refused_token):
+                renewed.add(endpoint)
+            elif effect is Effect.NONE and not named and (named := self._named_in(error)):
+                continue
             else:
                 pause = pause_before_retry(error, effect, request.is_idempotent, attempt)
                 if pause is None or attempt >= self._retries or time.monotonic() + pause >= deadline:
@@ -100,25 +108,49 @@ class Session:
                 attempt += 1
                 await sleep(pause * random.uniform(1, 1.2))
 
-    def _endpoint_after(self, failed: Endpoint, error: P2PError) -> Endpoint | None:
-        """The only place that chooses another address than the configured one. A worker names the coordinator for what it
-        may not do itself. Only a login follows: a token or an API key is for the node that the user has named."""
-        named = error.detail.get("coordinator")
-        if (failed is not self._first or not isinstance(self.settings.credential, Login) or error.code != "unavailable"
-                or not isinstance(named, str)):
-            return None
-        address = parse_address(named)
-        if not self._coordinator or self._coordinator.address != address:
-            if self._coordinator:
-                self._coordinator.close()
-            self._coordinator = Endpoint(address, self.settings, must_be_coordinator=True)
-        return self._coordinator
+    def _coordinator(self, address: Address) -> Endpoint:
+        return self._others.get(address) or self._others.setdefault(
+            address, Endpoint(address, self.settings, self._coordinators, must_be_coordinator=True))
 
-    async def _attempt(self, endpoint: Endpoint, request: Request, deadline: float) -> Response:
-        try:
-            wire, token = await endpoint.open(deadline)
-        except P2PError as failure:
-            raise _Failure(failure, Effect.NONE) from None
+    def _named_in(self, error: P2PError) -> Endpoint | None:
+        """A worker or a standby names the coordinator for what it may not do itself. A token, or an API key with `coord`, is
+        for the node that the user has named."""
+        named = error.detail.get("coordinator")
+        may_follow = isinstance(self.settings.credential, Login) or self.settings.may_fail_over
+        if not may_follow or error.code != "unavailable" or not isinstance(named, str):
+            return None
+        return self._coordinator(parse_address(named))
+
+    def _candidates(self) -> list[Endpoint]:
+        """The endpoint that has worked last comes first. Only a coordinator is replaced by another."""
+        known, first = self._coordinators.addresses, self._first
+        if not self.settings.may_fail_over or first.address not in known:
+            return [first]
+        return list(dict.fromkeys([self._current, first, *(self._coordinator(each) for each in known if each != first.address)]))
+
+    async def _open(self, candidates: list[Endpoint], attempt: int, deadline: float) -> tuple[Endpoint, Wire, str]:
+        """Connects to the first that responds. The request has not been sent yet, so trying another cannot run it twice."""
+        wait = _OTHER_COORDINATOR_WAIT * 2.0 ** min(attempt, 16) if len(candidates) > 1 else NEVER
+        errors: list[P2PError] = []
+        for endpoint in candidates:
+            try:
+                wire, token = await endpoint.open(deadline, after(wait))
+            except P2PError as error:
+                is_replaced = isinstance(error, UntrustedServer) and endpoint is not self._first
+                if not is_replaced and not isinstance(error, (Unreachable, Timeout)):
+                    raise _Failure(error, Effect.NONE) from None
+                errors.append(error)
+                continue
+            if errors and endpoint is not self._current:
+                self._current = endpoint
+                with contextlib.ExitStack() as on_error:  # a program may turn warnings into exceptions
+                    on_error.callback(wire.close)
+                    warn(f"{candidates[0].address} does not respond; connected to {endpoint.address} instead")
+                    on_error.pop_all()
+            return endpoint, wire, token
+        raise _Failure(errors[0], Effect.NONE)
+
+    async def _attempt(self, endpoint: Endpoint, wire: Wire, token: str, request: Request, deadline: float) -> Response:
         try:
             response = await exchange(wire, request, token, deadline)
         except BaseException as failure:

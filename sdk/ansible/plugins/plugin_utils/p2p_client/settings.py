@@ -31,6 +31,7 @@ class Settings:
     cache_dir: str
     state_dirs: tuple[str, ...]
     login_name: str  # who has logged in, in a process of root
+    may_fail_over: bool  # another coordinator may stand in for `address`
 
 
 class _Environment:
@@ -105,7 +106,8 @@ def find_settings(coord: str | None, context: str | None, token: str | None, tok
                   timeout: float | None, variables: Mapping[str, str]) -> Settings:
     environment = _Environment(variables)
     config_dir, preferred = environment.folder("XDG_CONFIG_HOME", ".config"), environment.get("P2P_CONTEXT")
-    if coord is not None or (environment.get("P2P_COORD") and not context):
+    is_named = coord is not None or bool(environment.get("P2P_COORD") and not context)
+    if is_named:
         address = parse_address(environment.get("P2P_COORD") if coord is None else coord)
         saved = _context_for(address, config_dir, context or "", preferred)
     else:
@@ -122,6 +124,8 @@ def find_settings(coord: str | None, context: str | None, token: str | None, tok
         token_file = environment.path(token_file or saved.token_file)
         token = read_token(token_file) if token_file else ""
     credential = api_key_in(token) if token else read_login(config_dir, saved.name) if saved.name else None
+    # An access token may be for one node alone. An API key has no context, so P2P_COORD is its usual address.
+    may_fail_over = coord is None if isinstance(credential, ApiKey) else bool(credential) and not is_named
 
     ca_file = "" if isinstance(credential, ApiKey) else environment.path(ca_file or saved.ca)
     ca = read_text(ca_file, is_secret=False) if ca_file else ""
@@ -135,4 +139,4 @@ def find_settings(coord: str | None, context: str | None, token: str | None, tok
                  or environment.folder("XDG_STATE_HOME", ".local/state"))
     return Settings(address, saved, ca, credential, "" if credential else token, token_file, timeout,
                     environment.folder("XDG_CACHE_HOME", ".cache"), tuple(filter(None, (state_dir, "/var/lib/p2p_admin"))),
-                    _login_name(environment))
+                    _login_name(environment), may_fail_over)
