@@ -29,7 +29,15 @@ void add_finding(std::vector<Finding>& findings, const std::string& node, const 
   finding.last_seen.push_back(std::move(last_seen));
 }
 
-void report_finding(const Finding& finding, std::size_t max_names, DoctorReport& report) {
+std::string hint_for_off_node(const std::string& id, const Array& rows) {
+  const bool is_coordinator = std::ranges::any_of(rows, [&](const Value& row) {
+    return row["node_id"] == Value(id) && row["role"] == Value("coordinator");
+  });
+  return is_coordinator ? "start it again; to see what works without it: p2p_admin coordinators"
+                        : "start it again, or remove it: p2p_admin forget " + id;
+}
+
+void report_finding(const Finding& finding, const Array& rows, std::size_t max_names, DoctorReport& report) {
   const auto& [condition, details, nodes, last_seen] = finding;
   if (nodes.size() > names_on_screen)
     return report.warn(
@@ -43,7 +51,7 @@ void report_finding(const Finding& finding, std::size_t max_names, DoctorReport&
     report.warn("cluster",
                 nodes[i] + ' ' + (condition.empty() ? "runs " : condition_phrase(condition, false)) +
                     details + last_seen[i],
-                (is_off ? "start it again, or remove it: p2p_admin forget " : "p2p_admin nodes ") + nodes[i]);
+                is_off ? hint_for_off_node(nodes[i], rows) : "p2p_admin nodes " + nodes[i]);
 }
 
 /// What the other nodes report about themselves. The connected one has been checked more closely.
@@ -110,7 +118,7 @@ void report_members(const Value& nodes, const Value& status, DoctorReport& repor
                       level < own_level ? "an older" : "a newer", version,
                       level < own_level ? "fewer" : "more", level, own_level));
   }
-  for (const Finding& finding : findings) report_finding(finding, max_names, report);
+  for (const Finding& finding : findings) report_finding(finding, rows, max_names, report);
   problems += findings.size();
   if (problems == 0)
     report.ok(name, fmt::format("{} alive, all of version {}", quantity(living, "node"), own_version));
