@@ -50,7 +50,8 @@ class Where(Fleet):
 
     def test_streams_and_refusals_also_report_machines_that_lack_the_fact(self):
         def first_object(method, path, body=None, accept="application/x-ndjson"):
-            headers = {"Authorization": f"Bearer {self.coordinator.token()}", "Accept": accept, "Content-Type": "application/json"}
+            headers = {"Authorization": f"Bearer {self.coordinator.token()}", "Accept": accept,
+                       "Content-Type": "application/json"}
             with contextlib.closing(http.client.HTTPConnection(LOOP, self.coordinator.port, timeout=30)) as connection:
                 connection.request(method, path, body and json.dumps(body), headers)
                 return json.loads(next(line for line in connection.getresponse() if b"{" in line).removeprefix(b"data: "))
