@@ -17,3 +17,4 @@ foreach(test ${tests})
   set_tests_properties(machines.${name} PROPERTIES ${common} TIMEOUT 600 FIXTURES_REQUIRED machine_images
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
 endforeach()
+set_tests_properties(machines.ansible PROPERTIES TIMEOUT 1500 COST 5)   # the longest, with two releases of Ansible
