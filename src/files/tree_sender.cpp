@@ -70,6 +70,11 @@ class TreeSender {
     const Offered offered = found->second;  // a copy, because the receiver may settle it meanwhile
     if (offered.was_passed_on) listener_.on_fallback(want.text);
     Result<CopyMessage> last = answer(offered, want);
+    // After an interrupt the receiver must not get `abort`, or it would delete what the next copy can resume.
+    if (!last && last.error().code() == Errc::cancelled) {
+      exchange(false);
+      if (broken_) return;
+    }
     if (!last) last = CopyMessage{.op = Op::abort, .text = last.error().message()};
     last->id = want.id;
     if (const auto still = open_.find(want.id); still != open_.end() && last->op == Op::fetch)

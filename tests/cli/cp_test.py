@@ -177,18 +177,15 @@ class Copying(Fleet):
         self.assertIn("there/no: ", self.row(self.file, f":{self.there}/no/such/", code=7)["error"]["detail"])
 
     def test_an_interrupted_copy_leaves_the_old_file_and_resumes(self):
-        for size in (400 << 20, 2 << 30):  # on a busy machine, the first copy may finish before the signal
-            os.truncate(self.file, size)
-            self.copy.write_text("old")
-            with start(self.folders, "cp", self.file, f"{self.node}:{self.copy}", env=self.environment()) as process:
-                until(lambda: any(part.stat().st_size for part in self.there.glob(".p2p-part-*")), "the copy has begun")
-                process.send_signal(signal.SIGINT)
-                status = process.wait(30)
-            for part in self.there.glob(".p2p-part-*"):
-                subprocess.run(["flock", part, "true"], check=True, timeout=60)  # the task has ended
-            if self.copy.stat().st_size != size:
-                break
-        self.assertEqual(status, 130)
+        size = 400 << 20
+        os.truncate(self.file, size)
+        self.copy.write_text("old")
+        with start(self.folders, "cp", self.file, f"{self.node}:{self.copy}", env=self.environment()) as process:
+            until(lambda: any(part.stat().st_size for part in self.there.glob(".p2p-part-*")), "the copy has begun")
+            process.send_signal(signal.SIGINT)
+            self.assertEqual(process.wait(30), 130)
+        part, = self.there.glob(".p2p-part-*")
+        subprocess.run(["flock", part, "true"], check=True, timeout=60)  # the task has ended
         self.assertEqual(self.copy.read_text(), "old")
         self.assertLess(self.push()["bytes"], size)
         self.assertEqual((os.listdir(self.there), self.copy.stat().st_size), (["app.conf"], size))
