@@ -144,9 +144,9 @@ std::vector<std::string> other_coordinators(const Invocation& args, const NodeTa
   const bool is_named =
       args.has("coord") || (!environment.coord.empty() && !args.has("context") && target.token.empty());
   QueryBuilder selectors("");
-  if (credential == nullptr || is_named ||
-      (args.command->is_about_its_node && !add_selectors(args, selectors)))
-    return {};
+  const bool has_selectors =
+      (args.command->option_sets & selector_options) != 0 && add_selectors(args, selectors);
+  if (credential == nullptr || is_named || (args.command->is_about_its_node && !has_selectors)) return {};
   std::vector<std::string> addresses = credential->tokens().read_coordinators();
   return std::erase(addresses, target.coord) > 0 ? addresses : std::vector<std::string>();
 }
