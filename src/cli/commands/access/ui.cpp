@@ -27,7 +27,8 @@ constexpr std::string_view ui_constant_headers =
     "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nReferrer-Policy: no-referrer\r\n";
 /// After a redirect, a browser would withhold the cookie if the link was clicked on another site, such as a web terminal.
 constexpr std::string_view ui_login_page =
-    R"(<!doctype html><title>p2p_admin</title><meta http-equiv="refresh" content="0; url=/ui/">)";
+    R"(<!doctype html><title>p2p_admin</title><link rel="icon" href="data:,">)"
+    R"(<meta http-equiv="refresh" content="0; url=/ui/">)";
 constexpr std::chrono::milliseconds time_to_send_logout{100};
 
 /// The client's requests block and run the same loop as the server. So handlers never use the client: they wake `run`,
