@@ -142,34 +142,34 @@ TEST_F(EnrolmentTest, an_ephemeral_machine_is_revoked_when_its_name_gets_labels_
   int address = 10;
   const auto revokes = [&](const Value& labels) {
     from_ = Endpoint::parse("10.0.0." + std::to_string(++address), 40'000).value();
-    const std::uint64_t before = table_.node_epoch("auto");
-    EXPECT_TRUE(join(issue({{"ephemeral", true}, {"labels", labels}}), "auto"));
-    return table_.node_epoch("auto") != before;
+    const std::uint64_t before = table_.node_epoch("auto-1");
+    EXPECT_TRUE(join(issue({{"ephemeral", true}, {"labels", labels}}), "auto-1"));
+    return table_.node_epoch("auto-1") != before;
   };
   const Value lab{{"env", "lab"}}, prod{{"env", "prod"}};
   EXPECT_FALSE(revokes(lab));
   EXPECT_FALSE(revokes(lab));
   EXPECT_TRUE(revokes(prod));
-  ASSERT_TRUE(inventory_.drop("auto", Machine::State::forgotten));
+  ASSERT_TRUE(inventory_.drop("auto-1", Machine::State::forgotten));
   ASSERT_TRUE(inventory_.load());
   EXPECT_FALSE(revokes(prod)) << "the entry remembers them after it has expired";
   EXPECT_FALSE(revokes(Value::object()));
   EXPECT_TRUE(revokes(prod)) << "the machine in between had none";
-  ASSERT_TRUE(inventory_.change_labels({.nodes = {"auto"}, .set = {}, .remove = {"env"}}));
+  ASSERT_TRUE(inventory_.change_labels({.nodes = {"auto-1"}, .set = {}, .remove = {"env"}}));
   EXPECT_TRUE(revokes(prod)) << "an administrator has taken them away";
 }
 
 TEST_F(EnrolmentTest, labelling_a_name_that_an_earlier_machine_can_still_use_gives_a_warning) {
   const auto warns = [&] {
-    const LabelChange change{.nodes = {"auto"}, .set = {{"env", "prod"}}, .remove = {}};
+    const LabelChange change{.nodes = {"auto-1"}, .set = {{"env", "prod"}}, .remove = {}};
     return inventory_.change_labels(change).value().at(0)["warning"].is_string();
   };
-  ASSERT_TRUE(join(issue({{"ephemeral", true}}), "auto"));
+  ASSERT_TRUE(join(issue({{"ephemeral", true}}), "auto-1"));
   EXPECT_FALSE(warns());
   from_ = Endpoint::parse("10.0.0.7", 40'000).value();
-  ASSERT_TRUE(join(issue({{"ephemeral", true}}), "auto"));
+  ASSERT_TRUE(join(issue({{"ephemeral", true}}), "auto-1"));
   EXPECT_TRUE(warns());
-  ASSERT_TRUE(join(issue({{"ephemeral", true}, {"labels", Value{{"env", "lab"}}}}), "auto"));
+  ASSERT_TRUE(join(issue({{"ephemeral", true}, {"labels", Value{{"env", "lab"}}}}), "auto-1"));
   EXPECT_FALSE(warns());
 }
 

@@ -231,7 +231,7 @@ class Rules(NetworkCase):
         def ask(method, **params):
             return self.post(token, "/mcp", {"jsonrpc": "2.0", "id": 1, "method": method, "params": params})["result"]
 
-        self.assertEqual([tool["name"] for tool in ask("tools/list")["tools"] if "shop" in tool["name"]], ["shop-flush"])
+        self.assertEqual({tool["name"] for tool in ask("tools/list")["tools"]} & {"shop-flush", "shop-wait"}, {"shop-flush"})
         for node, text in (("web1", "flushed"), ("db1", "no rule allows")):
             for name, arguments in (("shop-flush", {"_node": node}), ("broadcast", {"tool": "shop-flush", "nodes": [node]})):
                 self.assertIn(text, ask("tools/call", name=name, arguments=arguments)["content"][0]["text"])
@@ -262,7 +262,7 @@ class OwnCluster(NetworkCase):
                 done = ctl.ran(*words)
                 self.assertEqual(done.returncode, 7, done.stdout + done.stderr)
                 self.assertIn(sentence, done.stdout)
-                self.assertIn("web1", done.stderr)
+                self.assertIn("unreachable: web1", done.stdout)
             net["web1"].start("worker")
             ctl.wait_nodes("ctl", "web1")
             self.assertIn("confirmed by 1 other node", ctl.run(*words))

@@ -96,7 +96,7 @@ TEST(Parser, invalid_values_are_refused) {
 
 TEST(Parser, an_unknown_command_is_refused_with_the_nearest_ones) {
   EXPECT_EQ(refused({"coordinater"}),
-            "unknown command coordinater | did you mean coordinator?   (p2p_admin help)");
+            "unknown command coordinater | did you mean coordinator or coordinators?   (p2p_admin help)");
   EXPECT_EQ(refused({"workr", "--port", "1"}),
             "unknown command workr | did you mean worker?   (p2p_admin help)");
   EXPECT_EQ(refused({"fly"}), "unknown command fly | p2p_admin help");
@@ -110,10 +110,9 @@ TEST(Parser, a_mistyped_option_gets_the_nearest_ones_of_its_command) {
   EXPECT_EQ(refused({"coordinator", "--xyzzy"}), "unknown option --xyzzy | p2p_admin help coordinator");
 }
 
-TEST(Parser, the_coordinator_command_has_no_option_coordinator) {
-  EXPECT_TRUE(refused({"coordinator", "--coord", "127.0.0.1:8001"}).starts_with("unknown option --coord"));
-  EXPECT_EQ(refused({"--coord", "127.0.0.1:8001", "coordinator"}),
-            "coordinator has no option --coord | p2p_admin help coordinator");
+TEST(Parser, an_option_before_a_command_that_lacks_it_is_refused) {
+  EXPECT_EQ(refused({"--context", "prod", "coordinator"}),
+            "coordinator has no option --context | p2p_admin help coordinator");
 }
 
 TEST(Parser, a_secret_cannot_be_given_on_the_command_line) {

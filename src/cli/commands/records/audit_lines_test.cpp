@@ -48,7 +48,7 @@ TEST(AuditLines, a_play_has_one_line_for_each_machine_whatever_its_channels) {
        channel("web-1", "node_unreachable"), channel("db-1", "node_unreachable"),
        summary("reboot", "z", Value::array({"Check\x1b[2J"})), channel("web-1", "closed"),
        channel("web-1", "started").set("state", "unknown"), channel("web-2", "invalid_params", 7)});
-  const std::string lines = AuditLines().text(records, {});
+  const std::string lines = AuditLines().text(records, {.columns = 200});
   EXPECT_EQ(std::ranges::count(lines, '\n'), 4) << lines;
   EXPECT_THAT(lines, testing::ContainsRegex(
                          "web-1 +ended +play as root: 5 tasks, 1 with a non-zero exit status: Check"));
