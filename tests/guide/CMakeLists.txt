@@ -15,6 +15,6 @@ foreach(guide ${pages} ${readmes})
   string(REPLACE "/" "." name ${name})
   add_test(NAME guide.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_guide.py
            ${guide} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  set_tests_properties(guide.${name} PROPERTIES LABELS guide COST 0 TIMEOUT ${seconds}   # COST: see cmake/Checks.cmake
+  set_tests_properties(guide.${name} PROPERTIES LABELS guide COST 0 TIMEOUT ${seconds} SKIP_RETURN_CODE 77   # COST: see cmake/Checks.cmake
     ENVIRONMENT "P2P_ADMIN=${PROJECT_BINARY_DIR}/p2p_admin")
 endforeach()

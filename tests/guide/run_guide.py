@@ -39,6 +39,7 @@ Any other language or directive is an error, so that nothing is skipped by mista
 
 import argparse
 import contextlib
+import ctypes
 import difflib
 import http.client
 import json
@@ -354,7 +355,7 @@ class Guide:
         return all(self.members(port) >= len(living) for port in living)
 
     def members(self, port):
-        status, body = self.ask("GET", "/health", port=port)
+        status, body = self.ask("GET", "/health", token=self.tls and self.own_token(), port=port)
         return json.loads(body)["active_nodes"] if status == 200 else 0
 
     # ---- the node
@@ -384,12 +385,15 @@ class Guide:
                 raise Wrong(otherwise() if callable(otherwise) else otherwise)
             time.sleep(0.05)
 
-    def services_now(self):
+    def own_token(self):
         if self.token is None and self.tls:
             self.token = self.shell.run("p2p_admin token issue -q")[1].strip()
         elif self.token is None:
             self.token = json.loads(self.ask("POST", "/auth/token", '{"node_id": "guide"}')[1])["access_token"]
-        return json.loads(self.ask("GET", "/local/services", token=self.token)[1])["services"]
+        return self.token
+
+    def services_now(self):
+        return json.loads(self.ask("GET", "/local/services", token=self.own_token())[1])["services"]
 
     def programs(self):
         """{folder of a service: (its code, stamp of all that lies in it)}."""
@@ -513,6 +517,15 @@ def as_service(inside):
             f"class Run : public BaseService {{\n public:\n{body}\n}};\nEXPORT_SERVICE(Run)\n")
 
 
+def leave_hosts_network():
+    """A node in network mode listens on all addresses, so it gets a network that has only loopback."""
+    new_network = 0x40000000
+    if ctypes.CDLL(None).unshare(new_network) != 0:
+        print("skipped: a page in network mode needs root, for a network of its own")
+        sys.exit(77)
+    subprocess.run([shutil.which("ip", path="/usr/sbin:/sbin:/usr/bin"), "link", "set", "lo", "up"], check=True)
+
+
 def main():
     parser = argparse.ArgumentParser(description="runs a guide")
     parser.add_argument("guide", type=pathlib.Path)
@@ -520,6 +533,8 @@ def main():
     asked = parser.parse_args()
     if not os.access(PROGRAM, os.X_OK):
         sys.exit(f"{PROGRAM} is missing: build it, or name it in P2P_ADMIN")
+    if re.search(r"guide: background -->\n```sh\n.*--listen 0\.0\.0\.0", asked.guide.read_text()):
+        leave_hosts_network()
     guide = Guide(asked.guide, asked.verbose)
     try:
         count = guide.run()
