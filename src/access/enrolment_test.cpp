@@ -69,7 +69,10 @@ class EnrolmentTest : public testing::Test {
   AccessTable table_;
   CaptureLog log_;
   ManualExecutor loop_{clock_};
-  Peers peers_{loop_, "web1", {.members = [] { return std::make_shared<const ClusterView>(); }}};
+  Peers peers_{loop_,
+               "web1",
+               {.members = [] { return std::make_shared<const ClusterView>(); },
+                .send_event = [](const std::string&) {}}};
   InventorySync inventory_{{.state = state_,
                             .clock = clock_,
                             .log = log_,
