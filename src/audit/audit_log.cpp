@@ -5,6 +5,7 @@
 #include <system_error>
 #include <utility>
 
+#include "audit/exec_actions.hpp"
 #include "base/transient_error.hpp"
 
 namespace p2p {
@@ -72,7 +73,11 @@ AuditLog::Item AuditLog::make_item(const AuditRecord& record, Durability durabil
 }
 
 AuditLog::Item AuditLog::make_item(const AuditRecord& record, WallTime time) const {
-  return {.body = audit_body(record, settings_.node, time), .time = time, .on_done = {}};
+  return {
+      .body = audit_body(record, settings_.node, time),
+      .time = time,
+      .on_done = {},
+      .is_routine = record.action == audit_exec_command_action || record.starts == audit_exec_command_action};
 }
 
 void AuditLog::append_start(AuditRecord record) {
@@ -103,6 +108,11 @@ bool AuditLog::withdraw_start(std::uint64_t call) {
 AuditLink AuditLog::head() const {
   const std::unique_lock held(mutex_);
   return head_;
+}
+
+std::uint64_t AuditLog::last_urgent() const {
+  const std::unique_lock held(mutex_);
+  return head_.seq - routine_records_;
 }
 
 void AuditLog::append(AuditRecord record, Durability durability, OnDone on_done) {
@@ -325,7 +335,10 @@ void AuditLog::sync() {
   }
   {
     const std::unique_lock held(mutex_);
-    head_ = writer_.synced_link();
+    const std::uint64_t before = std::exchange(head_, writer_.synced_link()).seq;
+    const bool is_routine =
+        head_.seq - before == items.size() && std::ranges::all_of(items, &Item::is_routine);
+    routine_records_ = is_routine ? routine_records_ + items.size() : 0;
   }
   written_.fetch_add(items.size(), std::memory_order_relaxed);
   post_results(std::move(items), true);

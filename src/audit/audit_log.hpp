@@ -82,6 +82,9 @@ class AuditLog {
 
   /// The last record that is on disk.
   [[nodiscard]] AuditLink head() const;
+  /// The number up to which witnesses should have the log at once. Later records are only those of single commands on an exec
+  /// channel, whose opening and summary are records of their own.
+  [[nodiscard]] std::uint64_t last_urgent() const;
 
   /// A refused request: decision "deny", combined to one record per second for each address and `outcome`.
   void deny(AuditRecord record);
@@ -112,6 +115,7 @@ class AuditLog {
     Durability durability = Durability::soon;
     OnDone on_done;
     bool is_own_note = false;  // of the log about itself: written again, not lost
+    bool is_routine = false;   // see `last_urgent`
   };
 
   struct Start {
@@ -155,6 +159,7 @@ class AuditLog {
   bool has_new_start_ = false;
   bool watches_starts_ = false;  // the writer looks at them soon, and need not be woken
   AuditLink head_;
+  std::uint64_t routine_records_ = 0;  // at the end of the log
   std::size_t queued_bytes_ = 0;
   DenialAggregator denials_;
   bool stopping_ = false, reopening_ = false, limits_changed_ = true;

@@ -81,6 +81,7 @@ class NodeAudit final : public CallAudit {
 
   /// The last record that is on disk.
   [[nodiscard]] AuditLink head() const { return log_->head(); }
+  [[nodiscard]] std::uint64_t last_urgent() const { return log_->last_urgent(); }
   [[nodiscard]] const std::filesystem::path& file() const noexcept { return file_; }
   /// Reads a page on a thread of the pool; `done` is called later, from the event loop.
   void read(const AuditQuery& query, std::move_only_function<void(Result<AuditRows>)> done) const;

@@ -12,9 +12,8 @@ namespace {
 
 // Every node reports to the coordinator, which thus gets at most ten reports per second; the others get far fewer.
 constexpr std::chrono::milliseconds coordinator_spacing_per_node{100}, spacing_per_node{10};
-// Each report costs a TLS handshake, so a node that writes records all the time, as during a playbook, reports less often.
-constexpr int max_quick_reports = 5;
-constexpr std::chrono::milliseconds spacing_when_busy{5000}, pause_that_ends_busy{2000};
+// Each report costs a TLS handshake, which would be most of what a node spends on the short commands of a playbook.
+constexpr std::chrono::seconds routine_spacing{60};
 
 bool is_coordinator_member(const ClusterMember& member) { return member.role() == "coordinator"; }
 
@@ -71,7 +70,11 @@ bool AuditWitnesses::has_news(const Witness& witness) const {
 void AuditWitnesses::tick() {
   for (const std::string& id : choose(count, false)) {
     const Witness& witness = witnesses_[id];
-    if (parts_.executor.clock().now() >= witness.not_before && has_news(witness)) report(id);
+    const Instant now = parts_.executor.clock().now();
+    const bool may_wait = parts_.last_urgent && witness.told.seq >= parts_.last_urgent() &&
+                          witness.settled.empty() && missing_.empty() &&
+                          now < witness.told_at + routine_spacing;
+    if (now >= witness.not_before && !may_wait && has_news(witness)) report(id);
   }
 }
 
@@ -184,11 +187,8 @@ void AuditWitnesses::take_response(const std::string& id, const AuditLink& told,
     const auto per_node =
         member != nullptr && is_coordinator_member(*member) ? coordinator_spacing_per_node : spacing_per_node;
     witness.told = told;
-    const bool has_paused = now > witness.not_before + pause_that_ends_busy;
-    witness.reports_in_a_row = has_paused ? 1 : std::min(witness.reports_in_a_row + 1, max_quick_reports);
-    const std::chrono::milliseconds least =
-        witness.reports_in_a_row == max_quick_reports ? spacing_when_busy : spacing;
-    witness.not_before = now + std::max(least, per_node * static_cast<int>(ranked_.size()));
+    witness.told_at = now;
+    witness.not_before = now + std::max(spacing, per_node * static_cast<int>(ranked_.size()));
   }
   search_log(id);
 }

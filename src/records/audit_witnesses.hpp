@@ -49,6 +49,7 @@ class AuditWitnesses {
     std::string installation;
     std::function<AuditLink()> head;                 ///< the last record that is on disk
     std::function<bool(const AuditLink&)> contains;  ///< blocks
+    std::function<std::uint64_t()> last_urgent{};    ///< as in AuditLog
   };
 
   explicit AuditWitnesses(Parts parts) : parts_(std::move(parts)) {}
@@ -71,8 +72,7 @@ class AuditWitnesses {
     AuditHeads heads;      // in its last response
     AuditHeads settled, searched;
     AuditLink told;
-    Instant not_before{};
-    int reports_in_a_row = 0;  // without a pause in the log
+    Instant not_before{}, told_at{};
     bool is_requesting = false, has_responded = false, is_of_older_release = false;
     std::vector<std::function<void()>> waiting;  // for the response
   };

@@ -31,7 +31,8 @@ class AuditWitnessesTest : public testing::Test {
         .peers = peers_,
         .installation = "key",
         .head = [this] { return chain_.back(); },
-        .contains = [this](const AuditLink& link) { return std::ranges::count(chain_, link) > 0; }});
+        .contains = [this](const AuditLink& link) { return std::ranges::count(chain_, link) > 0; },
+        .last_urgent = [this] { return chain_.back().seq - routine_; }});
   }
   void respond(const PeerHttpRequest& request, PeerHttpClient::Done done) {
     ++requests_;
@@ -67,6 +68,7 @@ class AuditWitnessesTest : public testing::Test {
     }));
   }
 
+  std::uint64_t routine_ = 0;
   ManualClock clock_;
   ManualExecutor loop_{clock_};
   Log log_{LogLevel::off};
@@ -94,22 +96,24 @@ TEST_F(AuditWitnessesTest, an_idle_node_among_500_sends_four_requests) {
   EXPECT_EQ(remembered_["hub"].size(), 1U);
 }
 
-TEST_F(AuditWitnessesTest, a_busy_node_reports_less_often_and_at_once_again_after_a_pause) {
+TEST_F(AuditWitnessesTest, routine_records_wait_up_to_a_minute_or_until_another_record_follows) {
   set_workers(0, 3);
+  write(1, 'a');
   restart();
-  const auto write_and_wait = [this] {
+  const auto holders_after_a_second = [this](std::uint64_t routine) {
     write(1, 'a');
+    routine_ = routine;
+    loop_.advance(std::chrono::seconds(1));
     witnesses_->tick();
     loop_.run_ready();
-    loop_.advance(std::chrono::seconds(1));
+    return holders_of(chain_.back());
   };
-  for (int second = 0; second < 60; ++second) write_and_wait();
-  EXPECT_LE(requests_, 4 * 17);
+  EXPECT_EQ(holders_after_a_second(0), 4U);
+  EXPECT_EQ(holders_after_a_second(1), 0U);
+  EXPECT_EQ(holders_after_a_second(0), 4U);
+  EXPECT_EQ(holders_after_a_second(1), 0U);
   pass_a_minute();
-  for (int second = 0; second < 3; ++second) {
-    write_and_wait();
-    EXPECT_EQ(holders_of(chain_.back()), 4U);
-  }
+  EXPECT_EQ(holders_of(chain_.back()), 4U);
 }
 
 TEST_F(AuditWitnessesTest, a_witness_keeps_one_head_of_an_intact_log_over_restarts) {

@@ -90,13 +90,13 @@ class RecordsFeature final : public Feature {
   RecordsFeature(NodeContext& node, Loop& loop, std::string installation)
       : node_(node),
         traces_(node.traces),
-        witnesses_(
-            {.executor = node.loop,
-             .log = node.log,
-             .peers = node.peers,
-             .installation = std::move(installation),
-             .head = [&node] { return node.audit.head(); },
-             .contains = [&audit = node.audit](const AuditLink& link) { return audit.contains(link); }}),
+        witnesses_({.executor = node.loop,
+                    .log = node.log,
+                    .peers = node.peers,
+                    .installation = std::move(installation),
+                    .head = [&node] { return node.audit.head(); },
+                    .contains = [&audit = node.audit](const AuditLink& link) { return audit.contains(link); },
+                    .last_urgent = [&node] { return node.audit.last_urgent(); }}),
         checks_({node.loop, node.state, node.audit, witnesses_, node.peers, node.home + "/witnessed"}),
         journal_(loop, node.facts.node_id, program_path(node.config)),
         records_(
