@@ -41,7 +41,7 @@ class Login:
         header = {"alg": "EdDSA", "typ": "at+jwt", "kid": base64url(hashlib.sha256(public_key).digest())[:16]}
         claims = {"iss": f"p2p://{self.cluster}", "aud": node.uri, "sub": self.user, "iat": now, "nbf": now,
                   "exp": now + _SIGNATURE_SECONDS, "jti": base64url(os.urandom(16)), "amr": ["key"],
-                  "role": "viewer"}  # nodes take the role from their list of users
+                  "role": "viewer"}  # required, but ignored: the node looks up the role of this user
         text = f"{base64url(dump(header))}.{base64url(dump(claims))}"
         return f"{text}.{base64url(key.sign(text.encode()))}"
 
