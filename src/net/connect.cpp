@@ -33,6 +33,8 @@ class ConnectAttempt : public std::enable_shared_from_this<ConnectAttempt> {
       if (error) return self->end(fail(unreachable(self->server_.text(), error.message())));
       Code ignored;
       self->tcp_.non_blocking(true, ignored);
+      // Otherwise the first request waits 40 ms for the delayed acknowledgement of the TLS handshake's last message.
+      self->tcp_.set_option(asio::ip::tcp::no_delay(true), ignored);
       self->connected(UniqueFd(self->tcp_.release(ignored)));
     });
   }

@@ -4,8 +4,6 @@
 #include <utility>
 
 #include <fmt/format.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include "base/empty_buffer.hpp"
@@ -63,8 +61,6 @@ struct HttpClientConnection::Impl : std::enable_shared_from_this<Impl> {
                  if (number != self->connection_number) return;
                  if (!connected) return self->finish(fail(connected.error()));
                  self->socket = std::make_shared<AsyncSocket>(self->loop, *std::move(connected));
-                 const int on = 1;
-                 ::setsockopt(self->socket->socket().fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
                  self->send();
                });
   }
