@@ -18,7 +18,9 @@ constexpr std::size_t channel_read_size = std::size_t{128} << 10;
 }  // namespace
 
 Channel::Channel(StreamSocket socket, std::string read)
-    : socket_(std::move(socket)), input_(std::move(read)), input_end_(input_.size()) {}
+    : socket_(std::move(socket)), input_(std::move(read)), input_end_(input_.size()) {
+  socket_.expect_bulk();
+}
 
 void Channel::queue(Type type, std::string_view body) {
   if (sent_ >= queued()) output_.erase(0, std::exchange(sent_, 0));

@@ -11,7 +11,7 @@
 namespace p2p {
 namespace {
 
-constexpr std::size_t splice_buffer_size = std::size_t{128} << 10;
+constexpr std::size_t splice_buffer_size = std::size_t{256} << 10;
 /// After one side has closed, the other may stay silent for so long. Closing a socket that still receives data would
 /// reset it, and its peer could lose the last bytes, which often explain an error.
 constexpr int linger_ms = 10'000;
@@ -106,6 +106,8 @@ pollfd watch_socket(const SpliceEnd& end, const SpliceDirection& from_it, const 
 }  // namespace
 
 SpliceTotals splice_sockets(SpliceEnd first, SpliceEnd second, int stop) {
+  first.socket.expect_bulk();
+  second.socket.expect_bulk();
   SpliceDirection forth(first, second), back(second, first);
   while (true) {
     const bool has_moved_forth = forth.step(back), has_moved_back = back.step(forth);

@@ -3,7 +3,7 @@
 // read from it, and is closed too.
 //
 // Threads: any; it blocks.
-// Limits:  one buffer of 128 KiB for each direction.
+// Limits:  one buffer of 256 KiB for each direction, and two more for each socket with TLS.
 #pragma once
 
 #include <cstdint>

@@ -22,7 +22,7 @@ inline constexpr PeerRoute channel_route{.verb = "POST",
 
 class OpenChannels {
  public:
-  /// Each costs a thread, three descriptors and up to 256 KiB.
+  /// Each costs a thread, three descriptors and up to 1.5 MiB.
   static constexpr std::size_t max_open = 512;
 
   struct Opening {

@@ -63,6 +63,8 @@ class StreamSocket {
     if (tls_ != nullptr) return write_tls(bytes);
     return ::send(fd_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
   }
+  /// From now on TLS moves many records with each system call, at the cost of two buffers of 256 KiB.
+  void expect_bulk();
   /// Whether a read may return bytes although the kernel reports none: TLS reads ahead.
   [[nodiscard]] bool has_buffered_input() const noexcept {
     return tls_ != nullptr && has_buffered_tls_input();

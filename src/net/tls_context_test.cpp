@@ -1,6 +1,11 @@
 #include "net/tls_context.hpp"
 
+#include <array>
 #include <optional>
+#include <random>
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 
 #include "net/byte_stream.hpp"
 #include "net/http_client_connection.hpp"
@@ -66,6 +71,52 @@ TEST_F(TlsTest, request_and_response_are_passed_through_tls) {
   std::string large(900'000, 'x');
   large.front() = large.back() = '"';
   EXPECT_EQ(fetch(address(node_client()), large), large);
+}
+
+TEST_F(TlsTest, a_new_connection_sends_its_first_request_without_waiting_for_an_acknowledgement) {
+  StreamSocket socket;
+  connect_to(loop, address(node_client()), std::chrono::seconds(5), [&](Result<StreamSocket> connected) {
+    if (connected) socket = *std::move(connected);
+  });
+  ASSERT_TRUE(until([&] { return socket.fd() >= 0; }));
+  int is_on = 0;
+  socklen_t size = sizeof is_on;
+  ASSERT_EQ(::getsockopt(socket.fd(), IPPROTO_TCP, TCP_NODELAY, &is_on, &size), 0);
+  EXPECT_EQ(is_on, 1);
+}
+
+TEST_F(TlsTest, bulk_data_arrives_whole_whatever_the_sizes_of_reads_writes_and_buffers) {
+  for (unsigned seed = 0; seed < 8; ++seed) {
+    std::mt19937 random(seed);
+    std::array<int, 2> ends{};
+    ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), 0);
+    const int room = 4096 << seed;
+    ::setsockopt(ends[0], SOL_SOCKET, SO_SNDBUF, &room, sizeof room);
+    StreamSocket writer = address(node_client()).tls->connect(UniqueFd(ends[0]));
+    StreamSocket reader = make_server()->accept(UniqueFd(ends[1]));
+    for (int step = 0; step < 10; ++step) (void)(writer.handshake() + reader.handshake());
+    writer.expect_bulk();
+    reader.expect_bulk();
+    std::string sent(2'000'000, '\0'), received, buffer(400'000, '\0');
+    for (char& byte : sent) byte = static_cast<char>(random());
+    const auto any_size = [&] { return 1 + random() % (random() % 2 == 0 ? 20'000 : buffer.size()); };
+    std::size_t written = 0, offered = 0;
+    for (int step = 0; step < 100'000 && received.size() < sent.size(); ++step) {
+      offered = std::max(offered, any_size());  // after EAGAIN, at least the same bytes again
+      if (const auto count =
+              written < sent.size() ? writer.write(std::string_view(sent).substr(written, offered)) : 0;
+          count > 0) {
+        written += static_cast<std::size_t>(count);
+        offered = 0;
+      }
+      if (!reader.is_readable()) {
+        ASSERT_GE(received.size(), written) << "what was reported as written must be readable, seed " << seed;
+      } else if (const auto count = reader.read(std::span(buffer).first(any_size())); count > 0) {
+        received.append(buffer, 0, static_cast<std::size_t>(count));
+      }
+    }
+    EXPECT_TRUE(received == sent) << "seed " << seed;
+  }
 }
 
 TEST_F(TlsTest, a_client_reads_the_refusal_after_it_has_sent_its_whole_body) {

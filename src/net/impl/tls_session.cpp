@@ -1,5 +1,6 @@
 #include "net/impl/tls_session.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <climits>
 #include <ctime>
@@ -12,41 +13,7 @@
 namespace p2p {
 namespace {
 
-// OpenSSL's own BIO for sockets uses write(2), which raises SIGPIPE.
-
-int fd_of(BIO* bio) { return static_cast<int>(reinterpret_cast<std::intptr_t>(BIO_get_data(bio))); }
-
 bool is_temporary(int error) { return error == EAGAIN || error == EINTR; }
-
-int read_socket(BIO* bio, char* room, int size) {
-  BIO_clear_retry_flags(bio);
-  const auto count = ::recv(fd_of(bio), room, static_cast<std::size_t>(size), MSG_DONTWAIT);
-  if (count < 0 && is_temporary(errno)) BIO_set_retry_read(bio);
-  return static_cast<int>(count);
-}
-
-int write_socket(BIO* bio, const char* bytes, int size) {
-  BIO_clear_retry_flags(bio);
-  const auto count = ::send(fd_of(bio), bytes, static_cast<std::size_t>(size), MSG_NOSIGNAL | MSG_DONTWAIT);
-  if (count < 0 && is_temporary(errno)) BIO_set_retry_write(bio);
-  return static_cast<int>(count);
-}
-
-long control_socket(BIO* /*bio*/, int command, long /*number*/, void* /*pointer*/) {
-  return command == BIO_CTRL_FLUSH ? 1 : 0;
-}
-
-const BIO_METHOD* socket_method() {
-  static const BIO_METHOD* const method = [] {
-    BIO_METHOD* const made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket");
-    if (made == nullptr) throw std::bad_alloc();
-    BIO_meth_set_read(made, &read_socket);
-    BIO_meth_set_write(made, &write_socket);
-    BIO_meth_set_ctrl(made, &control_socket);
-    return made;
-  }();
-  return method;
-}
 
 /// The first URI among the subject's alternative names.
 std::string uri_of(const X509* certificate) {
@@ -74,11 +41,8 @@ std::string openssl_reason(std::string_view otherwise) {
 }
 
 StreamSocket::Tls::Tls(OpenSslPtr<SSL> session, int fd, std::shared_ptr<const void> settings)
-    : settings_(std::move(settings)), session_(std::move(session)) {
-  BIO* const bio = BIO_new(socket_method());
-  if (bio == nullptr) throw std::bad_alloc();
-  BIO_set_data(bio, reinterpret_cast<void*>(static_cast<std::intptr_t>(fd)));
-  BIO_set_init(bio, 1);
+    : settings_(std::move(settings)), wire_(fd), session_(std::move(session)) {
+  BIO* const bio = wire_.make_bio();
   SSL_set_bio(session_.get(), bio, bio);
 }
 
@@ -130,11 +94,38 @@ std::ptrdiff_t StreamSocket::Tls::read(std::span<char> room) {
       return total > 0 ? static_cast<std::ptrdiff_t>(total) : why;  // a fatal error is repeated next time
     }
     total += count;
-  } while (total < room.size() && SSL_has_pending(session_.get()) == 1);
+  } while (total < room.size() && has_buffered_input());
   return static_cast<std::ptrdiff_t>(total);
 }
 
+/// A batch counts as written only when the socket has taken all of it, so that nothing waits here after a success.
 std::ptrdiff_t StreamSocket::Tls::write(std::string_view bytes) {
+  if (batched_ == 0 && (!wire_.is_bulk() || bytes.size() <= SSL3_RT_MAX_PLAIN_LENGTH))
+    return write_record(bytes);
+  if (batched_ == 0 && !encrypt_batch(bytes)) return -1;
+  waits_for_output_ = !wire_.send_collected();
+  if (waits_for_output_) {
+    is_usable_ = is_usable_ && is_temporary(errno);
+    return -1;
+  }
+  const std::size_t count = std::min(batched_, bytes.size());
+  batched_ -= count;
+  return static_cast<std::ptrdiff_t>(count);
+}
+
+/// False, with errno, when not even one record could be encrypted.
+bool StreamSocket::Tls::encrypt_batch(std::string_view bytes) {
+  wire_.set_collecting(true);
+  while (batched_ < std::min(bytes.size(), TlsWire::batch_bytes)) {
+    const std::ptrdiff_t count = write_record(bytes.substr(batched_));
+    if (count < 0) break;
+    batched_ += static_cast<std::size_t>(count);
+  }
+  wire_.set_collecting(false);
+  return batched_ > 0;
+}
+
+std::ptrdiff_t StreamSocket::Tls::write_record(std::string_view bytes) {
   std::size_t count = 0;
   ERR_clear_error();
   errno = 0;
@@ -189,6 +180,9 @@ bool StreamSocket::has_buffered_tls_input() const noexcept { return tls_->has_bu
 bool StreamSocket::tls_is_handshaking() const noexcept { return tls_->is_handshaking(); }
 bool StreamSocket::tls_has_date_error() const noexcept { return tls_->has_date_error(); }
 const TlsPeer* StreamSocket::read_tls_peer() const { return tls_->peer(); }
+void StreamSocket::expect_bulk() {
+  if (tls_ != nullptr) tls_->begin_bulk();
+}
 int StreamSocket::handshake() { return tls_->handshake(); }
 bool StreamSocket::waits_for_output() const noexcept { return tls_ != nullptr && tls_->waits_for_output(); }
 

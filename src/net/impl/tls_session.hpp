@@ -8,6 +8,7 @@
 
 #include <openssl/ssl.h>
 
+#include "net/impl/tls_wire.hpp"
 #include "net/stream_socket.hpp"
 
 namespace p2p {
@@ -36,12 +37,13 @@ class StreamSocket::Tls {
   [[nodiscard]] std::ptrdiff_t read(std::span<char> room);
   [[nodiscard]] std::ptrdiff_t write(std::string_view bytes);
   [[nodiscard]] int handshake();
+  void begin_bulk() { wire_.begin_bulk(); }
   /// Tells the other end that nothing more follows.
   void close() noexcept;
   void close_silently() noexcept { is_usable_ = false; }
 
   [[nodiscard]] bool has_buffered_input() const noexcept {
-    return !is_drained_ && SSL_has_pending(session_.get()) == 1;
+    return !is_drained_ && (wire_.has_input() || SSL_has_pending(session_.get()) == 1);
   }
   [[nodiscard]] bool is_handshaking() const noexcept { return SSL_is_init_finished(session_.get()) == 0; }
   [[nodiscard]] bool waits_for_output() const noexcept { return waits_for_output_; }
@@ -51,9 +53,13 @@ class StreamSocket::Tls {
 
  private:
   [[nodiscard]] int fail(int result);
+  [[nodiscard]] std::ptrdiff_t write_record(std::string_view bytes);
+  [[nodiscard]] bool encrypt_batch(std::string_view bytes);
 
   std::shared_ptr<const void> settings_;
+  TlsWire wire_;
   OpenSslPtr<SSL> session_;
+  std::size_t batched_ = 0;  // bytes that are encrypted, but not reported as written yet
   std::optional<TlsPeer> peer_;
   std::string error_;
   bool is_usable_ = true;    // no fatal error has occurred
