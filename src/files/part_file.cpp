@@ -1,6 +1,8 @@
 #include "files/part_file.hpp"
 
+#include <algorithm>
 #include <array>
+#include <utility>
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -14,8 +16,8 @@ namespace p2p {
 namespace {
 
 constexpr std::string_view part_prefix = ".p2p-part-";
-/// The disk starts to write after so many bytes, so that the final fsync has little left to wait for.
-constexpr std::uint64_t part_writeback_step = std::uint64_t{8} << 20;
+/// So many bytes at the beginning of a file go through the page cache, where whoever uses the file next finds them.
+constexpr std::uint64_t cached_part_bytes = std::uint64_t{16} << 20;
 
 std::string resumable_part_name(const std::string& name) {
   return std::string(part_prefix) + hex(as_text(sha256(name)).substr(0, 8));
@@ -72,7 +74,7 @@ Result<PartFile> PartFile::open(int folder, const std::string& name, bool is_res
   if (!part.file_ ||
       (part.is_resumable_ && (::ftruncate(part.fd(), at) != 0 || ::lseek(part.fd(), at, SEEK_SET) < 0)))
     return file_failure(shown, "writing");
-  part.size_ = part.flushed_ = offset;
+  part.size_ = offset;
   part.shown_ = shown_bytes(shown);
   return part;
 }
@@ -82,13 +84,24 @@ PartFile::~PartFile() {
 }
 
 Result<void> PartFile::write(std::string_view bytes) {
-  if (auto written = write_all(fd(), bytes, shown_); !written) return written;
+  if (direct_ == nullptr) {
+    constexpr std::uint64_t block = DirectWriter::block_bytes;
+    const std::uint64_t direct_from = std::max(cached_part_bytes, (size_ + block - 1) / block * block);
+    const std::string_view cached = bytes.substr(0, direct_from - size_);
+    if (auto written = write_all(fd(), cached, shown_); !written) return written;
+    size_ += cached.size();
+    bytes.remove_prefix(cached.size());
+    if (bytes.empty()) return {};
+    (void)::sync_file_range(fd(), 0, 0,
+                            SYNC_FILE_RANGE_WRITE);  // so that the final fsync need not wait for them
+    direct_ = std::make_unique<DirectWriter>(fd(), size_, shown_);
+  }
   size_ += bytes.size();
-  if (size_ - flushed_ < part_writeback_step) return {};
-  const std::uint64_t begin = std::exchange(flushed_, size_);
-  (void)::sync_file_range(fd(), static_cast<off_t>(begin), static_cast<off_t>(size_ - begin),
-                          SYNC_FILE_RANGE_WRITE);
-  return {};
+  return direct_->write(bytes);
+}
+
+Result<void> PartFile::finish() {
+  return direct_ == nullptr ? Result<void>() : std::exchange(direct_, nullptr)->finish();
 }
 
 }  // namespace p2p

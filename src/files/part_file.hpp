@@ -5,10 +5,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "base/result.hpp"
 #include "base/unique_fd.hpp"
+#include "files/direct_writer.hpp"
 
 namespace p2p {
 
@@ -30,7 +32,9 @@ class PartFile {
   ~PartFile();
 
   [[nodiscard]] Result<void> write(std::string_view bytes);
-  /// Leaves the file in place. The descriptor holds its lock.
+  /// Returns when all that `write` has taken is in the file. Nothing may be written afterwards.
+  [[nodiscard]] Result<void> finish();
+  /// Leaves the file in place; call it after `finish`. The descriptor holds its lock.
   UniqueFd keep() { return std::move(file_); }
 
   [[nodiscard]] int fd() const noexcept { return file_.get(); }
@@ -44,7 +48,8 @@ class PartFile {
 
   UniqueFd folder_, file_;
   std::string name_, shown_;
-  std::uint64_t size_ = 0, flushed_ = 0;
+  std::uint64_t size_ = 0;
+  std::unique_ptr<DirectWriter> direct_;  // null until the file is large
   bool is_resumable_ = false;
 };
 

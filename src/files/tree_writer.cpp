@@ -32,7 +32,7 @@ Result<void> IncomingFile::add(std::string_view bytes) {
 }
 
 void IncomingFile::suspend() {
-  if (part && part->is_resumable() && size > 0) part->keep();
+  if (part && part->is_resumable() && size > 0 && part->finish()) part->keep();
 }
 
 Result<TreeWriter::Existing> TreeWriter::look_at(const std::string& path) {
@@ -224,6 +224,7 @@ Result<void> TreeWriter::finish_file(IncomingFile& file, const CopyMessage& end)
   if (!end.text.empty()) change.result.size = end.size;
   change.diff = diff_to(path, *old, file.text);
   if (std::optional<PartFile>& part = file.part) {
+    if (auto written = part->finish(); !written) return written;
     const Result<void> inherited =
         inherit_attributes(part->fd(), part->folder(), old->name, options_.attributes,
                            file.offer.mode & ~options_.umask, old->shown);
