@@ -55,10 +55,12 @@ void AccessFeature::tick() {
     drop_expired_at_ = now + std::chrono::hours(1);
     control_->drop_expired();
   }
+  rotation_->tick();
   renewal_->tick();
   sync_->tick();
   coordinators_->tick();
   inventory_->set_hostname(node_.facts.hostname);
+  if (store_->table()->authority.serial != 0) inventory_->set_issuer(tls_->issuer());
   inventory_->tick();
   control_->forget_removed(node_.peers.members());
   const bool has_rules =
@@ -95,6 +97,12 @@ void AccessFeature::config_changed() {
   if (certificate_files_) certificate_files_->reload(node_.config);
 }
 
+void AccessFeature::begin_stop() {
+  if (etcd_) etcd_->begin_stop();
+}
+
+void AccessFeature::finish(Job done) { etcd_ ? etcd_->finish(std::move(done)) : done(); }
+
 void AccessFeature::save() {
   if (inventory_) inventory_->save();
 }
@@ -118,8 +126,10 @@ void AccessFeature::forget_machine(std::string id, std::move_only_function<void(
   if (machine != nullptr && !machine->is_dropped() && (member == nullptr || !member->is_living())) {
     if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(allowed);
     if (auto dropped = inventory_->drop(id, Machine::State::forgotten); !dropped)
-      return done(fail(dropped.error().code(),
-                       dropped.error().message() + "; " + id + " was not removed from the inventory"));
+      return done(is_store_error(dropped.error())
+                      ? dropped
+                      : fail(dropped.error().code(),
+                             dropped.error().message() + "; " + id + " was not removed from the inventory"));
   }
   if (member == nullptr) return done({});
   node_.peers.forget(std::move(id), std::move(done));
@@ -173,6 +183,7 @@ std::vector<FeatureProblem> AccessFeature::problems() const {
   if (std::string problem = inventory_->problem(); !problem.empty())
     all.push_back({"inventory", std::move(problem)});
   for (std::string& problem : sync_->problems()) all.push_back({"access", std::move(problem)});
+  for (std::string& problem : rotation_->problems()) all.push_back({"access", std::move(problem)});
   for (std::string& problem : coordinators_->problems()) all.push_back({"coordinators", std::move(problem)});
   return all;
 }

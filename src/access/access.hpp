@@ -13,6 +13,7 @@
 #include <string>
 
 #include "access/access_control.hpp"
+#include "access/ca_rotation.hpp"
 #include "access/certificate_files.hpp"
 #include "access/certificate_renewal.hpp"
 #include "access/coordinators.hpp"
@@ -20,6 +21,7 @@
 #include "feature/feature.hpp"
 #include "model/rights.hpp"
 #include "state/cluster_keys.hpp"
+#include "store/etcd_store.hpp"
 
 namespace p2p {
 
@@ -34,11 +36,11 @@ class AccessFeature final : public Feature {
     std::function<void(const std::string& why)> exit;  ///< as in Coordinators::Parts
   };
 
-  [[nodiscard]] static Result<std::unique_ptr<AccessFeature>> install(NodeContext& node,
+  [[nodiscard]] static Result<std::unique_ptr<AccessFeature>> install(NodeContext& node, Loop& loop,
                                                                       Authenticator& authenticator,
                                                                       bool is_networked, Hooks hooks);
-  AccessFeature(NodeContext& node, Authenticator& authenticator, Hooks hooks)
-      : node_(node), authenticator_(authenticator), hooks_(std::move(hooks)) {}
+  AccessFeature(NodeContext& node, Loop& loop, Authenticator& authenticator, Hooks hooks)
+      : node_(node), loop_(loop), authenticator_(authenticator), hooks_(std::move(hooks)) {}
 
   /// Applies the keys and the access table, once gossip and all loops have been created. On a coordinator it first waits
   /// for the tables of the other machines.
@@ -49,8 +51,8 @@ class AccessFeature final : public Feature {
   [[nodiscard]] PeerIdentity& identity() noexcept { return *identity_; }
   /// Null in local mode.
   [[nodiscard]] AccessTablePtr table() const { return store_ ? store_->table() : nullptr; }
-  /// On a standby: the address of the writer, at which it joins gossip.
-  [[nodiscard]] std::vector<std::string> standby_seeds() const;
+  /// On a coordinator that is not the writer: the addresses of the others, at which it joins gossip.
+  [[nodiscard]] std::vector<std::string> coordinator_seeds() const;
   /// The rules of `table`, for the main loop.
   [[nodiscard]] std::shared_ptr<const Rights> rights(const AccessTable& table) const;
   /// The same for the other loops, which see a change of labels up to a second later.
@@ -65,6 +67,8 @@ class AccessFeature final : public Feature {
   void config_changed() override;
   void add_metrics(MetricsText& text) const override;
   [[nodiscard]] std::vector<FeatureProblem> problems() const override;
+  void begin_stop() override;
+  void finish(Job done) override;
 
  private:
   [[nodiscard]] Result<void> open_network();
@@ -72,28 +76,39 @@ class AccessFeature final : public Feature {
   [[nodiscard]] Result<void> open_enrolment();
   [[nodiscard]] Result<void> open_table();
   [[nodiscard]] Result<void> check_own_name() const;
-  void use_roster();
   void make_control();
   void add_routes();
   void find_addresses(AccessSync::Found found);
   void start_certificate_files();
-  [[nodiscard]] Result<void> use_signing_key(const Secret& seed);
   void forget_machine(std::string id, std::move_only_function<void(Result<void>)> done);
   [[nodiscard]] std::optional<ClusterMember> unlisted_machine(const std::string& id) const;
   [[nodiscard]] Enrolment* enrolment() { return enrolment_ ? &*enrolment_ : nullptr; }
 
+  // access_sharing.cpp
+  void open_shared_store();
+  void add_shared_documents();
+  void use_roster();
+  [[nodiscard]] Result<void> begin_writing();
+  [[nodiscard]] Result<void> adopt_table(std::string_view document);
+  [[nodiscard]] Result<void> use_signing_key(const Secret& seed);
+  [[nodiscard]] Result<void> adopt_signing_key(std::string_view seed);
+  [[nodiscard]] EtcdStore* etcd() { return etcd_ ? &*etcd_ : nullptr; }
+
   NodeContext& node_;
+  Loop& loop_;
   Authenticator& authenticator_;
   const Hooks hooks_;
   std::optional<PeerIdentity> identity_;
   // Only in network mode.
   std::optional<NodeTls> tls_;
+  std::optional<EtcdStore> etcd_;  // only on a coordinator
   std::optional<InventorySync> inventory_;
   std::optional<Enrolment> enrolment_;  // only on the coordinator
   std::unique_ptr<AccessStore> store_;
   std::optional<AccessSync> sync_;
   std::optional<AccessControl> control_;
   std::optional<Coordinators> coordinators_;
+  std::optional<CaRotation> rotation_;
   std::optional<CertificateRenewal> renewal_;
   std::optional<CertificateFiles> certificate_files_;
   Instant drop_expired_at_{};

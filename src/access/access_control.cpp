@@ -216,21 +216,26 @@ void AccessControl::log_in(const Value& request, Done done) {
   change(
       [&](AccessTable& table) {
         const Result<void> edited = edit(table);
+        table.mark_moved(use->key);
         return edited ? table.spend_token(*use) : edited;
       },
       [this, name, role, key = use->key,
        done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
+        if (!confirmations && is_store_error(confirmations.error()))
+          return (*done)(fail(confirmations.error()));
         if (!confirmations)
           return (*done)(fail(partly_done(
               confirmations.error(),
               "you are not logged in, and the claim token is used up; ask an administrator for a new one")));
         if (parts_.table.snapshot()->find_user_of_key(key) == nullptr)
           return (*done)(removed_meanwhile(name));
-        (*done)(with_confirmations({{"user", name},
-                                    {"role", role_name(role)},
-                                    {"cluster_id", parts_.self.cluster_id},
-                                    {"ca_certificate", parts_.enrolment->ca().certificate()}},
-                                   *confirmations));
+        Value login{{"user", name},
+                    {"role", role_name(role)},
+                    {"cluster_id", parts_.self.cluster_id},
+                    {"ca_certificate", parts_.enrolment->ca().certificate()}};
+        if (const AccessTablePtr table = parts_.table.snapshot(); table->authority.is_rotating())
+          login.set("ca_certificates", table->authority.certificates);
+        (*done)(with_confirmations(std::move(login), *confirmations));
       });
 }
 

@@ -26,6 +26,7 @@ namespace p2p {
 class AccessControl {
  public:
   using Done = NodeDone;
+  using Confirmed = std::function<void(Result<Confirmations>)>;
 
   struct Parts {
     ReplicatedTable<AccessStore>& table;
@@ -41,6 +42,10 @@ class AccessControl {
     std::function<Result<void>(Secret seed)> use_signing_key;
     /// Takes a removed node out of the inventory, if it is there.
     std::function<Result<void>(const std::string& node_id)> drop_machine;
+    /// Whether the cluster can do without this node, if it is a coordinator.
+    std::function<Result<void>(const std::string& node_id)> check_removal = [](const std::string&) {
+      return Result<void>();
+    };
   };
 
   explicit AccessControl(Parts parts) : parts_(std::move(parts)) {}
@@ -67,6 +72,8 @@ class AccessControl {
   /// Ends a node's certificate, and changes the gossip key that it knows.
   void remove_node(const std::string& node_id, Done done);
   void rotate_key(const Value& request, Done done);
+  /// Replaces the gossip key. `first` is part of the first of the versions that this takes.
+  void rotate_gossip_key(AccessStore::Edit first, Confirmed done);
 
   /// As `remove_node`, but the machine stays in the inventory: another one takes its place.
   void revoke_node(const std::string& node_id, Done done) { end_node(node_id, false, std::move(done)); }
@@ -88,7 +95,6 @@ class AccessControl {
   void drop_expired();
 
  private:
-  using Confirmed = std::function<void(Result<Confirmations>)>;
   struct GossipKeyChange;
 
   [[nodiscard]] bool is_writer() const {
@@ -107,7 +113,6 @@ class AccessControl {
   void revoke(const AccessStore::Edit& edit, Value result, Done done);
   void rotate_token_key(Done done);
   static void make_signing_key(AccessTable& table, const std::string& key, WallTime now);
-  void rotate_gossip_key(AccessStore::Edit first, Confirmed done);
   void add_credential(const std::string& name, Role role, const Value& request, const Caller& by, Done done);
 
   Parts parts_;

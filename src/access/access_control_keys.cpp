@@ -96,10 +96,18 @@ void AccessControl::remove_node(const std::string& node_id, Done done) {
 void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done done) {
   if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
   if (node_id == parts_.self.node_id)
-    return done(fail(Errc::conflict, node_id + " is the coordinator, which cannot be removed"));
+    return done(
+        parts_.leadership.store().is_shared()
+            ? fail(
+                  Errc::conflict,
+                  node_id + " is the writer of the coordinators, and must hand over before it can be removed",
+                  Value{{"hint", "p2p_admin coordinators rm " + node_id}})
+            : fail(Errc::conflict, node_id + " is the coordinator, which cannot be removed"));
   if (!is_node_id(node_id))
     return done(
         fail(Errc::node_not_found, "no node " + node_id.substr(0, 64), Value{{"hint", "p2p_admin nodes"}}));
+  if (auto possible = parts_.check_removal(node_id); !possible)
+    return done(fail(std::move(possible.error())));
   removed_nodes_.insert(node_id);
   rotate_gossip_key(
       [node_id, is_forgotten, now = parts_.clock.wall()](AccessTable& table) {

@@ -44,12 +44,13 @@ std::vector<Endpoint> resolve_coordinators(const std::vector<std::string>& names
 
 }  // namespace
 
-Result<std::unique_ptr<AccessFeature>> AccessFeature::install(NodeContext& node, Authenticator& authenticator,
-                                                              bool is_networked, Hooks hooks) {
+Result<std::unique_ptr<AccessFeature>> AccessFeature::install(NodeContext& node, Loop& loop,
+                                                              Authenticator& authenticator, bool is_networked,
+                                                              Hooks hooks) {
   constexpr std::chrono::hours lifetime_on_the_network{1};
   const bool is_default = is_networked && !node.config.origins.contains("auth.token_ttl");
   node.api.token_lifetime = is_default ? lifetime_on_the_network : node.config.token_ttl;
-  auto feature = std::make_unique<AccessFeature>(node, authenticator, std::move(hooks));
+  auto feature = std::make_unique<AccessFeature>(node, loop, authenticator, std::move(hooks));
   if (!is_networked)
     feature->identity_.emplace(node, authenticator, nullptr, nullptr);
   else if (auto opened = feature->open_network(); !opened)
@@ -65,6 +66,8 @@ void AccessFeature::add_routes() {
     node_.add_routes(routes);
   add_enrolment_routes(node_, enrolment(), inventory_ ? &*inventory_ : nullptr);
   add_coordinator_routes(node_, coordinators_ ? &*coordinators_ : nullptr);
+  add_ca_routes(node_, rotation_ ? &*rotation_ : nullptr);
+  if (!etcd_) refuse_store_routes(node_.peers);
   if (!sync_)
     for (const PeerRoute& route : {access_spec.read_route(), access_spec.notice_route()})
       node_.peers.handle(route, [](const PeerCall&, NodeDone reply) { reply(fail(no_users())); });
@@ -82,6 +85,7 @@ Result<void> AccessFeature::open_network() {
       self_issued_hosts(own_host_claim(node_.advertised(), config.advertise)), node_.clock.wall());
   if (!opened) return fail(std::move(opened.error()));
   NodeTls& tls = tls_.emplace(*std::move(opened));
+  if (facts.role == "coordinator") open_shared_store();
   for (const auto step :
        {&AccessFeature::open_inventory, &AccessFeature::open_enrolment, &AccessFeature::open_table})
     if (auto done = (this->*step)(); !done) return done;
@@ -91,6 +95,7 @@ Result<void> AccessFeature::open_network() {
   identity_.emplace(node_, authenticator_, &tls, store_.get());
   renewal_.emplace(node_, tls, *identity_, enrolment(), [this] { hooks_.use_tls(tls_->server()); });
   make_control();
+  if (etcd_) add_shared_documents();
   const SavedStart start{config.address, facts.listen.port, facts.node_id,
                          facts.role == "worker" ? config.coordinators : std::vector<std::string>(),
                          config.advertise};
@@ -103,17 +108,7 @@ Result<void> AccessFeature::open_network() {
   return {};
 }
 
-void AccessFeature::use_roster() {
-  std::vector<std::string> ids, addresses;
-  for (const AccessTable::Coordinator& coordinator : store_->table()->coordinators()) {
-    ids.push_back(coordinator.node_id);
-    addresses.push_back(coordinator.address);
-  }
-  node_.leadership.use_coordinators(std::move(ids), std::move(addresses));
-  inventory_->set_coordinator(node_.leadership.is_leader());
-}
-
-/// The name decides which coordinator writes, so a standby that took the writer's name would be a second writer.
+/// The name decides which coordinator writes, so another one that took the writer's name would be a second writer.
 Result<void> AccessFeature::check_own_name() const {
   const AccessTablePtr table = store_->table();
   const std::string& id = node_.facts.node_id;
@@ -128,13 +123,16 @@ Result<void> AccessFeature::check_own_name() const {
   if (earlier.empty() ? is_known(id) : id == earlier) return {};
   return fail(
       Errc::invalid_params, id + " is not the name of this coordinator",
-      Value{{"hint", "a coordinator cannot be renamed once the cluster has had a standby; start it with " +
+      Value{{"hint", "a coordinator cannot be renamed once the cluster has had a second one; start it with " +
                          (earlier.empty() ? "its earlier --node-id" : "--node-id " + earlier)}});
 }
 
-std::vector<std::string> AccessFeature::standby_seeds() const {
-  if (!node_.leadership.is_standby()) return {};
-  return {node_.leadership.addresses().front()};
+std::vector<std::string> AccessFeature::coordinator_seeds() const {
+  std::vector<std::string> addresses;
+  if (!node_.leadership.is_standby()) return addresses;
+  for (const AccessTable::Coordinator& other : store_->table()->coordinators())
+    if (other.node_id != node_.facts.node_id) addresses.push_back(other.address);
+  return addresses;
 }
 
 Result<void> AccessFeature::open_inventory() {
@@ -153,7 +151,8 @@ Result<void> AccessFeature::open_inventory() {
           [this](const ClusterMember& member) { return all_service_names(member, *node_.view.catalogue()); },
       .signer = [this] { return node_.leadership.signer(); },
       .access_table = [this] { return table(); },
-      .loop = &node_.loop});
+      .loop = &node_.loop,
+      .store = etcd()});
   node_.peers.use_inventory([&inventory] { return inventory.view(); });
   return inventory.load();
 }
@@ -179,9 +178,11 @@ Result<void> AccessFeature::open_enrolment() {
        .spend = [this](const AccessTable::SpentToken& use) { return control_->spend_token(use); },
        .publish = [this](const AccessTable::SpentToken& revocation,
                          NodeDone done) { control_->revoke_enrolment_token(revocation, std::move(done)); },
-       .check_standby = [this](const std::string& id) { return coordinators_->check_standby(id); },
-       .add_standby = [this](const AccessTable::SpentToken& use,
-                             const Endpoint& address) { return coordinators_->add_standby(use, address); }});
+       .check_coordinator = [this](const std::string& id,
+                                   bool has_etcd) { return coordinators_->check_addition(id, has_etcd); },
+       .add_coordinator = [this](const AccessTable::SpentToken& use,
+                                 const Endpoint& address) { return coordinators_->add(use, address); },
+       .store = etcd()});
   if (!opened) return fail(std::move(opened.error()));
   enrolment_.emplace(*std::move(opened)).check_hosts_with(claim_check(node_.peers, *tls_));
   return {};
@@ -194,13 +195,12 @@ Result<void> AccessFeature::open_table() {
                                   enrolment_ ? &enrolment_->ca() : nullptr, node_.clock, node_.random);
   if (!opened) return fail(std::move(opened.error()));
   store_ = *std::move(opened);
+  store_->use_authority(tls_->ca_certificate(), tls_->outgoing_ca());
   if (auto named = check_own_name(); !named) return named;
   // A node that has the CA's key needs no join token, so it returns after a removal by starting again, unless it was one
-  // of two coordinators.
-  const std::vector<AccessTable::Coordinator> coordinators = store_->table()->coordinators();
-  const bool may_return =
-      !enrolment_ || coordinators.empty() ||
-      std::ranges::count(coordinators, node_.facts.node_id, &AccessTable::Coordinator::node_id) > 0;
+  // of several coordinators.
+  const bool may_return = !enrolment_ || store_->table()->roster.members.empty() ||
+                          store_->table()->is_coordinator(node_.facts.node_id);
   if (const std::uint64_t epoch = store_->table()->node_epoch(node_.facts.node_id);
       epoch != 0 && tls_->ca() != nullptr && may_return) {
     tls_->set_epoch(epoch);
@@ -214,6 +214,7 @@ Result<void> AccessFeature::open_table() {
 void AccessFeature::make_control() {
   AccessSync::Hooks hooks;
   hooks.apply = [this](bool is_foreign) {
+    rotation_->follow();
     hooks_.use_table(store_->table());
     if (is_foreign) node_.loop.post([this] { control_->resume(); });
   };
@@ -243,8 +244,12 @@ void AccessFeature::make_control() {
             const Machine* const machine = inventory_->inventory().find(id);
             const bool is_listed = machine != nullptr && machine->state != Machine::State::removed;
             return is_listed ? inventory_->drop(id, Machine::State::removed) : Result<void>();
-          }});
-  coordinators_.emplace(Coordinators::Parts{node_, *tls_, *store_, sync_->table(), *control_, hooks_.exit});
+          },
+      .check_removal = [this](const std::string& id) { return coordinators_->check_removal(id); }});
+  coordinators_.emplace(Coordinators::Parts{node_, *tls_, *store_, sync_->table(), *control_, enrolment(),
+                                            etcd(), hooks_.exit});
+  rotation_.emplace(CaRotation::Parts{node_, *tls_, *store_, sync_->table(), *control_, *inventory_,
+                                      enrolment(), [this] { hooks_.use_tls(tls_->server()); }});
 }
 
 /// On the coordinator: the machines of the inventory, without the nodes of this state directory, which a restore sets
@@ -276,14 +281,6 @@ void AccessFeature::find_addresses(AccessSync::Found found) {
           addresses.push_back(tls_->address_of(endpoint, {}, "coordinator"));
         found(std::move(addresses));
       });
-}
-
-/// The new key is known to all nodes; this one signs with it, also after a restart.
-Result<void> AccessFeature::use_signing_key(const Secret& seed) {
-  if (auto written = write_jwt_seed(node_.state, seed); !written) return written;
-  const Result<ClusterKeys> keys = load_cluster_keys(node_.state, node_.random);
-  if (!keys) return fail(keys.error());
-  return hooks_.use_token_keys([&] { return make_keys(node_.config, *keys, true); });
 }
 
 }  // namespace p2p

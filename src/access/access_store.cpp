@@ -88,7 +88,7 @@ Result<void> AccessStore::write(const Copy& first) {
   files.push_back({std::string(access_file), first.document.clone()});
   files.push_back(*std::move(gossip));
   if (ca_ != nullptr && !first.table.roster.members.empty()) {
-    Result<FileChange> format = format_with_several_coordinators(state_);
+    Result<FileChange> format = format_with_several_coordinators(state_, first.table.uses_etcd());
     if (!format) return fail(std::move(format.error()));
     files.push_back(*std::move(format));
   }
@@ -108,7 +108,7 @@ void AccessStore::save() {
 
 /// The table is read back, since no node could start with a version that is over a limit.
 Result<AccessStore::Copy> AccessStore::signed_copy(const AccessTable& table) const {
-  Result<Secret> document = sign(*ca_, table);
+  Result<Secret> document = sign(table.authority.is_rotating() && outgoing_ca_ ? *outgoing_ca_ : *ca_, table);
   if (!document) return fail(std::move(document.error()));
   Result<AccessTable> read = verify(document->reveal());
   if (!read || document->size() > AccessTable::max_bytes)
@@ -130,7 +130,13 @@ Result<void> AccessStore::change(const Edit& edit, std::span<const std::uint64_t
   next.drop_expired(clock_.wall());
   Result<Copy> copy = signed_copy(next);
   if (!copy) return fail(std::move(copy.error()));
-  if (auto written = write(*copy); !written) return written;
+  // A recovery is the one change that needs no majority.
+  const bool is_shared = control_ != nullptr && next.roster.term == table()->roster.term;
+  if (auto committed = is_shared ? control_->commit(shared_name, copy->document.reveal()) : Result<void>();
+      !committed)
+    return committed;
+  if (auto written = write(*copy); !written)
+    return is_shared ? control_->saved(shared_name, written) : written;
   copies_.front() = *std::move(copy);
   publish();
   return {};
@@ -161,6 +167,10 @@ Result<std::vector<std::string>> AccessStore::merge() {
   merged.table.drop_expired(clock_.wall());
   Result<Copy> copy = signed_copy(merged.table);
   if (!copy) return fail(std::move(copy.error()));
+  if (auto committed =
+          control_ != nullptr ? control_->commit(shared_name, copy->document.reveal()) : Result<void>();
+      !committed)
+    return fail(std::move(committed.error()));
   copies_.pop_back();
   copies_.front() = *std::move(copy);
   std::erase_if(copies_, [first = copies_.front().table](const Copy& other) {

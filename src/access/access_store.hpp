@@ -23,6 +23,7 @@
 #include "base/random.hpp"
 #include "base/result.hpp"
 #include "base/secret.hpp"
+#include "fleet/control_store.hpp"
 #include "fleet/table_signer.hpp"
 #include "fleet/table_store.hpp"
 #include "pki/cluster_ca.hpp"
@@ -36,12 +37,21 @@ inline constexpr TableFormat access_format{
 class AccessStore final : public TableStore {
  public:
   using Edit = std::function<Result<void>(AccessTable& table)>;
+  static constexpr std::string_view shared_name = "access";  ///< in the ControlStore
 
   /// `ca`: only on the coordinator, which may change the table. unavailable when a file is missing or damaged.
   [[nodiscard]] static Result<std::unique_ptr<AccessStore>> open(const StateDir& state,
                                                                  std::string ca_certificate,
                                                                  const ClusterCa* ca, const Clock& clock,
                                                                  Random& random);
+
+  /// From now on each version is committed to `control` first.
+  void share(ControlStore& control) noexcept { control_ = &control; }
+  /// When the trusted CAs have changed. `outgoing` signs the table until its rotation ends, since all nodes trust it.
+  void use_authority(std::string certificates, const ClusterCa* outgoing) {
+    ca_certificate_ = std::move(certificates);
+    outgoing_ca_ = outgoing == nullptr ? std::nullopt : std::optional(outgoing->clone());
+  }
 
   /// What this node enforces.
   [[nodiscard]] AccessTablePtr table() const { return table_.get(); }
@@ -95,8 +105,10 @@ class AccessStore final : public TableStore {
   void publish();
 
   const StateDir& state_;
-  const std::string ca_certificate_;
+  std::string ca_certificate_;
   const ClusterCa* const ca_;
+  std::optional<ClusterCa> outgoing_ca_;
+  ControlStore* control_ = nullptr;
   const Clock& clock_;
   const std::string writer_;
   std::vector<Copy> copies_;     // none includes another; only the first one grants access

@@ -59,8 +59,8 @@ AccessSync::AccessSync(Peers& peers, const Leadership& leadership, Log& log, Acc
 }
 
 void AccessSync::merge() {
-  if (!leadership_.is_leader() || !store_.has_diverged()) return;
   merge_error_.clear();
+  if (!leadership_.is_leader()) return;
   while (store_.has_diverged()) {
     const Result<std::vector<std::string>> notes = store_.merge();
     if (!notes) {

@@ -12,7 +12,10 @@ namespace p2p {
 
 /// The error of a later step of a change. `outcome`: what is done, what is not, and what to do.
 [[nodiscard]] inline Error partly_done(const Error& error, const std::string& outcome) {
-  return Error(error.code(), error.message() + "; " + outcome, error.detail()).with("partly_done", true);
+  Error whole(error.code(), error.message() + "; " + outcome, error.detail());
+  if (whole.detail()["sent"] == Value(false))
+    whole.with("sent", true);  // clients must not repeat the request by themselves
+  return whole.with("partly_done", true);
 }
 
 /// Adds to the error about a full disk that nothing was changed, unless it is `partly_done`.

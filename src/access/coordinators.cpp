@@ -1,24 +1,17 @@
 #include "access/coordinators.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
-#include "access/change_outcome.hpp"
 #include "access/peer_identity.hpp"
-#include "model/protocol_level.hpp"
 #include "net/host_port.hpp"
 #include "pki/serial_number.hpp"
-#include "state/cluster_keys.hpp"
 #include "state/joined_cluster.hpp"
 
 namespace p2p {
 namespace {
-
-// The protocol level from which nodes tell a standby from the writer.
-constexpr std::int64_t standby_level = 6;
-constexpr std::size_t max_named_old_nodes = 10;
 
 Result<Endpoint> endpoint_of_coordinator(const AccessTable::Coordinator& coordinator) {
   const Result<HostPort> place = split_host_port(coordinator.address, 0);
@@ -38,19 +31,33 @@ bool Coordinators::is_alive(const std::string& id) const {
   return member != nullptr && member->is_living() && member->role() == "coordinator";
 }
 
-std::optional<AccessTable::Coordinator> Coordinators::partner() const {
-  if (parts_.node.facts.role != "coordinator") return std::nullopt;
-  for (AccessTable::Coordinator& coordinator : parts_.store.table()->coordinators())
-    if (coordinator.node_id != parts_.node.facts.node_id) return std::move(coordinator);
-  return std::nullopt;
+std::vector<AccessTable::Coordinator> Coordinators::partners() const {
+  if (parts_.node.facts.role != "coordinator") return {};
+  std::vector<AccessTable::Coordinator> others = parts_.store.table()->coordinators();
+  std::erase_if(others, [this](const auto& each) { return each.node_id == parts_.node.facts.node_id; });
+  return others;
 }
 
-// ---------------------------------------------------------------- between the two
+std::optional<ClusterMember> Coordinators::locate(const std::string& id) const {
+  const std::vector<AccessTable::Coordinator> others = partners();
+  const auto other = std::ranges::find(others, id, &AccessTable::Coordinator::node_id);
+  if (other == others.end()) return std::nullopt;
+  if (has_started_ && is_alive(id)) return *parts_.node.peers.members()->find(id);
+  const Result<Endpoint> endpoint = endpoint_of_coordinator(*other);
+  if (!endpoint) return std::nullopt;
+  ClusterMember member;
+  member.id = id;
+  member.endpoint = *endpoint;
+  member.tags["role"] = "coordinator";
+  return member;
+}
+
+// ---------------------------------------------------------------- between the coordinators
 
 void Coordinators::ask_before_start() {
-  if (const auto other = partner())
+  if (!partners().empty())
     run_before_start(parts_.node.clock,
-                     [&](Peers& peers, Job done) { ask(peers, *other, 0, std::move(done)); });
+                     [this](Peers& peers, Job done) { ask_all(peers, partners(), std::move(done)); });
   has_started_ = true;
 }
 
@@ -59,10 +66,22 @@ void Coordinators::tick() {
   if (now < ask_at_ || is_asking_ || parts_.node.is_stopping) return;
   ask_at_ = now + Replication::poll_interval;
   update_addresses();
-  const auto other = partner();
-  if (!other || (is_alive(other->node_id) && parts_.node.leadership.check_may_order())) return;
+  std::vector<AccessTable::Coordinator> others = partners();
+  if (parts_.node.leadership.check_may_order() && !parts_.node.leadership.store().is_down())
+    std::erase_if(others, [this](const auto& other) { return is_alive(other.node_id); });
+  if (others.empty()) return;
   is_asking_ = true;
-  ask(parts_.node.peers, *other, 0, [this] { is_asking_ = false; });
+  ask_all(parts_.node.peers, std::move(others), [this] { is_asking_ = false; });
+}
+
+void Coordinators::ask_all(Peers& peers, std::vector<AccessTable::Coordinator> others, Job done) {
+  std::vector<std::string> unnamed(others.size());
+  fan_out(
+      peers.loop(), std::move(unnamed), {},
+      [this, &peers, others = std::move(others)](std::size_t index, const std::string&, NodeDone asked) {
+        ask(peers, others[index], 0, [asked = std::move(asked)]() mutable { asked(Value()); });
+      },
+      [done = std::move(done)](const std::vector<FanOutRow>&) mutable { done(); });
 }
 
 void Coordinators::ask(Peers& peers, const AccessTable::Coordinator& other, std::size_t index, Job done) {
@@ -79,8 +98,10 @@ void Coordinators::ask(Peers& peers, const AccessTable::Coordinator& other, std:
                          document.is_string())  // an invalid one is ignored
                        (void)(has_started_ ? parts_.table.accept(document.as_string())
                                            : parts_.store.accept(document.as_string()));
+                     if (reply["has_majority"] == Value(true)) with_majority_ = other.node_id;
                      if (reply["removed"] != Value(true)) return done();
                      parts_.node.leadership.resign();
+                     parts_.etcd->use_group({});
                      if (reply["saved"] != Value(true)) return done();
                      // The writer may have revoked more while the request was under way.
                      if (parts_.store.hash() != sent) return ask(peers, other, 0, std::move(done));
@@ -92,7 +113,8 @@ void Coordinators::ask(Peers& peers, const AccessTable::Coordinator& other, std:
 }
 
 void Coordinators::retire(const std::string& other) {
-  const Result<void> deleted = give_up_ca(parts_.node.state);
+  if (std::exchange(has_retired_, true)) return;
+  const Result<void> deleted = give_up_ca(parts_.node.state, parts_.node.random);
   parts_.exit(fmt::format(
       "{} is no longer a coordinator of this cluster: it was removed, or replaced by 'coordinators recover', "
       "so it exits. {} now has all of its changes to users and revocations. {} To use this machine again, "
@@ -112,7 +134,8 @@ Result<Value> Coordinators::exchange(const PeerCall& call) {
   if (call.from.amr == PeerIdentity::revoked_certificate && epoch_of_serial(call.serial) != epoch)
     return Value{{"removed", true}, {"saved", accepted.has_value() && parts_.store.save_error().empty()}};
   if (!accepted) return fail(accepted.error());
-  return Value{{"document", parts_.store.document()}};
+  return Value{{"document", parts_.store.document()},
+               {"has_majority", is_shared() && !parts_.etcd->is_down() && parts_.etcd->has_majority()}};
 }
 
 /// Workers and clients that have lost contact look for the coordinators at these addresses.
@@ -129,69 +152,6 @@ void Coordinators::update_addresses() {
     table.roster.members = members;
     ++table.roster.serial;
     return Result<void>();
-  });
-}
-
-// ---------------------------------------------------------------- changes
-
-Result<void> Coordinators::check_standby(const std::string& node_id) const {
-  if (auto added = AccessTable(*parts_.store.table()).add_standby(own_entry(), node_id, {}); !added)
-    return added;
-  const ClusterViewPtr view = parts_.node.peers.members();
-  std::vector<std::string> old;
-  for (const ClusterMember& member : view->members())
-    if (member.is_node() && member.is_living() &&
-        protocol_level_of(parts_.node.view.row_of(member)) < standby_level)
-      old.push_back(member.id);
-  if (old.empty()) return {};
-  const std::size_t count = old.size();
-  old.resize(std::min(count, max_named_old_nodes));
-  return fail(
-      Errc::conflict,
-      fmt::format("nodes of an earlier release cannot tell a standby from the writer; first upgrade {}{}",
-                  fmt::join(old, ", "),
-                  count > old.size() ? fmt::format(" and {} more", count - old.size()) : ""));
-}
-
-Result<void> Coordinators::add_standby(const AccessTable::SpentToken& use, const Endpoint& address) {
-  return parts_.control.spend_token(
-      use, [&](AccessTable& table) { return table.add_standby(own_entry(), use.node_id, address.text()); });
-}
-
-void Coordinators::recover(NodeDone done) {
-  NodeContext& node = parts_.node;
-  const std::string& self = node.facts.node_id;
-  if (node.leadership.check_may_write())
-    return done(fail(Errc::conflict, self + " is the writer already, so there is nothing to recover"));
-  const auto writer = partner();
-  if (!node.leadership.is_standby() || !writer) return done(fail(node.leadership.not_leader()));
-  if (is_alive(writer->node_id))
-    return done(fail(Errc::conflict,
-                     "the writer " + writer->node_id + " is running, or has only just stopped responding",
-                     Value{{"hint", "stop it, and wait until 'p2p_admin coordinators' shows it as off"}}));
-  // With a second gossip key in the same version, AccessControl::resume finishes the key change after a crash.
-  const Result<void> promoted = parts_.store.change([&](AccessTable& table) {
-    table.gossip_keys = {table.gossip_keys.front(), std::string(random_key(node.random).reveal())};
-    return table.promote_standby(self, node.clock.wall());
-  });
-  if (!promoted) return done(fail(promoted.error()));
-  parts_.table.changed(true);  // also merges the tables that have diverged
-  parts_.control.forget_removed(node.peers.members());
-  parts_.control.replace_retired_signing_key();
-  parts_.control.rotate_key(Value{{"key", "gossip"}}, [self, old = writer->node_id, done = std::move(done)](
-                                                          Result<Value> rotated) mutable {
-    if (!rotated)
-      return done(fail(partly_done(rotated.error(),
-                                   self + " is the writer, but " + old +
-                                       " still knows the gossip key; run: p2p_admin keys rotate gossip")));
-    Array unreachable = (*rotated)["unreachable"].as_array();
-    std::erase(unreachable, Value(old));
-    Value result{{"writer", self},
-                 {"removed", Value::array({old})},
-                 {"confirmed", (*rotated)["confirmed"]},
-                 {"unreachable", std::move(unreachable)}};
-    if (const Value* const unsaved = rotated->find("unsaved")) result.set("unsaved", *unsaved);
-    done(std::move(result));
   });
 }
 

@@ -1,7 +1,7 @@
-// Coordinators: what a cluster with a standby coordinator needs besides the roster in the access table. On every node it
-// reports the state of the coordinators. On a coordinator it keeps in touch with the other one, also when gossip does not, so
+// Coordinators: what a cluster with several coordinators needs besides the roster in the access table. On every node it
+// reports their state. On a coordinator it adds and removes others, and keeps in touch with them also when gossip does not, so
 // that a coordinator that was replaced or removed hands over its revocations and stops.
-// docs/adr/0038-a-standby-coordinator.md has the reasons.
+// docs/adr/0038-a-standby-coordinator.md and docs/adr/0039-etcd-for-three-or-more-coordinators.md have the reasons.
 //
 // Threads:  the main loop.
 // Lifetime: what `Parts` refers to outlives it.
@@ -16,6 +16,7 @@
 #include "access/access_control.hpp"
 #include "access/node_tls.hpp"
 #include "feature/feature.hpp"
+#include "store/etcd_store.hpp"
 
 namespace p2p {
 
@@ -31,12 +32,18 @@ class Coordinators {
                                    .max_response = 2 * AccessTable::max_bytes,
                                    .timeout = std::chrono::seconds(3)};
 
+  /// Workers do not know the state of etcd, and ask a coordinator for the `report`.
+  static constexpr PeerRoute report_route{
+      .verb = "GET", .pattern = "/peer/coordinators", .timeout = std::chrono::seconds(1)};
+
   struct Parts {
     NodeContext& node;
     const NodeTls& tls;
     AccessStore& store;
     ReplicatedTable<AccessStore>& table;
     AccessControl& control;
+    Enrolment* enrolment;  ///< these two are null on a worker
+    EtcdStore* etcd;
     std::function<void(const std::string& why)>
         exit;  ///< stops the node, and tells systemd not to restart it
   };
@@ -48,30 +55,44 @@ class Coordinators {
   void tick();
   [[nodiscard]] Result<Value> exchange(const PeerCall& call);
 
+  /// A coordinator with the address at which it is most likely reached, also when gossip does not know it.
+  [[nodiscard]] std::optional<ClusterMember> locate(const std::string& id) const;
+
   /// On the writer. `node_id`: empty if it is not known yet.
-  [[nodiscard]] Result<void> check_standby(const std::string& node_id) const;
-  [[nodiscard]] Result<void> add_standby(const AccessTable::SpentToken& use, const Endpoint& address);
-  /// On the standby: makes it the writer. conflict while the writer runs.
+  [[nodiscard]] Result<void> check_addition(const std::string& node_id, bool has_etcd) const;
+  [[nodiscard]] Result<void> add(const AccessTable::SpentToken& use, const Endpoint& address);
+  [[nodiscard]] Result<void> check_removal(const std::string& node_id) const;
+  /// Lets another of three or more coordinators become the writer.
+  [[nodiscard]] Result<Value> hand_over();
+  /// Makes this node the only coordinator. conflict while the cluster has a writer.
   void recover(NodeDone done);
 
-  /// The response of GET /cluster/coordinators.
+  /// The response of GET /cluster/coordinators, as far as this node knows it.
   [[nodiscard]] Value report() const;
   [[nodiscard]] std::vector<std::string> problems() const;
   void add_metrics(MetricsText& text) const;
 
  private:
   [[nodiscard]] AccessTable::Coordinator own_entry() const;
-  /// The other coordinator, if this node is or was one of two.
-  [[nodiscard]] std::optional<AccessTable::Coordinator> partner() const;
+  /// The other coordinators, if this node is or was one of several.
+  [[nodiscard]] std::vector<AccessTable::Coordinator> partners() const;
+  [[nodiscard]] bool is_shared() const { return parts_.node.leadership.store().is_shared(); }
   [[nodiscard]] bool is_alive(const std::string& id) const;
+  void ask_all(Peers& peers, std::vector<AccessTable::Coordinator> others, Job done);
   /// Sends the `index`th of this node's tables, and then the following ones.
   void ask(Peers& peers, const AccessTable::Coordinator& other, std::size_t index, Job done);
   void retire(const std::string& other);
   void update_addresses();
+  [[nodiscard]] Result<void> check_recovery() const;
+  void replace_others(NodeDone done);
+  [[nodiscard]] std::vector<std::string> voters() const;
+  [[nodiscard]] Value quorum() const;
+  [[nodiscard]] std::vector<std::string> problems_of_group() const;
 
   Parts parts_;
   Instant ask_at_{};
-  bool is_asking_ = false, has_started_ = false;
+  std::string with_majority_;  // a coordinator that had one when it was last asked
+  bool is_asking_ = false, has_started_ = false, has_retired_ = false;
 };
 
 /// `coordinators` is null in local mode.

@@ -1,5 +1,8 @@
 // Coordinators: their state for administrators, and their routes.
+#include <algorithm>
+
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "access/access.hpp"
 #include "access/change_outcome.hpp"
@@ -16,7 +19,25 @@ void list_coordinators(const Coordinators* coordinators, ApiContext& api, const 
     return respond_error(api, request, exchange,
                          Error(Errc::unavailable, "a cluster in local mode has no writer and no standby")
                              .with("hint", "start the coordinator with --listen 0.0.0.0"));
-  respond_json(api, request, exchange, coordinators->report());
+  Value own = coordinators->report();
+  const Leadership& leadership = api.node.leadership();
+  if (own["quorum"].is_null() || !leadership.other_coordinators().empty())
+    return respond_json(api, request, exchange, own);
+  leadership.forward_to_leader(Coordinators::report_route, {},
+                               [own = std::move(own), respond = responder(api, request, exchange)](
+                                   const Result<Value>& report) { respond(report ? *report : own); });
+}
+
+void hand_over_writing(Coordinators* coordinators, ApiContext& api, const Request& request,
+                       HttpExchange& exchange) {
+  constexpr const char* action = "coordinators.handover";
+  if (coordinators == nullptr) return list_coordinators(coordinators, api, request, exchange);
+  if (auto allowed = api.node.leadership().check_may_write(); !allowed)
+    return respond_error(api, request, exchange, allowed.error());
+  const std::string& self = api.settings.self.node_id;
+  if (!is_start_recorded(api, request, exchange, action, self)) return;
+  api.node.audit().record_outcome(make_audit_event(request, action, self), coordinators->hand_over(),
+                                  responder(api, request, exchange));
 }
 
 void recover_coordinator(Coordinators* coordinators, ApiContext& api, const Request& request,
@@ -33,6 +54,32 @@ void recover_coordinator(Coordinators* coordinators, ApiContext& api, const Requ
 
 }  // namespace
 
+/// A worker that reaches no coordinator can only tell which of them gossip shows as alive.
+std::vector<std::string> Coordinators::voters() const {
+  if (parts_.etcd != nullptr) return parts_.etcd->voters();
+  std::vector<std::string> alive = parts_.node.leadership.coordinators();
+  std::erase_if(alive, [this](const std::string& id) { return !is_alive(id); });
+  return alive;
+}
+
+/// Null with fewer than three coordinators.
+Value Coordinators::quorum() const {
+  const AccessTablePtr table = parts_.store.table();
+  if (!table->uses_etcd()) return {};
+  const std::size_t members = table->coordinators().size(), voting = voters().size(),
+                    needed = members / 2 + 1;
+  const bool is_active = table->roster.is_group_active;
+  const bool has_majority =
+      is_active && voting >= needed && (parts_.etcd == nullptr || !parts_.etcd->writer().empty());
+  return {{"state", has_majority ? "ok"
+                    : is_active  ? "no_majority"
+                                 : "starting"},
+          {"members", members},
+          {"voters", voting},
+          {"needed", needed},
+          {"may_fail", has_majority ? voting - needed : 0}};
+}
+
 Value Coordinators::report() const {
   const ClusterViewPtr machines = parts_.node.peers.machines();
   std::vector<AccessTable::Coordinator> all = parts_.store.table()->coordinators();
@@ -40,20 +87,65 @@ Value Coordinators::report() const {
     if (member.role() == "coordinator" && !member.is_dropped &&
         parts_.store.table()->roster.members.empty() && (all.empty() || member.is_living()))
       all = {{member.id, member.endpoint.text()}};
+  const Value state = quorum();
+  const bool is_elected = !state.is_null() && state["state"] != Value("starting");
+  const std::vector<std::string> voting = voters();
+  const std::string writer = is_shared()                                             ? parts_.etcd->writer()
+                             : all.empty() || state["state"] == Value("no_majority") ? ""
+                                                                                     : all.front().node_id;
   Value rows = Value::array();
-  for (const AccessTable::Coordinator& coordinator : all)
-    rows.push_back(Value{{"node_id", coordinator.node_id},
-                         {"address", coordinator.address},
-                         {"role", rows.size() == 0 ? "writer" : "standby"},
-                         {"status", is_alive(coordinator.node_id) ? "running" : "off"}});
-  return Value{{"coordinators", std::move(rows)}};
+  for (const AccessTable::Coordinator& coordinator : all) {
+    const bool votes = !state.is_null() && std::ranges::count(voting, coordinator.node_id) > 0;
+    Value row{{"node_id", coordinator.node_id},
+              {"address", coordinator.address},
+              {"role", coordinator.node_id == writer ? "writer"
+                       : is_elected                  ? "voter"
+                                                     : "standby"},
+              {"status", votes || is_alive(coordinator.node_id) ? "running" : "off"}};
+    rows.push_back(state.is_null() ? row : row.set("votes", votes));
+  }
+  Value document{{"coordinators", std::move(rows)}};
+  return state.is_null() ? document : document.set("quorum", state);
+}
+
+/// Each coordinator reports its own etcd, and the writer those that are missing.
+std::vector<std::string> Coordinators::problems_of_group() const {
+  std::vector<std::string> all, missing;
+  if (std::string own = parts_.etcd->problem(); !own.empty()) all.push_back(std::move(own));
+  const std::vector<std::string> voting = voters();
+  for (const std::string& id : parts_.node.leadership.coordinators())
+    if (std::ranges::count(voting, id) == 0) missing.push_back(id);
+  const Value state = quorum();
+  if (parts_.etcd->is_down())
+    all.push_back(
+        fmt::format("this node reaches no majority of the coordinators ({} of {} vote), so users, labels and "
+                    "deployments cannot be changed, machines cannot join, and "
+                    "certificates are not renewed; start the other coordinators or, if they are lost for "
+                    "good, run: p2p_admin coordinators recover",
+                    voting.size(), state["members"].as_int()));
+  if (missing.empty() || !parts_.node.leadership.check_may_write()) return all;
+  if (!is_shared())
+    all.push_back(
+        fmt::format("the coordinators wait for etcd on {}, and until then no other one takes over from this "
+                    "one by itself; check that they run and have etcd",
+                    fmt::join(missing, ", ")));
+  else
+    all.push_back(fmt::format(
+        "only {} of {} coordinators vote, so {} may fail; start {} again, or use: p2p_admin coordinators rm "
+        "NODE",
+        voting.size(), state["members"].as_int(),
+        state["may_fail"] == Value(0) ? "no further one" : "only one more", fmt::join(missing, " and ")));
+  return all;
 }
 
 /// Only coordinators report them: when none runs, `status` says so anyway.
 std::vector<std::string> Coordinators::problems() const {
-  const auto other = partner();
+  const std::vector<AccessTable::Coordinator> others = partners();
+  if (!others.empty() && parts_.store.table()->uses_etcd() && parts_.node.leadership.check_may_order())
+    return problems_of_group();
+  const AccessTable::Coordinator* const other = others.empty() ? nullptr : &others.front();
   const Leadership& leadership = parts_.node.leadership;
-  if (!other || (is_alive(other->node_id) && leadership.check_may_order())) return {};
+  if (other == nullptr || (is_alive(other->node_id) && leadership.check_may_order())) return {};
   if (leadership.check_may_write())
     return {fmt::format(
         "the standby coordinator {0} is off or unreachable, so no node could take over from this one; "
@@ -73,35 +165,55 @@ std::vector<std::string> Coordinators::problems() const {
 
 void Coordinators::add_metrics(MetricsText& text) const {
   if (parts_.node.facts.role != "coordinator") return;
-  bool is_writer = true;
-  for (const AccessTable::Coordinator& coordinator : parts_.store.table()->coordinators())
+  if (parts_.store.table()->roster.members.empty()) return;
+  const Value document = report();
+  for (const Value& row : document["coordinators"].as_array())
     text.gauge("p2p_coordinator_up",
-               "Whether each coordinator of a cluster with a standby runs, as this one sees it",
-               is_alive(coordinator.node_id) ? 1 : 0,
-               {{"coordinator", coordinator.node_id},
-                {"duty", std::exchange(is_writer, false) ? "writer" : "standby"}});
+               "Whether each coordinator of a cluster with several runs, as this one sees it",
+               row["status"] == Value("running") ? 1 : 0,
+               {{"coordinator", row["node_id"].as_string()}, {"duty", row["role"].as_string()}});
+  const Value& state = document["quorum"];
+  if (state.is_null()) return;
+  text.gauge("p2p_quorum_members", "Coordinators that share etcd", state["members"].as_double());
+  text.gauge("p2p_quorum_voters", "Coordinators whose etcd runs and votes, as this one sees it",
+             state["voters"].as_double());
+  text.gauge("p2p_quorum_has_majority", "Whether this coordinator reaches a majority, and so accepts changes",
+             state["state"] == Value("ok") ? 1 : 0);
 }
 
 void add_coordinator_routes(NodeContext& node, Coordinators* coordinators) {
   node.peers.handle(Coordinators::route, [coordinators](const PeerCall& call, NodeDone reply) {
     reply(coordinators == nullptr ? fail(no_users()) : coordinators->exchange(call));
   });
+  node.peers.handle(Coordinators::report_route, [coordinators](const PeerCall&, NodeDone reply) {
+    reply(coordinators == nullptr ? Result<Value>(fail(no_users())) : coordinators->report());
+  });
   // clang-format off
   node.add_routes({
       {.verb = "GET", .pattern = "/cluster/coordinators", .handler = bound(&list_coordinators, coordinators),
        .policy = policies::read_cluster,
-       .doc = {.id = "listCoordinators", .tag = "Access", .summary = "List the writer and the standby coordinator",
+       .doc = {.id = "listCoordinators", .tag = "Access", .summary = "List the coordinators, and the state of their quorum",
                .response = R"({"type": "object", "required": ["coordinators"], "properties": {
                  "coordinators": {"type": "array", "items": {"type": "object",
                  "required": ["node_id", "address", "role", "status"], "properties": {
                  "node_id": {"type": "string"}, "address": {"type": "string"},
-                 "role": {"type": "string", "enum": ["writer", "standby"]},
-                 "status": {"type": "string", "enum": ["running", "off"]}}}}}})",
+                 "role": {"type": "string", "enum": ["writer", "standby", "voter"]},
+                 "status": {"type": "string", "enum": ["running", "off"]}, "votes": {"type": "boolean"}}}},
+                 "quorum": {"type": "object", "description": "Only with three or more coordinators.",
+                 "required": ["state", "members", "voters", "needed", "may_fail"], "properties": {
+                 "state": {"type": "string", "enum": ["starting", "ok", "no_majority"]}, "members": {"type": "integer"},
+                 "voters": {"type": "integer"}, "needed": {"type": "integer"}, "may_fail": {"type": "integer"}}}}})",
                .errors = {Errc::unavailable}}},
+      {.verb = "POST", .pattern = "/admin/coordinators/handover", .handler = bound(&hand_over_writing, coordinators),
+       .policy = policies::manage_access, .needs_writer = true,
+       .doc = {.id = "handOverWriter", .tag = "Access", .summary = "Let three or more coordinators choose another writer",
+               .description = "It responds when the handover has begun. `GET /cluster/coordinators` shows the new writer.",
+               .response = R"({"type": "object", "required": ["previous"], "properties": {"previous": {"type": "string"}}})",
+               .errors = {Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
       {.verb = "POST", .pattern = "/admin/coordinators/recover", .handler = bound(&recover_coordinator, coordinators),
        .policy = policies::manage_access,
-       .doc = {.id = "recoverCoordinator", .tag = "Access", .summary = "Make the standby coordinator the writer",
-               .description = "Send it to the standby. It removes the earlier writer from the cluster.",
+       .doc = {.id = "recoverCoordinator", .tag = "Access", .summary = "Make this coordinator the only one, after the writer or the majority is lost",
+               .description = "It removes all other coordinators from the cluster.",
                .response = R"({"type": "object", "required": ["writer", "removed", "confirmed", "unreachable"],
                  "properties": {"writer": {"type": "string"}, "removed": {"type": "array", "items": {"type": "string"}},
                  "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}},

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "access/access_store.hpp"
 #include "access/change_outcome.hpp"
 #include "base/digest.hpp"
 #include "base/json.hpp"
@@ -119,10 +120,28 @@ Result<Enrolment> Enrolment::open(ClusterCa ca, Parts parts) {
   return Enrolment(std::move(ca), *std::move(tokens), std::move(parts));
 }
 
-Result<void> Enrolment::save(EnrolmentRegister changed) {
+Result<void> Enrolment::write(EnrolmentRegister changed) {
   if (auto written = parts_.state.write(enrolment_file, changed.serialise()); !written) return written;
   tokens_ = std::move(changed);
   return {};
+}
+
+Result<void> Enrolment::save(EnrolmentRegister changed) {
+  if (parts_.store == nullptr) return write(std::move(changed));
+  if (auto committed = parts_.store->commit(shared_name, changed.serialise()); !committed) return committed;
+  return parts_.store->saved(shared_name, write(std::move(changed)));
+}
+
+Result<void> Enrolment::save_use(EnrolmentRegister changed) {
+  if (parts_.store == nullptr || !parts_.store->is_shared()) return write(std::move(changed));
+  parts_.store->commit_with(AccessStore::shared_name, shared_name, changed.serialise());
+  return {};
+}
+
+Result<void> Enrolment::adopt(std::string_view document) {
+  if (document == tokens_.serialise()) return {};
+  Result<EnrolmentRegister> tokens = EnrolmentRegister::parse(document);
+  return tokens ? write(*std::move(tokens)) : fail(std::move(tokens.error()));
 }
 
 EnrolmentRegister Enrolment::tokens_for(std::string_view id) const {
@@ -145,7 +164,8 @@ Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t us
     if (uses != 1 || terms.is_ephemeral)
       return fail(Errc::invalid_params,
                   "a token for a coordinator admits one permanent machine; omit --uses and --ephemeral");
-    if (auto possible = parts_.check_standby(terms.replaces); !possible) return fail(possible.error());
+    if (auto possible = parts_.check_coordinator(terms.replaces, true); !possible)
+      return fail(possible.error());
   }
   if (replace.is_null()) return terms;
   if (!is_node_id(terms.replaces))
@@ -250,21 +270,21 @@ Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node, 
 }
 
 Result<void> Enrolment::check_role(const Value& request, const JoinTerms& terms) const {
-  const bool wants_standby = request["role"] == Value("coordinator");
-  if (wants_standby != terms.is_for_coordinator)
+  const bool wants_coordinator = request["role"] == Value("coordinator");
+  if (wants_coordinator != terms.is_for_coordinator)
     return fail(
         Errc::conflict,
-        wants_standby ? "this join token is for workers, and is still valid"
-                      : "this join token is for a coordinator, and is still valid",
+        wants_coordinator ? "this join token is for workers, and is still valid"
+                          : "this join token is for a coordinator, and is still valid",
         Value{
             {"hint",
-             wants_standby
+             wants_coordinator
                  ? "create one for a coordinator: p2p_admin token join --coordinator"
                  : "use it with 'p2p_admin coordinator', or create one for workers: p2p_admin token join"}});
-  if (!wants_standby) return {};
+  if (!wants_coordinator) return {};
   if (auto port = read_number(request, "port", usual_coordinator_port, max_port); !port)
     return fail(port.error());
-  return parts_.check_standby(text_value(request["node_id"]));
+  return parts_.check_coordinator(text_value(request["node_id"]), request["etcd"] == Value(true));
 }
 
 Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const Endpoint& from,
@@ -367,7 +387,7 @@ Result<Value> Enrolment::admit(Admission admission, const Value& request, const 
   use.node_id = admission.machine.name;
   use.epoch = parts_.access_table()->node_epoch(use.node_id);
   const Result<std::string> certificate =
-      certificate_for({parts_.cluster_id, admission.is_standby ? "coordinator" : "worker", use.node_id},
+      certificate_for({parts_.cluster_id, admission.is_coordinator ? "coordinator" : "worker", use.node_id},
                       request, from, use.epoch);
   if (!certificate) return fail(certificate.error());
   // The name first: if the token cannot be saved, the same machine may try again with it.
@@ -375,22 +395,28 @@ Result<Value> Enrolment::admit(Admission admission, const Value& request, const 
           admission.is_promotion ? Result<void>() : parts_.inventory->enrol(std::move(admission.machine));
       !enrolled)
     return fail(std::move(enrolled.error()));
-  if (auto saved = save(std::move(admission.tokens)); !saved)
+  if (auto saved = save_use(std::move(admission.tokens)); !saved)
     return fail(partly_done(saved.error(), "this machine has not joined; the join token is still valid"));
   Endpoint address = from.unmapped();
   address.port =
       static_cast<std::uint16_t>(read_number(request, "port", usual_coordinator_port, max_port).value_or(0));
-  if (auto spent = admission.is_standby ? parts_.add_standby(use, address) : parts_.spend(std::move(use));
+  if (auto spent =
+          admission.is_coordinator ? parts_.add_coordinator(use, address) : parts_.spend(std::move(use));
       !spent)
-    return fail(partly_done(spent.error(),
-                            "this machine has not joined, and one use of the join token is lost; try again, "
-                            "with a new token if this one is used up"));
+    return fail(
+        is_store_error(spent.error())
+            ? spent.error()
+            : partly_done(spent.error(),
+                          "this machine has not joined, and one use of the join token is lost; try again, "
+                          "with a new token if this one is used up"));
   Value response{{"cluster_id", parts_.cluster_id},
                  {"certificate", *certificate},
                  {"ca_certificate", ca_.certificate()},
                  {"cluster_key", base64url(keys->cluster_key.reveal())},
                  {"access_table", parts_.access_document()}};
-  if (admission.is_standby) response.set("ca_key", ca_.private_key().reveal());
+  if (const AccessTablePtr table = parts_.access_table(); table->authority.is_rotating())
+    response.set("ca_certificates", table->authority.certificates);
+  if (admission.is_coordinator) response.set("ca_key", ca_.private_key().reveal());
   return response;
 }
 
@@ -403,7 +429,9 @@ void Enrolment::renew(const Caller& node, std::string_view serial, const Value& 
   const std::uint64_t epoch = known != 0 ? known : epoch_of_serial(serial).value_or(0);
   Granted issue = [this, id = node.subject, request, from, known, epoch,
                    done = std::move(done)](HostGrant hosts) mutable {
-    // The node may have been removed while its names were checked.
+    // The node may have been removed while its names were checked, or by a writer that has replaced this one.
+    if (auto current = parts_.store != nullptr ? parts_.store->confirm_writer() : Result<void>(); !current)
+      return done(fail(std::move(current.error())));
     if (parts_.access_table()->node_epoch(id) != known)
       return done(fail(Errc::forbidden, id + " was removed from the cluster"));
     // A coordinator has the CA and renews its certificate itself, so this is a worker.
@@ -437,7 +465,7 @@ Result<AccessTable::SpentToken> Enrolment::use_claim(
   if (!user) return fail(user.error());
   if (auto possible = is_possible(*user); !possible) return fail(std::move(possible.error()));
   AccessTable::SpentToken use = use_of(*changed.find(id));
-  if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
+  if (auto saved = save_use(std::move(changed)); !saved) return fail(std::move(saved.error()));
   return use;
 }
 

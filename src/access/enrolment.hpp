@@ -32,6 +32,7 @@ namespace p2p {
 class Enrolment {
  public:
   using Done = NodeDone;
+  static constexpr std::string_view shared_name = "enrolment";  ///< in the ControlStore
 
   struct Parts {
     const StateDir& state;
@@ -47,10 +48,12 @@ class Enrolment {
     std::function<Result<void>(AccessTable::SpentToken)> spend = {};         ///< AccessControl::spend_token
     std::function<void(AccessTable::SpentToken, Done done)> publish =
         {};  ///< AccessControl::revoke_enrolment_token
-    /// Whether this machine may become the standby; the name is empty while a token is issued.
-    std::function<Result<void>(const std::string& node_id)> check_standby = {};
-    /// As `spend`, for the machine that has become the standby.
-    std::function<Result<void>(const AccessTable::SpentToken& use, const Endpoint& address)> add_standby = {};
+    /// Whether this machine may become a coordinator; the name is empty while a token is issued.
+    std::function<Result<void>(const std::string& node_id, bool has_etcd)> check_coordinator = {};
+    /// As `spend`, for a machine that has become a coordinator.
+    std::function<Result<void>(const AccessTable::SpentToken& use, const Endpoint& address)> add_coordinator =
+        {};
+    ControlStore* store = nullptr;
   };
   /// unavailable when the register cannot be read.
   [[nodiscard]] static Result<Enrolment> open(ClusterCa ca, Parts parts);
@@ -63,7 +66,7 @@ class Enrolment {
   /// not_found when there is no such token. `done` runs as for a change of AccessControl.
   void revoke_token(std::string_view id, Done done);
   /// Exchanges a join token for a certificate and the keys of the cluster. `from`: the machine's address.
-  /// `worker`: the id in its certificate if it is a member already, which lets it keep its name when it becomes the standby.
+  /// `worker`: the id in its certificate if it is a member already, which lets it keep its name when it becomes a coordinator.
   /// May call `done` inside.
   void join(const Value& request, const Endpoint& from, Done done, std::string worker = {});
   /// The next certificate of a node that has sent its current one, with this `serial` number. May call `done` inside.
@@ -75,7 +78,7 @@ class Enrolment {
       std::function<void(const std::string& node_id, HostClaim, const Endpoint& from, Granted)>;
   /// Who decides on the hosts that a worker claims when it renews. Without it, none are granted.
   void check_hosts_with(CheckHosts check) { check_hosts_ = std::move(check); }
-  /// After the certificate of the CA was renewed.
+  /// After the certificate of the CA was renewed, or the CA was replaced.
   void use_ca(ClusterCa ca) { ca_ = std::move(ca); }
 
   /// Until `release_tokens`, requests with a token from before this start wait: a machine that has yet to report may know
@@ -97,6 +100,12 @@ class Enrolment {
   [[nodiscard]] std::vector<std::string> revoke_dependent_tokens(AccessTable& table) const;
   /// The tokens that were used up under an earlier release, which the access table does not know of.
   [[nodiscard]] std::vector<AccessTable::SpentToken> unrecorded_tokens() const;
+  /// The register of tokens, as its file has it.
+  [[nodiscard]] std::string document() const { return tokens_.serialise(); }
+  /// Takes over the `document` of another coordinator.
+  [[nodiscard]] Result<void> adopt(std::string_view document);
+  /// Voids all tokens on this node alone.
+  [[nodiscard]] Result<void> forget_tokens() { return write({}); }
   [[nodiscard]] const ClusterCa& ca() const noexcept { return ca_; }
 
  private:
@@ -106,14 +115,17 @@ class Enrolment {
     std::string token_id;
     Machine machine;
     bool must_revoke = false;  ///< another machine has a valid certificate for the name
-    bool is_standby = false;
-    bool is_promotion = false;  ///< a worker becomes the standby, and keeps its entry in the inventory
+    bool is_coordinator = false;
+    bool is_promotion = false;  ///< a worker becomes a coordinator, and keeps its entry in the inventory
   };
 
   Enrolment(ClusterCa ca, EnrolmentRegister tokens, Parts parts)
       : ca_(std::move(ca)), tokens_(std::move(tokens)), parts_(std::move(parts)) {}
-  /// Writes the changed register; it counts only then.
+  [[nodiscard]] Result<void> write(EnrolmentRegister changed);
+  /// Commits and writes the changed register; it counts only then.
   [[nodiscard]] Result<void> save(EnrolmentRegister changed);
+  /// The same for the use of a token. A shared store commits it together with the next version of the access table.
+  [[nodiscard]] Result<void> save_use(EnrolmentRegister changed);
   /// The register, with what the access table knows of this token.
   [[nodiscard]] EnrolmentRegister tokens_for(std::string_view id) const;
   [[nodiscard]] Result<JoinTerms> read_terms(const Value& parameters, std::int64_t uses) const;

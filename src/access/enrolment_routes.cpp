@@ -109,14 +109,14 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
   // clang-format off
   node.add_routes({
       {.verb = "POST", .pattern = "/auth/join", .handler = bound(&join, enrolment),
-       .policy = policies::credential,
+       .policy = policies::credential, .needs_writer = true,
        .doc = {.id = "joinCluster", .tag = "Access", .summary = "Join the cluster with a join token",
                .description = "`p2p_admin worker --join-token TOKEN` sends this request.",
                .body = R"({"type": "object"})", .response = R"({"type": "object"})",
                .errors = {Errc::unauthenticated, Errc::conflict, Errc::invalid_params, Errc::rate_limited,
                           Errc::unavailable, Errc::audit_unavailable}}},
       {.verb = "GET", .pattern = "/admin/join-tokens", .handler = bound(&list_tokens, enrolment),
-       .policy = policies::manage_nodes,
+       .policy = policies::manage_nodes, .needs_writer = true,
        .doc = {.id = "listJoinTokens", .tag = "Access", .summary = "List join tokens, without their secrets",
                .response = R"({"type": "object", "required": ["tokens"], "properties": {
                  "tokens": {"type": "array", "items": {"type": "object",
@@ -126,7 +126,7 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                  "coordinator": {"type": "boolean"}, "replace": {"type": "string"}, "labels": {"type": "object"}}}}}})",
                .errors = {Errc::unavailable}}},
       {.verb = "POST", .pattern = "/admin/join-tokens", .handler = bound(&issue_join_token, enrolment),
-       .policy = policies::manage_nodes, .accepts_idempotency_key = true,
+       .policy = policies::manage_nodes, .needs_writer = true, .accepts_idempotency_key = true,
        .doc = {.id = "createJoinToken", .tag = "Access", .summary = "Create a join token",
                .body = R"({"type": "object", "properties": {"uses": {"type": "integer", "minimum": 1,
                  "maximum": 10000, "default": 1}, "ttl_seconds": {"type": "integer", "minimum": 1,
@@ -135,7 +135,7 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                  "labels": {"type": "object", "additionalProperties": {"type": "string"},
                  "description": "The labels of the machines that join with it."},
                  "coordinator": {"type": "boolean", "default": false, "description":
-                 "The machine becomes the standby coordinator and gets the key of the CA. The default lifetime is then 600 s."},
+                 "The machine becomes a coordinator and gets the key of the CA. The default lifetime is then 600 s."},
                  "replace": {"type": "string",
                  "description": "The name of the machine that the joining one replaces."}}})",
                .example = R"({"uses": 40, "ttl_seconds": 86400})",
@@ -146,7 +146,7 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::unavailable,
                           Errc::audit_unavailable}}},
       {.verb = "DELETE", .pattern = "/admin/join-tokens/{id}", .handler = bound(&revoke_token, enrolment),
-       .policy = policies::manage_nodes,
+       .policy = policies::manage_nodes, .needs_writer = true,
        .doc = {.id = "deleteJoinToken", .tag = "Access", .summary = "Revoke a join token",
                .parameters = {{"id", "join_token_id"}},
                .response = R"({"type": "object", "required": ["revoked"],

@@ -208,6 +208,15 @@ void Inventory::set_hostname(std::string_view name, const std::string& hostname)
   store(std::move(renamed));
 }
 
+void Inventory::set_issuer(std::string_view name, const std::string& issuer) {
+  constexpr std::size_t max_hash = 64;
+  const Machine* const known = find(name);
+  if (known == nullptr || known->is_dropped() || known->issuer == issuer || issuer.size() > max_hash) return;
+  Machine moved = *known;
+  moved.issuer = issuer;
+  store(std::move(moved));
+}
+
 void Inventory::seed(Machine machine) {
   if (find(machine.name) == nullptr && !is_full()) store(std::move(machine));
 }

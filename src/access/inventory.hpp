@@ -49,6 +49,8 @@ struct Machine {
   /// Of an ephemeral machine: the digest of the labels of its join token. Empty if there were none, or they were changed.
   std::string joined_with{};
   bool shares_name = false;  ///< an earlier ephemeral machine still has a valid certificate for this name
+  std::string
+      issuer{};  ///< the key hash of the CA of its certificate; empty until the CA is replaced for the first time
 
   [[nodiscard]] bool is_dropped() const noexcept {
     return state == State::forgotten || state == State::removed;
@@ -94,6 +96,9 @@ class Inventory {
   /// None if the machine is dropped, or they were signed for an earlier owner of its name.
   [[nodiscard]] Labels labels_of(const Machine& machine) const;
   [[nodiscard]] const Machine* find(std::string_view name) const;
+  [[nodiscard]] const std::map<std::string, Machine, std::less<>>& machines() const noexcept {
+    return machines_;
+  }
   [[nodiscard]] std::uint64_t revision() const noexcept { return revision_; }
   [[nodiscard]] bool is_full() const noexcept { return machines_.size() >= max_machines; }
   /// The members of `view` with what the inventory knows of them, and the expected machines that gossip does not know.
@@ -115,6 +120,7 @@ class Inventory {
   /// Forgets the ephemeral machines that have been away for long enough, and returns their names.
   [[nodiscard]] std::vector<std::string> expire_ephemeral(Instant now, WallTime wall = {});
   void set_hostname(std::string_view name, const std::string& hostname);
+  void set_issuer(std::string_view name, const std::string& issuer);
   /// Enters a machine from the time before the inventory, unless there is an entry of this name.
   void seed(Machine machine);
   /// Takes back an entry that this coordinator has lost by a restore. If gossip has shown the machine first, only the

@@ -53,6 +53,7 @@ Value Machine::document() const {
   if (labels.serial != 0) row.set("labels", labels.document());
   if (!joined_with.empty()) row.set("joined_with", joined_with);
   if (shares_name) row.set("shares_name", true);
+  if (!issuer.empty()) row.set("issuer", issuer);
   return row;
 }
 
@@ -84,7 +85,10 @@ Result<Machine> Machine::read(const Value& document) {
                  .revision = static_cast<std::uint64_t>(document["revision"].as_int()),
                  .labels = *std::move(labels),
                  .joined_with = document["joined_with"].get<std::string>("").substr(0, Inventory::max_text),
-                 .shares_name = document["shares_name"] == Value(true)};
+                 .shares_name = document["shares_name"] == Value(true),
+                 .issuer = document["issuer"].is_string()
+                               ? document["issuer"].as_string().substr(0, Inventory::max_text)
+                               : ""};
 }
 
 Value Inventory::changes(std::uint64_t since) const {

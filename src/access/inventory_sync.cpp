@@ -130,6 +130,24 @@ void InventorySync::seed(const std::filesystem::path& audit_file) {
                     written.error().message());
 }
 
+std::string InventorySync::shared_text_of(const Inventory& inventory) {
+  constexpr std::int64_t day = 24 * 3600;
+  Value document = inventory.changes(0);
+  Array rows = document["machines"].as_array();
+  for (Value& row : rows)
+    if (const std::int64_t seen = row["last_seen"].as_int(); row["state"] == Value("online") && seen > day)
+      row.set("last_seen", seen - seen % day);
+  return json::dump(document.set("machines", std::move(rows)));
+}
+
+Result<void> InventorySync::adopt(std::string_view document) {
+  const Result<Value> changes = json::parse(document, route.response_limits);
+  if (!changes) return fail(changes.error());
+  if (auto merged = inventory_.merge(*changes); !merged) return fail(std::move(merged.error()));
+  changed();
+  return write(inventory_);
+}
+
 Result<void> InventorySync::write(const Inventory& inventory) {
   Value document = inventory.changes(0);
   document.set("format", inventory_format).set("cluster_id", parts_.cluster_id);
@@ -138,7 +156,14 @@ Result<void> InventorySync::write(const Inventory& inventory) {
     return fail(Errc::too_large,
                 "the inventory exceeds 16 MiB and cannot be saved; remove machines that no longer exist: "
                 "p2p_admin forget NODE");
-  if (auto written = parts_.state.write(parts_.file, text); !written) return written;
+  ControlStore* const store =
+      parts_.is_coordinator && parts_.store != nullptr && parts_.store->is_shared() ? parts_.store : nullptr;
+  if (auto committed =
+          store != nullptr ? store->commit(shared_name, shared_text_of(inventory)) : Result<void>();
+      !committed)
+    return committed;
+  if (auto written = parts_.state.write(parts_.file, text); !written)
+    return store != nullptr ? store->saved(shared_name, written) : written;
   is_unsaved_ = false;
   saved_at_ = parts_.clock.now();
   save_error_.clear();
@@ -149,6 +174,7 @@ void InventorySync::save() {
   const Result<void> written = write(inventory_);
   if (written) return;
   is_unsaved_ = true;
+  if (is_store_error(written.error())) return;  // the next writer makes the same observations
   if (std::exchange(save_error_, written.error().message()).empty())
     parts_.log.error("Inventory", "{}; retrying every second", problem());
 }
@@ -218,6 +244,7 @@ void InventorySync::observe() {
   const bool has_entered =
       inventory_.observe(*parts_.peers.members(), parts_.services_of, parts_.clock.wall());
   inventory_.set_hostname(parts_.node_id, parts_.hostname);
+  inventory_.set_issuer(parts_.node_id, issuer_);
   if (inventory_.revision() != before) changed();
   if (has_entered) save();  // at once: a machine that was listed must not be lost by a crash
 }
@@ -267,6 +294,8 @@ Result<Value> InventorySync::exchange(const std::string& worker, const Value& re
       parts_.log.warn("Inventory", "cannot sign the labels of {}: {}", machine.name, taken.error().message());
   }
   inventory_.set_hostname(worker, hostname.as_string());
+  if (const Value& issuer = request["issuer"]; issuer.is_string())
+    inventory_.set_issuer(worker, issuer.as_string());
   if (inventory_.revision() != before) changed();
   return inventory_.changes(static_cast<std::uint64_t>(since.as_int()));
 }
@@ -329,6 +358,15 @@ Result<Array> InventorySync::change_labels(const LabelChange& change) {
   return rows;
 }
 
+Result<void> InventorySync::sign_labels_again() {
+  Inventory next = inventory_;
+  for (const auto& [name, machine] : inventory_.machines())
+    if (!machine.is_dropped() && machine.labels.serial != 0)
+      if (auto set = next.set_labels(name, inventory_.labels_of(machine), parts_.clock.wall()); !set)
+        return set;
+  return commit(std::move(next));
+}
+
 Result<void> InventorySync::take_own_labels(const Value& document) {
   const Result<SignedLabels> labels = SignedLabels::read(document);
   if (!labels) return fail(labels.error());
@@ -347,18 +385,22 @@ Result<void> InventorySync::take_own_labels(const Value& document) {
 void InventorySync::request_when_due() {
   const Instant now = parts_.clock.now();
   const ClusterViewPtr members = parts_.peers.members();
-  const ClusterMember* const coordinator =
-      coordinator_with_inventory(*members, parts_.access_table ? parts_.access_table() : nullptr);
-  if (coordinator == nullptr || is_requesting_ || now < not_before_) return;
+  const AccessTablePtr table = parts_.access_table ? parts_.access_table() : nullptr;
+  const ClusterMember* const coordinator = coordinator_with_inventory(*members, table);
+  if (coordinator == nullptr || coordinator->id == parts_.node_id || is_requesting_ || now < not_before_)
+    return;
   std::string instance(coordinator->tag("inst"));
+  // A new writer repeats revisions that the earlier one has not committed, and a new CA signs labels that were refused before.
+  if (table != nullptr) instance += fmt::format(" {} {}", table->roster.serial, table->authority.serial);
   const bool is_synced = instance == synced_instance_;
   if (is_synced && lost_.empty() && now < poll_at_) return;
   Value lost = Value::array();
   const std::size_t returned = is_synced ? std::min(lost_.size(), max_returned) : 0;
   for (const Machine& machine : std::span(lost_).last(returned)) lost.push_back(machine.document());
-  const Value request{{"since", static_cast<std::int64_t>(is_synced ? inventory_.revision() : 0)},
-                      {"hostname", parts_.hostname},
-                      {"lost", std::move(lost)}};
+  Value request{{"since", static_cast<std::int64_t>(is_synced ? inventory_.revision() : 0)},
+                {"hostname", parts_.hostname},
+                {"lost", std::move(lost)}};
+  if (!issuer_.empty()) request.set("issuer", issuer_);
   is_requesting_ = true;
   poll_at_ = now + poll_interval + spacing();
   parts_.peers.request(

@@ -15,6 +15,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "access/inventory.hpp"
@@ -22,6 +23,7 @@
 #include "base/clock.hpp"
 #include "base/executor.hpp"
 #include "base/log.hpp"
+#include "fleet/control_store.hpp"
 #include "fleet/peers.hpp"
 #include "fleet/table_signer.hpp"
 #include "state/state_dir.hpp"
@@ -38,6 +40,7 @@ struct LabelChange {
 class InventorySync {
  public:
   static constexpr std::string_view changed_event = "inventory";
+  static constexpr std::string_view shared_name = "inventory";  ///< in the ControlStore
   /// Bounds how wrong "last seen" is after a crash of this node.
   static constexpr std::chrono::minutes save_interval{5};
   static constexpr std::chrono::seconds poll_interval{60}, retry_pause{2};
@@ -61,6 +64,7 @@ class InventorySync {
     std::function<TableSigner()> signer{};           ///< for labels; not called before `seed`
     std::function<AccessTablePtr()> access_table{};  ///< null until it has been read
     Executor* loop = nullptr;                        ///< required with `signer` on a worker
+    ControlStore* store = nullptr;
   };
 
   explicit InventorySync(Parts parts) : parts_(std::move(parts)) { inventory_.use_notary(notary()); }
@@ -81,7 +85,11 @@ class InventorySync {
     if (hostname != parts_.hostname) poll_at_ = {};
     parts_.hostname = hostname;
   }
-  /// A standby follows the writer as a worker does, until it becomes the writer.
+  /// The same for the key hash of the CA that has issued this node's certificate, once the CA is being replaced.
+  void set_issuer(const std::string& issuer) {
+    if (std::exchange(issuer_, issuer) != issuer) poll_at_ = {};
+  }
+  /// Another coordinator follows the writer as a worker does, until it becomes the writer.
   void set_coordinator(bool is_writer) noexcept { parts_.is_coordinator = is_writer; }
   /// Writes the file; a failure becomes the `problem`, and `tick` tries again.
   void save();
@@ -91,6 +99,11 @@ class InventorySync {
   [[nodiscard]] ClusterViewPtr view() const;
   /// What an administrator has to fix; empty: nothing.
   [[nodiscard]] std::string problem() const;
+
+  /// For the ControlStore. It does not change as long as only time passes.
+  [[nodiscard]] std::string shared_document() const { return shared_text_of(inventory_); }
+  /// Takes over the `shared_document` of the writer.
+  [[nodiscard]] Result<void> adopt(std::string_view document);
 
   /// On a worker: stores the labels that the coordinator has sent for this machine.
   [[nodiscard]] Result<void> take_own_labels(const Value& document);
@@ -102,11 +115,14 @@ class InventorySync {
   /// Returns {"node_id", "labels", "changed", "warning"?} for each machine. node_not_found; invalid_params for too many
   /// labels.
   [[nodiscard]] Result<Array> change_labels(const LabelChange& change);
+  /// Signs all labels again, with the current CA.
+  [[nodiscard]] Result<void> sign_labels_again();
   /// The response to the request of a worker.
   [[nodiscard]] Result<Value> exchange(const std::string& worker, const Value& request);
 
  private:
   [[nodiscard]] LabelNotary notary() const;
+  [[nodiscard]] static std::string shared_text_of(const Inventory& inventory);
   [[nodiscard]] Result<void> write(const Inventory& inventory);
   [[nodiscard]] Result<void> commit(Inventory changed);
   void observe();
@@ -127,13 +143,13 @@ class InventorySync {
   mutable AccessTablePtr view_table_;  // its epochs decide which labels count
   bool is_unsaved_ = false;
   bool is_from_earlier_release_ = false;  // the file that `load` has read
-  std::string save_error_;
+  std::string save_error_, issuer_;
   Instant saved_at_{};
 
   std::uint64_t announced_revision_ = 0;  // on the coordinator
   Instant announced_at_{};
 
-  std::string synced_instance_;  // on a worker: the start of the coordinator that the revision belongs to
+  std::string synced_instance_;  // on a worker: the writer and its term, to which the revision belongs
   std::vector<Machine> lost_;    // what the coordinator lacks
   bool is_requesting_ = false;
   Instant poll_at_{}, not_before_{};

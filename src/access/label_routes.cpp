@@ -124,7 +124,7 @@ void add_label_routes(NodeContext& node, InventorySync* inventory) {
   // clang-format off
   node.add_routes({
       {.verb = "POST", .pattern = "/admin/labels", .handler = std::bind_front(&change_labels, std::ref(node), inventory),
-       .policy = policies::manage_nodes,
+       .policy = policies::manage_nodes, .needs_writer = true,
        .doc = {.id = "changeLabels", .tag = "Administration", .summary = "Set and remove labels of machines",
                .description = "The change applies to all machines in `nodes`, or to none if it is refused for one of "
                               "them. `GET /cluster/nodes` shows the labels.",

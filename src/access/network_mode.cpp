@@ -40,7 +40,7 @@ Result<void> check_only_coordinator(const StateDir& state, const CaFiles& ca) {
   if (!ca.private_key)
     return fail(Errc::invalid_params, "this machine belongs to a cluster in which it is not a coordinator",
                 Value{{"hint",
-                       "start this node with 'p2p_admin worker'. To make it the standby coordinator, add "
+                       "start this node with 'p2p_admin worker'. To make it a coordinator, add "
                        "--coord HOST:PORT and "
                        "--join-token with a token from 'p2p_admin token join --coordinator'. For a separate "
                        "cluster, use another --state-dir"}});

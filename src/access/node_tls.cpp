@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "net/host_port.hpp"
+#include "pki/ca_bundle.hpp"
 #include "pki/certificate_request.hpp"
 #include "state/machine_traits.hpp"
 #include "state/network_files.hpp"
@@ -61,20 +62,57 @@ Result<NodeTls> NodeTls::open(const StateDir& state, CertificateIdentity self,
 Result<void> NodeTls::load_ca(const StateDir& state) {
   Result<CaFiles> files = read_ca(state);
   if (!files) return fail(std::move(files.error()));
-  const Result<CaValidity> validity = read_ca_validity(files->certificate);
+  const std::vector<std::string> all = split_certificates(files->certificate);
+  const Result<CaValidity> validity = read_ca_validity(all.back());
   if (!validity) return fail(validity.error());
   if (files->private_key) {
-    Result<ClusterCa> loaded = ClusterCa::load(files->certificate, std::move(*files->private_key));
-    if (!loaded) return fail(std::move(loaded.error()));
-    ca_ = *std::move(loaded);
+    Result<ClusterCa> first = ClusterCa::load(all.front(), std::move(*files->private_key));
+    if (!first) return fail(std::move(first.error()));
+    Result<Secret> next_key = all.size() > 1 ? state.read(next_ca_key_file) : fail(Errc::not_found, "");
+    Result<ClusterCa> next =
+        next_key ? ClusterCa::load(all.back(), *std::move(next_key)) : fail(next_key.error());
+    outgoing_ca_ = next ? std::optional(first->clone()) : std::nullopt;
+    ca_ = next ? *std::move(next) : *std::move(first);
   }
   ca_certificate_ = std::move(files->certificate);
+  newest_ca_ = public_key_hash(all.back()).value_or("");
   ca_validity_ = *validity;
   return {};
 }
 
+/// Another node of this directory may have taken the same step, or a later one.
+Result<void> NodeTls::trust(const StateDir& state, const std::string& certificates) {
+  if (auto loaded = load_ca(state); !loaded) return loaded;
+  const Result<Secret> retired = state.read(retired_ca_file);
+  const std::string past(retired ? retired->reveal() : "");
+  if (is_later_bundle(certificates, ca_certificate_, past)) {
+    if (auto written = write_bundle(state, certificates, past); !written) return written;
+    if (auto loaded = load_ca(state); !loaded) return loaded;
+  }
+  return use(split_certificates(certificate_).front());
+}
+
+/// The key in tls/ca.key always belongs to the first certificate.
+Result<void> NodeTls::write_bundle(const StateDir& state, const std::string& certificates,
+                                   std::string retired) const {
+  const std::vector<std::string> keys = ca_key_hashes(certificates);
+  std::vector<FileChange> files;
+  if (ca_ && !has_ca_key(split_certificates(ca_certificate_).front(), keys.front())) {
+    if (ca_->key_hash() != keys.front())
+      return fail(Errc::unavailable,
+                  "this coordinator has missed the key of the new CA; remove it, and let it join again");
+    files.push_back({std::string(ca_key_file), ca_->private_key().clone()});
+    files.push_back({std::string(next_ca_key_file), std::nullopt});
+  }
+  files.push_back({std::string(ca_certificate_file), Secret(std::string(certificates))});
+  for (const std::string& each : split_certificates(ca_certificate_))
+    if (std::ranges::count(keys, public_key_hash(each).value_or("")) == 0) retired += each;
+  if (!retired.empty()) files.push_back({std::string(retired_ca_file), Secret(std::move(retired))});
+  return state.write_together(files);
+}
+
 Result<void> NodeTls::renew_ca(const StateDir& state, WallTime now) {
-  if (!ca_validity_.is_renewal_due(now)) return {};
+  if (!ca_validity_.is_renewal_due(now) || split_certificates(ca_certificate_).size() > 1) return {};
   // Another node of this directory may have renewed it.
   if (auto loaded = load_ca(state); !loaded || !ca_validity_.is_renewal_due(now)) return loaded;
   const Result<ClusterCa> next = ca_->renewed(now);
@@ -84,7 +122,8 @@ Result<void> NodeTls::renew_ca(const StateDir& state, WallTime now) {
 }
 
 bool NodeTls::is_due(WallTime now) const {
-  return is_renewal_due(info_, now) || ca_validity_.is_renewal_due(now);
+  return is_renewal_due(info_, now) || ca_validity_.is_renewal_due(now) ||
+         (issuer_ != newest_ca_ && !lacks_newest_key());
 }
 
 Result<void> NodeTls::issue(const StateDir& state, const std::vector<std::string>& hosts, WallTime now) {
@@ -112,6 +151,7 @@ Result<void> NodeTls::use(const std::string& certificate) {
   if (!client) return fail(std::move(client.error()));
   info_ = *std::move(info);
   certificate_ = own.chain;
+  issuer_ = issuer_in(ca_certificate_, certificate);
   server_ = *std::move(server);
   client_ = *std::move(client);
   return {};
@@ -175,7 +215,9 @@ Result<void> NodeTls::renewed(const StateDir& state, const std::string& certific
   if (info->identity != self_)
     return fail(Errc::invalid_params,
                 "the certificate is for " + info->identity.uri() + ", not " + self_.uri());
-  if (!ca_certificate.empty() && ca_certificate != ca_certificate_) {
+  const bool is_in_rotation =
+      split_certificates(ca_certificate_).size() > 1 && !issuer_in(ca_certificate_, certificate).empty();
+  if (!ca_certificate.empty() && ca_certificate != ca_certificate_ && !is_in_rotation) {
     if (!is_same_ca(ca_certificate_, ca_certificate))
       return fail(Errc::invalid_params,
                   "the renewed certificate is not used, because the coordinator sent it with a CA "

@@ -45,12 +45,24 @@ class NodeTls {
   [[nodiscard]] Result<CertificateIdentity> identify(const TlsPeer& peer) const;
 
   [[nodiscard]] const CertificateIdentity& self() const noexcept { return self_; }
+  /// All CAs that this node trusts (pki/ca_bundle.hpp).
   [[nodiscard]] const std::string& ca_certificate() const noexcept { return ca_certificate_; }
   [[nodiscard]] const CertificateInfo& certificate() const noexcept { return info_; }
   [[nodiscard]] const CaValidity& ca_validity() const noexcept { return ca_validity_; }
-  /// Null unless this node shares its state directory with the coordinator.
+  /// The newest CA whose key this node has. Null unless it shares its state directory with a coordinator.
   [[nodiscard]] const ClusterCa* ca() const noexcept { return ca_ ? &*ca_ : nullptr; }
-  /// Whether the dates of this node's certificate, or of the CA's, call for a new one.
+  /// During a rotation: the CA that `ca` replaces. Otherwise null.
+  [[nodiscard]] const ClusterCa* outgoing_ca() const noexcept {
+    return outgoing_ca_ ? &*outgoing_ca_ : nullptr;
+  }
+  /// The key hashes of the CA of this node's certificate, and of the newest CA.
+  [[nodiscard]] const std::string& issuer() const noexcept { return issuer_; }
+  [[nodiscard]] const std::string& newest_ca() const noexcept { return newest_ca_; }
+  /// During a rotation: this node has the key of the old CA, but not yet that of the new one.
+  [[nodiscard]] bool lacks_newest_key() const noexcept { return ca_ && ca_->key_hash() != newest_ca_; }
+  /// Reads the files of the CA again, and trusts `certificates` instead if they belong to a later step of a rotation. Changes server().
+  [[nodiscard]] Result<void> trust(const StateDir& state, const std::string& certificates);
+  /// Whether the dates of this node's certificate or of the CA's, or a new CA, call for a new one.
   [[nodiscard]] bool is_due(WallTime now) const;
   [[nodiscard]] RenewalSchedule& schedule() noexcept { return schedule_; }
   /// What browsers get instead of the cluster's certificate; null: nothing else. Changes server().
@@ -71,14 +83,16 @@ class NodeTls {
  private:
   NodeTls() = default;
   [[nodiscard]] Result<void> load_ca(const StateDir& state);
+  [[nodiscard]] Result<void> write_bundle(const StateDir& state, const std::string& certificates,
+                                          std::string retired) const;
   [[nodiscard]] Result<void> renew_ca(const StateDir& state, WallTime now);
   [[nodiscard]] Result<void> use(const std::string& certificate);
   [[nodiscard]] Result<TlsServerPtr> make_server(const TlsCertificate& own,
                                                  const TlsCertificate* others) const;
 
   CertificateIdentity self_;
-  std::string ca_certificate_;
-  std::optional<ClusterCa> ca_;  // only on a coordinator
+  std::string ca_certificate_, newest_ca_, issuer_;
+  std::optional<ClusterCa> ca_, outgoing_ca_;  // only on a coordinator
   std::uint64_t epoch_ = 0;
   Secret private_key_;
   CertificateInfo info_;

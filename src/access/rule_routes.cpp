@@ -247,7 +247,7 @@ std::vector<Route> rule_routes(AccessControl* control) {
                .parameters = {{"user", "user_name"}}, .response = rule_list_schema,
                .errors = {Errc::not_found, Errc::unavailable}}},
       {.verb = "POST", .pattern = "/admin/rules", .handler = bound(&add_rule, control),
-       .policy = policies::manage_access, .accepts_idempotency_key = true,
+       .policy = policies::manage_access, .needs_writer = true, .accepts_idempotency_key = true,
        .doc = {.id = "addRule", .tag = "Access", .summary = "Allow a user one action on some machines",
                .description = "`added` is false after a dry run, and when the user has this rule already.",
                .body = R"({"type": "object", "required": ["user", "action"], "properties": {
@@ -260,7 +260,7 @@ std::vector<Route> rule_routes(AccessControl* control) {
                .errors = {Errc::invalid_params, Errc::not_found, Errc::conflict, Errc::unavailable,
                           Errc::audit_unavailable}}},
       {.verb = "DELETE", .pattern = "/admin/rules/{id}", .handler = bound(&remove_rule, control),
-       .policy = policies::manage_access,
+       .policy = policies::manage_access, .needs_writer = true,
        .doc = {.id = "removeRule", .tag = "Access", .summary = "Remove a rule and stop the running calls, jobs and sessions that it allowed",
                .parameters = {{"id", "rule_id"}}, .response = rule_change_schema,
                .errors = {Errc::not_found, Errc::unavailable, Errc::audit_unavailable}}},

@@ -11,6 +11,8 @@ void respond_token(ApiContext& api, const Request& request, HttpExchange& exchan
   Value response = token_response(grant, token);
   if (const auto& addresses = api.node.leadership().addresses(); !addresses.empty())
     response.set("coordinators", Array(addresses.begin(), addresses.end()));
+  if (const TableSigner& signer = api.node.leadership().signer(); signer.ca != nullptr)
+    response.set("ca_certificates", *signer.ca_certificate);
   respond_json(api, request, exchange, response);
 }
 

@@ -124,10 +124,11 @@ TEST_F(AccessMerge, what_a_spent_token_has_granted_after_a_restore_is_ended) {
 
 TEST_F(AccessMerge, a_standby_that_was_promoted_stays_the_writer_whatever_the_earlier_writer_did) {
   const auto with_standby = [](const char* id) {
-    return
-        [=](AccessTable& table) { return table.add_standby({"hub", "10.0.0.1:8001"}, id, "10.0.0.2:8001"); };
+    return [=](AccessTable& table) {
+      return table.add_coordinator({"hub", "10.0.0.1:8001"}, id, "10.0.0.2:8001");
+    };
   };
-  const auto promoting = [](AccessTable& table) { return table.promote_standby("hub2", backup_day); };
+  const auto promoting = [](AccessTable& table) { return table.recover_with("hub2", backup_day); };
   const AccessTable both = changed(backup, "first", with_standby("hub2"));
   const AccessTable promoted = changed(both, "second", promoting);
   AccessTable earlier = changed(both, "first", removing("eve"));

@@ -332,6 +332,13 @@ Result<void> AccessTable::spend_token(SpentToken spent) {
   return {};
 }
 
+void AccessTable::mark_moved(const std::string& public_key) {
+  std::erase_if(authority.moved_keys, [&](const std::string& key) {
+    return key == public_key || find_user_of_key(key) == nullptr;
+  });
+  if (authority.is_rotating()) authority.moved_keys.push_back(public_key);
+}
+
 void AccessTable::drop_expired(WallTime now) {
   drop_oldest_expired(revoked_tokens, &RevokedToken::id, now);
   drop_oldest_expired(revoked_subjects, &RevokedSubject::subject, now);

@@ -117,20 +117,33 @@ struct AccessTable {
     std::string node_id;
     std::string address;  ///< IP:PORT
     std::uint64_t epoch =
-        0;  ///< of its certificates when it joined; it stops being a standby when they are revoked
+        0;  ///< of its certificates when it joined; it stops being a coordinator when they are revoked
     bool operator==(const Coordinator&) const = default;
   };
-  /// The coordinators of a cluster that has, or has had, a standby.
+  /// The coordinators of a cluster that has, or has had, more than one.
   struct Roster {
-    static constexpr std::size_t max_members = 2;
-    std::uint64_t term = 0;    ///< how often a standby has become the writer
+    static constexpr std::size_t max_members = 5, min_for_etcd = 3;
+    std::uint64_t term = 0;    ///< how often a coordinator has replaced all others (`recover_with`)
     std::uint64_t serial = 0;  ///< counts all changes
-    std::vector<Coordinator>
-        members{};  ///< the writer first. Empty: any coordinator with the CA's key is the writer
+    /// The writer first. Empty: any coordinator with the CA's key is the writer.
+    std::vector<Coordinator> members{};
+    std::string group{};           ///< names their etcd group; a new one each time that they grow to three
+    bool is_group_active = false;  ///< false: etcd is still starting, and the files of the writer count
 
     [[nodiscard]] bool is_newer_than(const Roster& other) const noexcept {
       return term != other.term ? term > other.term : serial > other.serial;
     }
+  };
+
+  /// The CAs that nodes trust, once the cluster's first one is being replaced.
+  struct Authority {
+    std::uint64_t serial = 0;    ///< counts the beginnings and ends of rotations
+    std::string certificates{};  ///< as in pki/ca_bundle.hpp
+    /// The version of the table that began the current rotation; 0: there is none.
+    std::uint64_t rotating_since = 0;
+    std::vector<std::string> moved_keys{};  ///< the login keys whose machines have saved `certificates`
+
+    [[nodiscard]] bool is_rotating() const noexcept { return rotating_since != 0; }
   };
 
   std::uint64_t version = 0;
@@ -146,9 +159,13 @@ struct AccessTable {
   std::vector<std::string> gossip_keys{};  ///< 1 to 3 keys of 32 bytes; the first encrypts. Secret
   std::vector<std::string> removed_rules{};
   Roster roster{};
+  Authority authority{};
 
   /// The members of the roster that have not been removed.
   [[nodiscard]] std::vector<Coordinator> coordinators() const;
+  [[nodiscard]] bool is_coordinator(std::string_view node_id) const;
+  /// Whether they are three or more, and so run etcd.
+  [[nodiscard]] bool uses_etcd() const;
 
   [[nodiscard]] const User* find_user(std::string_view name) const noexcept;
   /// The user with this public key.
@@ -195,10 +212,15 @@ struct AccessTable {
   [[nodiscard]] Result<void> revoke_subject(const std::string& subject, WallTime now);
   [[nodiscard]] Result<void> remove_node(const std::string& node_id, WallTime now);
   [[nodiscard]] Result<void> spend_token(SpentToken spent);
-  /// conflict when there is another standby.
-  [[nodiscard]] Result<void> add_standby(Coordinator writer, const std::string& node_id, std::string address);
-  /// Makes this standby the writer, and removes the other coordinators from the cluster. conflict when it is no standby.
-  [[nodiscard]] Result<void> promote_standby(const std::string& node_id, WallTime now);
+  /// conflict when there is no room for it at the moment.
+  [[nodiscard]] Result<void> add_coordinator(Coordinator writer, const std::string& node_id,
+                                             std::string address);
+  /// Puts the coordinator that the others have elected first.
+  [[nodiscard]] Result<void> make_writer(const std::string& node_id);
+  /// Makes this coordinator the only one, and removes the others from the cluster.
+  [[nodiscard]] Result<void> recover_with(const std::string& node_id, WallTime now);
+  /// During a rotation of the CA: the machine with this login key trusts the new one.
+  void mark_moved(const std::string& public_key);
   /// As `remove_user`, `revoke_subject` and `remove_node`, but without limits, since a merge cannot refuse.
   void end_user(const std::string& name, WallTime now);
   void end_tokens_of(const std::string& subject, WallTime now);

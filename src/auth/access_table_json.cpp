@@ -183,19 +183,44 @@ Value roster_value(const AccessTable::Roster& roster) {
     return Value{
         {"node_id", member.node_id}, {"address", member.address}, {"epoch", count_value(member.epoch)}};
   };
-  return {{"term", count_value(roster.term)},
-          {"serial", count_value(roster.serial)},
-          {"members", list_of(roster.members, row)}};
+  Value document{{"term", count_value(roster.term)},
+                 {"serial", count_value(roster.serial)},
+                 {"members", list_of(roster.members, row)}};
+  if (!roster.group.empty()) document.set("group", roster.group).set("group_active", roster.is_group_active);
+  return document;
+}
+
+Value authority_value(const AccessTable::Authority& authority) {
+  return {{"serial", count_value(authority.serial)},
+          {"certificates", authority.certificates},
+          {"rotating_since", count_value(authority.rotating_since)},
+          {"moved_keys", list_of(authority.moved_keys, encoded)}};
+}
+
+AccessTable::Authority read_authority(Reader& reader, const Value& authority) {
+  if (authority.is_null()) return {};
+  const Value& certificates = authority["certificates"];
+  reader.expect(certificates.is_string());
+  return {reader.count(authority["serial"]), reader.ok() ? certificates.as_string() : std::string(),
+          reader.count(authority["rotating_since"]),
+          reader.list<std::string>(authority, "moved_keys", AccessTable::max_users * AccessTable::max_keys,
+                                   [&](const Value& key) { return reader.key(key); })};
 }
 
 AccessTable::Roster read_roster(Reader& reader, const Value& roster) {
   using Coordinator = AccessTable::Coordinator;
   constexpr std::size_t max_listed = 16;  // leaves room for later releases
+  std::string group = roster["group"].is_null() ? std::string() : reader.text(roster, "group");
+  reader.expect(group.find_first_not_of("0123456789abcdefghijklmnopqrstuvwxyz-") ==
+                std::string::npos);  // it names a folder
   return {reader.count(roster["term"]), reader.count(roster["serial"]),
-          reader.optional_list<Coordinator>(roster, "members", max_listed, [&](const Value& row) {
-            return Coordinator{reader.text(row, "node_id"), reader.text(row, "address"),
-                               reader.count(row["epoch"])};
-          })};
+          reader.optional_list<Coordinator>(roster, "members", max_listed,
+                                            [&](const Value& row) {
+                                              return Coordinator{reader.text(row, "node_id"),
+                                                                 reader.text(row, "address"),
+                                                                 reader.count(row["epoch"])};
+                                            }),
+          std::move(group), roster["group_active"] == Value(true)};
 }
 
 User read_user(Reader& reader, const Value& row) {
@@ -260,6 +285,7 @@ Secret AccessTable::serialise() const {
                  {"token_keys", list_of(token_keys, key)},
                  {"gossip_keys", list_of(gossip_keys, encoded)}};
   if (!roster.members.empty()) document.set("coordinators", roster_value(roster));
+  if (authority.serial != 0) document.set("authority", authority_value(authority));
   return Secret(json::dump(document));
 }
 
@@ -298,6 +324,7 @@ Result<AccessTable> AccessTable::parse(std::string_view json) {
       });
   read_history(reader, *document, table);
   table.roster = read_roster(reader, (*document)["coordinators"]);
+  table.authority = read_authority(reader, (*document)["authority"]);
   table.token_keys = reader.list<VerificationKey>(*document, "token_keys", 8, [&](const Value& row) {
     return VerificationKey{reader.key(row["key"]), reader.optional_time(row, "until")};
   });

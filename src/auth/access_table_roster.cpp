@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "auth/access_table.hpp"
 
 namespace p2p {
@@ -13,22 +15,55 @@ std::vector<AccessTable::Coordinator> AccessTable::coordinators() const {
   return current;
 }
 
-Result<void> AccessTable::add_standby(Coordinator writer, const std::string& node_id, std::string address) {
-  const std::vector<Coordinator> current = coordinators();
-  if (current.size() == Roster::max_members && current.back().node_id != node_id)
+bool AccessTable::is_coordinator(std::string_view node_id) const {
+  return std::ranges::count(coordinators(), node_id, &Coordinator::node_id) > 0;
+}
+
+bool AccessTable::uses_etcd() const {
+  return !roster.group.empty() && coordinators().size() >= Roster::min_for_etcd;
+}
+
+Result<void> AccessTable::add_coordinator(Coordinator writer, const std::string& node_id,
+                                          std::string address) {
+  std::vector<Coordinator> members = coordinators();
+  const bool had_group = uses_etcd();
+  const bool is_repeated =
+      std::erase_if(members, [&](const Coordinator& each) { return each.node_id == node_id; }) > 0;
+  if (members.size() >= Roster::max_members)
+    return fail(
+        Errc::conflict,
+        fmt::format("the cluster already has {} coordinators, which is the limit", Roster::max_members),
+        Value{{"hint", "remove one first: p2p_admin coordinators rm NODE"}});
+  if (had_group && !roster.is_group_active && !is_repeated)
     return fail(Errc::conflict,
-                "the cluster already has the standby " + current.back().node_id + ", and can have only one",
-                Value{{"hint", "remove it first: p2p_admin coordinators rm " + current.back().node_id}});
-  roster.members = {std::move(writer), {node_id, std::move(address), node_epoch(node_id)}};
+                "the first three coordinators are still starting etcd, so no further one can join yet",
+                Value{{"hint", "try again when 'p2p_admin coordinators' shows 3 of 3"}});
+  std::erase_if(members, [&](const Coordinator& each) { return each.node_id == writer.node_id; });
+  members.insert(members.begin(), std::move(writer));
+  members.push_back({node_id, std::move(address), node_epoch(node_id)});
+  roster.members = std::move(members);
+  ++roster.serial;
+  if (had_group) return {};
+  roster.group =
+      roster.members.size() < Roster::min_for_etcd ? "" : fmt::format("{}-{}", last_writer(), version);
+  roster.is_group_active = false;
+  return {};
+}
+
+Result<void> AccessTable::make_writer(const std::string& node_id) {
+  std::vector<Coordinator> members = coordinators();
+  const auto own = std::ranges::find(members, node_id, &Coordinator::node_id);
+  if (own == members.end()) return fail(Errc::conflict, node_id + " is not a coordinator");
+  std::rotate(members.begin(), own, own + 1);
+  roster.members = std::move(members);
   ++roster.serial;
   return {};
 }
 
-Result<void> AccessTable::promote_standby(const std::string& node_id, WallTime now) {
+Result<void> AccessTable::recover_with(const std::string& node_id, WallTime now) {
   const std::vector<Coordinator> current = coordinators();
   const auto own = std::ranges::find(current, node_id, &Coordinator::node_id);
-  if (own == current.end() || own == current.begin())
-    return fail(Errc::conflict, node_id + " is not a standby coordinator");
+  if (own == current.end()) return fail(Errc::conflict, node_id + " is not a coordinator");
   for (const Coordinator& other : current) {
     if (other.node_id == node_id) continue;
     end_certificates_of(other.node_id, now);

@@ -246,6 +246,8 @@ struct P2PClient::Impl final : HttpResponseListener {
     settings.token = Secret((*document)["access_token"].as_string());
     has_fetched_token = true;
     if (settings.make_credential && settings.on_nodes) report_nodes();
+    if (const auto request = settings.follow_up ? settings.follow_up(*document, identity->uri) : std::nullopt)
+      (void)send_once(*request, {}, {});  // the next token brings it again
     return {};
   }
 
@@ -380,6 +382,14 @@ Result<std::unique_ptr<P2PClient>> P2PClient::make(Loop& loop, Settings settings
 
 P2PClient::P2PClient(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 P2PClient::~P2PClient() = default;
+
+Result<void> P2PClient::reconnect(Settings settings) {
+  if (impl_->cancelled) return fail(interrupted_error());
+  const Result<std::unique_ptr<P2PClient>> other = make(impl_->loop, std::move(settings));
+  if (!other) return fail(other.error());
+  impl_.swap((*other)->impl_);
+  return {};
+}
 
 Result<ClientResponse> P2PClient::send(ClientRequest request) { return impl_->send(request); }
 

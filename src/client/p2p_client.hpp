@@ -78,6 +78,8 @@ class P2PClient {
     /// Called with each token that was exchanged for a credential: the response of POST /auth/token, and the URI of the
     /// server.
     std::function<void(const Value& issued, const std::string& server)> on_token{};
+    /// With the same arguments: a request to send with the new token, if one is needed. Its result is ignored.
+    std::function<std::optional<ClientRequest>(const Value& issued, const std::string& server)> follow_up{};
     /// Called with GET /cluster/nodes after each such exchange: the nodes to which one may turn when this one is down.
     std::function<void(const Value& nodes)> on_nodes{};
     /// Connects to the coordinator when a node names it as the one for a request. The node may lie: check_server of the
@@ -99,6 +101,9 @@ class P2PClient {
   P2PClient(const P2PClient&) = delete;
   P2PClient& operator=(const P2PClient&) = delete;
   ~P2PClient();
+
+  /// Sends all following requests to another node. Errors as for `make`. Not to be called from a LineHandler.
+  [[nodiscard]] Result<void> reconnect(Settings settings);
 
   /// Sends a request and returns the response with any status. Errors: node_unreachable, timeout, cancelled.
   [[nodiscard]] Result<ClientResponse> send(ClientRequest request);

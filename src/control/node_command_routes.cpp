@@ -99,7 +99,7 @@ void add_node_command_routes(NodeContext& node, NodeCommands& commands) {
                .errors = {Errc::node_not_found, Errc::conflict, Errc::node_unreachable,
                           Errc::audit_unavailable}}},
       {.verb = "DELETE", .pattern = "/admin/nodes/{id}", .handler = bound(&forget, commands),
-       .policy = policies::manage_nodes,
+       .policy = policies::manage_nodes, .needs_writer = true,
        .doc = {.id = "forgetNode", .tag = "Administration", .summary = "Remove a node that is dead or has left from the inventory",
                .response = R"({"type": "object"})",
                .errors = {Errc::node_not_found, Errc::conflict, Errc::audit_unavailable}}},

@@ -100,14 +100,17 @@ class DeployFeature final : public Feature {
                 {.loaded = std::bind_front(&loaded_service, std::ref(node)),
                  .reload = std::bind_front(&reload_deployed, std::ref(node)),
                  .check_health = std::bind_front(&check_service_health, std::ref(node))}),
-        deployments_(node, keeper_) {
+        copies_(node, store, versions_.fetches()),
+        deployments_(node, keeper_, copies_) {
     add_deployment_routes(node, deployments_);
     add_package_routes(node, packages_);
     versions_.start();
   }
 
   void tick() override {
-    if (!node_.is_stopping) deployments_.tick();
+    if (node_.is_stopping) return;
+    deployments_.tick();
+    if (!node_.leadership.other_coordinators().empty()) copies_.keep(deployments_.packages());
   }
   void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) override {
     deployments_.cluster_changed(view);
@@ -129,6 +132,7 @@ class DeployFeature final : public Feature {
   PackageAccess packages_;
   PackageVersions versions_;
   ServiceKeeper keeper_;
+  PackageCopies copies_;
   Deployments deployments_;
 };
 

@@ -151,7 +151,7 @@ void add_deployment_routes(NodeContext& node, Deployments& deployments) {
                  "deployments": {"type": "array", "items": {"$ref": "#/components/schemas/Deployment"}},
                  "total": {"type": "integer"}}})"}},
       {.verb = "POST", .pattern = "/deployments", .handler = with_where(bound(&deploy, deployments)),
-       .policy = policies::deploy,
+       .policy = policies::deploy, .needs_writer = true,
        .doc = {.id = "deployService", .tag = "Administration",
                .summary = "Deploy a service to many nodes in batches",
                .description = "First upload the service's package (a tar archive of its folder) "
@@ -170,7 +170,7 @@ void add_deployment_routes(NodeContext& node, Deployments& deployments) {
                .parameters = {{"service", "deployed_service"}, {"follow", "followed_rollout"}},
                .response = "Deployment", .streams = true, .errors = {Errc::not_found}}},
       {.verb = "POST", .pattern = "/deployments/{service}/rollback", .handler = bound(&roll_back_deployment, deployments),
-       .policy = policies::deploy,
+       .policy = policies::deploy, .needs_writer = true,
        .doc = {.id = "rollBackDeployment", .tag = "Administration",
                .summary = "Roll back a service's last deployment",
                .description = "If a rollout is unfinished, it is undone. Otherwise, if there are canary "
@@ -181,7 +181,7 @@ void add_deployment_routes(NodeContext& node, Deployments& deployments) {
                .parameters = {{"service", "deployed_service"}}, .response = "Deployment",
                .errors = {Errc::not_found, Errc::conflict, Errc::audit_unavailable}}},
       {.verb = "DELETE", .pattern = "/deployments/{service}", .handler = bound(&remove_deployment, deployments),
-       .policy = policies::deploy,
+       .policy = policies::deploy, .needs_writer = true,
        .doc = {.id = "removeDeployment", .tag = "Administration",
                .summary = "Remove a service from all nodes", .parameters = {{"service", "deployed_service"}},
                .response = "Deployment", .errors = {Errc::not_found, Errc::audit_unavailable}}},

@@ -48,9 +48,10 @@ std::string_view Deployments::folder_in(const ClusterMember& member) {
   return dot == tag.npos ? std::string_view() : tag.substr(dot + 1);
 }
 
-Deployments::Deployments(NodeContext& node, ServiceKeeper& keeper)
+Deployments::Deployments(NodeContext& node, ServiceKeeper& keeper, PackageCopies& copies)
     : node_(node),
       keeper_(keeper),
+      copies_(copies),
       folder_(folder_mark(node.config.services_dir)),
       store_(node.state, "deployments.json", deployments_spec.format, node.leadership.signer(),
              "the table of deployments is full; remove a deployment that you no longer need with p2p_admin "
@@ -59,6 +60,28 @@ Deployments::Deployments(NodeContext& node, ServiceKeeper& keeper)
       reports_(node.peers) {
   table_.set_tag_suffix(folder_);
   table_.on_change([this](bool) { table_changed(); });
+  share_table();
+}
+
+void Deployments::share_table() {
+  constexpr const char* name = "deployments";
+  constexpr std::uint64_t versions_to_skip = 1000;  // more than a writer that was cut off has made
+  const auto read = [this] {
+    refresh_table();
+    return std::string(store_.document());
+  };
+  const auto apply = [this](std::string_view text) {
+    const Result<bool> accepted = table_.accept(text);
+    return accepted ? Result<void>() : fail(accepted.error());
+  };
+  const auto reissue = [this] {
+    return table_.commit([](DeploymentTable& table) {
+      table.version += versions_to_skip;
+      return Result<void>();
+    });
+  };
+  store_.share(node_.leadership.store(), name);
+  node_.leadership.store().add(name, {read, apply, reissue});
 }
 
 void Deployments::tick() {
@@ -101,6 +124,7 @@ std::vector<std::string> Deployments::packages() const {
 }
 
 bool Deployments::is_deployed(std::string_view node, std::string_view package) const {
+  if (std::ranges::count(node_.leadership.coordinators(), node) > 0) return true;  // they keep copies
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const member = view->find(node);
   if (member == nullptr) return false;
@@ -211,9 +235,16 @@ void Deployments::report(const std::string& from, std::uint64_t version, const s
 // ---------------------------------------------------------------- rollouts
 
 void Deployments::run_rollouts() {
-  if (is_asking_ || !std::ranges::any_of(table_.snapshot().deployments, &Deployment::is_rolling) ||
-      !node_.leadership.is_leader())
+  if (is_asking_ || !std::ranges::any_of(table_.snapshot().deployments, &Deployment::is_rolling)) return;
+  if (!node_.leadership.is_leader()) {
+    watches_.clear();  // should this node lead again, it watches the nodes' health anew
+    if (const ControlStore& store = node_.leadership.store(); store.is_shared())
+      stalled_ =
+          store.is_down()
+              ? "this node reaches no majority of the coordinators; rollouts continue when there is one"
+              : "";
     return;
+  }
   std::vector<std::string> nodes;
   for (const Deployment& deployment : table_.snapshot().deployments) {
     if (!deployment.is_rolling()) continue;
@@ -233,6 +264,7 @@ void Deployments::run_rollouts() {
 }
 
 void Deployments::advance_rollouts() {
+  if (node_.leadership.store().is_shared() && !node_.leadership.is_leader()) return;
   const Instant now = node_.clock.now();
   std::vector<Deployment> changed;
   for (Deployment deployment : table_.snapshot().deployments) {
@@ -264,6 +296,7 @@ void Deployments::advance_rollouts() {
 
 bool Deployments::save(const Store::Edit& edit) {
   const Result<void> saved = table_.commit(edit);
+  if (!saved && is_store_error(saved.error())) return false;  // the next writer continues
   const std::string why = saved ? "" : saved.error().message() + "; rollouts wait until it can be written";
   if (std::exchange(stalled_, why) != why && !saved) node_.log.error("Deploy", "{}", why);
   return saved.has_value();
@@ -313,7 +346,8 @@ Result<Value> Deployments::change(const std::string& service, const FleetNodes& 
     return {};
   };
   if (auto changed = table_.commit(edit); !changed)
-    return fail(changed.error().code(), changed.error().message() + "; no node was changed",
+    return fail(changed.error().code(),
+                changed.error().message() + (is_store_error(changed.error()) ? "" : "; no node was changed"),
                 changed.error().detail());
   ask_all({}, [] {});  // tells them the new version
   Value page = deployment_page(*table_.snapshot().find(service), nodes);
@@ -339,19 +373,25 @@ void Deployments::deploy(const Value& body, const Caller& by, Done done) {
     return done(fail(Errc::forbidden,
                      "package: the same files were already deployed as another service, so deploying them "
                      "under this name requires the admin role; ask an administrator to deploy them"));
-  auto begin = [this, request = *read, by, done = std::move(done)](const ServiceReport& own) mutable {
+  const auto respond = std::make_shared<Done>(std::move(done));
+  auto begin = [this, request = *read, by, respond](const ServiceReport& own) {
     const FleetNodes nodes = fleet(&own);
     if (auto checked = request.is_canary ? check_canaries_survive(nodes) : Result<void>(); !checked)
-      return done(fail(checked.error()));
+      return (*respond)(fail(checked.error()));
     const Author author{by.subject, rfc3339(node_.clock.wall())};
-    done(change(request.service, nodes, request.is_dry_run, by, [&](const Deployment* current) {
+    (*respond)(change(request.service, nodes, request.is_dry_run, by, [&](const Deployment* current) {
       Result<Deployment> next = plan_deployment(current, request, nodes, author);
       if (next && by.role != Role::admin) pin_to_planned_nodes(*next);
       return next;
     }));
   };
-  ask_all(read->service, [this, service = read->service, begin = std::move(begin)]() mutable {
-    report_one(service, std::move(begin));
+  auto ask = [this, service = read->service, begin = std::move(begin)]() mutable {
+    ask_all(service,
+            [this, service, next = std::move(begin)]() mutable { report_one(service, std::move(next)); });
+  };
+  if (read->is_dry_run) return ask();
+  copies_.secure(read->package, [respond, ask = std::move(ask)](const Result<void>& secured) mutable {
+    secured ? ask() : (*respond)(fail(secured.error()));
   });
 }
 

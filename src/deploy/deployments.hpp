@@ -17,6 +17,7 @@
 
 #include "deploy/fleet.hpp"
 #include "deploy/node_reports.hpp"
+#include "deploy/package_copies.hpp"
 #include "deploy/rollout.hpp"
 #include "deploy/service_keeper.hpp"
 #include "feature/feature.hpp"
@@ -29,7 +30,7 @@ class Deployments {
  public:
   using Done = NodeDone;
 
-  Deployments(NodeContext& node, ServiceKeeper& keeper);
+  Deployments(NodeContext& node, ServiceKeeper& keeper, PackageCopies& copies);
 
   /// Once a second.
   void tick();
@@ -61,6 +62,7 @@ class Deployments {
   [[nodiscard]] std::string unstored_problem() const;
   /// As ServiceKeeper::report. Of a folder that was put there by hand it also tells the package that it would make.
   void report_one(const std::string& service, std::move_only_function<void(ServiceReport)> done);
+  void read_known(const std::string& service, Done done);
   void ask_all(const std::string& also, Job done);
   [[nodiscard]] Result<void> check_canaries_survive(const FleetNodes& nodes) const;
   /// Stores what `plan` makes, unless it is a dry run, and returns its page.
@@ -71,6 +73,7 @@ class Deployments {
   /// Reads the table's file if it has changed, and returns whether the table has. Requests begin with this: in local mode
   /// another node may have written the file since the last `tick`.
   bool refresh_table();
+  void share_table();
   void table_changed();
   void keep_services();
   void run_rollouts();
@@ -83,6 +86,7 @@ class Deployments {
 
   NodeContext& node_;
   ServiceKeeper& keeper_;
+  PackageCopies& copies_;
   const std::string folder_;  // the same on all nodes with this services folder, and on no others
   Store store_;
   ReplicatedTable<Store> table_;

@@ -79,6 +79,15 @@ std::vector<FeatureProblem> Deployments::problems() const {
 }
 
 void Deployments::read(const std::string& service, Done done) {
+  ControlStore& store = node_.leadership.store();
+  if (service.empty() || table_.snapshot().find(service) != nullptr || !store.has_majority())
+    return read_known(service, std::move(done));
+  // Another coordinator may have created it a moment ago.
+  store.catch_up(
+      [this, service, done = std::move(done)](bool) mutable { read_known(service, std::move(done)); });
+}
+
+void Deployments::read_known(const std::string& service, Done done) {
   refresh_table();
   if (!service.empty() && table_.snapshot().find(service) == nullptr)
     return done(fail(no_deployment(service)));

@@ -6,8 +6,10 @@
 
 namespace p2p {
 
-void PackageFetches::get(const std::string& hash, Done done) {
-  fetches_[hash].waiting.push_back(std::move(done));
+void PackageFetches::get(const std::string& hash, Done done, const std::string& holder) {
+  Fetch& fetch = fetches_[hash];
+  fetch.waiting.push_back(std::move(done));
+  if (!holder.empty()) fetch.holder = holder;
   start_next();
 }
 
@@ -18,6 +20,7 @@ void PackageFetches::start_next() {
     fetch.running = true;
     ++running;
     fetch.nodes = network_.nodes();
+    if (std::erase(fetch.nodes, fetch.holder) > 0) fetch.nodes.insert(fetch.nodes.begin(), fetch.holder);
     look(hash);
   }
 }

@@ -36,8 +36,8 @@ class PackageFetches {
       : loop_(loop), store_(std::move(store)), network_(std::move(network)) {}
 
   /// `done` runs in a later turn, when the package is in the store. Errors: not_found when no node has it; unavailable
-  /// when some cannot be reached, or the disk is full.
-  void get(const std::string& hash, Done done);
+  /// when some cannot be reached, or the disk is full. `holder`: the node to try first, if one is known to have it.
+  void get(const std::string& hash, Done done, const std::string& holder = {});
 
  private:
   struct Fetch {
@@ -45,6 +45,7 @@ class PackageFetches {
     std::vector<std::string> nodes;  // not tried yet; the first one is being read from
     std::uint64_t begun_at = 0;      // the bytes before came from elsewhere
     Result<void> problem{};          // with a node that may have the package
+    std::string holder{};
     bool running = false;
   };
   void start_next();

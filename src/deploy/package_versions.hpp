@@ -40,6 +40,7 @@ class PackageVersions final : public ServiceVersions {
 
   /// Finishes what a crash has interrupted. Reads the disk on this thread, once.
   void start();
+  [[nodiscard]] PackageFetches& fetches() noexcept { return fetches_; }
 
   void install(std::string service, std::string package, bool replace, Done done) override;
   void restore(std::string service, std::string package, Restored done) override;

@@ -5,13 +5,19 @@
 namespace p2p {
 
 bool Leadership::is_writer() const {
-  return signer_.may_sign() && !has_resigned_ &&
-         (coordinators_.empty() || coordinators_.front() == peers_.self());
+  if (!signer_.may_sign() || has_resigned_) return false;
+  return store_->is_shared() ? store_->may_write()
+                             : coordinators_.empty() || coordinators_.front() == peers_.self();
 }
 
 bool Leadership::is_standby() const {
   return signer_.may_sign() && !has_resigned_ && !is_writer() &&
          std::ranges::count(coordinators_, peers_.self()) > 0;
+}
+
+std::vector<std::string> Leadership::other_coordinators() const {
+  std::vector<std::string> others = coordinators_;
+  return signer_.may_sign() && std::erase(others, peers_.self()) > 0 ? others : std::vector<std::string>();
 }
 
 bool Leadership::is_leader() const {
@@ -36,6 +42,7 @@ Error Leadership::not_leader() const {
   if (signer_.may_sign() && !is_standby())
     return Error(Errc::unavailable, self + " is no longer a coordinator of this cluster")
         .with("hint", "connect to the current coordinator: --coord HOST:PORT");
+  if (store_->is_shared()) return store_->refusal();
   Error error(Errc::unavailable, is_standby()
                                      ? "only the writer " + coordinators_.front() + " can do this, and " +
                                            self + " is its standby"

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -97,12 +98,14 @@ void Replication::tick() {
   cluster_changed(*peers_.members());
 }
 
-/// The node with the newest table, or the coordinator if its table is another one than this node's. The coordinator comes
-/// first, since the version that another node announces may be false.
+/// The node with the newest table, or the coordinator if its table is another one than this node's. Coordinators come
+/// first, since the version that another node announces may be false, and among them the writer, which merges tables.
 const ClusterMember* Replication::choose_source(const ClusterView& view) const {
   const ClusterMember* source = nullptr;
   const auto rank = [this](const ClusterMember& member) {
-    return std::pair(member.role() == "coordinator", version_of(member));
+    const bool is_writer =
+        !leadership_.coordinators().empty() && member.id == leadership_.coordinators().front();
+    return std::tuple(is_writer, member.role() == "coordinator", version_of(member));
   };
   for (const ClusterMember& member : view.members()) {
     if (member.is_self || !member.is_living()) continue;

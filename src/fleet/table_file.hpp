@@ -11,6 +11,7 @@
 
 #include <sys/stat.h>
 
+#include "fleet/control_store.hpp"
 #include "fleet/table_signer.hpp"
 #include "fleet/table_store.hpp"
 #include "state/state_dir.hpp"
@@ -33,6 +34,12 @@ class TableFile final : public TableStore {
         when_full_(std::move(when_full)),
         format_(format),
         signer_(signer) {}
+
+  /// From now on `change` commits each version to `store` first.
+  void share(ControlStore& store, std::string name) {
+    store_ = &store;
+    name_ = std::move(name);
+  }
 
   [[nodiscard]] const Table& table() const noexcept { return table_; }
   [[nodiscard]] std::uint64_t version() const override { return table_.version; }
@@ -68,11 +75,13 @@ class TableFile final : public TableStore {
           signer_.ca == nullptr ? next.serialise() : format_.sign(*signer_.ca, next.serialise());
       if (!text) return fail(text.error());
       if (text->size() > format_.max_bytes) return fail(Errc::too_large, when_full_);
+      if (auto committed = store_ != nullptr ? store_->commit(name_, *text) : Result<void>(); !committed)
+        return fail(std::move(committed.error()));
       document = *std::move(text);
       return Secret(std::string(document));
     });
     if (written) use(std::move(next), document);
-    return written;
+    return store_ == nullptr || document.empty() ? written : store_->saved(name_, std::move(written));
   }
 
   [[nodiscard]] Result<bool> accept(std::string_view document) override {
@@ -127,6 +136,8 @@ class TableFile final : public TableStore {
   const std::string file_, when_full_;
   const TableFormat format_;
   const TableSigner signer_;
+  ControlStore* store_ = nullptr;
+  std::string name_;  // in the store
   Table table_;
   std::string document_;
   bool lacks_signature_ = false;

@@ -101,6 +101,7 @@ Value JobRecord::to_value(bool with_nodes) const {
       {"retry_of", request.body["retry_of"]},
       {"protocol_level", protocol_level}};
   request.add_mode(document);
+  if (takeovers > 0) document.set("takeovers", takeovers);
   if (!by.rules.empty()) document.set("rules", Array(by.rules.begin(), by.rules.end()));
   if (request.is_reboot()) document.set("timeout_ms", request.timeout().count());
   if (!with_nodes) return document;
@@ -130,6 +131,7 @@ Value JobRecord::to_saved() const {
   for (const JobNode& each : nodes) {
     Value row = each.to_value();
     if (each.lines > 0) row.set("lines", each.lines);
+    if (!each.instance.empty()) row.set("instance", each.instance);
     rows.push_back(std::move(row));
   }
   Value scopes = Value::array();
@@ -140,6 +142,7 @@ Value JobRecord::to_saved() const {
       .set("started_seconds", started_seconds)
       .set("cancelled", is_cancelled)
       .set("log_end", log_end)
+      .set("group", group)
       .set("caller", Value{{"subject", by.subject},
                            {"role", role_name(by.role)},
                            {"jti", by.jti},
@@ -163,6 +166,8 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   job.stopped_by = text_in(saved["stopped_by"]);
   job.is_cancelled = saved["cancelled"] == Value(true) || job.stopped_by == "cancel";
   job.log_end = unsigned_in(saved["log_end"]);
+  job.group = text_in(saved["group"]);
+  job.takeovers = unsigned_in(saved["takeovers"]);
   job.started_seconds = number_of(saved["started_seconds"]);
   job.status = static_cast<JobStatus>(index_of(job_statuses, saved["status"]));
   job.request = *std::move(request);
@@ -187,6 +192,7 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
     node.id = text_in(row["node_id"]);
     read_node(row, node);
     node.lines = unsigned_in(row["lines"]);
+    node.instance = text_in(row["instance"]);
     node.is_beside_job = row["beside_job"] == Value(true);
   }
   return job;
@@ -224,6 +230,12 @@ std::vector<std::size_t> JobRecord::apply_stop_rules() {
 
 void JobRecord::skip(JobNode& node) const {
   node.leave_out(stopped_by == "cancel" ? JobNodeStatus::cancelled : JobNodeStatus::skipped, {});
+}
+
+void JobRecord::give_up(JobNode& node, std::string_view why) {
+  node.status = JobNodeStatus::failed;
+  node.certainty = Certainty::unknown;
+  node.error = std::string("outcome unknown: ").append(why).append("; check the machine before you retry");
 }
 
 std::vector<std::size_t> JobRecord::due() const {

@@ -39,6 +39,7 @@ struct JobNode {
   bool has_dropped_output = false;  ///< part of its output never reached the job's log
   bool accepts_input = false;       ///< its command can be reached by a channel of the kind `input`
   bool is_beside_job = false;       ///< of a reboot: another node on the machine that stores the job
+  std::string instance{};           ///< of a shared job: the start of the node to which its command was sent
 
   [[nodiscard]] Value to_value() const;
   /// "ok", "failed", "not_run" or "unknown"; empty until it has ended.
@@ -61,6 +62,9 @@ struct JobRecord {
   bool is_cancelled = false;  ///< also when something else had stopped it before
   std::uint64_t log_end = 0;  ///< of its log when it was saved; a shorter log has lost rows in a crash
   std::vector<JobNode> nodes;
+  /// The ControlStore's group, as long as other coordinators could continue the job (shared_jobs.hpp).
+  std::string group;
+  std::uint64_t takeovers = 0;  ///< how often one has
 
   [[nodiscard]] Value to_value(bool with_nodes) const;
   /// The response to a dry run: the nodes, and in which batches they would begin.
@@ -73,6 +77,8 @@ struct JobRecord {
   std::vector<std::size_t> apply_stop_rules();
   /// Leaves out a node whose command has not started, because of `stopped_by`.
   void skip(JobNode& node) const;
+  /// Ends a node that this copy of the job has not started, although another copy may have.
+  static void give_up(JobNode& node, std::string_view why);
   /// The waiting nodes whose commands may start now.
   [[nodiscard]] std::vector<std::size_t> due() const;
   [[nodiscard]] bool is_over() const noexcept;
@@ -92,5 +98,11 @@ struct JobRecord {
     return request.is_reboot() && (node.id == node_id || node.is_beside_job);
   }
 };
+
+/// The node at which a job was started; empty when this is no id of a job.
+[[nodiscard]] inline std::string_view origin_of_job(std::string_view id) {
+  const auto mark = id.find('-');
+  return mark == id.npos ? std::string_view() : id.substr(mark + 1);
+}
 
 }  // namespace p2p

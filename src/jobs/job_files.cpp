@@ -45,7 +45,7 @@ void apply_log(JobRecord& job, const JobLog& log) {
         apply_logged_row(*row, job, outputs);
   }
   for (JobNode& node : job.nodes) {
-    if (log.begin() > 0 && !outputs.contains(node.id)) continue;
+    if (log.begin() > log.origin() && !outputs.contains(node.id)) continue;
     const LoggedOutput& logged = outputs[node.id];
     if (node.has_ended() && node.certainty != Certainty::lost) {
       node.has_dropped_output = node.has_dropped_output || logged.bytes < node.output_bytes;
@@ -76,11 +76,7 @@ bool give_up_waiting_nodes(JobRecord& job) {
   for (JobNode& node : job.nodes) {
     if (node.status != JobNodeStatus::waiting) continue;
     has_waiting = true;
-    node.status = JobNodeStatus::failed;
-    node.certainty = Certainty::unknown;
-    node.error =
-        "outcome unknown: the job was restored from a backup, and the command may have run since; check the "
-        "machine before you retry";
+    JobRecord::give_up(node, "the job was restored from a backup, and the command may have run since");
   }
   return has_waiting;
 }
@@ -168,8 +164,9 @@ Result<JobRecord> JobFiles::read_record(const std::string& id) const {
   return job;
 }
 
-std::shared_ptr<JobLog> JobFiles::new_log(const std::string& job) const {
-  return std::make_shared<JobLog>(path_, job);
+std::shared_ptr<JobLog> JobFiles::new_log(const std::string& job, std::uint64_t takeovers) const {
+  return std::make_shared<JobLog>(path_, job, std::vector<std::uint64_t>(),
+                                  takeovers * JobLog::positions_per_keeper);
 }
 
 Result<void> JobFiles::save(const std::string& job, const std::string& document) const {

@@ -35,7 +35,7 @@ class JobFiles {
   /// The oldest first. Records that cannot be read are reported in `log`.
   [[nodiscard]] std::vector<Loaded> load(Log& log) const;
 
-  [[nodiscard]] std::shared_ptr<JobLog> new_log(const std::string& job) const;
+  [[nodiscard]] std::shared_ptr<JobLog> new_log(const std::string& job, std::uint64_t takeovers = 0) const;
   /// Durable when it returns.
   [[nodiscard]] Result<void> save(const std::string& job, const std::string& document) const;
   void remove(const std::string& job, JobLog& log) const;

@@ -1,5 +1,7 @@
 #include "jobs/job_follow.hpp"
 
+#include <algorithm>
+
 #include <p2p/detail/attachment.hpp>
 
 #include "model/byte_rows.hpp"
@@ -7,7 +9,7 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds pause_before_retry{1};
+constexpr std::chrono::milliseconds pause_before_retry{1000};  // at the same node
 constexpr int max_job_retries = 60;  // one after another: a node that restarts is back by then
 
 /// The call and the stream that it feeds. `stream` is null once the client has gone.
@@ -33,7 +35,7 @@ class JobStream final : public FollowedStream, private RpcCall {
   void start() {
     CallRequest request;
     request.path = {"system", "read_job"};
-    request.target = query_.keeper;
+    request.target = query_.keepers.front();
     request.params = query_.params;
     request.caller = query_.caller;
     request.options = query_.options;
@@ -69,10 +71,12 @@ class JobStream final : public FollowedStream, private RpcCall {
     if (is_time_over) return later(&JobStream::start);
     const Errc code = result.error().code();
     error_ = Value{{"error", result.error().message()}, {"code", errc_name(code)}};
-    const bool is_final =
-        code == Errc::not_found || code == Errc::forbidden || code == Errc::method_not_found;
-    if (is_final || ++retries_ > max_job_retries) return later(&JobStream::end_with_error);
-    timer_ = loop().post_at(api_.clock.now() + pause_before_retry, [this] {
+    const bool is_final = (code == Errc::not_found && query_.keepers.size() == 1) ||
+                          code == Errc::forbidden || code == Errc::method_not_found;
+    const auto keepers = static_cast<int>(query_.keepers.size());
+    if (is_final || ++retries_ > max_job_retries * keepers) return later(&JobStream::end_with_error);
+    std::rotate(query_.keepers.begin(), query_.keepers.begin() + 1, query_.keepers.end());
+    timer_ = loop().post_at(api_.clock.now() + pause_before_retry / keepers, [this] {
       timer_ = 0;
       start();
     });

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "service_layer/api_context.hpp"
 #include "service_layer/http/followed_stream.hpp"
@@ -17,8 +18,9 @@ inline constexpr StreamKind job_streams{128,
                                         "which is the limit; try again when one has disconnected"};
 
 struct FollowedJob {
-  std::string job, keeper;  ///< the job, and the node that keeps it
-  Value params;             ///< of system.read_job
+  std::string job;
+  std::vector<std::string> keepers;  ///< the node that keeps it, and those that could take it over
+  Value params;                      ///< of system.read_job
   CallerPtr caller;
   std::string peer;
   CallOptions options{};

@@ -58,6 +58,7 @@ std::uint64_t size_of_rows(const std::string& path, std::uint64_t known_size) {
 JobLog::JobLog(std::filesystem::path folder, std::string job, std::vector<std::uint64_t> pieces,
                std::uint64_t known_end)
     : folder_(std::move(folder)), job_(std::move(job)), pieces_(std::move(pieces)) {
+  written_end_ = known_end - known_end % positions_per_keeper;
   if (pieces_.empty()) return;
   const std::uint64_t last = pieces_.back();
   written_end_ = last + size_of_rows(path_of(last).string(), known_end - std::min(known_end, last));

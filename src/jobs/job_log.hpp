@@ -22,6 +22,8 @@ class JobLog {
   static constexpr std::uint64_t piece_bytes = std::uint64_t{4} << 20;
   static constexpr std::uint64_t kept_bytes = std::uint64_t{33} << 20;  ///< 32 MiB of output and its rows
   static constexpr std::size_t max_row_bytes = std::size_t{2} << 20;
+  /// The log of a coordinator that takes a job over begins at the next multiple, so that its readers miss nothing.
+  static constexpr std::uint64_t positions_per_keeper = std::uint64_t{1} << 40;
 
   /// `pieces`: where the files begin that are there already, sorted. `known_end`: a position at which a row ends; if the
   /// files end there too, they need not be read.
@@ -40,6 +42,8 @@ class JobLog {
   /// earlier one; the nearer it is, the less has to be searched.
   [[nodiscard]] Result<Part> read(std::uint64_t after, std::uint64_t row_begin = 0) const;
 
+  /// Of the first row that was written.
+  [[nodiscard]] std::uint64_t origin() const { return end() / positions_per_keeper * positions_per_keeper; }
   /// Of the oldest row that is kept.
   [[nodiscard]] std::uint64_t begin() const;
   [[nodiscard]] std::uint64_t end() const;

@@ -31,7 +31,8 @@ Value with_position(std::uint64_t position, Value row) {
 JobReading::JobReading(std::shared_ptr<JobFeed> feed, system_service::JobQuery query)
     : feed_(std::move(feed)),
       query_(std::move(query)),
-      position_(static_cast<std::uint64_t>(std::max<std::int64_t>(0, query_.after))) {
+      position_(std::max(feed_->log->origin(),
+                         static_cast<std::uint64_t>(std::max<std::int64_t>(0, query_.after)))) {
   if (query_.follow)
     feed_->add_follower(this, query_.reader, position_);
   else if (!query_.reader.empty())

@@ -1,5 +1,5 @@
-// /jobs: commands on many nodes. A job is kept by the node where it was started, whose id is a part of the job's id; every
-// node passes requests for it on, as calls of the service `system` with the rights of the user.
+// /jobs: commands on many nodes. A job is kept by the node where it was started, whose id is a part of the job's id, or by a
+// coordinator that has taken it over. Every node passes requests for it on, as calls of the service `system` with the rights of the user.
 #include <algorithm>
 #include <functional>
 
@@ -12,11 +12,6 @@
 
 namespace p2p {
 namespace {
-
-std::string_view owner_of(std::string_view job) {
-  const auto mark = job.find('-');
-  return mark == job.npos ? std::string_view() : job.substr(mark + 1);
-}
 
 /// The audit record job.read, which is written once the job has been found. One reading takes many requests: pages, polls
 /// and new connections. They have the same `reader`, or else resume after a position.
@@ -49,22 +44,68 @@ class ReadRecord {
   bool starts_over_ = false, reads_nothing_ = false;
 };
 
+/// The nodes that may keep the job, the most likely one first.
+std::vector<std::string> possible_keepers(const Jobs& jobs, const ApiContext& api, std::string_view job) {
+  const std::string &self = api.settings.self.node_id, origin(origin_of_job(job));
+  const ClusterViewPtr view = api.node.peers().members();
+  const ClusterMember* const first = view->find(origin);
+  if (first != nullptr && first->role() != "coordinator" && !jobs.has(job)) return {origin};
+  std::vector<std::string> nodes{jobs.has(job) ? self : origin};
+  const std::vector<std::string> others = api.node.leadership().other_coordinators();
+  for (const std::string& other : others)
+    if (other != nodes.front()) nodes.push_back(other);
+  if (!others.empty() && nodes.front() != self) nodes.push_back(self);
+  if (nodes.size() > 1 && nodes.front() != self && (first == nullptr || first->status != MemberStatus::alive))
+    std::rotate(nodes.begin(), nodes.begin() + 1, nodes.end());
+  return nodes;
+}
+
+/// One call to each of the possible keepers in turn, until one has the job.
+struct KeeperSearch {
+  Peers& peers;
+  std::vector<std::string> nodes;
+  std::string method, peer;
+  Value params;
+  CallerPtr caller;
+  CallOptions options;
+  NodeDone done;
+  std::optional<Error> error{};  ///< not_found only if all have said so
+
+  static void ask(const std::shared_ptr<KeeperSearch>& search, std::size_t index) {
+    CallRequest call;
+    call.path = {"system", search->method};
+    call.target = search->nodes[index];
+    call.params = search->params;
+    call.caller = search->caller;
+    call.options = search->options;
+    search->peers.call(std::move(call), search->peer, [search, index](Result<Value> result) {
+      const Errc code = result ? Errc::internal : result.error().code();
+      if (code != Errc::not_found && code != Errc::node_unreachable && code != Errc::node_not_found &&
+          code != Errc::timeout && code != Errc::draining)
+        return search->done(std::move(result));
+      if (!search->error || search->error->code() == Errc::not_found)
+        search->error = std::move(result.error());
+      index + 1 < search->nodes.size() ? ask(search, index + 1) : search->done(fail(*search->error));
+    });
+  }
+};
+
 /// Calls the node that keeps the job.
-void call_owner(ApiContext& api, const Request& request, std::string_view method, Value params,
-                NodeDone done) {
-  const std::string_view job = request.path_params[0], owner = owner_of(job);
-  if (owner.empty())
+void call_keeper(const Jobs& jobs, ApiContext& api, const Request& request, const char* method, Value params,
+                 NodeDone done) {
+  const std::string_view job = request.path_params[0], origin = origin_of_job(job);
+  if (origin.empty())
     return done(fail(Errc::not_found, "no job " + std::string(job.substr(0, 300)),
                      Value{{"hint", "GET /jobs lists the jobs; an id looks like k7m2xq-web-1"}}));
-  if (auto allowed = api.node.leadership().check_may_order(); !allowed && owner != api.settings.self.node_id)
+  if (auto allowed = api.node.leadership().check_may_order(); !allowed && origin != api.settings.self.node_id)
     return done(fail(allowed.error()));
-  CallRequest call;
-  call.path = {"system", method};
-  call.target = owner;
-  call.params = std::move(params.set("job", job));
-  call.caller = cluster_reader(request, method);
-  call.options = method == "cancel_job" ? request.call_options() : cluster_read_options(request);
-  api.node.peers().call(std::move(call), request.http.client_name().text(), std::move(done));
+  KeeperSearch::ask(
+      std::make_shared<KeeperSearch>(
+          api.node.peers(), possible_keepers(jobs, api, job), method, request.http.client_name().text(),
+          std::move(params.set("job", job)), cluster_reader(request, method),
+          request.http.method == "DELETE" ? request.call_options() : cluster_read_options(request),
+          std::move(done)),
+      0);
 }
 
 void start_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -98,19 +139,19 @@ void start_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange
 
 bool is_on(std::string_view flag) { return flag == "1" || flag == "true"; }
 
-void show_job(ApiContext& api, const Request& request, HttpExchange& exchange) {
+void show_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
   Value params = is_on(query->get("request")) ? Value{{"with_request", true}} : Value::object();
-  call_owner(api, request, "get_job", std::move(params), responder(api, request, exchange));
+  call_keeper(jobs, api, request, "get_job", std::move(params), responder(api, request, exchange));
 }
 
-void cancel_job(ApiContext& api, const Request& request, HttpExchange& exchange) {
+void cancel_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange& exchange) {
   AuditEvent event =
       make_audit_event(request, "job.cancel", std::string(request.path_params[0].substr(0, 300)));
   event.outcome = "started";
   api.node.audit().record(event);
-  call_owner(api, request, "cancel_job", Value::object(), responder(api, request, exchange));
+  call_keeper(jobs, api, request, "cancel_job", Value::object(), responder(api, request, exchange));
 }
 
 /// Running jobs are always listed, however old they are: the list is how users find them again.
@@ -171,7 +212,7 @@ Value output_document(Value result) {
 }
 
 void follow_output(ApiContext& api, const Request& request, HttpExchange& exchange, const std::string& job,
-                   Value params, bool events) {
+                   std::vector<std::string> keepers, Value params, bool events) {
   if (const auto admitted = api.streams.admit(job_streams); !admitted)
     return respond_error(api, request, exchange, admitted.error());
   const bool has_bytes = params["format"] == Value("bytes");
@@ -182,7 +223,7 @@ void follow_output(ApiContext& api, const Request& request, HttpExchange& exchan
   params.set("job", job).set("follow", true);
   follow_job(api, exchange,
              {.job = job,
-              .keeper = std::string(owner_of(job)),
+              .keepers = std::move(keepers),
               .params = std::move(params),
               .caller = cluster_reader(request, "read_job"),
               .peer = request.http.client_name().text(),
@@ -190,7 +231,7 @@ void follow_output(ApiContext& api, const Request& request, HttpExchange& exchan
              events ? FollowedStream::Format::event_stream : FollowedStream::Format::ndjson, *request.caller);
 }
 
-void job_output(ApiContext& api, const Request& request, HttpExchange& exchange) {
+void job_output(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
   Value params = Value::object();
@@ -213,21 +254,25 @@ void job_output(ApiContext& api, const Request& request, HttpExchange& exchange)
   if (!format.empty() && format != "lines") params.set("format", format);
   const ReadRecord record(request, params);
   if (!follows)
-    return call_owner(api, request, "read_job", std::move(params),
-                      [&api, record, respond = responder(api, request, exchange)](Result<Value> rows) {
-                        if (!rows) return respond(rows);
-                        record.write(api);
-                        respond(output_document(*std::move(rows)));
-                      });
+    return call_keeper(jobs, api, request, "read_job", std::move(params),
+                       [&api, record, respond = responder(api, request, exchange)](Result<Value> rows) {
+                         if (!rows) return respond(rows);
+                         record.write(api);
+                         respond(output_document(*std::move(rows)));
+                       });
   // The job is looked up before the stream begins, so that an unknown one is an error with its status.
-  call_owner(
-      api, request, "get_job", Value::object(),
-      [&api, &exchange, record, params, copy = copy_request(request),
+  call_keeper(
+      jobs, api, request, "get_job", Value::object(),
+      [&jobs, &api, &exchange, record, params, copy = copy_request(request),
        job = std::string(request.path_params[0]),
        wants_events = request.headers.accept.contains("text/event-stream")](const Result<Value>& found) {
         if (!found) return respond_error(api, **copy, exchange, found.error());
         record.write(api);
-        follow_output(api, **copy, exchange, job, params, wants_events);
+        std::vector<std::string> keepers = possible_keepers(jobs, api, job);
+        if (const auto known = std::ranges::find(keepers, text_in((*found)["node_id"]));
+            known != keepers.end())
+          std::iter_swap(keepers.begin(), known);
+        follow_output(api, **copy, exchange, job, std::move(keepers), params, wants_events);
       });
 }
 
@@ -251,18 +296,18 @@ std::vector<Route> job_routes(Jobs& jobs) {
                .response = R"({"type": "object", "required": ["jobs", "total", "nodes"], "properties": {
                  "jobs": {"type": "array", "items": {"$ref": "#/components/schemas/Job"}},
                  "total": {"type": "integer"}, "nodes": {"$ref": "#/components/schemas/ReadNodes"}}})"}},
-      {.verb = "GET", .pattern = "/jobs/{id}", .handler = &show_job, .policy = policies::run_jobs,
+      {.verb = "GET", .pattern = "/jobs/{id}", .handler = bound(&show_job, jobs), .policy = policies::run_jobs,
        .query = {"request"},
        .doc = {.id = "getJob", .tag = "Administration", .summary = "Get a job and the progress of each node",
                .parameters = {{"id", "job_id"}, {"request", "job_request"}}, .response = "Job",
                .errors = {Errc::not_found, Errc::node_not_found}}},
-      {.verb = "GET", .pattern = "/jobs/{id}/output", .handler = &job_output, .policy = policies::run_jobs,
+      {.verb = "GET", .pattern = "/jobs/{id}/output", .handler = bound(&job_output, jobs), .policy = policies::run_jobs,
        .query = {"after", "node", "follow", "format", "reader"},
        .doc = {.id = "getJobOutput", .tag = "Administration", .summary = "Get a job's output",
                .parameters = {{"id", "job_id"}, {"node", "job_node"}, {"format", "job_format"},
                               {"reader", "job_reader"}},
                .response = "JobOutput", .streams = true, .errors = {Errc::not_found, Errc::node_not_found}}},
-      {.verb = "DELETE", .pattern = "/jobs/{id}", .handler = &cancel_job, .policy = policies::run_jobs,
+      {.verb = "DELETE", .pattern = "/jobs/{id}", .handler = bound(&cancel_job, jobs), .policy = policies::run_jobs,
        .doc = {.id = "cancelJob", .tag = "Administration", .summary = "Cancel a job on all nodes",
                .parameters = {{"id", "job_id"}}, .response = "Job",
                .errors = {Errc::not_found, Errc::node_not_found}}},

@@ -23,22 +23,6 @@ constexpr std::size_t max_error = 2000;  // bytes
 constexpr std::chrono::seconds time_for_first_follower{10}, write_retry_interval{2};
 constexpr std::chrono::milliseconds room_check_interval{10};
 
-Value start_params(const JobRecord& job, const JobNode& node) {
-  Value params{{"job", job.id}};
-  const auto copy = [&](std::initializer_list<const char*> names) {
-    for (const char* name : names)
-      if (const Value& value = job.request.body[name]; !value.is_null()) params.set(name, value);
-  };
-  copy({"timeout_ms", "working_dir"});
-  // The audit log of this node has the text already, with the start of the job.
-  if (node.id != job.node_id) copy({"command", "script", "script_base64", "arguments"});
-  if (const std::string user = job.request.user(); !user.empty()) params.set("user", user);
-  if (job.request.has_input()) params.set("input", true);
-  copy({"reboot"});
-  if (!job.request.env_values.is_null()) params.set("env", job.request.env_values);
-  return params;
-}
-
 std::chrono::milliseconds time_to_return_for(const JobRequest& request) {
   if (request.is_reboot()) return request.timeout();
   return request.user().empty() ? std::chrono::seconds(0) : RemoteCommand::grace_for_detached;
@@ -65,7 +49,7 @@ JobRun::JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_p
       by_(caller_of_job(job_)),
       revocation_(calls.peers.revocations().watch(job_.by.credential, [this] { on_revoked(); })),
       commands_(job_.nodes.size()),
-      is_end_published_(!job_.ended_at.empty()) {
+      is_end_published_(!job_.ended_at.empty() && job_.group.empty()) {
   if (is_end_published_) feed_->end(document(true));
 }
 
@@ -73,6 +57,7 @@ JobRun::~JobRun() { suspend(); }
 
 void JobRun::start(std::function<void(Result<void>)> saved) {
   on_first_save_ = std::move(saved);
+  known_ = SharedJobs::Known::never_sent;
   feed_->expect_follower(now() + time_for_first_follower);
   for (std::size_t i = 0; i < job_.nodes.size(); ++i)
     if (job_.nodes[i].has_ended()) changed(i);
@@ -100,10 +85,10 @@ void JobRun::fail_nodes_without_env() {
   if (job_.request.env_names().size() == 0 || !job_.stopped_by.empty()) return;
   for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
     if (job_.nodes[i].status != JobNodeStatus::waiting) continue;
-    job_.nodes[i].leave_out(
-        JobNodeStatus::failed,
-        "not run: the node that stores the job was restarted, and the values of --env are never stored; "
-        "export the same variables in your shell, then use `jobs retry`");
+    job_.nodes[i].leave_out(JobNodeStatus::failed,
+                            "not run: the node that stores the job was restarted or lost, and the values of "
+                            "--env are never stored; "
+                            "export the same variables in your shell, then use `jobs retry`");
     changed(i);
   }
 }
@@ -127,7 +112,7 @@ void JobRun::on_revoked() {
 
 void JobRun::suspend() {
   is_suspended_ = true;
-  for (Executor::TimerId* timer : {&batch_timer_, &room_timer_, &retry_timer_})
+  for (Executor::TimerId* timer : {&batch_timer_, &room_timer_, &retry_timer_, &share_timer_})
     calls_.loop.cancel(std::exchange(*timer, 0));
   for (auto& command : commands_) command.reset();
 }
@@ -141,7 +126,7 @@ Value JobRun::document(bool with_nodes) const {
   Value document = job_.to_value(with_nodes);
   if (is_running()) document.set("status", "running").set("ended_at", nullptr);
   const bool has_lost_rows = !is_writing_ && log_->end() < job_.log_end;
-  document.set("output_complete", log_->begin() == 0 && !has_lost_rows &&
+  document.set("output_complete", log_->begin() == log_->origin() && !has_lost_rows &&
                                       std::ranges::none_of(job_.nodes, &JobNode::has_dropped_output));
   if (Value names = job_.request.env_names(); names.size() > 0) document.set("env", std::move(names));
   if (!write_error_.empty()) document.set("write_error", write_error_);
@@ -181,9 +166,26 @@ void JobRun::mark_due() {
   for (const std::size_t index : job_.due()) {
     job_.nodes[index].status = JobNodeStatus::running;
     job_.nodes[index].protocol_level = calls_.protocol_level(job_.nodes[index].id);
+    if (!job_.group.empty()) job_.nodes[index].instance = hooks_.shared->instance_of(job_.nodes[index].id);
     unsent_.push_back(index);
     needs_save_ = true;
   }
+}
+
+Value JobRun::start_params(std::size_t index) const {
+  Value params{{"job", job_.id}};
+  const auto copy = [&](std::initializer_list<const char*> names) {
+    for (const char* name : names)
+      if (const Value& value = job_.request.body[name]; !value.is_null()) params.set(name, value);
+  };
+  copy({"timeout_ms", "working_dir"});
+  // The audit log of this node has the text already, with the start of the job_.
+  if (job_.nodes[index].id != job_.node_id) copy({"command", "script", "script_base64", "arguments"});
+  if (const std::string user = job_.request.user(); !user.empty()) params.set("user", user);
+  if (job_.request.has_input()) params.set("input", true);
+  copy({"reboot"});
+  if (!job_.request.env_values.is_null()) params.set("env", job_.request.env_values);
+  return params;
 }
 
 /// The job may have been stopped while the record was written.
@@ -191,7 +193,7 @@ void JobRun::send_starts(const std::vector<std::size_t>& nodes) {
   for (const std::size_t index : nodes) {
     if (job_.stopped_by.empty()) {
       add_state_row(job_.nodes[index], pending_);
-      make_command(index).start(start_params(job_, job_.nodes[index]));
+      make_command(index).start(start_params(index));
     } else {
       job_.skip(job_.nodes[index]);
       changed(index);
@@ -205,7 +207,7 @@ RemoteCommand& JobRun::make_command(std::size_t index) {
       calls_,
       RemoteCommand::Where{job_.id, index, by_, job_.request.timeout(), wait_for_nodes_until_,
                            time_to_return_for(job_.request)},
-      job_.nodes[index], listener);
+      recalls_.contains(index) ? recalls_[index].read : job_.nodes[index], listener);
   return *commands_[index];
 }
 
@@ -215,11 +217,14 @@ void JobRun::changed(std::size_t index) {
 }
 
 void JobRun::on_output(std::size_t index, const Value& item) {
-  add_output_rows(item, job_.nodes[index], log_->unwritten_bytes() < max_unwritten, pending_);
+  const auto recall = recalls_.find(index);
+  add_output_rows(item, recall != recalls_.end() ? recall->second.read : job_.nodes[index],
+                  log_->unwritten_bytes() < max_unwritten, pending_);
   if (item.find("ended") == nullptr) flush();  // else `on_end` follows, and both are written together
 }
 
 void JobRun::on_end(std::size_t index, CommandEnd end) {
+  if (recalls_.contains(index)) return end_recall(index);
   JobNode& node = job_.nodes[index];
   node.status = end.status;
   node.certainty = end.certainty;
@@ -236,7 +241,7 @@ void JobRun::on_end(std::size_t index, CommandEnd end) {
 
 /// A job that has ended does not run again: there the outcome stays unknown until the command's end.
 void JobRun::on_found(std::size_t index) {
-  if (!job_.ended_at.empty()) return;
+  if (!job_.ended_at.empty() || recalls_.contains(index)) return;
   JobNode& node = job_.nodes[index];
   node.status = JobNodeStatus::running;
   node.certainty = Certainty::ran;
@@ -245,13 +250,14 @@ void JobRun::on_found(std::size_t index) {
 }
 
 void JobRun::on_started(std::size_t index) {
-  if (!job_.request.has_input()) return;
+  if (!job_.request.has_input() || recalls_.contains(index)) return;
   job_.nodes[index].accepts_input = true;
   add_state_row(job_.nodes[index], pending_);
   flush();
 }
 
 void JobRun::on_away(std::size_t index) {
+  if (recalls_.contains(index)) return end_recall(index);
   add_notice_row(job_.nodes[index].id,
                  job_.request.is_reboot() ? "waiting for the machine to return from its reboot"
                                           : "the node does not respond; the job waits for it, because the "
@@ -313,13 +319,24 @@ void JobRun::on_written(const Written& written, const std::vector<std::size_t>& 
     on_write_error(written);
   else if (written.has_record)
     write_error_.clear();
-  if (written.record)
-    for (const std::size_t index : written.ended) commands_[index]->release();
-  send_starts(starts);
+  if (written.record) releasable_.insert(releasable_.end(), written.ended.begin(), written.ended.end());
+  release_ended();
+  if (job_.group.empty() || !written.record)
+    send_starts(starts);
+  else
+    unshared_.insert(unshared_.end(), starts.begin(), starts.end());
   feed_->wake();
   proceed();
   step();
-  if (!job_.ended_at.empty() && !is_writing_ && std::exchange(needs_publishing_, false)) publish_end();
+  share();
+  if (!job_.ended_at.empty() && !is_writing_ && is_end_settled() && std::exchange(needs_publishing_, false))
+    publish_end();
+}
+
+/// A coordinator that takes the job over may ask the nodes for their outcomes once more.
+void JobRun::release_ended() {
+  if (!job_.group.empty()) return;
+  for (const std::size_t index : std::exchange(releasable_, {})) commands_[index]->release();
 }
 
 void JobRun::on_write_error(const Written& written) {

@@ -4,12 +4,15 @@
 // A command is started only after the record that says so is on disk, so a restart never starts it again. When the record
 // cannot be saved, no further command starts; those that run are still followed, and writing is retried.
 //
+// A job that other coordinators could continue also starts a command only after they have the record (job_run_sharing.cpp).
+//
 // After the end it still follows the commands of lost nodes, and corrects the record when they return.
 //
 // Threads: the main loop; files are written on the pool. Lifetime: destroying it leaves the commands alone.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -18,6 +21,7 @@
 #include "jobs/job_feed.hpp"
 #include "jobs/job_files.hpp"
 #include "jobs/remote_command.hpp"
+#include "jobs/shared_jobs.hpp"
 
 namespace p2p {
 
@@ -28,6 +32,7 @@ class JobRun final : private RemoteCommandListener {
     std::function<void(const JobRecord&)> on_ended;  ///< again whenever a lost node has reported its outcome
     std::function<void(const Error&)> on_write_error;
     std::function<void(const JobRecord&)> on_revoked{};  ///< before the running job is cancelled for that
+    SharedJobs* shared = nullptr;                        ///< required for a job with a `group`
   };
   JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_ptr<JobLog> log, Hooks hooks);
   JobRun(const JobRun&) = delete;
@@ -38,6 +43,8 @@ class JobRun final : private RemoteCommandListener {
   void start(std::function<void(Result<void>)> saved);
   /// Continues after a restart of this node.
   void resume();
+  /// Continues the job of the coordinator `from`. `is_recent`: as for SharedJobs::Hooks::adopt.
+  void take_over(const std::string& from, bool is_recent);
   void cancel();
   /// The node stops: lets go of the commands, which continue.
   void suspend();
@@ -47,6 +54,7 @@ class JobRun final : private RemoteCommandListener {
   [[nodiscard]] const JobRecord& job() const noexcept { return job_; }
   /// It counts as running until readers can find all of its output.
   [[nodiscard]] bool is_running() const noexcept { return !is_end_published_; }
+  [[nodiscard]] bool is_writing() const noexcept { return is_writing_; }
   [[nodiscard]] Value document(bool with_nodes) const;
   [[nodiscard]] const std::shared_ptr<JobFeed>& feed() const noexcept { return feed_; }
 
@@ -55,6 +63,12 @@ class JobRun final : private RemoteCommandListener {
     Result<void> rows, record;
     bool has_record = false;
     std::vector<std::size_t> ended{};  ///< nodes whose tasks wait for this record
+  };
+
+  /// The output of a node that had ended before the takeover, which is read once more.
+  struct Recall {
+    JobNode read;
+    bool is_over = false;
   };
 
   void on_revoked();
@@ -68,9 +82,22 @@ class JobRun final : private RemoteCommandListener {
   void on_written(const Written& written, const std::vector<std::size_t>& starts);
   void on_write_error(const Written& written);
   void publish_end();
+  void release_ended();
+  [[nodiscard]] Value start_params(std::size_t index) const;
   void proceed();
   void after(Executor::TimerId& timer, std::chrono::milliseconds pause, std::function<void()> action);
   [[nodiscard]] Instant now() const { return calls_.loop.clock().now(); }
+
+  // job_run_sharing.cpp
+  void share();
+  void on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_t>& starts, bool has_ended);
+  void leave_group();
+  void give_up_unstarted(const std::vector<std::size_t>& starts);
+  void end_recall(std::size_t index);
+  [[nodiscard]] bool is_end_settled() const;
+  [[nodiscard]] std::string stop_state() const {
+    return job_.stopped_by + (job_.is_cancelled ? " cancelled" : "");
+  }
 
   void on_output(std::size_t index, const Value& item) override;
   void on_end(std::size_t index, CommandEnd end) override;
@@ -91,12 +118,20 @@ class JobRun final : private RemoteCommandListener {
   std::vector<std::unique_ptr<RemoteCommand>> commands_;  // by node; null before its command starts
   std::vector<std::size_t> unsent_;                       // marked as running, but that is not saved yet
   std::vector<std::size_t> unreleased_;  // ended in a task, which waits until that has been saved
-  std::string pending_;                  // rows that are not written yet
-  std::string write_error_;              // empty when the last write has succeeded
+  std::vector<std::size_t> releasable_;  // the same, saved here but perhaps not at the other coordinators
+  std::vector<std::size_t>
+      unshared_;  // marked as running and saved, but the other coordinators do not know yet
+  std::map<std::size_t, Recall> recalls_;
+  SharedJobs::Known known_ = SharedJobs::Known::stored;
+  std::string shared_stop_state_;
+  int failed_shares_ = 0;
+  bool is_sharing_ = false;
+  std::string pending_;      // rows that are not written yet
+  std::string write_error_;  // empty when the last write has succeeded
   bool needs_save_ = false, needs_publishing_ = false;
   bool is_writing_ = false, is_suspended_ = false, is_end_published_ = false;
   Instant wait_for_nodes_until_{};
-  Executor::TimerId batch_timer_ = 0, room_timer_ = 0, retry_timer_ = 0;
+  Executor::TimerId batch_timer_ = 0, room_timer_ = 0, retry_timer_ = 0, share_timer_ = 0;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

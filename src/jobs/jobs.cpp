@@ -39,6 +39,14 @@ Jobs::Jobs(Parts parts, std::string node_id, std::string folder)
       files_(JobFiles::open(parts_.state, folder_)),
       calls_{parts_.loop, parts_.peers, [this](const std::string& node) { return known(node).is_up; },
              [this](const std::string& node) { return known(node).protocol_level; }} {
+  const auto own_copy = [this](const std::string& id) {
+    const JobRun* const run = find_run(id);
+    return run == nullptr ? nullptr : &run->job();
+  };
+  if (parts_.leadership != nullptr)
+    shared_.emplace(
+        parts_.peers, *parts_.leadership,
+        SharedJobs::Hooks{own_copy, std::bind_front(&Jobs::adopt, this), std::bind_front(&Jobs::drop, this)});
   if (!files_) {
     parts_.log.error("Jobs",
                      "jobs cannot be stored: {}; new jobs are refused until this is fixed; check that the "
@@ -64,6 +72,7 @@ JobRun& Jobs::add(JobRecord job, std::shared_ptr<JobLog> log) {
     parts_.log.warn("Jobs", "job {} is cancelled: the access of user {}, who started it, was revoked",
                     revoked.id, revoked.by.subject);
   };
+  hooks.shared = shared_ ? &*shared_ : nullptr;
   return runs_.emplace_front(calls_, *files_, std::move(job), std::move(log), std::move(hooks));
 }
 
@@ -81,12 +90,37 @@ void Jobs::resume() {
   }
 }
 
+void Jobs::tick() {
+  if (shared_ && files_ && !is_stopping_) shared_->tick();
+}
+
+void Jobs::adopt(JobRecord job, const std::string& from, bool is_recent) {
+  if (is_stopping_) return;
+  parts_.log.warn("Jobs", "continuing job {}, because its coordinator {} is lost", job.id, from);
+  if (parts_.record_takeover) parts_.record_takeover(job, from);
+  auto log = files_->new_log(job.id, job.takeovers);
+  add(std::move(job), std::move(log)).take_over(from, is_recent);
+}
+
+void Jobs::drop(const std::string& id, const std::string& keeper) {
+  JobRun& run = run_of(id);
+  run.suspend();
+  if (run.is_writing()) return;
+  parts_.log.warn("Jobs",
+                  "{} has continued job {} while this node was away, so this node removes its own copy of "
+                  "the job and its output",
+                  keeper, id);
+  run.feed()->stop();
+  run.remove_files();
+  std::erase_if(runs_, [&](const JobRun& each) { return &each == &run; });
+}
+
 /// A job that is being read, or whose cancel is still to be delivered, stays beyond the limits.
 void Jobs::remove_old() {
   std::size_t count = 0;
   std::uint64_t bytes = 0;
   std::erase_if(runs_, [&](JobRun& run) {
-    if (run.is_running()) return false;
+    if (run.is_running() || !run.job().group.empty()) return false;
     bytes += run.feed()->log->bytes();
     if (++count <= max_kept && (count == 1 || bytes <= max_kept_bytes)) return false;
     if (run.feed()->slowest_position(parts_.loop.clock().now()) ||
@@ -129,7 +163,7 @@ Result<JobRecord> Jobs::plan(JobStart& start) {
     return fail(Errc::invalid_params, std::move(missing));
   // One node has all attempts, so that none is overlooked while another node is down.
   const std::string first = text_in(request->body["retry_of"]), keeper = first.substr(first.find('-') + 1);
-  if (!first.empty() && keeper != node_id_)
+  if (!first.empty() && keeper != node_id_ && !has(first))
     return fail(Errc::conflict, "retry_of: a job can be retried only on the node that stores it, " + keeper,
                 Value{{"keeper", keeper}});
   BroadcastOptions options = request->nodes;
@@ -150,6 +184,7 @@ Result<JobRecord> Jobs::plan(JobStart& start) {
   if (request->is_reboot()) order_for_reboot(job.nodes);
   job.id = new_id();
   job.node_id = node_id_;
+  if (shared_) job.group = shared_->group();
   const WallTime now = parts_.loop.clock().wall();
   job.started_at = rfc3339(now);
   job.started_seconds = std::chrono::floor<std::chrono::seconds>(now).time_since_epoch().count();
@@ -238,9 +273,13 @@ void Jobs::stop() {
   }
 }
 
-JobRun& Jobs::run_of(const std::string& job) const {
+JobRun* Jobs::find_run(std::string_view job) const {
   const auto found = std::ranges::find_if(runs_, [&](const JobRun& each) { return each.job().id == job; });
-  if (found != runs_.end()) return *found;
+  return found == runs_.end() ? nullptr : &*found;
+}
+
+JobRun& Jobs::run_of(const std::string& job) const {
+  if (JobRun* const run = find_run(job)) return *run;
   throw no_such_job(job);
 }
 
@@ -288,6 +327,11 @@ Value Jobs::cancel(const std::string& job) {
                 "the job was not cancelled: the node that stores it is stopping; try again when that node "
                 "has restarted");
   run.cancel();
+  if (run.is_running() && !run.job().group.empty() && !shared_->has_majority())
+    throw Error(Errc::unavailable,
+                "the job's commands were told to stop, but this node reaches no majority of the "
+                "coordinators, and another one may continue the job")
+        .with("hint", "cancel it there too: p2p_admin jobs cancel " + job + " --coord HOST:PORT");
   return run.document(true);
 }
 

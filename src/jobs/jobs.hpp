@@ -50,6 +50,8 @@ class Jobs final : public system_service::NodeJobs {
     std::function<Value()> known_nodes;                      ///< the rows of GET /cluster/nodes
     std::function<void(const JobRecord& job)> record_end{};  ///< in the audit log; may be empty
     system_service::DetachedCommands* detached = nullptr;
+    const Leadership* leadership = nullptr;  ///< without it, jobs are not shared
+    std::function<void(const JobRecord& job, const std::string& from)> record_takeover{};
   };
   /// `folder`: for the jobs, in the state directory. Reads those that are there.
   Jobs(Parts parts, std::string node_id, std::string folder);
@@ -59,6 +61,8 @@ class Jobs final : public system_service::NodeJobs {
 
   /// Resumes the jobs that ran when the node ended. Call it when the loop runs.
   void resume();
+  /// Call it once a second.
+  void tick();
   /// Starts the job that is the body of POST /jobs. Errors: of the body; node_not_found when no node matches; overloaded;
   /// unavailable when it cannot be saved.
   void start(JobStart start);
@@ -68,6 +72,7 @@ class Jobs final : public system_service::NodeJobs {
   /// instance starts no such command until `reopen_commands`.
   [[nodiscard]] Result<void> close_commands();
   void reopen_commands();
+  [[nodiscard]] bool has(std::string_view job) const { return find_run(job) != nullptr; }
   /// Whether this node keeps the job, and `user` has started it.
   [[nodiscard]] bool is_job_of(const Caller& user, const std::string& job) const;
 
@@ -102,7 +107,10 @@ class Jobs final : public system_service::NodeJobs {
   [[nodiscard]] Result<CallerPtr> admit(const Caller& by, const JobRecord& job) const;
   void save_and_start(JobRecord job, std::function<void(Result<Value>)> done);
   JobRun& add(JobRecord job, std::shared_ptr<JobLog> log);
+  void adopt(JobRecord job, const std::string& from, bool is_recent);
+  void drop(const std::string& id, const std::string& keeper);
   void remove_old();
+  [[nodiscard]] JobRun* find_run(std::string_view job) const;
   void later(std::function<void()> action);
   [[nodiscard]] JobRun& run_of(const std::string& job) const;
   [[nodiscard]] std::string new_id();
@@ -113,6 +121,7 @@ class Jobs final : public system_service::NodeJobs {
   const std::string node_id_, folder_;
   Result<JobFiles> files_;
   CommandCalls calls_;
+  std::optional<SharedJobs> shared_;
   std::map<std::string, KnownNode> nodes_;
   Instant nodes_read_at_{};
   mutable std::list<JobRun> runs_;                             // the newest first

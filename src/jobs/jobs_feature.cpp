@@ -13,7 +13,11 @@ class JobsFeature final : public Feature {
       : detached_(node),
         jobs_({node.loop, node.peers, node.state, node.log, node.random,
                [&node] { return node.view.known_nodes(); },
-               [&node](const JobRecord& job) { node.audit.append(job_end_record(job)); }, &detached_},
+               [&node](const JobRecord& job) { node.audit.append(job_end_record(job)); }, &detached_,
+               &node.leadership,
+               [&node](const JobRecord& job, const std::string& from) {
+                 node.audit.record_own("job.takeover", job.id + " from " + from);
+               }},
               node.facts.node_id, node.home + "/jobs") {
     node.add_routes(job_routes(jobs_));
     node.channels.add({.name = "input",
@@ -25,7 +29,10 @@ class JobsFeature final : public Feature {
   }
 
   void attach(BaseService& system) override { system_service::set_node_jobs(system, jobs_); }
-  void tick() override { detached_.tick(); }
+  void tick() override {
+    detached_.tick();
+    jobs_.tick();
+  }
   void begin_stop() override { jobs_.stop(); }
 
  private:

@@ -71,6 +71,7 @@ RemoteCommand::RemoteCommand(CommandCalls& calls, Where where, const JobNode& no
       is_lost_(node.certainty == Certainty::lost),
       read_until_(reads_chunks_ ? node.output_bytes : node.lines),
       first_start_(now()),
+      known_since_(first_start_),
       self_(std::make_shared<RemoteCommand*>(this)) {}
 
 RemoteCommand::~RemoteCommand() {
@@ -88,6 +89,13 @@ void RemoteCommand::start(Value params) {
 }
 
 void RemoteCommand::resume() { schedule(State::pausing, {}, &RemoteCommand::retry); }
+
+void RemoteCommand::take_over(Value params, std::chrono::milliseconds age) {
+  params_ = std::move(params);
+  may_start_again_ = true;
+  known_since_ = first_start_ - age;
+  resume();
+}
 
 void RemoteCommand::cancel() {
   wants_stop_ = true;
@@ -249,7 +257,7 @@ void RemoteCommand::on_not_found(const Error& error) {
   if (error.detail()["reason"] == Value("task_is_gone"))
     return end({.certainty = Certainty::unknown, .error = "outcome unknown: " + error.message()});
   const std::chrono::milliseconds uptime(unsigned_in(error.detail()["uptime_ms"]));
-  if (!may_start_again_ || uptime <= now() - first_start_)
+  if (!may_start_again_ || uptime <= now() - known_since_)
     return end({.certainty = Certainty::unknown,
                 .error =
                     "outcome unknown: this node or the node that stores the job was restarted before the "

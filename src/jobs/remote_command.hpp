@@ -90,6 +90,9 @@ class RemoteCommand final : private RpcCall {
   void start(Value params);
   /// Continues with a command whose start was recorded before this node restarted. It is never started again.
   void resume();
+  /// Continues with a command that a lost coordinator may have started within `age`. It is started only if the other node
+  /// remembers all commands of that time, and not this one.
+  void take_over(Value params, std::chrono::milliseconds age);
   void cancel();
   /// Its end has been saved: the other node need not keep it.
   void release();
@@ -138,7 +141,9 @@ class RemoteCommand final : private RpcCall {
   unsigned timeouts_ = 0;     // of reads; each halves the size of the next ones, for a slow network
   std::uint64_t read_until_;  // bytes or lines
   std::optional<CommandEnd> end_;
-  Instant first_start_, called_at_{};
+  Instant first_start_;
+  Instant known_since_;  // no start was sent earlier
+  Instant called_at_{};
   std::optional<Instant> unreachable_since_, reported_absence_, stop_sent_at_;
   Executor::TimerId timer_ = 0;
   const std::shared_ptr<RemoteCommand*> self_;  // null after destruction: for posted jobs

@@ -25,8 +25,9 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
  public:
   Operation(Loop& loop, ServerAddress server, const HttpFetchRequest& request, HttpFetchCallback done)
       : loop_(loop), server_(std::move(server)), done_(std::move(done)) {
-    request_ = fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n", request.json.empty() ? "GET" : "POST",
-                           request.target, server_.text());
+    const std::string_view usual = request.json.empty() ? "GET" : "POST";
+    request_ = fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n", request.method.empty() ? usual : request.method,
+                           request.target, server_.socket_path.empty() ? server_.text() : "localhost");
     if (!request.json.empty())
       request_ +=
           fmt::format("Content-Type: application/json\r\nContent-Length: {}\r\n", request.json.size());
@@ -40,17 +41,20 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
     parser_.eager(true);
   }
 
-  void start(std::chrono::milliseconds timeout) {
+  void start(std::chrono::milliseconds timeout, std::chrono::milliseconds connect_timeout) {
     timer_ = loop_.post_at(loop_.clock().now() + timeout, [self = shared_from_this(), timeout] {
       self->finish(fail(Errc::timeout, fmt::format("{} did not answer within {} ms", self->server_.text(),
                                                    timeout.count())));
     });
-    connect_to(loop_, server_, timeout, [self = shared_from_this()](Result<StreamSocket> connected) {
-      if (!self->done_) return;
-      if (!connected) return self->finish(fail(connected.error()));
-      self->socket_ = std::make_shared<AsyncSocket>(self->loop_, *std::move(connected));
-      self->socket_->write_all(self->request_, [self] { self->read(); });
-    });
+    const bool tells_if_sent = connect_timeout.count() > 0;
+    connect_to(loop_, server_, tells_if_sent ? connect_timeout : timeout,
+               [self = shared_from_this(), tells_if_sent](Result<StreamSocket> connected) {
+                 if (!self->done_) return;
+                 if (!connected && tells_if_sent) connected.error().with("sent", false);
+                 if (!connected) return self->finish(fail(connected.error()));
+                 self->socket_ = std::make_shared<AsyncSocket>(self->loop_, *std::move(connected));
+                 self->socket_->write_all(self->request_, [self] { self->read(); });
+               });
   }
 
   void finish(Result<HttpFetchResponse> response) {
@@ -125,7 +129,7 @@ void HttpFetch::cancel() {
 HttpFetch http_fetch(Loop& loop, const ServerAddress& server, HttpFetchRequest request,
                      HttpFetchCallback done) {
   const auto get = std::make_shared<HttpFetch::Operation>(loop, server, request, std::move(done));
-  get->start(request.timeout);
+  get->start(request.timeout, request.connect_timeout);
   return HttpFetch(get);
 }
 

@@ -33,6 +33,9 @@ struct HttpFetchRequest {
   std::string headers{};                 ///< further header lines, each ending with \r\n
   std::size_t body_limit = 1024 * 1024;  ///< bytes of the response body
   std::chrono::milliseconds timeout{5000};
+  std::string method{};  ///< empty: GET, or POST with a body
+  /// If set, connecting may take only so long, and its errors have the detail `sent`, which is false.
+  std::chrono::milliseconds connect_timeout{0};
 };
 
 /// Handle of a running request. Copies refer to the same request; once it has ended, cancel() does nothing.

@@ -117,12 +117,13 @@ std::string key_hash_of(X509* certificate) {
   return base64url(as_text(sum.finish()));
 }
 
-/// Trusts the CA with this public key among the certificates that the server has sent, and no other.
+/// Trusts the CA with this public key among the certificates that the server has sent, and no other. While a
+/// CA is being replaced, the new key has two certificates, of which the last is its own.
 int verify_by_ca_key(X509_STORE_CTX* chain, void* key_hash) {
   STACK_OF(X509)* const sent = X509_STORE_CTX_get0_untrusted(chain);
   STACK_OF(X509)* const trusted = sk_X509_new_null();
   if (trusted == nullptr) return 0;
-  for (int i = 0; i < sk_X509_num(sent); ++i)
+  for (int i = sk_X509_num(sent) - 1; i >= 0 && sk_X509_num(trusted) == 0; --i)
     if (key_hash_of(sk_X509_value(sent, i)) == *static_cast<const std::string*>(key_hash))
       sk_X509_push(trusted, sk_X509_value(sent, i));
   X509_STORE_CTX_set0_trusted_stack(chain, trusted);

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <ctime>
 
+#include "pki/ca_bundle.hpp"
 #include "pki/certificate.hpp"
 #include "pki/certificate_request.hpp"
 #include "pki/impl/alternative_names.hpp"
@@ -20,6 +21,10 @@ constexpr auto ca_extensions =
     std::to_array<pki::CertificateContent::Extension>({{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
                                                        {NID_key_usage, "critical,keyCertSign"},
                                                        {NID_subject_key_identifier, "hash"}});
+
+/// It has the same name as its issuer, so `pathlen` does not count it, and only the last extension tells the two apart.
+constexpr auto cross_extensions = std::to_array<pki::CertificateContent::Extension>(
+    {ca_extensions[0], ca_extensions[1], ca_extensions[2], {NID_authority_key_identifier, "keyid:always"}});
 
 /// Nodes are servers and clients of one another.
 constexpr auto node_extensions =
@@ -51,6 +56,14 @@ Result<pki::Owned<X509_REQ>> verified_request(std::string_view pem) {
   return request;
 }
 
+Result<std::string> common_name_of(const X509& certificate) {
+  std::array<char, ub_common_name + 1> name{};
+  if (X509_NAME_get_text_by_NID(X509_get_subject_name(&certificate), NID_commonName, name.data(),
+                                static_cast<int>(name.size())) <= 0)
+    return pki::openssl_failed("certificate of the authority");
+  return name.data();
+}
+
 Result<ClusterCa> self_signed(std::string common_name, Secret key_pem, WallTime now) {
   const auto key = pki::read_private_key_pem(key_pem);
   if (!key) return fail(key.error());
@@ -77,11 +90,24 @@ Result<ClusterCa> ClusterCa::renewed(WallTime now) const {
   const pki::ErrorQueue errors;
   const auto certificate = pki::read_certificate_pem(certificate_);
   if (!certificate) return fail(certificate.error());
-  std::array<char, ub_common_name + 1> name{};
-  if (X509_NAME_get_text_by_NID(X509_get_subject_name(certificate->get()), NID_commonName, name.data(),
-                                static_cast<int>(name.size())) <= 0)
-    return pki::openssl_failed("certificate of the authority");
-  return self_signed(name.data(), private_key_.clone(), now);
+  const Result<std::string> name = common_name_of(**certificate);
+  return name ? self_signed(*name, private_key_.clone(), now) : fail(name.error());
+}
+
+Result<std::string> ClusterCa::cross_sign(const ClusterCa& next, WallTime now) const {
+  const pki::ErrorQueue errors;
+  const auto own = pki::read_certificate_pem(certificate_),
+             other = pki::read_certificate_pem(next.certificate_);
+  if (!own || !other) return fail(own ? other.error() : own.error());
+  const auto key = pki::read_private_key_pem(private_key_);
+  const Result<std::string> name = common_name_of(**other);
+  if (!key || !name) return fail(key ? name.error() : key.error());
+  return pki::sign_certificate({.common_name = *name,
+                                .public_key = X509_get0_pubkey(other->get()),
+                                .lifetime = ca_lifetime,
+                                .extensions = cross_extensions,
+                                .is_valid_from_1970 = true},
+                               own->get(), key->get(), now);
 }
 
 Result<ClusterCa> ClusterCa::load(std::string certificate_pem, Secret private_key_pem) {
@@ -158,18 +184,19 @@ bool is_same_ca(std::string_view certificate_pem, std::string_view other_pem) {
          X509_subject_name_cmp(known->get(), other->get()) == 0;
 }
 
-Result<void> verify_ca_signature(std::string_view certificate_pem, std::string_view text,
-                                 std::string_view signature) {
+Result<void> verify_ca_signature(std::string_view bundle, std::string_view text, std::string_view signature) {
   const pki::ErrorQueue errors;
-  const auto certificate = pki::read_certificate_pem(certificate_pem);
-  if (!certificate) return fail(certificate.error());
   const std::string whole = std::string(signed_prefix).append(text);
-  const pki::Owned<EVP_MD_CTX> context(EVP_MD_CTX_new());
-  if (EVP_DigestVerifyInit(context.get(), nullptr, EVP_sha256(), nullptr,
-                           X509_get0_pubkey(certificate->get())) == 1 &&
-      EVP_DigestVerify(context.get(), bytes_of(signature), signature.size(), bytes_of(whole), whole.size()) ==
-          1)
-    return {};
+  for (const std::string& each : split_certificates(bundle)) {
+    const auto certificate = pki::read_certificate_pem(each);
+    if (!certificate) return fail(certificate.error());
+    const pki::Owned<EVP_MD_CTX> context(EVP_MD_CTX_new());
+    if (EVP_DigestVerifyInit(context.get(), nullptr, EVP_sha256(), nullptr,
+                             X509_get0_pubkey(certificate->get())) == 1 &&
+        EVP_DigestVerify(context.get(), bytes_of(signature), signature.size(), bytes_of(whole),
+                         whole.size()) == 1)
+      return {};
+  }
   return fail(Errc::unauthenticated,
               "the data is rejected, because it was not signed by this cluster's CA: it was changed, or "
               "belongs to another cluster");

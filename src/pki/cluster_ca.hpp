@@ -32,6 +32,9 @@ class ClusterCa {
   /// stay valid.
   [[nodiscard]] Result<ClusterCa> renewed(WallTime now) const;
 
+  /// A certificate for the key of `next`, signed by this CA.
+  [[nodiscard]] Result<std::string> cross_sign(const ClusterCa& next, WallTime now) const;
+
   /// A certificate for the public key in `request_pem`, whose signature is verified. Nothing else comes from
   /// the request. `hosts` are the DNS names and IP addresses by which browsers and curl reach the node.
   /// `epoch`: see serial_number.hpp.
@@ -61,8 +64,8 @@ class ClusterCa {
   std::string key_hash_;
 };
 
-/// unauthenticated unless the cluster's CA has signed exactly this text; invalid_params for a damaged certificate.
-[[nodiscard]] Result<void> verify_ca_signature(std::string_view certificate_pem, std::string_view text,
+/// unauthenticated unless a CA of the bundle (ca_bundle.hpp) has signed exactly this text; invalid_params for a damaged certificate.
+[[nodiscard]] Result<void> verify_ca_signature(std::string_view bundle, std::string_view text,
                                                std::string_view signature);
 
 /// Whether `other_pem` is an intact certificate of the same CA as `certificate_pem`: signed with its key, under its name.

@@ -1,6 +1,7 @@
 #include "records/records.hpp"
 
 #include "pki/certificate.hpp"
+#include "records/audit_copies.hpp"
 #include "records/cluster_follow.hpp"
 #include "records/event_follow.hpp"
 #include "records/journal_readers.hpp"
@@ -98,6 +99,7 @@ class RecordsFeature final : public Feature {
                     .contains = [&audit = node.audit](const AuditLink& link) { return audit.contains(link); },
                     .last_urgent = [&node] { return node.audit.last_urgent(); }}),
         checks_({node.loop, node.state, node.audit, witnesses_, node.peers, node.home + "/witnessed"}),
+        copies_(node),
         journal_(loop, node.facts.node_id, program_path(node.config)),
         records_(
             {node.log.ring(), node.audit, node.traces, [&node] { return node.view.own_load(); }, node.clock,
@@ -114,7 +116,11 @@ class RecordsFeature final : public Feature {
   }
 
   void attach(BaseService& system) override { system_service::set_node_records(system, records_); }
-  void tick() override { witnesses_.tick(); }
+  void tick() override {
+    witnesses_.tick();
+    copies_.tick();
+  }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override { return copies_.problems(); }
   void begin_stop() override {
     records_.end_log_readers();
     journal_.end_all();
@@ -158,6 +164,7 @@ class RecordsFeature final : public Feature {
   std::optional<TraceExporter> exporter_;
   AuditWitnesses witnesses_;
   AuditChecks checks_;
+  AuditCopies copies_;
   JournalReaders journal_;
   OwnRecords records_;
 };

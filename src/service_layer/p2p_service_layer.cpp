@@ -9,6 +9,7 @@
 #include "model/rights.hpp"
 #include "service_layer/http/gzip.hpp"
 #include "service_layer/http/request_rate.hpp"
+#include "service_layer/http/writer_forwarding.hpp"
 #include "service_layer/lists/where.hpp"
 #include "service_layer/problem.hpp"
 
@@ -20,7 +21,10 @@ std::vector<Route> all_routes(std::span<const Route> additional) {
                            cache_routes(), page_routes(), openapi_routes(), mcp_routes(), problem_routes()})
     all.insert(all.end(), more.begin(), more.end());
   all.insert(all.end(), additional.begin(), additional.end());
-  return with_selectors(std::move(all));
+  all = with_selectors(std::move(all));
+  for (Route& route : all)
+    if (route.needs_writer) route.handler = on_the_writer(std::move(route.handler));
+  return all;
 }
 
 namespace {
@@ -91,9 +95,12 @@ void P2PServiceLayer::on_request(const HttpRequest& http, HttpExchange& exchange
     if (http.method == "OPTIONS" && respond_preflight(request, exchange)) return;
   }
   if (http.method == "OPTIONS" && respond_options(request, exchange)) return;
-  if (!find_route(request, exchange) || !query_is_safe(request, exchange) || !authorize(request, exchange) ||
-      !body_is_readable(request, exchange))
+  if (!find_route(request, exchange) || !query_is_safe(request, exchange)) return;
+  if (request.route->needs_writer && http.has_header(forwarded_client_header)) {
+    if (body_is_readable(request, exchange)) run_forwarded(api_, request, exchange);
     return;
+  }
+  if (!authorize(request, exchange) || !body_is_readable(request, exchange)) return;
   if (request.route->query.empty() && !request.http.query.empty() && !parse_query(api_, request, exchange))
     return;
   if (request.headers.idempotency_key_given && request.http.method == "POST")

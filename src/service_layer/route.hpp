@@ -87,7 +87,8 @@ struct Route {
   std::vector<std::string_view> query{};  ///< the query parameters that it accepts and documents
   std::size_t max_bytes = 0;              ///< of a body that is no JSON; 0: the route takes none
   std::size_t max_bytes_from_nodes =
-      0;  ///< raises the limit of a JSON body for clients with a node's certificate
+      0;                      ///< raises the limit of a JSON body for clients with a node's certificate
+  bool needs_writer = false;  ///< among three or more coordinators, the request is passed to the writer
   bool accepts_idempotency_key = false;  ///< for single calls and commands; other routes ignore the key
   bool runs_on_side_loops = false;       ///< a GET route that must respond while the main loop is busy
   RouteDoc doc{};

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t key_bytes = 32, id_bytes = 16, max_gossip_keys = 3;
 // packaging/Debian.cmake reads the last number of the next line.
-constexpr std::int64_t format = 1, several_coordinators_format = 2;
+constexpr std::int64_t format = 1, standby_format = 2, newest_format = 3;
 constexpr std::string_view id_file = "cluster.json", cluster_key_file = "cluster.key",
                            gossip_file = "gossip.keys", seed_file = "jwt/ed25519.seed";
 
@@ -110,10 +110,10 @@ Result<std::string> cluster_id_of(const StateDir& state, const Result<Secret>& t
   const Value &id = (*document)["cluster_id"], &version = (*document)["format"];
   if (!id.is_string() || !is_cluster_id(id.as_string()))
     return damaged_file(state, id_file, "no cluster_id of 32 hexadecimal digits");
-  if (version != Value(format) && version != Value(several_coordinators_format)) {
+  if (version != Value(format) && version != Value(standby_format) && version != Value(newest_format)) {
     return fail(Errc::unavailable,
                 (state.path() / id_file).native() +
-                    ": has a format other than 1 or 2; run the newer p2p_admin that wrote it");
+                    ": has a format other than 1, 2 or 3; run the newer p2p_admin that wrote it");
   }
   return id.as_string();
 }
@@ -128,14 +128,14 @@ Result<std::string> read_cluster_id(const StateDir& state) {
   return cluster_id_of(state, text);
 }
 
-FileChange format_with_several_coordinators(const std::string& cluster_id) {
-  return {std::string(id_file), id_file_of(cluster_id, several_coordinators_format)};
+FileChange format_with_several_coordinators(const std::string& cluster_id, bool uses_etcd) {
+  return {std::string(id_file), id_file_of(cluster_id, uses_etcd ? newest_format : standby_format)};
 }
 
-Result<FileChange> format_with_several_coordinators(const StateDir& state) {
+Result<FileChange> format_with_several_coordinators(const StateDir& state, bool uses_etcd) {
   const Result<std::string> id = cluster_id_of(state, state.read(id_file));
   if (!id) return fail(id.error());
-  return format_with_several_coordinators(*id);
+  return format_with_several_coordinators(*id, uses_etcd);
 }
 
 Result<std::vector<FileChange>> files_of_keys(const ClusterKeys& keys) {
@@ -202,5 +202,9 @@ Result<ClusterKeys> load_cluster_keys(const StateDir& state, Random& random) {
   if (!id) return fail(std::move(id.error()));
   return ClusterKeys{*std::move(id), *std::move(key), *std::move(gossip), *std::move(seed)};
 }
+
+Result<Secret> read_jwt_seed(const StateDir& state) { return state.read(seed_file); }
+
+FileChange new_jwt_seed_file(Random& random) { return {std::string(seed_file), random_key(random)}; }
 
 }  // namespace p2p

@@ -1,6 +1,7 @@
 // The id and keys of a cluster, created at the first start and never replaced.
 //
-//   cluster.json       {"cluster_id": 32 hexadecimal digits, "format": 1, or 2 on a coordinator that has had a second one}
+//   cluster.json       {"cluster_id": 32 hexadecimal digits, "format": 1, 2 on a coordinator that has had a second one,
+//                       or 3 on one of three or more}
 //   cluster.key        32 bytes; the keys for links between nodes are derived from it
 //   gossip.keys        1 to 3 keys of 32 bytes: AES-256, the first one encrypts
 //   jwt/ed25519.seed   32 bytes; signs tokens
@@ -32,9 +33,9 @@ struct ClusterKeys {
 /// The id in cluster.json; empty when there is no such file.
 [[nodiscard]] Result<std::string> read_cluster_id(const StateDir& state);
 
-/// cluster.json with format 2. Earlier releases refuse it, because they would act as the cluster's only coordinator.
-[[nodiscard]] FileChange format_with_several_coordinators(const std::string& cluster_id);
-[[nodiscard]] Result<FileChange> format_with_several_coordinators(const StateDir& state);
+/// cluster.json with format 2 or 3. Earlier releases refuse it, because they would change the cluster's tables alone.
+[[nodiscard]] FileChange format_with_several_coordinators(const std::string& cluster_id, bool uses_etcd);
+[[nodiscard]] Result<FileChange> format_with_several_coordinators(const StateDir& state, bool uses_etcd);
 
 /// The files that hold `keys`, for StateDir::write_together. invalid_params when `load_cluster_keys` would not
 /// accept them.
@@ -45,6 +46,10 @@ struct ClusterKeys {
 
 /// Replaces the seed that signs tokens. invalid_params unless it has 32 bytes.
 [[nodiscard]] Result<void> write_jwt_seed(const StateDir& state, const Secret& seed);
+
+[[nodiscard]] Result<Secret> read_jwt_seed(const StateDir& state);
+/// A new seed, for StateDir::write_together.
+[[nodiscard]] FileChange new_jwt_seed_file(Random& random);
 
 /// Reads the gossip keys only and creates nothing: not_found where no node has run.
 [[nodiscard]] Result<std::vector<Secret>> read_gossip_keys(const StateDir& state);

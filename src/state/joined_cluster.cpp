@@ -28,7 +28,7 @@ Result<Files> files_of_joined(const JoinedCluster& joined, Random& random) {
   if (joined.ca_key.empty()) return files;
   auto key = pem_file(ca_key_file, joined.ca_key.reveal());
   if (!key) return fail(std::move(key.error()));
-  FileChange format = format_with_several_coordinators(joined.cluster_id);
+  FileChange format = format_with_several_coordinators(joined.cluster_id, joined.uses_etcd);
   std::erase_if(*files, [&](const FileChange& file) { return file.name == format.name; });
   files->push_back(std::move(format));
   files->push_back(*std::move(key));
@@ -121,11 +121,15 @@ Result<void> adopt_cluster(const StateDir& state, const JoinedCluster& joined, R
   return state.write_together(changes);
 }
 
-Result<void> give_up_ca(const StateDir& state) {
+Result<void> give_up_ca(const StateDir& state, Random& random) {
   Files changes;
-  for (const std::string_view name : {ca_key_file, joined_coordinator_file, enrolment_file})
+  for (const std::string_view name : {ca_key_file, next_ca_key_file, joined_coordinator_file, enrolment_file})
     changes.push_back({std::string(name), std::nullopt});
-  return state.write_together(changes);
+  changes.push_back(new_jwt_seed_file(random));
+  std::error_code error;
+  std::filesystem::remove_all(state.path() / etcd_folder, error);
+  if (auto written = state.write_together(changes); !written || !error) return written;
+  return fail(Errc::unavailable, (state.path() / etcd_folder).native() + ": " + error.message());
 }
 
 }  // namespace p2p

@@ -22,8 +22,9 @@ struct JoinedCluster {
   Secret cluster_key;
   std::vector<Secret> gossip_keys;
   std::string ca_certificate;
-  Secret access_table;  ///< as the coordinator has signed it
-  Secret ca_key;        ///< empty unless the machine joins as a standby coordinator
+  Secret access_table;     ///< as the coordinator has signed it
+  Secret ca_key;           ///< empty unless the machine joins as a coordinator
+  bool uses_etcd = false;  ///< it is one of three or more
 };
 
 /// Replaces the directory's own cluster by `joined`: all of it or, when it is interrupted early, nothing
@@ -37,7 +38,8 @@ struct JoinedCluster {
 /// machine of the cluster's coordinator. invalid_params when a key has a wrong length.
 [[nodiscard]] Result<void> adopt_cluster(const StateDir& state, const JoinedCluster& joined, Random& random);
 
-/// For a coordinator that was removed from its cluster: deletes the key of the CA and the join and claim tokens.
-[[nodiscard]] Result<void> give_up_ca(const StateDir& state);
+/// For a coordinator that was removed from its cluster: deletes the keys of the CA, the join and claim tokens and the files of
+/// etcd, and replaces the seed with which it has signed tokens for the whole cluster.
+[[nodiscard]] Result<void> give_up_ca(const StateDir& state, Random& random);
 
 }  // namespace p2p

@@ -2,7 +2,10 @@
 //
 //   tls/ca.pem             the certificate of the cluster's CA; network mode is on when it exists
 //   tls/ca.key             its private key; only on the machines of coordinators
-//   tls/joined             exists if this machine got that key by joining as a standby
+//   tls/ca.next.key        the key of the next CA, during a rotation; tls/ca.pem then has three certificates (pki/ca_bundle.hpp)
+//   tls/ca.retired.pem     the certificates of earlier CAs, which are no longer trusted
+//   tls/joined             exists if this machine got the CA's key by joining as a coordinator
+//   etcd/                  the files of etcd, on three or more coordinators (store/etcd_folder.hpp)
 //   access.json            the access table, signed by the CA (access/access_store.hpp)
 //   access.other-N.json    access tables that have diverged from it, until they are merged
 //   tls/node-<id>.pem      the certificate of a node of this directory
@@ -24,7 +27,8 @@ namespace p2p {
 
 inline constexpr std::string_view ca_certificate_file = "tls/ca.pem", ca_key_file = "tls/ca.key",
                                   access_file = "access.json", joined_coordinator_file = "tls/joined",
-                                  enrolment_file = "enrolment.json";
+                                  enrolment_file = "enrolment.json", next_ca_key_file = "tls/ca.next.key",
+                                  retired_ca_file = "tls/ca.retired.pem", etcd_folder = "etcd";
 
 inline constexpr std::size_t max_other_access_files = 8;  ///< every restore can add one
 /// `number` counts from 1.

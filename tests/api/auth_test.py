@@ -128,6 +128,17 @@ ROUTES = [
     ("POST", "/peer/access", "node"),
     ("POST", "/peer/certificate", "node"),
     ("POST", "/peer/coordinators", "node"),
+    ("POST", "/peer/store", "node"),
+    ("POST", "/peer/store/members", "node"),
+    ("GET", "/peer/coordinators", "node"),
+    ("GET", "/peer/ca-key", "node"),
+    ("POST", "/peer/packages", "node"),
+    ("POST", "/peer/audit/records", "node"),
+    ("POST", "/admin/coordinators/handover", "admin"),
+    ("GET", "/admin/ca", "admin"),
+    ("POST", "/admin/ca/rotate", "admin"),
+    ("POST", "/admin/ca/finish", "admin"),
+    ("POST", "/auth/ca", "viewer"),
     ("GET", "/cluster/coordinators", "viewer"),
     ("POST", "/admin/coordinators/recover", "admin"),
     ("POST", "/rpc/probe/echo", "viewer"),
@@ -170,7 +181,8 @@ DONE = {  # status for allowed callers, where it is not 200
 # These need other machines, so a node that only this one can reach has none of it: tests/network.
 DONE |= dict.fromkeys(("/auth/join", "/auth/claim", "/admin/join-tokens/0", "/admin/users", "/admin/users/eve",
                        "/admin/tokens/revoke", "/admin/keys/rotate", "/admin/nodes/nobody/remove",
-                       "/cluster/coordinators", "/admin/coordinators/recover",
+                       "/cluster/coordinators", "/admin/coordinators/recover", "/admin/coordinators/handover",
+                       "/admin/ca", "/admin/ca/rotate", "/admin/ca/finish", "/auth/ca",
                        "/admin/labels", "/admin/rules", "/admin/rules/0", "/auth/can"), 503)
 RANK = {"open": 0, "viewer": 1, "operator": 2, "admin": 3}
 

@@ -148,7 +148,6 @@ class Standby(NetworkCase):
         self.add_standby(self.hub2, self.hub)
         self.assertEqual(self.hub.run("nodes", "--label", "team=shop", "--role", "coordinator", "-o", "name"), "hub2\n")
         self.assertNotIn("earlier installation", self.hub.run("audit", "verify"))
-        self.assertIn("can have only one", self.hub.run("token", "join", "--coordinator", code=1))
         for machine in (self.hub, self.hub2):
             self.assertEqual(json.loads((machine.state / "cluster.json").read_text())["format"], 2)
 

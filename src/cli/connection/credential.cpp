@@ -1,12 +1,18 @@
 #include "cli/connection/credential.hpp"
 
+#include "base/json.hpp"
+#include "base/read_text.hpp"
+#include "cli/connection/secret_file.hpp"
 #include "cli/output/cells.hpp"
+#include "pki/ca_bundle.hpp"
+#include "pki/certificate.hpp"
 #include "pki/certificate_identity.hpp"
+#include "state/network_files.hpp"
 
 namespace p2p {
 
-Credential::Credential(UserLogin login, const std::string& cache_dir)
-    : login_(std::move(login)), tokens_(cache_dir, login_.seed.reveal()) {}
+Credential::Credential(UserLogin login, const std::string& cache_dir, std::string ca_file)
+    : login_(std::move(login)), ca_file_(std::move(ca_file)), tokens_(cache_dir, login_.seed.reveal()) {}
 
 Credential::Credential(const ApiKeyText& api_key, const std::string& cache_dir)
     : api_key_(api_key.text()), ca_key_hash_(api_key.ca_key_hash), tokens_(cache_dir, api_key_.reveal()) {}
@@ -22,6 +28,19 @@ Result<Secret> Credential::text_for(const std::string& node_uri, WallTime now) c
   }
   SystemRandom random;
   return login_.sign_for(node_uri, random, now);
+}
+
+Result<Value> Credential::save_authority(const Value& certificates) const {
+  if (ca_file_.empty() || !certificates.is_string()) return Value();
+  const std::string &offered = certificates.as_string(), saved = read_text(ca_file_, max_pem_bytes);
+  if (offered != saved && is_later_bundle(offered, saved))
+    if (auto written = write_secret_file(ca_file_, offered); !written)
+      return fail(std::move(written.error()));
+  if (split_certificates(offered).size() == 1) return Value();
+  const Result<std::string> key = login_.public_key(),
+                            newest = public_key_hash(split_certificates(offered).back());
+  if (!key || !newest) return fail(key ? newest.error() : key.error());
+  return Value{{"public_key", *key}, {"ca_key_hash", *newest}};
 }
 
 Result<bool> delete_login(const ClientEnvironment& environment, const std::string& context) {
@@ -56,6 +75,16 @@ void use_credential(P2PClient::Settings& settings, CredentialPtr credential, con
       for (const Value& each : issued["coordinators"].as_array()) coordinators.push_back(cell_text(each));
     if (node && node->role == "coordinator") coordinators.push_back(address);  // it may be a host name
     credential->tokens().add_coordinators(std::move(coordinators));
+  };
+  settings.follow_up = [credential](const Value& issued,
+                                    const std::string& issuer) -> std::optional<ClientRequest> {
+    const Result<CertificateIdentity> node = CertificateIdentity::parse(issuer);
+    if (!node || node->role != "coordinator")
+      return std::nullopt;  // a worker must not change what is trusted
+    // After a failure the login stays in the list of those that have not moved.
+    const Value body = credential->save_authority(issued["ca_certificates"]).value_or(Value());
+    if (body.is_null()) return std::nullopt;
+    return ClientRequest{.method = "POST", .target = "/auth/ca", .body = json::dump(body)};
   };
 }
 

@@ -14,12 +14,16 @@ namespace p2p {
 
 class Credential {
  public:
-  Credential(UserLogin login, const std::string& cache_dir);
+  /// `ca_file`: the copy of the CA that `login` has saved; empty when the context uses another file.
+  Credential(UserLogin login, const std::string& cache_dir, std::string ca_file = {});
   Credential(const ApiKeyText& api_key, const std::string& cache_dir);
 
   /// What a node with this URI in its certificate exchanges for a token. A signature is for this node alone; an API key is
   /// for coordinators, so for others this is unauthenticated.
   [[nodiscard]] Result<Secret> text_for(const std::string& node_uri, WallTime now) const;
+  /// Takes the CAs that a coordinator trusts, and saves them if the cluster is moving to a new one. Returns the body of
+  /// POST /auth/ca if that should be sent, or else null.
+  [[nodiscard]] Result<Value> save_authority(const Value& certificates) const;
   [[nodiscard]] const std::string& user() const noexcept { return login_.user; }  ///< empty for an API key
   /// Of the user's cluster; empty for an API key.
   [[nodiscard]] const std::string& cluster_id() const noexcept { return login_.cluster_id; }
@@ -30,7 +34,7 @@ class Credential {
  private:
   UserLogin login_;
   Secret api_key_;  // empty: the login is used
-  std::string ca_key_hash_;
+  std::string ca_key_hash_, ca_file_;
   SavedTokens tokens_;
 };
 

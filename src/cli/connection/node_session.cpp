@@ -181,7 +181,10 @@ Result<NodeTarget> target_of(const SavedContext& context, const ClientEnvironmen
   }
   Result<std::optional<UserLogin>> login = read_login(environment.config_dir, context.name);
   if (!login) return fail(login.error());
-  if (*login) target.login = std::make_shared<const Credential>(**std::move(login), environment.cache_dir);
+  const bool is_own_copy = context.ca == login_certificate(environment.config_dir, context.name);
+  if (*login)
+    target.login = std::make_shared<const Credential>(**std::move(login), environment.cache_dir,
+                                                      is_own_copy ? context.ca : "");
   return target;
 }
 
@@ -230,6 +233,10 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open(const Invocation& args, C
   target->others = std::move(others);
   auto session = !target->others.empty() ? open_any(args, cli, *target, limited)
                                          : open_at(args, cli, *std::move(target), limited);
+  if (session) {
+    (*session)->args_ = &args;
+    (*session)->cli_ = &cli;
+  }
   if (!session || (args.command->option_sets & selector_options) == 0) return session;
   if (auto supported = check_selector_support(args, (*session)->client()); !supported)
     return fail(supported.error());
@@ -277,6 +284,27 @@ Result<void> NodeSession::check_connection() {
   const Result<ClientResponse> response = client_->send({.target = "/livez", .without_token = true});
   client_->set_timeout(left.value_or(std::chrono::milliseconds(0)));
   return response ? Result<void>() : fail(response.error());
+}
+
+bool NodeSession::fail_over() {
+  if (args_ == nullptr) return false;
+  Result<NodeTarget> target = resolve_node(*args_, cli_->environment);
+  std::vector<std::string> addresses =
+      target ? other_coordinators(*args_, *target, cli_->environment) : std::vector<std::string>();
+  if (addresses.empty() || check_connection()) return false;
+  addresses.push_back(target->coord);
+  const std::string lost = address();
+  std::erase(addresses, lost);
+  for (const std::string& next : addresses) {
+    target->coord = next;
+    Result<P2PClient::Settings> settings = connection_settings(*target, *cli_);
+    if (!settings) continue;
+    settings->timeout = client_->time_left().value_or(std::chrono::milliseconds(0));
+    if (!client_->reconnect(*std::move(settings)) || !check_connection()) continue;
+    cli_->terminal.note(fmt::format("{} does not respond; connected to {} instead\n", lost, next));
+    return true;
+  }
+  return false;
 }
 
 Result<void> NodeSession::allow(std::chrono::milliseconds longest) {

@@ -60,6 +60,11 @@ class NodeSession {
   /// From now on cancels the running request when the reader of stdout has gone (`| head`). For streams that
   /// may be silent for a long time.
   void cancel_without_reader(Terminal& terminal);
+  /// For a command that follows a job or a rollout, after its connection has broken: if the node does not respond, the client
+  /// continues with another coordinator. Returns whether it does.
+  bool fail_over();
+  /// The login or API key; null with an access token, and on the node's own machine.
+  [[nodiscard]] const CredentialPtr& credential() const noexcept { return credential_; }
   /// Saves the addresses in these rows of GET /cluster/coordinators for later commands.
   void remember_coordinators(const Value& rows) const;
   /// The time limit of one request.
@@ -82,6 +87,8 @@ class NodeSession {
   void follow_to_coordinator(P2PClient::Settings& settings, const NodeTarget& target, const CliContext& cli);
 
   Loop loop_;
+  const Invocation* args_ = nullptr;  // these two are null unless `open` has made it
+  CliContext* cli_ = nullptr;
   std::unique_ptr<P2PClient> client_;
   std::optional<Signals> signals_;
   CredentialPtr credential_;

@@ -165,6 +165,8 @@ Problem ProblemTexts::text_of(const Value& problem) const {
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
             "p2p_admin logs --logger " + std::string(logger) +
                 (on.empty() ? "" : " --node " + cell_text(ids[0]))};
+  if (kind == "coordinators")
+    return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin coordinators"};
   if (kind == "disk" || kind == "unit")
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
             kind == "disk" ? "p2p_admin facts 'disks.*' --where 'disks.full=*'"
@@ -181,7 +183,8 @@ std::vector<Problem> ProblemTexts::of_cluster(const Value& response) const {
     for (const Value& problem : response["problems"].as_array()) {
       if (problem["versions"].is_array())
         problems.push_back(text_of_versions(problem));
-      else if (!skips_own || !is_own(problem["nodes"]) || !logger_of(cell_text(problem["kind"])).empty())
+      else if (!skips_own || !is_own(problem["nodes"]) || problem["kind"] == Value("coordinators") ||
+               !logger_of(cell_text(problem["kind"])).empty())
         problems.push_back(text_of(problem));
     }
   if (!response["nodes"].is_array()) return problems;

@@ -95,7 +95,7 @@ Result<void> P2PAdminSystem::Parts::install_access() {
     return ring ? authenticator->replace_keys(*std::move(ring)) : fail(ring.error());
   };
   hooks.exit = [this](const std::string& why) { stop_as_removed_coordinator(why); };
-  auto installed = AccessFeature::install(*context, *authenticator, is_networked, std::move(hooks));
+  auto installed = AccessFeature::install(*context, loop, *authenticator, is_networked, std::move(hooks));
   if (!installed) return fail(std::move(installed.error()));
   access = installed->get();
   features.push_back(*std::move(installed));

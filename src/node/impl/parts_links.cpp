@@ -40,7 +40,7 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, const Clu
                                                  std::unique_ptr<UdpSocket> udp) {
   const std::string peers_file = node_folder(listen.port) + "/peers.json";
   NodeCluster::Hooks hooks;
-  hooks.seeds = access->standby_seeds();
+  hooks.seeds = access->coordinator_seeds();
   hooks.join_failed = [this] { give_up_joining(); };
   hooks.id_in_use = [this](const Endpoint& at) { stop_for_duplicate_id(at); };
   hooks.save_members = [this, peers_file](const std::vector<std::string>& addresses) {

@@ -1,14 +1,16 @@
-// coordinators, coordinators rm | recover: the writer and its standby.
+// coordinators, coordinators rm | recover.
 #include <algorithm>
 
 #include <fmt/format.h>
 
+#include "base/interrupted.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
+#include "cli/output/quorum_text.hpp"
 
 namespace p2p {
 namespace {
@@ -16,6 +18,13 @@ namespace {
 bool is_running_coordinator(const Value& row) { return row["status"] == Value("running"); }
 
 std::string coordinators_summary(const Value& document) {
+  if (const Value& quorum = document["quorum"]; !quorum.is_null()) {
+    std::string text = quorum_text(quorum);
+    for (const Value& row : document["coordinators"].as_array())
+      if (is_running_coordinator(row) && row["votes"] != Value(true) && quorum["state"] == Value("ok"))
+        text += fmt::format("; {} does not vote (see p2p_admin status)", cell_text(row["node_id"]));
+    return text;
+  }
   const Array& rows = document["coordinators"].as_array();
   const auto running = static_cast<std::size_t>(std::ranges::count_if(rows, &is_running_coordinator));
   const std::string count = fmt::format("{} of {} running; ", running, rows.size());
@@ -51,10 +60,30 @@ Result<int> show_coordinators(const Invocation&, CliContext& cli, NodeSession& s
   if (!document) return fail(document.error());
   print_list(cli, coordinator_list, *document);
   const Array& rows = (*document)["coordinators"].as_array();
+  if (const Value& quorum = (*document)["quorum"]; !quorum.is_null())
+    return is_full_quorum(quorum) ? 0 : exit_partial;
   return !rows.empty() && std::ranges::all_of(rows, &is_running_coordinator) ? 0 : exit_partial;
 }
 
-Result<int> remove_standby(const Invocation& args, CliContext& cli, NodeSession& session) {
+/// Returns when another coordinator is the writer.
+Result<void> hand_over_from(const std::string& writer, CliContext& cli, NodeSession& session) {
+  constexpr std::chrono::milliseconds pause{200};
+  if (const Result<Value> begun = session.client().post("/admin/coordinators/handover", Value::object());
+      !begun)
+    return fail(begun.error());
+  while (session.client().wait(pause)) {  // the client's timeout ends it
+    const Result<Value> document = fetch_coordinators(session);
+    if (!document) return fail(document.error());
+    for (const Value& row : (*document)["coordinators"].as_array()) {
+      if (row["role"] != Value("writer") || row["node_id"] == Value(writer)) continue;
+      cli.terminal.note(fmt::format("{} has handed over to {}\n", writer, cell_text(row["node_id"])));
+      return {};
+    }
+  }
+  return fail(interrupted_error());
+}
+
+Result<int> remove_coordinator(const Invocation& args, CliContext& cli, NodeSession& session) {
   const Result<Value> document = fetch_coordinators(session);
   if (!document) return fail(document.error());
   const std::string name = args.text("NODE");
@@ -64,21 +93,36 @@ Result<int> remove_standby(const Invocation& args, CliContext& cli, NodeSession&
   if (row == rows.end())
     return fail(Errc::node_not_found, "no coordinator " + name,
                 Value{{"hint", "list them: p2p_admin coordinators"}});
-  if (row == rows.begin())
+  const Value& quorum = (*document)["quorum"];
+  const bool is_writer = (*row)["role"] == Value("writer");
+  if (is_writer && quorum["state"] != Value("ok"))
     return fail(Errc::conflict, name + " is the writer, and only the standby can be removed",
                 Value{{"hint", "to replace the writer, stop it, and run: p2p_admin coordinators recover"}});
-  if (auto agreed = confirm_risk(args, cli, name + " will be removed from the cluster"); !agreed)
+  const char* const effect = rows.size() == 3 ? ", and the other two will be a writer and its standby" : "";
+  if (auto agreed = confirm_risk(args, cli, name + " will be removed from the cluster" + effect); !agreed)
     return fail(agreed.error());
   session.client().set_timeout(session.timeout());
+  if (auto handed = is_writer ? hand_over_from(name, cli, session) : Result<void>(); !handed)
+    return fail(handed.error());
   const Result<Value> removed =
       session.client().post("/admin/nodes/" + percent_encoded(name) + "/remove", Value::object());
   if (!removed) return fail(removed.error());
   const int status = report_change(cli, *removed, name + " is removed from the cluster");
   cli.terminal.note(
       fmt::format("{0} deletes its copy of the CA's key when it next reaches the writer; if it never runs "
-                  "again, erase its disk\n",
+                  "again, erase its disk or replace the CA: p2p_admin keys rotate ca\n",
                   name));
   return status;
+}
+
+Result<std::string> connected_coordinator(NodeSession& session, const Array& rows) {
+  const Result<Value> health = session.client().health();
+  if (!health) return fail(health.error());
+  const Value& id = (*health)["node_id"];
+  if (std::ranges::any_of(rows, [&id](const Value& row) { return row["node_id"] == id; }))
+    return cell_text(id);
+  return fail(Errc::invalid_params, cell_text(id) + " is not a coordinator",
+              Value{{"hint", "choose the coordinator that is to remain: --coord HOST:PORT"}});
 }
 
 Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession& session) {
@@ -89,21 +133,34 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
     return fail(
         Errc::conflict, "the cluster has no standby that could become the writer",
         Value{{"hint", "if the only coordinator is lost, restore its backup: p2p_admin restore FILE"}});
-  const std::string writer = cell_text(rows[0]["node_id"]), standby = cell_text(rows[1]["node_id"]);
-  if (is_running_coordinator(rows[0]))
-    return fail(Errc::conflict, "the writer " + writer + " is running, or has only just stopped responding",
-                Value{{"hint", "stop it, and wait until 'p2p_admin coordinators' shows it as off"}});
+  const Value& state = (*document)["quorum"]["state"];
+  if (state == Value("ok"))
+    return fail(Errc::conflict, "a majority of the coordinators is running, so there is nothing to recover",
+                Value{{"hint", "to remove a lost coordinator: p2p_admin coordinators rm NODE"}});
+  if (state != Value("no_majority") && is_running_coordinator(rows[0]))
+    return fail(
+        Errc::conflict,
+        "the writer " + cell_text(rows[0]["node_id"]) + " is running, or has only just stopped responding",
+        Value{{"hint", "stop it, and wait until 'p2p_admin coordinators' shows it as off"}});
+  const Result<std::string> survivor =
+      state.is_null() ? cell_text(rows[1]["node_id"]) : connected_coordinator(session, rows);
+  if (!survivor) return fail(survivor.error());
+  Array others;
+  for (const Value& row : rows)
+    if (row["node_id"] != Value(*survivor)) others.push_back(row["node_id"]);
   const std::string effect = fmt::format(
       "{} will become the writer, {} will be removed from the cluster, and unused join and claim tokens will "
       "stop working",
-      standby, writer);
+      *survivor, cell_text(others));
   if (auto agreed = confirm_risk(args, cli, effect); !agreed) return fail(agreed.error());
   session.client().set_timeout(session.timeout());
   const Result<Value> recovered = session.client().post("/admin/coordinators/recover", Value::object());
   if (!recovered) return fail(recovered.error());
-  const int status =
-      report_change(cli, *recovered, fmt::format("{} is the writer, and {} is removed", standby, writer));
-  cli.terminal.note("the cluster has no standby now; to add one: p2p_admin token join --coordinator\n");
+  const int status = report_change(cli, *recovered,
+                                   fmt::format("{} is the writer, and {} {} removed", *survivor,
+                                               cell_text(others), others.size() == 1 ? "is" : "are"));
+  cli.terminal.note(
+      "the cluster has one coordinator now; to add others: p2p_admin token join --coordinator\n");
   return status;
 }
 
@@ -112,37 +169,40 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
 Command coordinators_command() {
   const Command rm{
       .name = "rm",
-      .purpose = "remove the standby from the cluster",
-      .run = &connected<remove_standby>,
+      .purpose = "remove a coordinator from the cluster",
+      .run = &connected<remove_coordinator>,
       .arguments = {{.name = "NODE",
-                     .purpose = "the name of the standby",
+                     .purpose = "the name of the coordinator",
                      .required = true,
                      .value_kind = ValueKind::node}},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin coordinators rm hub2"},
       .description =
-          "Revokes the standby's certificate. The standby then deletes its copy of the CA's key and exits.\n"
+          "Revokes its certificate. It then deletes its copy of the CA's key and exits. Of two coordinators, "
+          "only the standby can be removed.\n"
           "Exits with status 7 if a node was unreachable; that node gets the change when it reconnects."};
   const Command recover{
       .name = "recover",
-      .purpose = "make the standby the writer, after the writer is lost for good",
+      .purpose = "continue alone, after the writer or the majority is lost",
       .run = &connected<recover_writer>,
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin coordinators recover"},
       .description =
-          "Removes the earlier writer from the cluster. If that machine starts again, it hands over its "
+          "Makes the connected coordinator the writer, and removes all others from the cluster. If one of "
+          "them starts again, it hands over its "
           "changes to users and revocations, and exits. Unused join and claim tokens stop working.\n"
           "Exits with status 7 if a node was unreachable; that node gets the change when it reconnects."};
   return {.name = "coordinators",
-          .purpose = "list the coordinators: the writer and its standby (also rm, recover)",
+          .purpose = "list the coordinators, and how many may fail (also rm, recover)",
           .run = &connected<show_coordinators>,
           .option_sets = request_options,
           .examples = {"p2p_admin coordinators", "p2p_admin coordinators recover"},
           .subcommands = {rm, recover},
           .description =
-              "The writer changes users, labels and deployments, and admits machines. The standby serves "
-              "commands "
-              "and logins, and can replace the writer.\nExits with status 7 if a coordinator is off.",
+              "The writer changes users, labels and deployments, and admits machines. A second coordinator "
+              "is its standby, which serves commands "
+              "and logins. Three or more vote, and elect a new writer by themselves.\nExits with status 7 if "
+              "a coordinator is off or does not vote.",
           .any_node = true,
           .prints_list = true};
 }

@@ -2,6 +2,7 @@
 #include "access/node_tls.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/commands/access/rotate_ca.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/connection/transport.hpp"
@@ -56,6 +57,7 @@ std::string refreshed_ca(const NodeTarget& target, const std::string& stored, Cl
 }
 
 Result<int> show_ca(const Invocation& args, CliContext& cli) {
+  if (args.has("update")) return connected<update_ca>(args, cli);
   const Result<NodeTarget> target = resolve_node(args, cli.environment);
   if (!target) return fail(target.error());
   const std::string authority = target->ca.empty() ? local_authority(cli.environment) : target->ca;
@@ -71,6 +73,11 @@ Result<int> show_ca(const Invocation& args, CliContext& cli) {
 
 Result<int> rotate_key(const Invocation& args, CliContext& cli, NodeSession& session) {
   const std::string key = args.text("KEY");
+  if (key == "ca")
+    return args.has("finish") ? finish_ca_rotation(args, cli, session)
+                              : begin_ca_rotation(args, cli, session);
+  if (args.has("finish"))
+    return fail(Errc::invalid_params, "--finish: only a rotation of the CA has a second step");
   if (auto agreed = confirm(args, cli, session, "keys rotate " + key); !agreed) return fail(agreed.error());
   const Result<Value> rotated = session.client().post("/admin/keys/rotate", Value{{"key", key}});
   if (!rotated) return fail(rotated.error());
@@ -87,13 +94,16 @@ Command keys_command() {
       .purpose = "replace a cluster key without interrupting calls",
       .run = &connected<rotate_key>,
       .arguments = {{.name = "KEY",
-                     .purpose = "the key to replace: jwt (signs access tokens) or gossip (encrypts the "
-                                "membership messages between nodes)",
+                     .purpose = "the key to replace: jwt (signs access tokens), gossip (encrypts the "
+                                "membership messages between nodes) or ca (signs the certificates of nodes)",
                      .required = true,
-                     .choices = "jwt|gossip"}},
+                     .choices = "jwt|gossip|ca"}},
+      .options = {{"--finish", "", "with ca: stop trusting the old CA, after listing what that cuts off"}},
       .option_sets = request_options | confirmation_options,
-      .examples = {"p2p_admin keys rotate jwt"},
+      .examples = {"p2p_admin keys rotate jwt", "p2p_admin keys rotate ca",
+                   "p2p_admin keys rotate ca --finish"},
       .description =
+          "After `keys rotate ca`, both CAs are trusted until you run it with --finish.\n"
           "Exits with status 7 if a node was unreachable; that node gets the change when it reconnects."};
   return {.name = "keys",
           .purpose = "manage the cluster's keys (rotate)",
@@ -106,6 +116,8 @@ Command ca_command() {
       .name = "ca",
       .purpose = "print the cluster's CA certificate, for curl and browsers",
       .run = &show_ca,
+      .options = {{"--update", "",
+                   "while the CA is being replaced: move this machine's login to the new one now"}},
       .option_sets = message_options | connection_options,
       .examples = {"p2p_admin ca > ca.pem", "p2p_admin ca --context prod"},
       .description =

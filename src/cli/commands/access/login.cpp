@@ -24,6 +24,7 @@
 #include "client/p2p_client.hpp"
 #include "client/response_error.hpp"
 #include "net/host_port.hpp"
+#include "pki/ca_bundle.hpp"
 #include "pki/certificate.hpp"
 #include "pki/enrolment_token.hpp"
 
@@ -106,9 +107,11 @@ Result<ClaimedAccess> read_access(const Value& response, const EnrolmentToken& t
                                   UserLogin login) {
   login.user = string_or_empty(response["user"]);
   login.cluster_id = string_or_empty(response["cluster_id"]);
-  ClaimedAccess access{std::move(address), std::move(login), string_or_empty(response["role"]),
-                       string_or_empty(response["ca_certificate"])};
-  const bool is_same_ca = public_key_hash(access.ca_certificate).value_or("") == token.ca_key_hash;
+  ClaimedAccess access{
+      std::move(address), std::move(login), string_or_empty(response["role"]),
+      string_or_empty(
+          response[response["ca_certificates"].is_string() ? "ca_certificates" : "ca_certificate"])};
+  const bool is_same_ca = has_ca_key(access.ca_certificate, token.ca_key_hash);
   if (is_same_ca && !access.login.user.empty() && !access.login.cluster_id.empty()) return access;
   return fail(Errc::unavailable, access.address +
                                      " sent an invalid response; your single-use claim token may have been "

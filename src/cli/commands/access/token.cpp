@@ -226,6 +226,16 @@ void warn_of_lost_labels(CliContext& cli, P2PClient& client, const std::string& 
                   name, cell_text((*node)["labels"])));
 }
 
+/// With three or more coordinators, a machine joins through any of them.
+std::string join_addresses(P2PClient& client) {
+  const Value report = client.get("/cluster/coordinators").value_or(Value());
+  if (report["quorum"].is_null()) return coordinator_address(client);
+  std::string addresses;
+  for (const Value& row : report["coordinators"].as_array())
+    addresses += (addresses.empty() ? "" : ",") + cell_text(row["address"]);
+  return addresses;
+}
+
 Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   const auto uses = args.number("uses", 1, 1, 10'000);
   if (!uses) return fail(uses.error());
@@ -252,9 +262,8 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   cli.terminal.out((*issued)["token"].as_string() + '\n');
   cli.terminal.note(fmt::format(
       "join token for {}, valid for {}; to join, run: p2p_admin {} --coord {} --join-token TOKEN{}\n",
-      args.has("coordinator") ? "a standby coordinator"
-                              : quantity(static_cast<std::size_t>(*uses), "machine"),
-      rounded_text(*ttl), args.has("coordinator") ? "coordinator" : "worker", coordinator_address(client),
+      args.has("coordinator") ? "a coordinator" : quantity(static_cast<std::size_t>(*uses), "machine"),
+      rounded_text(*ttl), args.has("coordinator") ? "coordinator" : "worker", join_addresses(client),
       args.has("replace") ? " --node-id " + args.text("replace") : ""));
   return 0;
 }
@@ -304,8 +313,7 @@ Command token_command() {
       .options = {{"--uses", "N", "how many machines can join with the token", "1"},
                   {"--ttl", "DUR", "how long the token is valid", "1h, or 10m with --coordinator"},
                   {.names = "--coordinator",
-                   .purpose =
-                       "let one machine join as the standby coordinator, which gets the key of the CA"},
+                   .purpose = "let one machine join as a further coordinator, which gets the key of the CA"},
                   {.names = "--label",
                    .value = "KEY=VALUE",
                    .purpose = "give this label to the machines that join with the token; repeatable",

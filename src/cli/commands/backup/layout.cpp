@@ -5,6 +5,8 @@
 #include <ranges>
 #include <vector>
 
+#include "state/network_files.hpp"
+
 namespace p2p::backup {
 namespace {
 
@@ -28,7 +30,7 @@ Part part_of(std::string_view name) {
       std::ranges::any_of(parts, [](std::string_view part) { return part.starts_with('.'); }) ||
       (top == "packages" && (name.ends_with(".part") || name == "packages/lock"));
   const bool is_left_out = is_lock_or_temporary || of_node == "run" || top == "build" || top == "venv" ||
-                           top == "lost+found" || top == replaced_folder;
+                           top == etcd_folder || top == "lost+found" || top == replaced_folder;
   return is_left_out ? Part::left_out : Part::state;
 }
 

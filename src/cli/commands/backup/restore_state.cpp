@@ -21,6 +21,7 @@
 #include "base/units.hpp"
 #include "cli/commands/backup/layout.hpp"
 #include "cli/output/cells.hpp"
+#include "pki/ca_bundle.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/network_files.hpp"
 #include "state/running_node.hpp"
@@ -160,7 +161,9 @@ Result<void> check_restored_keys(const StateDir& state, Restored& restored) {
   restored.is_networked = true;
   restored.has_ca_key = ca->private_key.has_value();
   if (ca->private_key)
-    if (auto loaded = ClusterCa::load(ca->certificate, *std::move(ca->private_key)); !loaded)
+    if (auto loaded =
+            ClusterCa::load(split_certificates(ca->certificate).front(), *std::move(ca->private_key));
+        !loaded)
       return fail(loaded.error());
   const Result<Secret> table = state.read(access_file);
   if (!table) return fail(table.error());

@@ -11,6 +11,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/lists.hpp"
+#include "cli/output/quorum_text.hpp"
 #include "cli/output/table.hpp"
 #include "cli/output/watch.hpp"
 #include "client/metrics_snapshot.hpp"
@@ -142,6 +143,11 @@ class StatusFetcher {
                  {"figures", fetch_figures(total)}};
     if (const Value& problems = (*services)["problems"]; problems.size() > 0)
       status.set("folder_problems", problems);
+    if (const Value report = may_have_quorum((*nodes)["nodes"])
+                                 ? client_.get("/cluster/coordinators").value_or(Value())
+                                 : Value();
+        !report["quorum"].is_null())
+      status.set("quorum", report["quorum"]);
     add_cluster_problems(status);
     add_reasons(status);
     return status;
@@ -254,6 +260,8 @@ std::string status_page(const Value& status, WallTime now, const Terminal& termi
                   cell_text(health["version"]), uptime_text(health));
   text += fmt::format("nodes     {}: {}\n", status["nodes"].size(),
                       tally(status["nodes"], "", Cell::node_condition));
+  if (const Value& quorum = status["quorum"]; !quorum.is_null())
+    text += "quorum    " + quorum_text(quorum) + '\n';
   const std::string services = tally(status["services"], "status");
   text +=
       fmt::format("services  {}{}{}\n", status["services"].size(), services.empty() ? "" : ": ", services);

@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::chrono::milliseconds before_next_try{500};
 constexpr std::chrono::seconds longest_silence_of_node{60};
+constexpr std::chrono::seconds longest_silence_of_stream{35};  // the node sends a keep-alive every 15 s
 
 /// Follows a rollout to its end, also across a restart of the node, and when nobody reads stdout any more.
 class RolloutView {
@@ -22,6 +23,7 @@ class RolloutView {
   RolloutView(CliContext& cli, NodeSession& session, std::string service, std::string at = {},
               DeploymentLines lines = {})
       : cli_(cli),
+        session_(session),
         client_(session.client()),
         service_(std::move(service)),
         at_(std::move(at)),
@@ -39,6 +41,7 @@ class RolloutView {
       const bool may_pass = read || read.error().code() == Errc::node_unreachable ||
                             read.error().code() == Errc::unavailable ||
                             (read.error().code() == Errc::not_found && !at_.empty());
+      if (may_pass && session_.fail_over()) heard_at_ = cli_.clock.now();
       if (!may_pass || cli_.clock.now() - heard_at_ > longest_silence_of_node)
         return read ? fail(Errc::timeout,
                            "the node that you are connected to has no record of this rollout of " + service_ +
@@ -51,12 +54,14 @@ class RolloutView {
  private:
   Result<void> read_stream() {
     constexpr const char* lines_of_json = "application/x-ndjson";
-    const Result<ClientResponse> response = client_.stream(
-        {.target = deployment_path(service_) + "?follow=1", .headers = "Accept: application/x-ndjson\r\n"},
-        lines_of_json, [this](std::string_view line) {
-          if (const Result<Value> document = parse_response_body(line)) take(*document);
-          return !is_stalled();
-        });
+    const Result<ClientResponse> response =
+        client_.stream({.target = deployment_path(service_) + "?follow=1",
+                        .headers = "Accept: application/x-ndjson\r\n",
+                        .max_silence = longest_silence_of_stream},
+                       lines_of_json, [this](std::string_view line) {
+                         if (const Result<Value> document = parse_response_body(line)) take(*document);
+                         return !is_stalled();
+                       });
     if (!response) return fail(response.error());
     if (response->status >= 400) return fail(parse_response(*response, client_.address()).error());
     return {};
@@ -108,6 +113,7 @@ class RolloutView {
   }
 
   CliContext& cli_;
+  NodeSession& session_;
   P2PClient& client_;
   const std::string service_, at_;
   DeploymentLines lines_;

@@ -7,6 +7,7 @@
 #include "cli/commands/doctor/network.hpp"
 #include "cli/commands/doctor/programs.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/quorum_text.hpp"
 
 namespace p2p {
 namespace {
@@ -69,6 +70,17 @@ void check_problems_of_others(P2PClient& node, const Value& nodes, std::size_t m
     report.warn("cluster", std::move(problem.what), std::move(problem.hint));
 }
 
+void check_quorum(P2PClient& node, const Value& nodes, DoctorReport& report) {
+  const Value quorum =
+      may_have_quorum(nodes) ? node.get("/cluster/coordinators").value_or(Value())["quorum"] : Value();
+  if (quorum.is_null()) return;
+  if (is_full_quorum(quorum)) return report.ok("quorum", quorum_text(quorum));
+  if (quorum["state"] != Value("no_majority"))
+    return report.warn("quorum", quorum_text(quorum), "p2p_admin coordinators");
+  report.fail("quorum", quorum_text(quorum),
+              "start the other coordinators or, if they are lost for good: p2p_admin coordinators recover");
+}
+
 }  // namespace
 
 void report_members(const Value& nodes, const Value& status, DoctorReport& report, std::size_t max_names) {
@@ -129,6 +141,7 @@ bool check_cluster(P2PClient& node, DoctorReport& report, std::size_t max_names)
   if (!nodes || !status) return false;  // check_node has reported missing rights
   report_redis_of_node((*status)["cache"], report);
   report_members(*nodes, *status, report, max_names);
+  check_quorum(node, (*nodes)["nodes"], report);
   check_problems_of_others(node, (*nodes)["nodes"], max_names, report);
   check_network(node, *nodes, report);
   return true;

@@ -166,7 +166,7 @@ Result<Value> JobReader::follow(NodeSession& session) {
     if (!lost_since_ || now - began > 2 * max_silence) lost_since_ = now;
     if (now - *lost_since_ > longest_outage_)
       return fail(lost_error(id_, Error(Errc::node_unreachable, client.address() + " no longer responds")));
-    if (!client.wait(pause_before_reconnect)) return fail(interrupted_error());
+    if (!session.fail_over() && !client.wait(pause_before_reconnect)) return fail(interrupted_error());
   }
 }
 

@@ -9,7 +9,9 @@
 #include "cli/output/cells.hpp"
 #include "client/p2p_client.hpp"
 #include "client/response_error.hpp"
+#include "fleet/control_store.hpp"
 #include "net/host_port.hpp"
+#include "pki/ca_bundle.hpp"
 #include "pki/certificate_request.hpp"
 #include "pki/enrolment_token.hpp"
 #include "state/joined_cluster.hpp"
@@ -20,19 +22,25 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds retry_pause{2}, request_timeout{15};
+constexpr std::chrono::seconds retry_pause{1}, request_timeout{15};
 
 /// Whether the state directory belongs to the token's cluster.
 bool is_cluster_of(const StateDir& state, const EnrolmentToken& token) {
   const Result<CaFiles> ca = read_ca(state);
-  return ca && public_key_hash(ca->certificate).value_or("") == token.ca_key_hash;
+  const Result<Secret> retired = state.read(retired_ca_file);
+  return ca && (has_ca_key(ca->certificate, token.ca_key_hash) ||
+                (retired && has_ca_key(retired->reveal(), token.ca_key_hash)));
 }
 
 /// Whether the node has a certificate of the token's cluster. One that has expired is renewed after the start.
 bool is_member(const StateDir& state, const EnrolmentToken& token, const std::string& node_id) {
   if (!is_cluster_of(state, token)) return false;
   const auto own = read_node_certificate(state, node_id);
-  return own && *own && read_certificate((*own)->certificate);
+  if (!own || !*own || !read_certificate((*own)->certificate)) return false;
+  // A machine that has learnt of a new CA, but was cut off before it got a certificate from it, joins again.
+  const Result<CaFiles> ca = read_ca(state);
+  const std::string newest = ca ? split_certificates(ca->certificate).back() : "";
+  return !has_ca_key(newest, token.ca_key_hash) || !issuer_in(newest, (*own)->certificate).empty();
 }
 
 /// Before the token is spent: the response of the coordinator has to be saved.
@@ -65,17 +73,19 @@ Result<JoinedCluster> read_cluster(const Value& response, const EnrolmentToken& 
   JoinedCluster joined;
   joined.cluster_id = string_or_empty(response["cluster_id"]);
   joined.cluster_key = Secret(bytes_of(response["cluster_key"]));
-  joined.ca_certificate = string_or_empty(response["ca_certificate"]);
+  joined.ca_certificate = string_or_empty(
+      response[response["ca_certificates"].is_string() ? "ca_certificates" : "ca_certificate"]);
   joined.access_table = Secret(string_or_empty(response["access_table"]));
   joined.ca_key = Secret(string_or_empty(response["ca_key"]));
   if (!joined.ca_key.empty() && !check_key_matches(joined.ca_key, joined.ca_certificate))
     return invalid("its CA key does not match its CA certificate");
-  if (public_key_hash(joined.ca_certificate).value_or("") != token.ca_key_hash)
+  if (!has_ca_key(joined.ca_certificate, token.ca_key_hash))
     return invalid(
         "its CA certificate does not match the join token; check that --coord and the token belong to the "
         "same cluster");
   const Result<AccessTable> access = AccessStore::verify(joined.access_table.reveal(), joined.ca_certificate);
   if (!access) return invalid(access.error().message());
+  joined.uses_etcd = access->uses_etcd();
   for (const std::string& key : access->gossip_keys) joined.gossip_keys.emplace_back(key);
   return joined;
 }
@@ -117,10 +127,11 @@ Result<JoinResponse> send_request(const Endpoint& to, const std::string& coordin
   return fail(std::move(document.error()));
 }
 
-/// Whether a later attempt may succeed: the coordinator is starting, or the network is.
+/// Whether a later attempt may succeed: the coordinator or the network is starting, or the coordinators are choosing a writer. The
+/// same request uses a token only once.
 bool is_temporary(const Error& error) {
   return error.code() == Errc::node_unreachable || error.code() == Errc::timeout ||
-         error.code() == Errc::node_not_found;
+         error.code() == Errc::node_not_found || is_store_error(error);
 }
 
 /// Tries all addresses of all coordinators until one responds.
@@ -178,10 +189,10 @@ Result<bool> has_joined(const JoinOrder& order, const EnrolmentToken& token, con
                         const Clock& clock) {
   if (order.is_copy || !is_cluster_of(state, token)) return false;
   const Result<CaFiles> ca = read_ca(state);
-  const bool has_ca_key = ca && ca->private_key;
-  if (order.standby_port ? !has_ca_key : !is_member(state, token, order.node_id)) return false;
+  const bool is_coordinator = ca && ca->private_key;
+  if (order.coordinator_port ? !is_coordinator : !is_member(state, token, order.node_id)) return false;
   if (!was_removed(order, state, clock).value_or(false)) return true;
-  if (!has_ca_key) return false;
+  if (!is_coordinator) return false;
   return fail(
       Errc::conflict,
       order.node_id + " was a coordinator of this cluster, and may have revocations that the cluster lacks",
@@ -222,11 +233,12 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
   const Result<bool> is_done = has_joined(order, *token, state, cli.clock);
   if (!is_done) return fail(is_done.error());
   if (*is_done) return std::optional<Endpoint>();
-  if (!is_cluster_of(state, *token) || order.standby_port)  // else other nodes may run here
+  if (!is_cluster_of(state, *token) || order.coordinator_port)  // else other nodes may run here
     if (auto idle = keep_nodes_out(state); !idle) return fail(idle.error());
   if (auto room = check_room(state); !room) return fail(std::move(room.error()));
-  // A worker that becomes the standby proves its name, and keeps the key by which witnesses know its audit log.
-  const bool is_promotion = order.standby_port && !order.is_copy && is_member(state, *token, order.node_id) &&
+  // A worker that becomes a coordinator proves its name, and keeps the key by which witnesses know its audit log.
+  const bool is_promotion = order.coordinator_port && !order.is_copy &&
+                            is_member(state, *token, order.node_id) &&
                             !was_removed(order, state, cli.clock).value_or(false);
   const std::optional<TlsCertificate> own =
       is_promotion ? own_tls_certificate(state, order.node_id) : std::nullopt;
@@ -239,13 +251,15 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
                 {"node_id", order.node_id},
                 {"hostname", host_name()},
                 {"certificate_request", *signing_request}};
-  if (order.standby_port) request.set("role", "coordinator").set("port", *order.standby_port);
+  if (order.coordinator_port)
+    request.set("role", "coordinator").set("port", *order.coordinator_port).set("etcd", order.has_etcd);
   const Result<JoinResponse> response =
       request_certificate(order, *token, request, own ? &*own : nullptr, cli);
   if (!response) return fail(response.error());
-  if (order.standby_port && !response->document["ca_key"].is_string())
+  if (order.coordinator_port && !response->document["ca_key"].is_string())
     return not_saved(
-        {Errc::unavailable, "the coordinator runs an earlier release, which admits no standby; upgrade it"});
+        {Errc::unavailable,
+         "the coordinator runs an earlier release, which admits no second coordinator; upgrade it"});
   const Result<JoinedCluster> joined = read_cluster(response->document, *token);
   if (!joined) return fail(joined.error());
   const std::string certificate = string_or_empty(response->document["certificate"]);
@@ -255,7 +269,10 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
   if (auto written = write_node_certificate(state, order.node_id, {certificate, std::move(*key)}); !written)
     return not_saved(written.error());
   cli.terminal.err(fmt::format("joined the cluster {} as {}{}\n", joined->cluster_id.substr(0, 4) + "…",
-                               order.node_id, order.standby_port ? ", its standby coordinator" : ""));
+                               order.node_id,
+                               joined->uses_etcd && order.coordinator_port ? ", one of its coordinators"
+                               : order.coordinator_port                    ? ", its standby coordinator"
+                                                                           : ""));
   return response->from;
 }
 

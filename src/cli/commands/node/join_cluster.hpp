@@ -20,7 +20,8 @@ struct JoinOrder {
   std::string node_id;
   std::chrono::milliseconds timeout{0};  ///< to reach a coordinator; 0: no limit
   bool is_copy = false;  ///< the certificates in the state directory belong to another machine
-  std::optional<std::uint16_t> standby_port{};  ///< set when the machine joins as a coordinator
+  std::optional<std::uint16_t> coordinator_port{};  ///< set when the machine joins as a coordinator
+  bool has_etcd = false;
 };
 
 /// Exchanges the token for a certificate and the keys of the cluster, and stores them in the state directory. Does

@@ -17,6 +17,7 @@
 #include "state/network_files.hpp"
 #include "state/node_id.hpp"
 #include "state/saved_start.hpp"
+#include "store/etcd_process.hpp"
 
 namespace p2p {
 namespace {
@@ -141,7 +142,7 @@ Error copy_not_joined(const std::string& notice, const std::string& original, co
                      original}}};
 }
 
-/// A worker that becomes the standby keeps its name, and its port, under which its data is stored.
+/// A worker that becomes a coordinator keeps its name, and its port, under which its data is stored.
 void take_over_from_worker(const StateDir& state, Config& config) {
   const Result<CaFiles> ca = read_ca(state);
   const std::optional<SavedStart> worker = read_saved_start(state, "worker").value_or(std::nullopt);
@@ -240,7 +241,8 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
   if (!state) return fail(state.error());
   if (config.role == "coordinator") take_over_from_worker(*state, config);
   JoinOrder order{config.coordinators, std::move(token), config.node_id, config.join_timeout};
-  if (config.role == "coordinator") order.standby_port = config.port.value_or(default_port);
+  if (config.role == "coordinator") order.coordinator_port = config.port.value_or(default_port);
+  order.has_etcd = !find_etcd(etcd_search_path(config.variables)).empty();
   if (order.node_id.empty()) order.node_id = config.node_id = machine_name();
   const Result<std::string> copy = copy_notice(*state, config);
   if (!copy) return fail(Error(copy.error()).with("refused", true));
@@ -265,10 +267,10 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
   if (*joined && !is_configured(config, "node.address"))  // the nodes of a cluster share one family
     config.address = (*joined)->v6 ? "::" : "0.0.0.0";
   remember_machine(*state, config);
-  if (!*joined || !order.standby_port) return {};
+  if (!*joined || !order.coordinator_port) return {};
   // The node's first start may be that of another process, after `setup`.
   return write_saved_start(*state, config.role,
-                           {config.address, *order.standby_port, config.node_id, {}, config.advertise});
+                           {config.address, *order.coordinator_port, config.node_id, {}, config.advertise});
 }
 
 }  // namespace p2p

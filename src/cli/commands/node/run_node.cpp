@@ -94,7 +94,7 @@ Result<int> run_node(const Invocation& args, CliContext& cli) {
   if (config->role == "coordinator" && args.has("coord") && join_token->empty() &&
       !std::filesystem::exists(std::filesystem::path(config->state_dir) / joined_coordinator_file))
     return fail(
-        Errc::invalid_params, "--coord: a coordinator needs --join-token to join a cluster as its standby",
+        Errc::invalid_params, "--coord: a coordinator needs --join-token to join an existing cluster",
         Value{{"hint", "create the token on the first coordinator: p2p_admin token join --coordinator"}});
   if (auto joined = join_if_ordered(*std::move(join_token), *config, cli); !joined)
     return joined.error().detail()["refused"] == Value(true) ? Result<int>(print_refusal(cli, joined.error()))
@@ -211,7 +211,7 @@ Command coordinator_command() {
           .options = with_join_options(
               {.names = "--coord",
                .value = "HOST:PORT",
-               .purpose = "join the cluster of this coordinator, as its standby",
+               .purpose = "join the cluster of this coordinator, as a further coordinator",
                .repeatable = true,
                .list = true},
               "the token from `token join --coordinator`; with --coord (env P2P_JOIN_TOKEN)"),

@@ -57,14 +57,15 @@ Result<void> check_not_overridden(const PackagedUnit& unit, const std::vector<Fl
   return {};
 }
 
-Result<void> join_as_standby(const StateDir& state, Config& config, EnrolOrder& order, EnrolPlan& plan,
-                             CliContext& cli) {
+Result<void> join_as_coordinator(const StateDir& state, Config& config, EnrolOrder& order, EnrolPlan& plan,
+                                 CliContext& cli) {
   const bool was_coordinator = membership_of(state) == Membership::coordinator;
   if (!was_coordinator && PackagedUnit::read("worker").is_in_use())
-    return fail(Errc::conflict,
-                "setup coordinator: this machine's worker is running or enabled, and the standby would take "
-                "its place",
-                Value{{"hint", "first run: systemctl disable --now p2p-admin@worker"}});
+    return fail(
+        Errc::conflict,
+        "setup coordinator: this machine's worker is running or enabled, and the coordinator would take "
+        "its place",
+        Value{{"hint", "first run: systemctl disable --now p2p-admin@worker"}});
   if (auto added = add_network_defaults(config); !added) return added;
   config.join_timeout = order.timeout;
   if (auto joined = join_if_ordered(std::move(order.token), config, cli); !joined) return joined;
@@ -74,13 +75,13 @@ Result<void> join_as_standby(const StateDir& state, Config& config, EnrolOrder& 
 
 Result<void> plan_coordinator(const StateDir& state, Config& config, EnrolOrder& order, EnrolPlan& plan,
                               CliContext& cli) {
-  if (!order.token.empty()) return join_as_standby(state, config, order, plan, cli);
+  if (!order.token.empty()) return join_as_coordinator(state, config, order, plan, cli);
   if (membership_of(state) == Membership::worker)
     return fail(Errc::conflict,
                 "setup coordinator: this machine is a worker in a cluster, so it cannot become a coordinator "
                 "without a join token",
                 Value{{"hint",
-                       "to make it the standby, add --coord and --join-token; to start a new cluster here, "
+                       "to make it a coordinator, add --coord and --join-token; to start a new cluster here, "
                        "stop the worker and delete " +
                            config.state_dir}});
   if (config.origins.contains("node.address")) {

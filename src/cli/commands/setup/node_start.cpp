@@ -80,6 +80,23 @@ Error not_joined_yet(P2PClient& client) {
                     "firewall blocks its port; the worker keeps trying");
 }
 
+/// `report`: GET /cluster/coordinators of the coordinator `id`.
+Result<void> check_partners(const Value& report, const std::string& id) {
+  const Array& rows = report["coordinators"].as_array();
+  if (report["quorum"].is_null() && rows[0]["status"] != Value("running"))
+    return fail(
+        Errc::node_unreachable,
+        "the standby is running, but has no contact with the writer at " + cell_text(rows[0]["address"]),
+        Value{{"hint",
+               "check that the writer is running and that no firewall blocks its port; the standby keeps "
+               "trying"}});
+  const bool votes = std::ranges::any_of(
+      rows, [&id](const Value& row) { return row["node_id"] == Value(id) && row["votes"] == Value(true); });
+  if (report["quorum"].is_null() || (votes && report["quorum"]["state"] == Value("ok"))) return {};
+  return fail(Errc::node_unreachable, "the coordinator is running, but does not vote with the others yet",
+              Value{{"hint", "it keeps trying; 'p2p_admin status' shows the cause"}});
+}
+
 Result<StartedNode> check_joined(const PackagedUnit& unit, const std::string& state_dir, const Clock& clock) {
   Loop loop(clock, nullptr);
   const auto client = connect_to_unit(loop, unit, state_dir);
@@ -91,19 +108,14 @@ Result<StartedNode> check_joined(const PackagedUnit& unit, const std::string& st
   if (!self || !coordinators) return fail(self ? coordinators.error() : self.error());
   if ((*self)["nodes"].size() == 0 || (*coordinators)["nodes"].size() == 0)
     return fail(not_joined_yet(**client));
-  const Value roster = (*client)->get("/cluster/coordinators").value_or(Value::object())["coordinators"];
-  const bool is_standby = roster.size() > 1 && roster[1]["node_id"] == Value(id);
-  if (is_standby && roster[0]["status"] != Value("running"))
-    return fail(
-        Errc::node_unreachable,
-        "the standby is running, but has no contact with the writer at " + cell_text(roster[0]["address"]),
-        Value{{"hint",
-               "check that the writer is running and that no firewall blocks its port; the standby keeps "
-               "trying"}});
+  const Value report = (*client)->get("/cluster/coordinators").value_or(Value::object());
+  const bool has_partners = unit.role == "coordinator" && report["coordinators"].size() > 1;
+  if (has_partners)
+    if (auto joined = check_partners(report, id); !joined) return fail(joined.error());
   if (unit.role == "worker")
     if (auto reached = check_both_directions(**client, *coordinators); !reached) return fail(reached.error());
   return StartedNode{id, cell_text(Cell::address, (*self)["nodes"][0], {}),
-                     cell_text(Cell::address, (*coordinators)["nodes"][0], {}), is_standby};
+                     cell_text(Cell::address, (*coordinators)["nodes"][0], {}), has_partners};
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ namespace p2p {
 struct StartedNode {
   std::string id, address;
   std::string coordinator;  ///< its address; this node's own on a coordinator
-  bool is_standby = false;
+  bool has_partners = false;
 };
 
 /// Waits until the node responds and, if it is a worker, until it and a coordinator reach each other. After `timeout`

@@ -45,7 +45,7 @@ Result<EnrolOrder> read_enrol_order(const Invocation& args) {
   if (!token) return fail(token.error());
   if (args.command->name != "worker" && args.has("coord") && token->empty())
     return fail(
-        Errc::invalid_params, "--coord: a coordinator needs --join-token to join a cluster as its standby",
+        Errc::invalid_params, "--coord: a coordinator needs --join-token to join an existing cluster",
         Value{
             {"hint", "create the token on the first coordinator: sudo p2p_admin token join --coordinator"}});
   order.timeout = *timeout;
@@ -74,15 +74,15 @@ void print_set_up_node(const std::string& role, const StartedNode& node, CliCont
                                 {"coordinator", node.coordinator},
                                 {"root_socket", allows_root}});
   cli.terminal.out(fmt::format("{} is running at {}{}\n", node.id, node.address,
-                               role == "worker"  ? " and connected to the coordinator at " + node.coordinator
-                               : node.is_standby ? " as the standby coordinator"
-                                                 : ""));
+                               role == "worker" ? " and connected to the coordinator at " + node.coordinator
+                               : node.has_partners ? " as a further coordinator"
+                                                   : ""));
   cli.terminal.note(allows_root
                         ? "the root socket is on (--allow-root): administrators of the cluster can act as "
                           "root on this machine\n"
                         : "the root socket is off, so commands cannot run as root or another user here; to "
                           "allow --as, run setup again with --allow-root\n");
-  if (role == "coordinator" && !node.is_standby) cli.terminal.note(next_steps(node));
+  if (role == "coordinator" && !node.has_partners) cli.terminal.note(next_steps(node));
 }
 
 Result<int> set_up_node(const Invocation& args, CliContext& cli) {
@@ -139,11 +139,11 @@ std::vector<Option> setup_options(std::string_view coord_purpose, std::string_vi
 Command setup_command() {
   const Command coordinator{
       .name = "coordinator",
-      .purpose = "make this machine the coordinator of a new cluster, or a standby",
+      .purpose = "make this machine the coordinator of a new cluster, or a further one",
       .run = &set_up_node,
-      .options = setup_options("join the cluster of this coordinator, as its standby",
+      .options = setup_options("join the cluster of this coordinator, as a further coordinator",
                                "the token from `token join --coordinator`; with --coord (env P2P_JOIN_TOKEN)",
-                               "coordinator-8001; for a standby, the host name"),
+                               "coordinator-8001; for a further one, the host name"),
       .option_sets = message_options | output_options,
       .examples =
           {"sudo p2p_admin setup coordinator --allow-root",

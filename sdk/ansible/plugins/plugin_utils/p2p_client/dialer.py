@@ -88,7 +88,7 @@ class Dialer:
             sent = trust.sent_certificates(await wire.start_tls(trust.probing_context(), deadline))
         finally:
             wire.close()
-        for certificate in sent:
+        for certificate in reversed(sent):  # a new CA has two, of which the last is its own
             if trust.key_hash(certificate) in hashes:
                 return _Transport(tls=trust.verifying_context(certificate))
         raise UntrustedServer(f"{self._address} belongs to a cluster with another CA, so nothing was sent to it",

@@ -1,0 +1,242 @@
+#include "access/ca_rotation.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "access/change_outcome.hpp"
+#include "access/earlier_nodes.hpp"
+#include "base/digest.hpp"
+#include "pki/ca_bundle.hpp"
+#include "state/network_files.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::int64_t rotation_level = 7;  // the protocol level from which nodes follow a new CA
+
+Value unmoved_row(std::string_view kind, const std::string& name, const std::string& key = {}) {
+  return {{"id", fmt::format("{}/{}{}{}", kind, name, key.empty() ? "" : "/", key)},
+          {"kind", kind},
+          {"name", name},
+          {"key", key.empty() ? Value() : Value(key)}};
+}
+
+}  // namespace
+
+// ---------------------------------------------------------------- on every node
+
+/// The old CA stays as long as a table that it has signed may have to be read from this node's disk.
+void CaRotation::follow() {
+  const AccessTablePtr table = parts_.store.table();
+  const std::string& certificates = table->authority.certificates;
+  if (certificates.empty() || (certificates == followed_ && !parts_.tls.lacks_newest_key())) return;
+  if (!table->authority.is_rotating() && (parts_.store.has_diverged() || !parts_.store.save_error().empty()))
+    return;
+  const Result<void> trusted = parts_.tls.trust(parts_.node.state, certificates);
+  const std::string problem =
+      trusted ? "" : "this node cannot save the cluster's new CA: " + trusted.error().message();
+  if (std::exchange(problem_, problem) != problem && !trusted)
+    parts_.node.log.error("Access", "{}; it keeps retrying", problem);
+  if (!trusted) return;
+  followed_ = certificates;
+  parts_.store.use_authority(parts_.tls.ca_certificate(), parts_.tls.outgoing_ca());
+  if (parts_.enrolment != nullptr) parts_.enrolment->use_ca(parts_.tls.ca()->clone());
+  parts_.use_tls();
+}
+
+void CaRotation::tick() {
+  follow();
+  if (parts_.enrolment != nullptr && parts_.tls.lacks_newest_key()) fetch_key();
+}
+
+void CaRotation::fetch_key() {
+  const std::vector<std::string> others = parts_.node.leadership.other_coordinators();
+  if (others.empty() || std::exchange(is_fetching_, true)) return;
+  parts_.node.peers.request(
+      key_route, {.node = others[key_requests_++ % others.size()]}, [this](const Result<Value>& response) {
+        is_fetching_ = false;
+        if (!response || !(*response)["key"].is_string()) return;
+        const std::string& key = (*response)["key"].as_string();
+        if (!parts_.tls.lacks_newest_key() ||
+            !check_key_matches(Secret(std::string(key)),
+                               split_certificates(parts_.tls.ca_certificate()).back()))
+          return;
+        if (auto written = parts_.node.state.write(next_ca_key_file, key); !written)
+          return parts_.node.log.warn("Access", "cannot save the key of the new CA: {}; retrying",
+                                      written.error().message());
+        follow();
+      });
+}
+
+Result<Value> CaRotation::send_key(const PeerCall& call) const {
+  if (std::ranges::count(parts_.node.leadership.other_coordinators(), call.from.subject) == 0)
+    return fail(Errc::conflict, "only the other coordinators of this node get the key of the CA from it");
+  if (parts_.tls.outgoing_ca() == nullptr) return fail(Errc::not_found, "this node has no key of a new CA");
+  return Value{{"key", parts_.tls.ca()->private_key().reveal()}};
+}
+
+std::vector<std::string> CaRotation::problems() const {
+  if (!problem_.empty()) return {problem_};
+  if (!parts_.store.table()->authority.is_rotating() || !parts_.node.leadership.check_may_write()) return {};
+  if (parts_.tls.lacks_newest_key())
+    return {
+        "this coordinator lacks the key of the new CA; start the coordinator that has begun the rotation or, "
+        "if it is lost, begin again: p2p_admin keys rotate ca"};
+  return {
+      "the CA is being replaced, and the old one is still trusted; to finish: p2p_admin keys rotate ca "
+      "--finish"};
+}
+
+// ---------------------------------------------------------------- beginning
+
+Result<void> CaRotation::check_beginning() const {
+  if (auto allowed = parts_.node.leadership.check_may_write(); !allowed) return allowed;
+  if (is_changing_ || (parts_.store.table()->authority.is_rotating() && !parts_.tls.lacks_newest_key()))
+    return fail(Errc::conflict, "the CA is already being replaced",
+                Value{{"hint", "p2p_admin keys rotate ca --finish"}});
+  if (split_certificates(parts_.tls.ca_certificate()).size() >= max_ca_certificates)
+    return fail(Errc::conflict,
+                "the rotation was begun too often; start a coordinator that has the key of the newest CA, "
+                "and finish it");
+  if (const std::string old = earlier_nodes(parts_.node, rotation_level); !old.empty())
+    return fail(Errc::conflict, "nodes of an earlier release cannot move to a new CA; first upgrade " + old);
+  return {};
+}
+
+/// Whoever has the CA's key also has the key that signs tokens, so that is replaced first.
+void CaRotation::begin(NodeDone done) {
+  if (auto possible = check_beginning(); !possible) return done(fail(std::move(possible.error())));
+  is_changing_ = true;
+  parts_.control.rotate_key(Value{{"key", "jwt"}},
+                            [this, done = std::move(done)](Result<Value> rotated) mutable {
+                              is_changing_ = false;
+                              rotated ? add_ca(std::move(done)) : done(std::move(rotated));
+                            });
+}
+
+void CaRotation::add_ca(NodeDone done) {
+  const WallTime now = parts_.node.clock.wall();
+  const Result<void> possible = check_beginning();
+  const Result<ClusterCa> next =
+      possible ? ClusterCa::create(parts_.node.facts.cluster_id, now) : fail(possible.error());
+  const Result<std::string> cross = next ? parts_.tls.ca()->cross_sign(*next, now) : fail(next.error());
+  if (!cross) return done(fail(cross.error()));
+  if (auto written = parts_.node.state.write(next_ca_key_file, next->private_key().reveal()); !written)
+    return done(fail(std::move(written.error())));
+  parts_.table.propose(
+      [&](AccessTable& table) {
+        table.authority = {table.authority.serial + 1,
+                           parts_.tls.ca_certificate() + *cross + next->certificate(), table.version};
+        return Result<void>();
+      },
+      [this, done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
+        done(confirmations ? Result<Value>(with_confirmations(status(), *confirmations))
+                           : fail(confirmations.error()));
+      });
+}
+
+// ---------------------------------------------------------------- who has moved
+
+Result<Value> CaRotation::mark_moved(const Caller& user, const Value& request) {
+  const AccessTablePtr table = parts_.store.table();
+  const std::string key =
+      request["public_key"].is_string() ? from_base64url(request["public_key"].as_string()).value_or("") : "";
+  const User* const owner = table->find_user_of_key(key);
+  if (owner == nullptr || owner->name != user.subject)
+    return fail(Errc::invalid_params, "public_key: expected one of your own login keys");
+  if (request["ca_key_hash"] != Value(parts_.tls.newest_ca()))
+    return fail(Errc::conflict, "ca_key_hash: this is not the cluster's newest CA");
+  if (table->authority.is_rotating() && std::ranges::count(table->authority.moved_keys, key) == 0) {
+    const Result<void> committed = parts_.table.commit([&key](AccessTable& next) {
+      next.mark_moved(key);
+      return Result<void>();
+    });
+    if (!committed) return fail(committed.error());
+  }
+  return Value{{"rotating", table->authority.is_rotating()}};
+}
+
+Array CaRotation::unmoved() const {
+  constexpr std::size_t shown_of_key = 8;
+  const AccessTablePtr table = parts_.store.table();
+  const AccessTable::Authority& authority = table->authority;
+  Array rows;
+  if (!authority.is_rotating()) return rows;
+  for (const auto& [name, machine] : parts_.inventory.inventory().machines())
+    if (!machine.is_dropped() && machine.issuer != parts_.tls.newest_ca()) {
+      const bool is_coordinator = name == parts_.node.facts.node_id || table->is_coordinator(name);
+      rows.push_back(unmoved_row(is_coordinator ? "coordinator" : "machine", name)
+                         .set("running", machine.state == Machine::State::online));
+    }
+  for (const User& user : table->users) {
+    for (const std::string& key : user.keys)
+      if (std::ranges::count(authority.moved_keys, key) == 0)
+        rows.push_back(unmoved_row("login", user.name, base64url(key).substr(0, shown_of_key)));
+    for (const ApiKey& key : user.api_keys)
+      if (key.added < authority.rotating_since && (!key.expires || *key.expires > parts_.node.clock.wall()))
+        rows.push_back(unmoved_row("api_key", user.name, key.id));
+  }
+  return rows;
+}
+
+Value CaRotation::status() const {
+  return {{"rotating", parts_.store.table()->authority.is_rotating()},
+          {"ca_certificates", parts_.tls.ca_certificate()},
+          {"unmoved", unmoved()}};
+}
+
+// ---------------------------------------------------------------- finishing
+
+Result<void> CaRotation::check_end(const Value& request) const {
+  if (auto allowed = parts_.node.leadership.check_may_write(); !allowed) return allowed;
+  if (!parts_.store.table()->authority.is_rotating())
+    return fail(Errc::conflict, "the CA is not being replaced, so there is nothing to finish",
+                Value{{"hint", "p2p_admin keys rotate ca"}});
+  const Value& accepted = request["cut_off"];
+  if (!accepted.is_null() && !accepted.is_array())
+    return fail(Errc::invalid_params, "cut_off: expected a list of ids from GET /admin/ca");
+  for (const Value& row : unmoved()) {
+    const std::string& name = row["name"].as_string();
+    if (row["kind"] == Value("coordinator"))
+      return fail(Errc::conflict,
+                  "the coordinator " + name + " has not moved to the new CA yet; nothing was changed",
+                  Value{{"hint", "start it, or remove it: p2p_admin coordinators rm " + name}});
+    if (accepted.is_null() || std::ranges::count(accepted.as_array(), row["id"]) == 0)
+      return fail(Errc::conflict,
+                  row["id"].as_string() + " would be cut off, but is not in cut_off; nothing was changed",
+                  Value{{"hint", "p2p_admin keys rotate ca --finish lists all that has not moved"}});
+  }
+  return {};
+}
+
+void CaRotation::finish(const Value& request, NodeDone done) {
+  Result<void> ready = check_end(request);
+  if (ready) ready = parts_.inventory.sign_labels_again();
+  if (ready) ready = parts_.node.leadership.store().reissue_all();
+  if (!ready) return done(fail(std::move(ready.error())));
+  parts_.control.rotate_gossip_key(
+      [this, request](AccessTable& table) -> Result<void> {
+        if (auto possible = check_end(request); !possible)
+          return possible;  // another change of keys may have come first
+        table.authority = {table.authority.serial + 1, parts_.tls.ca()->certificate()};
+        const auto is_replaced = [](const AccessTable::VerificationKey& key) {
+          return key.until.has_value();
+        };
+        if (!std::ranges::all_of(table.token_keys, is_replaced)) std::erase_if(table.token_keys, is_replaced);
+        return {};
+      },
+      [this, cut_off = unmoved(),
+       done = std::make_shared<NodeDone>(std::move(done))](Result<Confirmations> confirmations) {
+        if (!confirmations && !parts_.store.table()->authority.is_rotating())
+          return (*done)(fail(partly_done(confirmations.error(), "the old CA is no longer trusted")));
+        if (!confirmations) return (*done)(fail(confirmations.error()));
+        for (const Value& row : cut_off)
+          if (row["kind"] == Value("machine"))
+            std::erase(confirmations->unreachable, row["name"].as_string());
+        (*done)(with_confirmations(status().set("cut_off", cut_off), *confirmations));
+      });
+}
+
+}  // namespace p2p

@@ -1,0 +1,148 @@
+// Coordinators: adding and removing them, and the recovery after the writer or the majority is lost.
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "access/change_outcome.hpp"
+#include "access/coordinators.hpp"
+#include "access/earlier_nodes.hpp"
+#include "state/cluster_keys.hpp"
+
+namespace p2p {
+namespace {
+
+// The protocol levels from which nodes tell a standby from the writer, and from which coordinators run etcd.
+constexpr std::int64_t standby_level = 6, etcd_level = 7;
+
+std::unexpected<Error> lacks_etcd(const std::string& machine) {
+  return fail(Errc::conflict, "three or more coordinators need etcd, which is not installed on " + machine,
+              Value{{"hint", fmt::format("on each coordinator, run: {}", install_etcd)}});
+}
+
+}  // namespace
+
+Result<void> Coordinators::check_addition(const std::string& node_id, bool has_etcd) const {
+  AccessTable trial = *parts_.store.table();
+  if (auto added = trial.add_coordinator(own_entry(), node_id, {}); !added) return added;
+  if (trial.authority.is_rotating())
+    return fail(Errc::conflict, "no coordinator can join while the CA is being replaced",
+                Value{{"hint", "first run: p2p_admin keys rotate ca --finish"}});
+  if (const std::string old = earlier_nodes(parts_.node, standby_level); !old.empty())
+    return fail(Errc::conflict,
+                "nodes of an earlier release cannot tell a standby from the writer; first upgrade " + old);
+  if (!trial.uses_etcd()) return {};
+  if (const std::string old = earlier_nodes(parts_.node, etcd_level, "coordinator"); !old.empty())
+    return fail(Errc::conflict, "an earlier release supports only two coordinators; first upgrade " + old);
+  if (!parts_.etcd->has_etcd()) return lacks_etcd(parts_.node.facts.node_id);
+  if (!has_etcd)
+    return lacks_etcd(node_id +
+                      " (or it runs an earlier release of p2p_admin); the join token is still valid");
+  return {};
+}
+
+Result<void> Coordinators::add(const AccessTable::SpentToken& use, const Endpoint& address) {
+  return parts_.control.spend_token(use, [&](AccessTable& table) {
+    return table.add_coordinator(own_entry(), use.node_id, address.text());
+  });
+}
+
+/// A removed member is cut off at once, and the others must then still be enough to take it out of etcd.
+Result<void> Coordinators::check_removal(const std::string& node_id) const {
+  const AccessTablePtr table = parts_.store.table();
+  if (!is_shared() || !table->is_coordinator(node_id)) return {};
+  const std::size_t members = table->coordinators().size(), needed = members / 2 + 1;
+  if (members == AccessTable::Roster::min_for_etcd) return parts_.etcd->check_unneeded();
+  std::vector<std::string> remaining = voters();
+  std::erase(remaining, node_id);
+  if (remaining.size() >= needed) return {};
+  return fail(Errc::conflict,
+              fmt::format("without {}, only {} coordinators would vote, but {} are needed", node_id,
+                          remaining.size(), needed),
+              Value{{"hint", "first start or remove those that are off: p2p_admin coordinators"}});
+}
+
+Result<Value> Coordinators::hand_over() {
+  if (!is_shared())
+    return fail(
+        Errc::conflict, "only three or more coordinators elect their writer",
+        Value{{"hint",
+               "to replace the writer by its standby, stop it, and run: p2p_admin coordinators recover"}});
+  if (auto begun = parts_.etcd->hand_over(); !begun) return fail(std::move(begun.error()));
+  return Value{{"previous", parts_.node.facts.node_id}};
+}
+
+// ---------------------------------------------------------------- recovery
+
+Result<void> Coordinators::check_recovery() const {
+  const Leadership& leadership = parts_.node.leadership;
+  if (is_shared() && (!parts_.etcd->is_down() || !with_majority_.empty()))
+    return fail(
+        Errc::conflict,
+        with_majority_.empty()
+            ? "a majority of the coordinators is running, or has only just stopped responding, so there is "
+              "nothing to recover"
+            : with_majority_ + " reaches a majority of the coordinators, so there is nothing to recover",
+        Value{{"hint", "to remove a lost coordinator: p2p_admin coordinators rm NODE"}});
+  if (leadership.check_may_write())
+    return fail(Errc::conflict,
+                parts_.node.facts.node_id + " is the writer already, so there is nothing to recover");
+  if (!leadership.is_standby()) return fail(leadership.not_leader());
+  if (const std::string& writer = leadership.coordinators().front(); !is_shared() && is_alive(writer))
+    return fail(Errc::conflict, "the writer " + writer + " is running, or has only just stopped responding",
+                Value{{"hint", "stop it, and wait until 'p2p_admin coordinators' shows it as off"}});
+  return {};
+}
+
+/// The others may have newer tables, or a majority that this node is cut off from.
+void Coordinators::recover(NodeDone done) {
+  with_majority_.clear();
+  if (auto possible = check_recovery(); !possible) return done(fail(std::move(possible.error())));
+  if (!is_shared()) return replace_others(std::move(done));
+  ask_all(parts_.node.peers, partners(), [this, done = std::move(done)]() mutable {
+    if (auto possible = check_recovery(); !possible) return done(fail(std::move(possible.error())));
+    replace_others(std::move(done));
+  });
+}
+
+void Coordinators::replace_others(NodeDone done) {
+  NodeContext& node = parts_.node;
+  const std::string& self = node.facts.node_id;
+  const std::vector<std::string> others = node.leadership.other_coordinators();
+  const bool was_shared = is_shared();
+  // The lost coordinators may have accepted any of the tokens.
+  if (auto voided = parts_.enrolment->forget_tokens(); !voided) return done(fail(std::move(voided.error())));
+  // With a second gossip key in the same version, AccessControl::resume finishes the key change after a crash.
+  const Result<void> promoted = parts_.store.change([&](AccessTable& table) {
+    table.gossip_keys = {table.gossip_keys.front(), std::string(random_key(node.random).reveal())};
+    return table.recover_with(self, node.clock.wall());
+  });
+  if (!promoted) return done(fail(promoted.error()));
+  parts_.table.changed(true);  // also merges the tables that have diverged
+  parts_.control.forget_removed(node.peers.members());
+  parts_.control.replace_retired_signing_key();
+  if (auto issued = was_shared ? parts_.etcd->reissue_all() : Result<void>(); !issued)
+    node.log.warn("Access",
+                  "the deployments could not be given a new version: {}; if a removed coordinator has "
+                  "changed them, check them with: p2p_admin deploy ls",
+                  issued.error().message());
+  parts_.control.rotate_key(Value{{"key", "gossip"}}, [self, others, done = std::move(done)](
+                                                          Result<Value> rotated) mutable {
+    if (!rotated)
+      return done(fail(partly_done(
+          rotated.error(),
+          fmt::format(
+              "{} is the writer, but the gossip key is still known to {}; run: p2p_admin keys rotate gossip",
+              self, fmt::join(others, ", ")))));
+    Array unreachable = (*rotated)["unreachable"].as_array();
+    for (const std::string& other : others) std::erase(unreachable, Value(other));
+    Value result{{"writer", self},
+                 {"removed", Array(others.begin(), others.end())},
+                 {"confirmed", (*rotated)["confirmed"]},
+                 {"unreachable", std::move(unreachable)}};
+    if (const Value* const unsaved = rotated->find("unsaved")) result.set("unsaved", *unsaved);
+    done(std::move(result));
+  });
+}
+
+}  // namespace p2p

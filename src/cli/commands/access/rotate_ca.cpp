@@ -1,0 +1,143 @@
+#include "cli/commands/access/rotate_ca.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/interrupted.hpp"
+#include "cli/command_line/confirmation.hpp"
+#include "cli/output/cells.hpp"
+#include "cli/output/changes.hpp"
+#include "pki/certificate_identity.hpp"
+
+namespace p2p {
+namespace {
+
+/// Running nodes move by themselves within a few seconds.
+constexpr std::chrono::seconds time_for_nodes_to_move{15};
+
+/// Saves the CAs for the user's login, and tells the cluster. Returns whether it is moving to a new one.
+Result<bool> move_own_login(NodeSession& session) {
+  if (session.credential() == nullptr || session.credential()->user().empty()) return false;
+  const Result<Value> issued =
+      session.client().issue_token(Value{{"node_id", session.credential()->user()}, {"ttl_seconds", 60}});
+  if (!issued) return fail(issued.error());
+  const Result<CertificateIdentity> node = CertificateIdentity::parse(session.client().server_uri());
+  if (!node || node->role != "coordinator")
+    return fail(Errc::invalid_params,
+                session.address() + " is not a coordinator, and only those are trusted with a new CA",
+                Value{{"hint", "add --coord HOST:PORT of a coordinator"}});
+  const Result<Value> body = session.credential()->save_authority((*issued)["ca_certificates"]);
+  if (!body || body->is_null()) return body ? Result<bool>(false) : fail(body.error());
+  const Result<Value> confirmed = session.client().post("/auth/ca", *body);
+  return confirmed ? Result<bool>(true) : fail(confirmed.error());
+}
+
+void try_to_move_own_login(CliContext& cli, NodeSession& session) {
+  if (const Result<bool> moved = move_own_login(session); !moved)
+    cli.terminal.err("warning: this machine's login has not saved the cluster's CAs: " +
+                     moved.error().message() + "; run: p2p_admin ca --update\n");
+}
+
+Result<Value> fetch_ca_status(NodeSession& session) {
+  Result<Value> status = session.client().get("/admin/ca");
+  if (!status && status.error().code() == Errc::not_found)
+    return fail(Errc::unavailable,
+                session.address() + " runs an earlier release, which cannot replace the CA; upgrade it");
+  if (status && !(*status)["unmoved"].is_array())
+    return fail(Errc::parse_error, session.address() + ": the response has no list of what has not moved");
+  return status;
+}
+
+Result<Value> wait_for_running_nodes(CliContext& cli, NodeSession& session) {
+  constexpr std::chrono::milliseconds pause{300};
+  const Instant until = cli.clock.now() + time_for_nodes_to_move;
+  for (bool is_first = true;; is_first = false) {
+    session.client().set_timeout(session.timeout());
+    Result<Value> status = fetch_ca_status(session);
+    const auto is_running = [](const Value& row) { return row["running"] == Value(true); };
+    if (!status || cli.clock.now() >= until ||
+        std::ranges::none_of((*status)["unmoved"].as_array(), is_running))
+      return status;
+    if (is_first) cli.terminal.note("waiting for the running nodes to get certificates from the new CA\n");
+    if (!session.client().wait(pause)) return fail(interrupted_error());
+  }
+}
+
+std::string unmoved_text(const Array& rows) {
+  std::string text;
+  for (const Value& row : rows) {
+    const std::string kind = cell_text(row["kind"]), name = cell_text(row["name"]),
+                      key = cell_text(row["key"]);
+    if (kind == "login")
+      text += fmt::format("  login {} of {}: run 'p2p_admin ca --update' on its machine\n", key, name);
+    else if (kind == "api_key")
+      text += fmt::format(
+          "  API key {} of {}: replace it with one from 'p2p_admin user add {} --api-key', and revoke it\n",
+          key, name, name);
+    else
+      text += fmt::format(
+          "  {} {}: {}\n", kind, name,
+          row["running"] == Value(true) ? "has no new certificate yet; see its log" : "is off; start it");
+  }
+  return text;
+}
+
+}  // namespace
+
+Result<int> begin_ca_rotation(const Invocation& args, CliContext& cli, NodeSession& session) {
+  if (const Result<Value> supported = fetch_ca_status(session); !supported) return fail(supported.error());
+  if (auto agreed = confirm(args, cli, session, "keys rotate ca"); !agreed) return fail(agreed.error());
+  Result<Value> begun = session.client().post("/admin/ca/rotate", Value::object());
+  if (!begun) return fail(begun.error());
+  try_to_move_own_login(cli, session);
+  if (const Result<Value> status = wait_for_running_nodes(cli, session))
+    begun->set("unmoved", (*status)["unmoved"]);
+  const int status = report_change(cli, *begun, "the cluster has a new CA, and trusts both");
+  if (const Array& rows = (*begun)["unmoved"].as_array(); !rows.empty())
+    cli.terminal.note("these still depend on the old CA:\n" + unmoved_text(rows));
+  cli.terminal.note(
+      "give browsers, curl and Prometheus the output of 'p2p_admin ca' now; then run: p2p_admin keys rotate "
+      "ca --finish\n");
+  return status;
+}
+
+Result<int> finish_ca_rotation(const Invocation& args, CliContext& cli, NodeSession& session) {
+  try_to_move_own_login(cli, session);
+  const Result<Value> status = wait_for_running_nodes(cli, session);
+  if (!status) return fail(status.error());
+  const Array& rows = (*status)["unmoved"].as_array();
+  if (!rows.empty())
+    cli.terminal.err("these still depend on the old CA, and would be cut off:\n" + unmoved_text(rows));
+  const Result<void> agreed =
+      rows.empty()
+          ? confirm(args, cli, session, "keys rotate ca --finish")
+          : confirm_risk(args, cli, "the machines, logins and API keys in this list will be cut off");
+  if (!agreed) return fail(agreed.error());
+  Value ids = Value::array();
+  for (const Value& row : rows) ids.push_back(row["id"]);
+  session.client().set_timeout(session.timeout());
+  const Result<Value> finished =
+      session.client().post("/admin/ca/finish", Value{{"cut_off", std::move(ids)}});
+  if (!finished) return fail(finished.error());
+  try_to_move_own_login(cli, session);
+  const int exit_status = report_change(cli, *finished, "the old CA is no longer trusted");
+  cli.terminal.note(
+      "earlier backups, and access, join and claim tokens from before the rotation, no longer work; make a "
+      "new backup: p2p_admin backup\n");
+  return exit_status;
+}
+
+Result<int> update_ca(const Invocation&, CliContext& cli, NodeSession& session) {
+  if (session.credential() == nullptr || session.credential()->user().empty())
+    return fail(Errc::invalid_params,
+                "--update: only a login from 'p2p_admin login' has a copy of the CA to update");
+  const Result<bool> has_moved = move_own_login(session);
+  if (!has_moved) return fail(has_moved.error());
+  cli.terminal.note(*has_moved
+                        ? "this login now trusts the cluster's new CA too\n"
+                        : "the cluster is not replacing its CA, so this login has nothing to confirm\n");
+  return 0;
+}
+
+}  // namespace p2p

@@ -1,0 +1,137 @@
+// JobRun: a job that other coordinators can continue, and one that this node continues for another.
+#include <algorithm>
+#include <utility>
+
+#include "jobs/job_output_rows.hpp"
+#include "jobs/job_run.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::milliseconds share_retry_interval{500};
+constexpr int failed_shares_before_notice = 6;  // an election takes less
+
+}  // namespace
+
+void JobRun::share() {
+  const bool has_ended = !job_.ended_at.empty() && !is_writing_;
+  if (job_.group.empty() || is_sharing_ || share_timer_ != 0 || is_suspended_) return;
+  if (unshared_.empty() && !has_ended && (stop_state() == shared_stop_state_ || !job_.ended_at.empty()))
+    return;
+  is_sharing_ = true;
+  hooks_.shared->share(job_, known_,
+                       [this, alive = std::weak_ptr(alive_), starts = std::exchange(unshared_, {}), has_ended,
+                        stop = stop_state()](SharedJobs::Outcome outcome) {
+                         if (alive.expired() || is_suspended_) return;
+                         is_sharing_ = false;
+                         if (outcome == SharedJobs::Outcome::stored) shared_stop_state_ = stop;
+                         on_shared(outcome, starts, has_ended);
+                       });
+}
+
+void JobRun::on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_t>& starts, bool has_ended) {
+  using Outcome = SharedJobs::Outcome;
+  if (outcome == Outcome::taken_over) return suspend();
+  if (outcome == Outcome::stored) {
+    known_ = SharedJobs::Known::stored;
+    failed_shares_ = 0;
+    send_starts(starts);
+    if (has_ended) leave_group();
+  } else if (known_ == SharedJobs::Known::never_sent && outcome != Outcome::unconfirmed) {
+    if (!has_ended)
+      add_notice_row(
+          job_.node_id,
+          "this node reaches no majority of the coordinators, so no other one could continue this job",
+          pending_);
+    send_starts(starts);
+    leave_group();
+  } else if (outcome == Outcome::missing) {
+    give_up_unstarted(starts);
+    leave_group();
+  } else {
+    if (known_ == SharedJobs::Known::never_sent) known_ = SharedJobs::Known::perhaps_stored;
+    unshared_.insert(unshared_.end(), starts.begin(), starts.end());
+    if (++failed_shares_ == failed_shares_before_notice)
+      add_notice_row(job_.node_id,
+                     "the job waits, because this node reaches no majority of the coordinators; commands "
+                     "that have started continue",
+                     pending_);
+    after(share_timer_, share_retry_interval, [this] { share(); });
+  }
+  step();
+  share();
+}
+
+void JobRun::leave_group() {
+  job_.group.clear();
+  needs_save_ = true;
+  release_ended();
+  send_starts(std::exchange(unshared_, {}));
+}
+
+/// Also those that were skipped: the other coordinators have not learnt of that.
+void JobRun::give_up_unstarted(const std::vector<std::size_t>& starts) {
+  for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
+    JobNode& node = job_.nodes[i];
+    const bool is_marked = std::erase(unshared_, i) > 0 || std::ranges::count(starts, i) > 0;
+    const bool is_skipped = node.certainty == Certainty::not_run && node.error.empty();
+    if (node.status != JobNodeStatus::waiting && !is_marked && !is_skipped) continue;
+    JobRecord::give_up(
+        node,
+        "this node was cut off from the other coordinators, and one of them may have continued the job");
+    changed(i);
+  }
+}
+
+/// "Not run" holds only once no other coordinator can run the command.
+bool JobRun::is_end_settled() const {
+  return std::ranges::all_of(recalls_, [](const auto& each) { return each.second.is_over; }) &&
+         (job_.group.empty() || std::ranges::count(job_.nodes, Certainty::not_run, &JobNode::certainty) == 0);
+}
+
+// ---------------------------------------------------------------- the job of another coordinator
+
+void JobRun::take_over(const std::string& from, bool is_recent) {
+  const auto age = std::chrono::ceil<std::chrono::milliseconds>(
+      calls_.loop.clock().wall() - WallTime(std::chrono::seconds(job_.started_seconds)));
+  shared_stop_state_ = stop_state();
+  add_notice_row(job_.node_id,
+                 "the coordinator " + from + " is lost, and " + job_.node_id + " continues the job",
+                 pending_);
+  for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
+    JobNode& node = job_.nodes[i];
+    if (node.status == JobNodeStatus::waiting) continue;
+    if (node.has_ended() && node.certainty != Certainty::lost) {
+      add_state_row(node, pending_);
+      if (node.output_bytes == 0) continue;
+      recalls_[i].read = {.id = node.id, .protocol_level = node.protocol_level};
+      make_command(i).resume();
+      continue;
+    }
+    node.output_bytes = node.lines = 0;
+    add_state_row(node, pending_);
+    RemoteCommand& command = make_command(i);
+    if (job_.is_cancelled) command.cancel();
+    const bool is_startable = is_recent && !node.has_ended() && job_.stopped_by.empty() &&
+                              job_.request.env_names().size() == 0 &&
+                              node.instance == hooks_.shared->instance_of(node.id);
+    is_startable ? command.take_over(start_params(i), std::max(age, {})) : command.resume();
+  }
+  feed_->expect_follower(now() + RemoteCommand::grace_after_restart);
+  needs_save_ = needs_publishing_ = true;
+  fail_nodes_without_env();
+  step();
+}
+
+void JobRun::end_recall(std::size_t index) {
+  Recall& recall = recalls_[index];
+  if (std::exchange(recall.is_over, true)) return;
+  JobNode& node = job_.nodes[index];
+  node.has_dropped_output = node.has_dropped_output || recall.read.has_dropped_output ||
+                            recall.read.output_bytes < node.output_bytes;
+  if (!job_.request.user().empty() || job_.request.has_input()) unreleased_.push_back(index);
+  needs_save_ = true;
+  step();
+}
+
+}  // namespace p2p

@@ -1,0 +1,156 @@
+#include "jobs/shared_jobs.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/json.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::string_view job_record_prefix = "job/";
+constexpr json::Limits shared_record_limits{.values = 1'000'000, .string = std::size_t{4} << 20};
+/// Besides the time that gossip takes to declare it dead.
+constexpr std::chrono::seconds absence_before_takeover{2};
+/// Less than a detached command waits for its outcome to be read.
+constexpr std::chrono::minutes recent_record_age{5};
+
+std::string record_name(const std::string& id) { return std::string(job_record_prefix) + id; }
+
+Value stored_record(const ControlStore& store, const std::string& id) {
+  const auto found = store.documents().find(record_name(id));
+  return found == store.documents().end()
+             ? Value()
+             : json::parse(found->second.text, shared_record_limits).value_or(Value());
+}
+
+}  // namespace
+
+SharedJobs::SharedJobs(Peers& peers, const Leadership& leadership, Hooks hooks)
+    : peers_(peers), leadership_(leadership), store_(leadership.store()), hooks_(std::move(hooks)) {
+  store_.check_unneeded = [this] { return check_none_runs(); };
+}
+
+std::string SharedJobs::instance_of(const std::string& node) const {
+  const ClusterViewPtr view = peers_.members();
+  const ClusterMember* const member = view->find(node);
+  return member == nullptr ? std::string() : std::string(member->tag("inst"));
+}
+
+std::string SharedJobs::text_of(const JobRecord& job) const {
+  const auto now = std::chrono::floor<std::chrono::seconds>(peers_.loop().clock().wall());
+  return json::dump(job.to_saved().set("shared_seconds", now.time_since_epoch().count()));
+}
+
+std::vector<std::string> SharedJobs::stored_ids() const {
+  std::vector<std::string> ids;
+  for (const auto& [name, document] : store_.documents())
+    if (name.starts_with(job_record_prefix)) ids.push_back(name.substr(job_record_prefix.size()));
+  return ids;
+}
+
+const SharedJobs::Header* SharedJobs::header_of(const std::string& id) {
+  const auto stored = store_.documents().find(record_name(id));
+  if (stored == store_.documents().end()) return nullptr;
+  Header& header = headers_[id];
+  if (header.revision == stored->second.revision) return &header;
+  const Value record = stored_record(store_, id);
+  header = {stored->second.revision, unsigned_in(record["takeovers"]), text_in(record["node_id"]),
+            !record["ended_at"].is_null()};
+  return &header;
+}
+
+Result<void> SharedJobs::check_none_runs() {
+  for (const std::string& id : stored_ids())
+    if (!header_of(id)->has_ended)
+      return fail(Errc::conflict, "job " + id + " is running, and needs three coordinators until it ends",
+                  Value{{"hint", "wait for it, or cancel it: p2p_admin jobs cancel " + id}});
+  return {};
+}
+
+void SharedJobs::share(const JobRecord& job, Known known, std::function<void(Outcome)> done) {
+  if (store_.group() != job.group || !store_.has_majority())
+    return peers_.loop().post(
+        [done = std::move(done),
+         outcome = store_.group() != job.group ? Outcome::missing : Outcome::no_majority] { done(outcome); });
+  const bool is_obsolete = !job.ended_at.empty() && job.takeovers == 0;
+  store_.catch_up([this, alive = std::weak_ptr(alive_), id = job.id, takeovers = job.takeovers, known,
+                   done = std::move(done),
+                   text = is_obsolete ? std::nullopt : std::optional(text_of(job))](bool is_current) mutable {
+    if (alive.expired()) return;
+    if (!is_current) return done(Outcome::no_majority);
+    const Header* const header = header_of(id);
+    if (header != nullptr && (header->keeper != peers_.self() || header->takeovers != takeovers))
+      return done(Outcome::taken_over);
+    if (header == nullptr && !text) return done(Outcome::stored);
+    if (header == nullptr && known == Known::stored) return done(Outcome::missing);
+    store_.replace(record_name(id), std::move(text), [done](bool is_confirmed) {
+      done(is_confirmed ? Outcome::stored : Outcome::unconfirmed);
+    });
+  });
+}
+
+// ---------------------------------------------------------------- the jobs of others
+
+void SharedJobs::tick() {
+  std::erase_if(headers_,
+                [this](const auto& each) { return !store_.documents().contains(record_name(each.first)); });
+  if (!store_.is_shared() || !store_.has_majority()) return lost_since_.clear();
+  const std::string& self = peers_.self();
+  std::erase_if(lost_since_, [this](const auto& each) { return store_.reaches(each.first); });
+  for (const std::string& id : stored_ids()) {
+    if (busy_.contains(id)) continue;
+    const Header header = *header_of(id);
+    const JobRecord* const own = hooks_.find(id);
+    const std::string_view origin = origin_of_job(id);
+    if (own != nullptr && own->takeovers < header.takeovers) {
+      hooks_.drop(id, header.keeper);
+    } else if (header.has_ended) {
+      const bool is_origin_gone =
+          store_.may_write() && std::ranges::count(leadership_.coordinators(), origin) == 0;
+      if (is_origin_gone || (origin == self && own == nullptr)) replace(id, std::nullopt, [] {});
+    } else if (own == nullptr && (header.keeper == self || (store_.may_write() && is_lost(header.keeper)))) {
+      take_over(id);  // with this node's name: its disk was lost
+    }
+  }
+}
+
+bool SharedJobs::is_lost(const std::string& coordinator) {
+  const ClusterViewPtr view = peers_.members();
+  const ClusterMember* const member = view->find(coordinator);
+  const bool is_running = member != nullptr && member->is_living() &&
+                          std::ranges::count(leadership_.coordinators(), coordinator) > 0;
+  if (is_running || store_.reaches(coordinator)) return false;
+  const Instant now = peers_.loop().clock().now();
+  return now - lost_since_.try_emplace(coordinator, now).first->second >= absence_before_takeover;
+}
+
+void SharedJobs::take_over(const std::string& id) {
+  const Value record = stored_record(store_, id);
+  Result<JobRecord> job = JobRecord::from_saved(record);
+  if (!job || job->id != id) return;  // of a newer release, whose coordinators continue it
+  const std::string from = std::exchange(job->node_id, peers_.self());
+  ++job->takeovers;
+  job->log_end = 0;
+  const WallTime shared_at{std::chrono::seconds(unsigned_in(record["shared_seconds"]))};
+  // The time stays, because it tells how old the states of the nodes are.
+  replace(id, json::dump(job->to_saved().set("shared_seconds", record["shared_seconds"])),
+          [this, job = *job, from, shared_at] {
+            hooks_.adopt(job, from,
+                         std::chrono::abs(peers_.loop().clock().wall() - shared_at) < recent_record_age);
+          });
+}
+
+void SharedJobs::replace(const std::string& id, std::optional<std::string> text,
+                         std::function<void()> confirmed) {
+  busy_.insert(id);
+  store_.replace(
+      record_name(id), std::move(text),
+      [this, alive = std::weak_ptr(alive_), id, confirmed = std::move(confirmed)](bool is_confirmed) {
+        if (alive.expired()) return;
+        busy_.erase(id);
+        if (is_confirmed) confirmed();
+      });
+}
+
+}  // namespace p2p

@@ -1,0 +1,56 @@
+#include "store/etcd_client.hpp"
+
+#include "base/json.hpp"
+#include "net/http_fetch.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_etcd_response = std::size_t{128} << 20;  // all documents, as base64
+constexpr json::Limits etcd_limits{.depth = 16, .values = 2'000'000, .string = std::size_t{4} << 20};
+
+HttpFetchRequest gateway_request(std::string_view path, const Value& body,
+                                 std::chrono::milliseconds timeout) {
+  return {.target = std::string("/v3/").append(path),
+          .json = json::dump(body),
+          .body_limit = max_etcd_response,
+          .timeout = timeout};
+}
+
+Result<Value> gateway_result(const Result<HttpFetchResponse>& response) {
+  if (!response)
+    return fail(Errc::unavailable, response.error().code() == Errc::timeout ? "etcd did not respond in time"
+                                                                            : "etcd does not respond");
+  Result<Value> document = json::parse(response->body, etcd_limits);
+  if (response->status == 200 && document) return document;
+  const bool has_message = document && (*document)["message"].is_string();
+  return fail(Errc::unavailable,
+              has_message ? (*document)["message"].as_string()
+                          : "etcd sent an invalid response with status " + std::to_string(response->status));
+}
+
+}  // namespace
+
+void EtcdClient::request(std::string_view path, const Value& body, std::chrono::milliseconds timeout,
+                         NodeDone done) {
+  http_fetch(loop_, server_, gateway_request(path, body, timeout),
+             [alive = std::weak_ptr(alive_),
+              done = std::move(done)](const Result<HttpFetchResponse>& response) mutable {
+               if (!alive.expired()) done(gateway_result(response));
+             });
+}
+
+Result<Value> EtcdClient::request_now(std::string_view path, const Value& body,
+                                      std::chrono::milliseconds timeout) const {
+  Result<Value> result;
+  Loop own(loop_.clock(), nullptr);
+  http_fetch(own, server_, gateway_request(path, body, timeout),
+             [&](const Result<HttpFetchResponse>& response) {
+               result = gateway_result(response);
+               own.stop();
+             });
+  own.run();
+  return result;
+}
+
+}  // namespace p2p

@@ -1,0 +1,162 @@
+#include "store/etcd_member.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/json.hpp"
+#include "state/node_id.hpp"
+
+namespace p2p {
+
+EtcdMember::EtcdMember(Parts parts, const StoreGroup& group, EtcdFolder folder)
+    : parts_(std::move(parts)),
+      group_(group),
+      folder_(std::move(folder)),
+      client_(parts_.loop, folder_.path_of(EtcdFolder::client_socket)),
+      transport_(parts_.loop, parts_.channels, folder_, group.id, parts_.address_of),
+      process_(parts_.loop, parts_.log, folder_, parts_.peers.self(), parts_.search_path) {}
+
+std::vector<EtcdMember::Listed> EtcdMember::read_members(const Value& response) {
+  std::vector<Listed> members;
+  const auto text = [](const Value& value) { return value.is_string() ? value.as_string() : std::string(); };
+  for (std::size_t i = 0; i < response["members"].size(); ++i) {
+    const Value& row = response["members"][i];
+    members.push_back({text(row["ID"]), EtcdFolder::node_of(text(row["peerURLs"][0])),
+                       row["isLearner"] == Value(true), row["clientURLs"].size() > 0});
+  }
+  return members;
+}
+
+void EtcdMember::refresh(std::move_only_function<void(bool)> done) {
+  keep_running();
+  client_.request("maintenance/status", Value::object(), EtcdClient::read_timeout,
+                  [this, done = std::move(done)](const Result<Value>& status) mutable {
+                    is_leader_ = status && (*status)["leader"] == (*status)["header"]["member_id"];
+                    if (!status) return done(false);
+                    client_.request("cluster/member/list", Value::object(), EtcdClient::read_timeout,
+                                    [this, done = std::move(done)](const Result<Value>& list) mutable {
+                                      if (list) listed_ = read_members(*list);
+                                      done(list.has_value());
+                                    });
+                  });
+}
+
+void EtcdMember::mark_working() {
+  process_.mark_working();
+  problem_.clear();
+}
+
+bool EtcdMember::votes(const std::string& node) const {
+  const auto member = std::ranges::find(listed_, node, &Listed::node);
+  return member != listed_.end() && member->has_started && !member->is_learner &&
+         (node == parts_.peers.self() ? process_.is_running() : transport_.reaches(node));
+}
+
+// ---------------------------------------------------------------- starting
+
+void EtcdMember::keep_running() {
+  std::vector<std::string> others = group_.members;
+  std::erase(others, parts_.peers.self());
+  if (auto listens = transport_.set_members(others); !listens)
+    problem_ = "etcd cannot be connected to the other coordinators: " + listens.error().message();
+  if (is_requesting_ || !process_.may_start()) return;
+  if (group_.is_active && (!folder_.has_data() || process_.keeps_failing())) return request_admission();
+  process_.start(group_.members, !group_.is_active);
+}
+
+/// Only the writer admits, and without etcd this node may not know which one that is, so they are asked in turn.
+void EtcdMember::request_admission() {
+  const std::string& node = group_.members[admission_requests_++ % group_.members.size()];
+  const std::optional<ServerAddress> address =
+      node == parts_.peers.self() ? std::nullopt : parts_.address_of(node);
+  if (!address) return take_admission(fail(Errc::node_unreachable, node));
+  is_requesting_ = true;
+  parts_.peers.request_at(*address, admission_route, {.body = {{"group", group_.id}}},
+                          [this, alive = std::weak_ptr(alive_)](const Result<HttpFetchResponse>& response) {
+                            if (alive.expired()) return;
+                            is_requesting_ = false;
+                            take_admission(response);
+                          });
+}
+
+/// Files that may be damaged are kept, and tried again, until a majority has admitted this node anew.
+void EtcdMember::take_admission(const Result<HttpFetchResponse>& response) {
+  const Value rows = response && response->status == 200
+                         ? json::parse(response->body).value_or(Value())["members"]
+                         : Value();
+  std::vector<std::string> members;
+  for (std::size_t i = 0; i < rows.size(); ++i)
+    if (rows[i].is_string() && is_node_id(rows[i].as_string())) members.push_back(rows[i].as_string());
+  if (members.empty()) {
+    if (folder_.has_data()) return process_.start(group_.members, false);
+    problem_ =
+        "etcd has no data on this node, and can get it only from a majority of the other coordinators; check "
+        "that they run";
+    return;
+  }
+  parts_.log.info("Store", "etcd on this node fetches its data from the other coordinators");
+  process_.erase_data();
+  process_.start(members, false);
+}
+
+// ---------------------------------------------------------------- on the leader
+
+bool EtcdMember::hand_over(const std::string& node) {
+  const auto next = std::ranges::find_if(listed_, [&](const Listed& member) {
+    return member.node != parts_.peers.self() && (node.empty() || member.node == node) && votes(member.node);
+  });
+  if (next == listed_.end()) return false;
+  change("maintenance/transfer-leadership", Value{{"targetID", next->id}});
+  return true;
+}
+
+void EtcdMember::update_members() {
+  for (const Listed& member : listed_) {
+    if (std::ranges::count(group_.members, member.node) == 0)
+      change("cluster/member/remove", Value{{"ID", member.id}});
+    else if (member.is_learner && member.has_started)
+      change("cluster/member/promote",
+             Value{{"ID", member.id}});  // etcd refuses it until the learner has caught up
+  }
+}
+
+/// One at a time. What fails is tried again after the next `refresh`.
+void EtcdMember::change(std::string_view path, const Value& body) {
+  if (std::exchange(is_changing_, true)) return;
+  client_.request(path, body, EtcdClient::write_timeout,
+                  [this, what = std::string(path)](const Result<Value>& response) {
+                    is_changing_ = false;
+                    if (!response)
+                      parts_.log.debug("Store", "etcd has refused {}: {}", what, response.error().message());
+                  });
+}
+
+void EtcdMember::admit(const std::string& node, NodeDone done) {
+  client_.request("cluster/member/list", Value::object(), EtcdClient::read_timeout,
+                  [this, node, done = std::move(done)](const Result<Value>& list) mutable {
+                    list ? admit_among(read_members(*list), node, std::move(done)) : done(list);
+                  });
+}
+
+/// etcd allows one learner at a time, so one that is not connected has to make room.
+void EtcdMember::admit_among(const std::vector<Listed>& members, const std::string& node, NodeDone done) {
+  const auto obsolete = std::ranges::find_if(members, [&](const Listed& member) {
+    return member.node == node || (member.is_learner && !transport_.reaches(member.node));
+  });
+  if (obsolete != members.end())
+    return client_.request("cluster/member/remove", Value{{"ID", obsolete->id}}, EtcdClient::write_timeout,
+                           [this, node, done = std::move(done)](const Result<Value>& rest) mutable {
+                             rest ? admit_among(read_members(*rest), node, std::move(done)) : done(rest);
+                           });
+  const Value learner{{"peerURLs", Value::array({EtcdFolder::url_of(EtcdFolder::member_socket(node))})},
+                      {"isLearner", true}};
+  client_.request("cluster/member/add", learner, EtcdClient::write_timeout,
+                  [done = std::move(done)](const Result<Value>& added) mutable {
+                    if (!added) return done(added);
+                    Value nodes = Value::array();
+                    for (const Listed& member : read_members(*added)) nodes.push_back(member.node);
+                    done(Value{{"members", std::move(nodes)}});
+                  });
+}
+
+}  // namespace p2p

@@ -1,0 +1,293 @@
+// EtcdStore: joining and leaving a group, following its documents, and becoming the writer.
+#include "store/etcd_store.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "store/writer_key.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::milliseconds usual_poll_pause{500}, short_poll_pause{100};
+/// An election takes one to two seconds, and twice as long after a split vote.
+constexpr std::chrono::seconds longest_election{5}, time_to_hand_over{2};
+/// Old revisions are dropped after so many commits. etcd reuses their room, so its file stops growing.
+constexpr std::uint64_t commits_per_compaction = 100;
+
+Error not_a_store_member() { return {Errc::unavailable, "this node does not run etcd"}; }
+
+}  // namespace
+
+void refuse_store_routes(Peers& peers) {
+  peers.accept(EtcdTransport::route, [](const PeerCall&, auto reply) { reply(fail(not_a_store_member())); });
+  peers.handle(EtcdMember::admission_route,
+               [](const PeerCall&, NodeDone reply) { reply(fail(not_a_store_member())); });
+}
+
+EtcdStore::EtcdStore(Parts parts) : parts_(std::move(parts)) {
+  Peers& peers = parts_.member.peers;
+  peers.accept(EtcdTransport::route, [this](const PeerCall& call, auto reply) {
+    member_ == nullptr ? reply(fail(not_a_store_member()))
+                       : member_->transport().accept(call, std::move(reply));
+  });
+  peers.handle(EtcdMember::admission_route, [this](const PeerCall& call, NodeDone reply) {
+    if (!is_writer_ || call.body["group"] != Value(group_.id) ||
+        std::ranges::count(group_.members, call.from.subject) == 0)
+      return reply(
+          fail(Errc::unavailable, "this node is not the writer of a group with " + call.from.subject));
+    member_->admit(call.from.subject, outlasting_member(std::move(reply)));
+  });
+  poll_after({});
+}
+
+void EtcdStore::use_group(StoreGroup group) {
+  const bool is_other = group.id != group_.id;
+  if (is_other || !group_.is_active) writer_seen_at_ = now();
+  group_ = std::move(group);
+  if (!is_other) return;
+  member_.reset();
+  mirror_ = {};
+  applied_.clear();
+  own_term_ = stored_term_ = problem_ = {};
+  has_majority_ = is_writer_ = false;
+  compacted_at_ = 0;
+  for (auto& [number, done] : std::exchange(waiting_, {}))
+    parts_.member.loop.post([late = std::move(done)]() mutable { late(fail(not_a_store_member())); });
+  poll_after({});
+}
+
+NodeDone EtcdStore::outlasting_member(NodeDone done) {
+  waiting_.emplace(++last_waiting_, std::move(done));
+  return [this, number = last_waiting_](Result<Value> result) {
+    if (auto found = waiting_.extract(number)) found.mapped()(std::move(result));
+  };
+}
+
+void EtcdStore::begin_stop() {
+  is_stopping_ = true;
+  lose_majority();
+  if (member_ != nullptr) member_->stop();
+  writer_seen_at_ = now();
+}
+
+void EtcdStore::finish(Job done) {
+  if (member_ == nullptr || !member_->is_running() || now() > writer_seen_at_ + time_to_hand_over) {
+    member_.reset();
+    return done();
+  }
+  parts_.member.loop.post_at(now() + short_poll_pause / 4,
+                             [this, done = std::move(done)]() mutable { finish(std::move(done)); });
+}
+
+// ---------------------------------------------------------------- following
+
+void EtcdStore::poll_after(std::chrono::milliseconds pause) {
+  parts_.member.loop.cancel(timer_);
+  timer_ = parts_.member.loop.post_at(now() + pause, [this] {
+    timer_ = 0;
+    if (!is_stopping_) poll();
+  });
+}
+
+void EtcdStore::poll() {
+  if (member_ == nullptr) {
+    EtcdFolder::remove_others(parts_.state, group_.id);
+    if (group_.id.empty()) return;
+    Result<EtcdFolder> folder = EtcdFolder::open(parts_.state, group_.id);
+    problem_ = folder ? "" : "etcd cannot start: " + folder.error().message();
+    if (!folder) return poll_after(usual_poll_pause);
+    member_ = std::make_shared<EtcdMember>(parts_.member, group_, *std::move(folder));
+  }
+  member_->refresh([this](bool is_up) {
+    if (!is_up) return lose_majority();
+    group_.is_active ? read_writer() : form();
+  });
+}
+
+/// The first coordinator has the files that count, so it must be etcd's leader when they are moved.
+void EtcdStore::form() {
+  poll_after(short_poll_pause);
+  member_->mark_working();
+  if (!member_->is_leader() || voters().size() < group_.members.size()) return;
+  if (group_.members.front() != self()) {
+    member_->hand_over(group_.members.front());
+  } else if (auto activated = parts_.activate(); !activated) {
+    problem_ = "the coordinators cannot begin to use etcd: " + activated.error().message();
+  } else if (is_shared()) {
+    has_majority_ = true;
+    import_documents();
+  }
+}
+
+/// etcd answers a read only after a majority has confirmed its leader.
+void EtcdStore::read_writer() {
+  member_->client().request(
+      "kv/range", writer_query(), EtcdClient::read_timeout, [this](const Result<Value>& response) {
+        if (!response) return lose_majority();
+        member_->mark_working();
+        stored_term_ = term_in(*response);
+        if (etcd_number((*response)["header"]["revision"]) <= mirror_.revision()) return settle();
+        member_->client().request(
+            "kv/txn", Value{{"success", mirror_.reading()}}, EtcdClient::bulk_timeout,
+            [this](const Result<Value>& changes) { take(changes) ? settle() : lose_majority(); });
+      });
+}
+
+void EtcdStore::lose_majority() {
+  has_majority_ = false;
+  step_down();
+  poll_after(is_down() ? usual_poll_pause : short_poll_pause);
+}
+
+void EtcdStore::settle() {
+  if (is_stopping_) return;
+  has_majority_ = true;
+  if (!stored_term_.empty()) writer_seen_at_ = now();
+  poll_after(usual_poll_pause);
+  const std::weak_ptr member = member_;
+  const bool is_current = apply_documents();
+  if (member.expired()) return;
+  if (!member_->is_leader() || stored_term_ != own_term_ || !is_current) step_down();
+  if (!member_->is_leader()) {
+    if (!reaches(writer())) poll_after(short_poll_pause);  // its successor is about to take over
+  } else if (is_writer_) {
+    member_->update_members();
+    compact();
+  } else if (stored_term_.empty() && group_.members.front() == self()) {
+    import_documents();  // this node was interrupted between `activate` and the import
+  } else if (stored_term_.empty() || !is_current) {
+    member_->hand_over(stored_term_.empty() ? group_.members.front() : "");
+  } else {
+    claim();
+  }
+}
+
+bool EtcdStore::take(const Result<Value>& response) {
+  const Result<void> taken = response ? mirror_.take(*response) : Result<void>();
+  if (!taken) problem_ = taken.error().message();
+  return response && taken;
+}
+
+/// A document may end the group, which resets this object.
+bool EtcdStore::apply_documents() {
+  const std::weak_ptr member = member_;
+  std::string problem;
+  for (const auto& [name, owner] : owners()) {
+    const auto stored = mirror_.documents().find(name);
+    if (stored == mirror_.documents().end() || applied_[name] == stored->second.revision) continue;
+    const StoredDocument document = stored->second;
+    const Result<void> applied = owner.apply(document.text);
+    if (member.expired()) return false;
+    if (applied)
+      applied_[name] = document.revision;
+    else
+      problem =
+          fmt::format("a change that the coordinators have committed ({}) cannot be applied on this node: {}",
+                      name, applied.error().message());
+  }
+  if (!problem.empty() && problem != problem_) parts_.member.log.error("Store", "{}; retrying", problem);
+  problem_ = std::move(problem);
+  return problem_.empty();
+}
+
+void EtcdStore::catch_up(Confirmed done) {
+  if (!is_shared() || member_ == nullptr) return done(!is_shared());
+  member_->client().request("kv/txn", Value{{"success", mirror_.reading()}}, EtcdClient::read_timeout,
+                            outlasting_member([this, member = std::weak_ptr(member_),
+                                               done = std::move(done)](const Result<Value>& changes) mutable {
+                              const bool is_taken = !member.expired() && take(changes);
+                              if (is_taken) (void)apply_documents();
+                              done(is_taken);
+                            }));
+}
+
+// ---------------------------------------------------------------- becoming the writer
+
+std::string EtcdStore::new_term() const { return fmt::format("{} {:016x}", self(), parts_.random.next()); }
+
+/// The transaction that stores the term also reads all that earlier writers have committed.
+void EtcdStore::claim() {
+  parts_.member.loop.cancel(std::exchange(timer_, 0));
+  own_term_ = new_term();
+  Array operations = mirror_.reading();
+  operations.push_back(etcd_put(writer_key, own_term_));
+  member_->client().request(
+      "kv/txn", Value{{"success", std::move(operations)}}, EtcdClient::write_timeout,
+      [this](const Result<Value>& response) {
+        if (!take(response)) return lose_majority();
+        poll_after(usual_poll_pause);
+        applied_.clear();  // this node may have changed its copies during an earlier term
+        if (apply_documents() && !is_stopping_) begin_writing();
+      });
+}
+
+void EtcdStore::import_documents() {
+  Texts texts;
+  for (const auto& [name, owner] : owners())
+    if (std::string text = owner.read(); !text.empty()) texts.emplace(name, std::move(text));
+  own_term_ = new_term();
+  if (!commit_all(texts, {etcd_put(writer_key, own_term_)}, has_no_writer(), EtcdClient::bulk_timeout))
+    return;
+  parts_.member.log.info("Store", "the {} coordinators now commit all changes to etcd",
+                         group_.members.size());
+  begin_writing();
+}
+
+void EtcdStore::begin_writing() {
+  stored_term_ = own_term_;
+  writer_seen_at_ = now();
+  is_writer_ = true;
+  const Result<void> begun = parts_.took_over();
+  if (begun) return parts_.member.log.info("Store", "this node is the writer of the coordinators");
+  parts_.member.log.warn("Store", "this node could not become the writer: {}", begun.error().message());
+  step_down();
+}
+
+void EtcdStore::step_down() {
+  if (!std::exchange(is_writer_, false)) return;
+  parts_.member.log.info("Store", "this node is no longer the writer of the coordinators");
+  parts_.stepped_down();
+}
+
+Result<void> EtcdStore::hand_over() {
+  if (!is_writer_) return fail(refusal());
+  if (member_->hand_over()) return {};
+  return fail(Errc::conflict, "no other coordinator could take over from " + self(),
+              Value{{"hint", "p2p_admin coordinators"}});
+}
+
+void EtcdStore::compact() {
+  if (mirror_.revision() < compacted_at_ + commits_per_compaction) return;
+  compacted_at_ = mirror_.revision();
+  member_->client().request("kv/compaction", Value{{"revision", std::to_string(compacted_at_)}},
+                            EtcdClient::write_timeout,
+                            [](const Result<Value>&) {});  // the next one makes up for a failure
+}
+
+// ---------------------------------------------------------------- its state
+
+bool EtcdStore::reaches(const std::string& node) const {
+  return member_ != nullptr && member_->transport().reaches(node);
+}
+
+std::vector<std::string> EtcdStore::voters() const {
+  std::vector<std::string> nodes;
+  for (const std::string& node : group_.members)
+    if (member_ != nullptr && member_->votes(node)) nodes.push_back(node);
+  return nodes;
+}
+
+std::string EtcdStore::problem() const {
+  return problem_.empty() && member_ != nullptr ? member_->problem() : problem_;
+}
+
+std::string EtcdStore::writer() const {
+  return has_majority_ ? stored_term_.substr(0, stored_term_.find(' ')) : std::string();
+}
+
+bool EtcdStore::is_down() const { return is_shared() && now() - writer_seen_at_ > longest_election; }
+
+}  // namespace p2p

@@ -1,0 +1,138 @@
+// EtcdStore: commits, and the errors that say what has become of them.
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "store/etcd_store.hpp"
+#include "store/writer_key.hpp"
+
+namespace p2p {
+namespace {
+
+Error unknown_outcome(const std::string& message) {
+  return {
+      Errc::unavailable, message,
+      Value{{"reason", "outcome_unknown"},
+            {"sent", true},
+            {"hint",
+             "when 'p2p_admin coordinators' shows a majority, check whether the change has taken effect"}}};
+}
+
+}  // namespace
+
+Error EtcdStore::refusal() const {
+  const std::size_t members = group_.members.size();
+  const Value detail{{"reason", "no_writer"}, {"sent", false}, {"retry_after", 1}};
+  if (is_stopping_)
+    return Error(Errc::unavailable, "the change was refused, because " + self() + " is stopping", detail)
+        .with("hint", "send it to another coordinator");
+  if (const std::string own = problem(); !own.empty() && !has_majority_)
+    return Error(Errc::unavailable, fmt::format("the change was refused, because on {}, {}", self(), own),
+                 detail)
+        .with("hint", "send it to another coordinator: --coord HOST:PORT");
+  if (has_majority_)
+    return Error(Errc::unavailable,
+                 "the change was refused, because the coordinators are choosing a new writer", detail)
+        .with("hint", "try again; if this persists, run: p2p_admin coordinators");
+  return Error(Errc::unavailable,
+               fmt::format("the change was refused, because {} does not reach a majority of the coordinators "
+                           "({} of {} are needed)",
+                           self(), members / 2 + 1, members),
+               detail)
+      .with("hint",
+            "start the other coordinators, or repair the network between them; if they are lost for good: "
+            "p2p_admin coordinators recover");
+}
+
+Result<void> EtcdStore::confirm_writer() {
+  if (!is_shared()) return {};
+  if (!is_writer_) return fail(refusal());
+  const Result<Value> response =
+      member_->client().request_now("kv/range", writer_query(), EtcdClient::read_timeout);
+  if (response && term_in(*response) == own_term_) return {};
+  has_majority_ = response.has_value();
+  step_down();
+  return fail(refusal());
+}
+
+/// The read comes first, because a write that gets no response may still happen, whereas a failed read is a certain refusal.
+Result<void> EtcdStore::commit(std::string_view name, std::string_view text) {
+  if (!is_shared()) return {};
+  Texts texts{{std::string(name), std::string(text)}};
+  const std::optional<Attached> attached =
+      attached_ && attached_->other == name ? std::exchange(attached_, {}) : std::nullopt;
+  if (attached) texts.emplace(attached->name, attached->text);
+  const auto stored = documents().find(name);
+  if (is_writer_ && !attached && stored != documents().end() && stored->second.text == text) return {};
+  if (auto confirmed = confirm_writer(); !confirmed) return confirmed;
+  if (auto committed = commit_all(texts, {}, has_term(own_term_), EtcdClient::write_timeout); !committed)
+    return committed;
+  // If that fails, this node steps down and applies it later. The caller's own document must take effect in any case.
+  if (attached) (void)saved(attached->name, owners().find(attached->name)->second.apply(attached->text));
+  return {};
+}
+
+Result<void> EtcdStore::commit_all(const Texts& texts, Array operations, Value condition,
+                                   std::chrono::milliseconds timeout) {
+  for (const auto& [name, text] : texts) mirror_.add_writing(name, text, operations);
+  const Result<Value> response = member_->client().request_now(
+      "kv/txn", Value{{"compare", Value::array({std::move(condition)})}, {"success", std::move(operations)}},
+      timeout);
+  if (!response || (*response)["succeeded"] != Value(true)) {
+    step_down();
+    if (response) return fail(refusal());
+    return fail(
+        unknown_outcome("outcome unknown: a majority of the coordinators has not confirmed the change (" +
+                        response.error().message() + ')'));
+  }
+  for (const auto& [name, text] : texts) {
+    mirror_.written(name, text, *response);
+    applied_[name] = etcd_number((*response)["header"]["revision"]);
+  }
+  return {};
+}
+
+void EtcdStore::commit_with(std::string_view other, std::string_view name, std::string text) {
+  attached_ = {std::string(other), std::string(name), std::move(text)};
+  parts_.member.loop.post([this] { attached_.reset(); });
+}
+
+/// A writer whose own copy is behind the store would undo the change with its next one.
+Result<void> EtcdStore::saved(std::string_view name, Result<void> written) {
+  if (written || !is_shared()) return written;
+  applied_.erase(std::string(name));
+  step_down();
+  return fail(
+      unknown_outcome(
+          fmt::format("the coordinators have committed the change, but {} could not save its own copy: {}",
+                      self(), written.error().message()))
+          .with("partly_done", true)
+          .with("hint", "fix the cause on " + self() + ", and check that the change has taken effect"));
+}
+
+void EtcdStore::replace(const std::string& name, std::optional<std::string> text, Confirmed done) {
+  if (!is_shared() || member_ == nullptr) return done(false);
+  Array operations;
+  mirror_.add_writing(name, text, operations);
+  const Value transaction{{"compare", Value::array({mirror_.is_unchanged(name)})},
+                          {"success", std::move(operations)}};
+  member_->client().request("kv/txn", transaction, EtcdClient::write_timeout,
+                            outlasting_member([this, name, text = std::move(text), done = std::move(done)](
+                                                  const Result<Value>& response) mutable {
+                              if (!response || (*response)["succeeded"] != Value(true))
+                                return catch_up([failed = std::move(done)](bool) mutable { failed(false); });
+                              mirror_.written(name, text, *response);
+                              done(true);
+                            }));
+}
+
+HttpFetch EtcdStore::send_to(const std::string& node, HttpFetchRequest request, HttpFetchCallback done) {
+  if (const std::optional<ServerAddress> address = parts_.member.address_of(node))
+    return http_fetch(parts_.member.loop, *address, std::move(request), std::move(done));
+  parts_.member.loop.post([node, done = std::move(done)]() mutable {
+    done(fail(Errc::node_unreachable, "the address of " + node + " is not known", Value{{"sent", false}}));
+  });
+  return {};
+}
+
+}  // namespace p2p

@@ -1,0 +1,63 @@
+// StoreMirror: how documents are laid out in etcd, and this node's copy of them. It makes the operations of transactions for
+// etcd's JSON gateway, and reads their responses.
+//
+// etcd keeps its last 5,000 changes in memory, so a change must be small even if its document has megabytes. A document is
+// therefore cut into chunks at places that depend on its content, and a commit writes only the chunks that are new:
+//
+//   d/NAME         "1", and the hashes of the document's chunks in their order
+//   c/NAME/HASH    a chunk
+//
+// No I/O. Threads: one at a time.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "fleet/control_store.hpp"
+
+namespace p2p {
+
+/// The gateway sends numbers as texts, and leaves out zeros.
+[[nodiscard]] std::uint64_t etcd_number(const Value& number);
+/// Empty unless it is base64.
+[[nodiscard]] std::string etcd_bytes(const Value& text);
+[[nodiscard]] Value etcd_put(std::string_view key, std::string_view value);
+
+/// Between 1 and 32 KiB each, except for the last one.
+[[nodiscard]] std::vector<std::string_view> split_into_chunks(std::string_view text);
+
+class StoreMirror {
+ public:
+  [[nodiscard]] const StoredDocuments& documents() const noexcept { return documents_; }
+  /// All changes up to this revision of the store are here.
+  [[nodiscard]] std::uint64_t revision() const noexcept { return revision_; }
+
+  /// The operations that read what has changed since.
+  [[nodiscard]] Array reading() const;
+  /// Takes the response of a transaction that begins with `reading`. Responses may arrive in any order. After an error the
+  /// mirror is empty, so that the next reading gets everything.
+  [[nodiscard]] Result<void> take(const Value& response);
+
+  /// The condition that a document is as it is here.
+  [[nodiscard]] Value is_unchanged(std::string_view name) const;
+  /// Adds the operations that replace a document which is as it is here, or remove it.
+  void add_writing(std::string_view name, std::optional<std::string_view> text, Array& operations) const;
+  /// The transaction with those operations has succeeded with this response.
+  void written(std::string_view name, std::optional<std::string_view> text, const Value& response);
+
+ private:
+  using Chunks = std::map<std::string, std::string, std::less<>>;
+
+  [[nodiscard]] Chunks chunks_of(std::string_view name) const;
+  [[nodiscard]] std::optional<std::string> assemble(std::string_view name, std::string_view manifest,
+                                                    const Chunks& received) const;
+
+  StoredDocuments documents_;
+  std::uint64_t revision_ = 0;
+  std::map<std::string, std::uint64_t, std::less<>> removed_at_;  // by this node, after `revision_`
+};
+
+}  // namespace p2p
