@@ -113,8 +113,24 @@ groups:
         annotations:
           summary: "the {{ $labels.duty }} coordinator {{ $labels.coordinator }} is off or unreachable"
           description: >-
-            Start it again. If the writer is lost for good, run: p2p_admin coordinators recover. If the standby is, run:
-            p2p_admin coordinators rm {{ $labels.coordinator }}
+            Start it again. If the writer of two coordinators is lost for good, run: p2p_admin coordinators recover.
+            If another one is, run: p2p_admin coordinators rm {{ $labels.coordinator }}
+      - alert: P2pQuorumReduced
+        expr: max by (job) (p2p_quorum_voters) < max by (job) (p2p_quorum_members)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "only {{ $value }} of the coordinators vote"
+          description: >-
+            A coordinator is off, or its etcd does not run. The cause: p2p_admin status
+      - alert: P2pQuorumLost
+        expr: max by (job) (p2p_quorum_has_majority) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "the coordinators have no majority, so changes, joins and certificate renewals are refused"
+          description: >-
+            Start the coordinators that are off. If they are lost for good, run: p2p_admin coordinators recover
       - alert: P2pRedisDown
         expr: p2p_redis_up == 0
         for: 5m

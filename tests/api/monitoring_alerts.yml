@@ -69,6 +69,19 @@ tests:
       - expr: count by (alertname, coordinator) (ALERTS{alertstate="firing"})
         eval_time: 5m
         exp_samples: [{labels: '{alertname="P2pCoordinatorDown", coordinator="a"}', value: 1}]
+  - name: a quorum that is reduced, and then lost
+    interval: 1m
+    input_series:
+      - {series: 'p2p_quorum_members{job="p2p", instance="a:8001"}', values: '3x20'}
+      - {series: 'p2p_quorum_voters{job="p2p", instance="a:8001"}', values: '2x10 1x10'}
+      - {series: 'p2p_quorum_has_majority{job="p2p", instance="a:8001"}', values: '1x10 0x10'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="P2pQuorumReduced"}', value: 1}]
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="P2pQuorumLost"}', value: 1}]
   - name: everything that a node reports of itself
     interval: 1m
     input_series:

@@ -64,8 +64,25 @@ export const conditionsError = signal<unknown>(null);
 
 poll(reportInterval, async () => {
   const { problems: all } = await get<{ problems: Reported[] }>('/cluster/problems');
-  reported.value = all.filter(({ kind }) => ['config', 'inventory', 'access', 'history'].includes(kind));
+  reported.value = all.filter(({ kind }) => ['config', 'inventory', 'access', 'coordinators', 'history'].includes(kind));
 });
+
+export interface Quorum {
+  state: 'starting' | 'ok' | 'no_majority';
+  members: number;
+  voters: number;
+  may_fail: number;
+}
+
+/** Null with fewer than three coordinators. */
+export const quorum = signal<Quorum | null>(null);
+const mayHaveQuorum = computed(() => (nodes.value ?? []).filter((node) => node.role === 'coordinator').length > 2);
+
+async function loadQuorum(): Promise<void> {
+  quorum.value = mayHaveQuorum.value ? ((await get<{ quorum?: Quorum }>('/cluster/coordinators')).quorum ?? null) : null;
+}
+poll(5000, loadQuorum);
+mayHaveQuorum.subscribe(() => void loadQuorum().catch(() => {}));
 
 export async function loadConditions(): Promise<void> {
   try {

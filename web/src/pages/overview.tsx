@@ -9,7 +9,7 @@ import { Chart } from '../parts/chart.tsx';
 import { StaleMark } from '../parts/fact.tsx';
 import { MissingFacts } from '../parts/missing.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
-import { conditions, conditionsError, loadConditions, machineTroubles, problems, type Topic, type Trouble } from '../problems.ts';
+import { conditions, conditionsError, loadConditions, machineTroubles, problems, quorum, type Topic, type Trouble } from '../problems.ts';
 import { link } from '../route.ts';
 import { ownRules } from '../rules.ts';
 import { session } from '../session.ts';
@@ -25,6 +25,7 @@ const t = texts({
     latency: '95th percentile duration', errors: 'errors', events: 'Recent changes', quiet: 'Nothing has changed since you opened this page.', of: 'of {n}',
     duration: 'call duration', all: 'All nodes', rate: 'calls', worst: '{shown} of {n}, those that are down or busiest first',
     missing: 'Missing machines', disks: 'Full disks', units: 'Failed units', reboots: 'Pending reboots', unknown: { one: 'Not known for {n} machine', other: 'Not known for {n} machines' },
+    voters: 'Voting coordinators', ok: 'of {members}; {n} may fail', starting: 'of {members}; etcd is starting', no_majority: 'of {members}; no majority, changes are refused',
   },
   ru: {
     overview: 'Обзор', well: 'Всё в порядке.', attention: 'Проблемы узлов и сервисов: {n}',
@@ -32,6 +33,7 @@ const t = texts({
     median: 'Медиана', traffic: 'Вызовы за две минуты', latency: '95-й процентиль длительности', errors: 'ошибки', events: 'Последние изменения',
     quiet: 'С открытия страницы ничего не менялось.', of: 'из {n}', duration: 'длительность вызовов', all: 'Все узлы', rate: 'вызовы', worst: '{shown} из {n}, сначала неработающие и самые загруженные',
     missing: 'Недоступные машины', disks: 'Заполненные диски', units: 'Юниты со сбоем', reboots: 'Ждут перезагрузки', unknown: 'Нет данных для машин: {n}',
+    voters: 'Координаторов голосует', ok: 'из {members}; допустимо отказов: {n}', starting: 'из {members}; etcd запускается', no_majority: 'из {members}; нет большинства, изменения отклоняются',
   },
 });
 
@@ -43,6 +45,13 @@ function Figure({ title, value, note, tone = '' }: { title: string; value: strin
       <small>{note}</small>
     </div>
   );
+}
+
+function QuorumFigure() {
+  if (!quorum.value) return null;
+  const { state, members, voters, may_fail: n } = quorum.value;
+  const tone = state === 'no_majority' ? 'bad' : voters < members ? 'warn' : '';
+  return <Figure title={t('voters')} value={number(voters)} note={t(state, { members, n })} tone={tone} />;
 }
 
 const shownProblems = 5;
@@ -131,6 +140,7 @@ export function Overview() {
       </section>
       <div class="cards">
         <Figure title={t('nodes')} value={nodes.value ? number(alive) : '–'} note={nodes.value && t('of', { n: all.length })} tone={alive < all.length ? 'bad' : ''} />
+        <QuorumFigure />
         <Figure title={t('services')} value={allServices.value ? number(running) : '–'} note={allServices.value && t('of', { n: known.length })} tone={running < known.length ? 'warn' : ''} />
         <Figure title={t('calls')} value={last ? number(figureOf(last, 'calls_per_second') ?? 0, 1) : '–'} note={t('all')} />
         <Figure title={t('slow')} value={time('p95_ms')} note={t('duration')} />
