@@ -21,7 +21,7 @@ ROOT = Path(__file__).resolve().parents[2]
 TREE = Path(os.environ.get("P2P_TREE", ROOT / "build/release")).resolve()
 # Machines cannot reach a mirror, so what tests need there is listed here.
 TOOLS = ["systemd", "systemd-sysv", "dbus", "iproute2", "procps", "curl", "nftables", "sudo", "python3-apt",
-         "python3-cryptography"]
+         "python3-cryptography", "etcd-server"]
 
 
 def obstacle() -> str:
@@ -76,7 +76,8 @@ def bootstrap(names: str, system: Path) -> None:
     suite = platform.freedesktop_os_release()["VERSION_CODENAME"]   # the package is linked with this system's libraries
     # In namespaces of its own, no mount and no process of an interrupted run is left behind.
     subprocess.run(["unshare", "--mount-proc", "--pid", "--kill-child", "mmdebstrap", "--quiet", "--variant=apt",
-                    "--dpkgopt=force-unsafe-io", f"--include={names}", suite, part], check=True)
+                    "--dpkgopt=force-unsafe-io", '--customize-hook=chroot "$1" systemctl disable etcd',
+                    f"--include={names}", suite, part], check=True)
     part.rename(system)
 
 

@@ -1,0 +1,134 @@
+"""Clusters with three or more coordinators and their real etcd. P2P_LONG_TESTS=1 runs the tests of them at full size."""
+
+import contextlib
+import http.client
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import ssl
+import unittest
+
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+from deploy_test import SOURCE
+from machines import PATH, NetworkCase, cluster, network_of
+from wire import exchange, until
+
+IS_LONG = os.environ.get("P2P_LONG_TESTS") == "1"
+HUBS = ("hub", "hub2", "hub3")
+SIGNING_REQUEST = x509.CertificateSigningRequestBuilder().subject_name(x509.Name([])).sign(
+    ec.generate_private_key(ec.SECP256R1()), hashes.SHA256()).public_bytes(serialization.Encoding.PEM).decode()
+
+
+def claim_of(printed):
+    return re.search(r"p2pc1\.\S+", printed)[0]
+
+
+def report(machine):
+    return json.loads(machine.ran("coordinators", "-o", "json").stdout or "{}")
+
+
+def users(machine):
+    return machine.run("user", "ls", "-o", "name").split()
+
+
+def table_of(machine):
+    """The access table on its disk."""
+    return json.loads(json.loads((machine.state / "access.json").read_text())["table"])
+
+
+def etcd_of(machine):
+    """The process ids of its node's etcd."""
+    found = []
+    for listing in pathlib.Path(f"/proc/{machine.node.pid}/task").glob("*/children"):
+        with contextlib.suppress(OSError):
+            found += [int(pid) for pid in listing.read_text().split()
+                      if pathlib.Path(f"/proc/{pid}/comm").read_text() == "etcd\n"]
+    return found
+
+
+@contextlib.contextmanager
+def frozen(machine):
+    processes = [machine.node.pid, *etcd_of(machine)]
+    for pid in processes:
+        os.kill(pid, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        for pid in processes:
+            os.kill(pid, signal.SIGCONT)
+
+
+def join_as(name, token, source, coordinator):
+    """Sends the request of a joining machine from `source`. Returns the response, or None when there is none."""
+    context = ssl.create_default_context()
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    _, token_id, secret, _ = token.split(".")
+    with network_of(source), contextlib.closing(http.client.HTTPSConnection(coordinator.address, 8001, timeout=15,
+                                                                            context=context)) as to:
+        try:
+            return exchange(to, "POST", "/auth/join",
+                            {"token_id": token_id, "secret": secret, "node_id": name, "certificate_request": SIGNING_REQUEST})
+        except (OSError, http.client.HTTPException):
+            return None
+
+
+def greeter_on(machine, word):
+    folder = machine.home / "greeter"
+    folder.mkdir(exist_ok=True)
+    (folder / "main.py").write_text(SOURCE.format(word=word))
+    return folder
+
+
+@unittest.skipUnless(shutil.which("etcd", path=PATH), "etcd is needed (Debian: apt install etcd-server)")
+class QuorumCase(NetworkCase):
+    def start_single(self, *workers, spare=()):
+        self.net = self.enterContext(cluster("hub", *workers, spare=(*HUBS[1:], "laptop", *spare)))
+        self.hubs, self.workers = [self.net[name] for name in HUBS], [self.net[name] for name in workers]
+        self.hub, self.hub2, self.hub3 = self.hubs
+        self.laptop = self.net["laptop"]
+
+    def start_three(self, *workers, spare=()):
+        self.start_single(*workers, spare=spare)
+        for machine in self.hubs[1:]:
+            self.add(machine)
+        self.wait_for_all()
+
+    def add(self, machine, through=None):
+        through = through or self.hub
+        machine.start("coordinator", "--coord", through.at, "--join-token",
+                      through.run("token", "join", "--coordinator", "-q").strip())
+
+    def log_in(self):
+        self.laptop.run("login", self.hub.at, "--claim", claim_of(self.hub.run("user", "add", "ann", "--role", "admin")))
+        self.laptop.run("coordinators")
+
+    def logs(self):
+        return "".join(f"\n--- {machine.name}\n{machine.text()[-2500:]}" for machine in self.hubs if machine.log.exists())
+
+    def wait_for_all(self):
+        """Until each coordinator says that all vote, and sees all nodes."""
+        for machine in self.hubs:
+            until(lambda m=machine: [report(m).get("quorum", {}).get(key) for key in ("state", "voters")] == ["ok",
+                                                                                                              len(self.hubs)],
+                  lambda m=machine: f"{m.name}: {report(m)}{self.logs()}", 90)
+        for machine in self.hubs:
+            machine.wait_nodes(*(each.name for each in self.hubs + self.workers))
+
+    def writer(self, asked=None):
+        def names():
+            return [row["node_id"] for row in report(asked or self.hub).get("coordinators", ())
+                    if (row["role"], row["status"]) == ("writer", "running")]
+        return self.net[until(names, self.logs, 30)[0]]
+
+    def others(self, machine):
+        return [each for each in self.hubs if each is not machine]
+
+    def assert_retires(self, machine, node=None):
+        self.assertEqual((node or machine.node).wait(60), 78, machine.text()[-3000:])
+        self.assertIn("is no longer a coordinator", machine.text())
+        self.assertEqual([name for name in ("tls/ca.key", "etcd") if (machine.state / name).exists()], [])
