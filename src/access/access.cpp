@@ -123,6 +123,9 @@ void AccessFeature::forget_machine(std::string id, std::move_only_function<void(
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const member = view->find(id);
   const Machine* const machine = inventory_ ? inventory_->inventory().find(id) : nullptr;
+  if (store_ && store_->table()->uses_etcd() && store_->table()->is_coordinator(id))
+    return done(fail(Errc::conflict, id + " is a coordinator, and would still count for the majority",
+                     Value{{"hint", "p2p_admin coordinators rm " + id}}));
   if (machine != nullptr && !machine->is_dropped() && (member == nullptr || !member->is_living())) {
     if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(allowed);
     if (auto dropped = inventory_->drop(id, Machine::State::forgotten); !dropped)

@@ -91,6 +91,8 @@ class AccessControl {
   void resume();
   /// The part of `resume` that must not wait: no token may be signed with a retired key. Called before the start.
   void replace_retired_signing_key();
+  /// For a change that removes one of the coordinators that share the signing key. `replace_retired_signing_key` must follow.
+  static void retire_signing_key(AccessTable& table, WallTime now);
   /// Drops keys that were replaced a day ago. Called once an hour.
   void drop_expired();
 

@@ -111,6 +111,7 @@ void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done
   removed_nodes_.insert(node_id);
   rotate_gossip_key(
       [node_id, is_forgotten, now = parts_.clock.wall()](AccessTable& table) {
+        if (table.uses_etcd() && table.is_coordinator(node_id)) retire_signing_key(table, now);
         Result<void> removed = table.remove_node(node_id, now);
         if (removed) table.removed_nodes.back().is_forgotten = is_forgotten;
         return removed;
@@ -120,6 +121,7 @@ void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done
           removed_nodes_.erase(node_id);
           return (*done)(fail(confirmations.error()));
         }
+        replace_retired_signing_key();
         std::erase(confirmations->unreachable, node_id);
         confirmations->unsaved.erase(node_id);
         cluster_changed(parts_.peers.members());
@@ -163,9 +165,13 @@ void AccessControl::rotate_key(const Value& request, Done done) {
 void AccessControl::make_signing_key(AccessTable& table, const std::string& key, WallTime now) {
   const auto is_it = [&key](const AccessTable::VerificationKey& one) { return one.key == key; };
   std::erase_if(table.token_keys, is_it);
+  retire_signing_key(table, now);
+  table.token_keys.push_back({key, {}});
+}
+
+void AccessControl::retire_signing_key(AccessTable& table, WallTime now) {
   for (AccessTable::VerificationKey& old : table.token_keys)
     if (!old.until) old.until = now + longest_token_life;
-  table.token_keys.push_back({key, {}});
 }
 
 /// The new key is accepted everywhere before it signs.

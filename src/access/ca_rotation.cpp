@@ -23,6 +23,19 @@ Value unmoved_row(std::string_view kind, const std::string& name, const std::str
           {"key", key.empty() ? Value() : Value(key)}};
 }
 
+/// They would otherwise stay listed, and work with clients that do not check the CA.
+void end_unmoved_credentials(AccessTable& table) {
+  const AccessTable::Authority& authority = table.authority;
+  for (User& user : table.users) {
+    std::erase_if(user.keys,
+                  [&](const std::string& key) { return std::ranges::count(authority.moved_keys, key) == 0; });
+    const auto is_old = [&](const ApiKey& key) { return key.added < authority.rotating_since; };
+    for (const ApiKey& key : user.api_keys)
+      if (is_old(key)) table.removed_api_keys.push_back(key.id);
+    std::erase_if(user.api_keys, is_old);
+  }
+}
+
 }  // namespace
 
 // ---------------------------------------------------------------- on every node
@@ -32,8 +45,8 @@ void CaRotation::follow() {
   const AccessTablePtr table = parts_.store.table();
   const std::string& certificates = table->authority.certificates;
   if (certificates.empty() || (certificates == followed_ && !parts_.tls.lacks_newest_key())) return;
-  if (!table->authority.is_rotating() && (parts_.store.has_diverged() || !parts_.store.save_error().empty()))
-    return;
+  const bool drops_ca = !certificates.starts_with(split_certificates(parts_.tls.ca_certificate()).front());
+  if (drops_ca && (parts_.store.has_diverged() || !parts_.store.save_error().empty())) return;
   const Result<void> trusted = parts_.tls.trust(parts_.node.state, certificates);
   const std::string problem =
       trusted ? "" : "this node cannot save the cluster's new CA: " + trusted.error().message();
@@ -96,7 +109,11 @@ Result<void> CaRotation::check_beginning() const {
   if (is_changing_ || (parts_.store.table()->authority.is_rotating() && !parts_.tls.lacks_newest_key()))
     return fail(Errc::conflict, "the CA is already being replaced",
                 Value{{"hint", "p2p_admin keys rotate ca --finish"}});
-  if (split_certificates(parts_.tls.ca_certificate()).size() >= max_ca_certificates)
+  const std::size_t certificates = split_certificates(parts_.tls.ca_certificate()).size();
+  if (certificates > 1 && !parts_.store.table()->authority.is_rotating())
+    return fail(Errc::conflict, "this node has not saved the end of the last rotation yet",
+                Value{{"hint", "p2p_admin status"}});
+  if (certificates >= max_ca_certificates)
     return fail(Errc::conflict,
                 "the rotation was begun too often; start a coordinator that has the key of the newest CA, "
                 "and finish it");
@@ -220,6 +237,8 @@ void CaRotation::finish(const Value& request, NodeDone done) {
       [this, request](AccessTable& table) -> Result<void> {
         if (auto possible = check_end(request); !possible)
           return possible;  // another change of keys may have come first
+        end_unmoved_credentials(table);
+        parts_.enrolment->revoke_all_tokens(table);
         table.authority = {table.authority.serial + 1, parts_.tls.ca()->certificate()};
         const auto is_replaced = [](const AccessTable::VerificationKey& key) {
           return key.until.has_value();

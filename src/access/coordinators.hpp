@@ -62,8 +62,8 @@ class Coordinators {
   [[nodiscard]] Result<void> check_addition(const std::string& node_id, bool has_etcd) const;
   [[nodiscard]] Result<void> add(const AccessTable::SpentToken& use, const Endpoint& address);
   [[nodiscard]] Result<void> check_removal(const std::string& node_id) const;
-  /// Lets another of three or more coordinators become the writer.
-  [[nodiscard]] Result<Value> hand_over();
+  /// On the writer of three or more: lets another one take over, unless `from` names a writer that was replaced already.
+  [[nodiscard]] Result<Value> hand_over(const Value& from = {});
   /// Makes this node the only coordinator. conflict while the cluster has a writer.
   void recover(NodeDone done);
 
@@ -90,7 +90,7 @@ class Coordinators {
   [[nodiscard]] std::vector<std::string> problems_of_group() const;
 
   Parts parts_;
-  Instant ask_at_{};
+  Instant ask_at_{}, hand_over_at_{};
   std::string with_majority_;  // a coordinator that had one when it was last asked
   bool is_asking_ = false, has_started_ = false, has_retired_ = false;
 };

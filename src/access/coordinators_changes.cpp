@@ -62,14 +62,21 @@ Result<void> Coordinators::check_removal(const std::string& node_id) const {
               Value{{"hint", "first start or remove those that are off: p2p_admin coordinators"}});
 }
 
-Result<Value> Coordinators::hand_over() {
+Result<Value> Coordinators::hand_over(const Value& from) {
   if (!is_shared())
     return fail(
         Errc::conflict, "only three or more coordinators elect their writer",
         Value{{"hint",
                "to replace the writer by its standby, stop it, and run: p2p_admin coordinators recover"}});
-  if (auto begun = parts_.etcd->hand_over(); !begun) return fail(std::move(begun.error()));
-  return Value{{"previous", parts_.node.facts.node_id}};
+  const std::string& self = parts_.node.facts.node_id;
+  if (!from.is_null() && from != Value(self)) return Value{{"previous", from}};
+  std::vector<std::string> others = voters();
+  std::erase(others, self);
+  // By chance, so that two coordinators with full disks do not hand over to each other for ever.
+  if (others.empty() || !parts_.etcd->hand_over(others[parts_.node.random.next() % others.size()]))
+    return fail(Errc::conflict, "no other coordinator could take over from " + self,
+                Value{{"hint", "p2p_admin coordinators"}});
+  return Value{{"previous", self}};
 }
 
 // ---------------------------------------------------------------- recovery
@@ -97,6 +104,12 @@ Result<void> Coordinators::check_recovery() const {
 /// The others may have newer tables, or a majority that this node is cut off from.
 void Coordinators::recover(NodeDone done) {
   with_majority_.clear();
+  // After a start or a failure, it takes a few seconds to know that no majority forms.
+  if (is_shared() && !parts_.etcd->has_majority() && !parts_.etcd->is_down()) {
+    parts_.node.loop.post_at(parts_.node.clock.now() + std::chrono::milliseconds(250),
+                             [this, done = std::move(done)]() mutable { recover(std::move(done)); });
+    return;
+  }
   if (auto possible = check_recovery(); !possible) return done(fail(std::move(possible.error())));
   if (!is_shared()) return replace_others(std::move(done));
   ask_all(parts_.node.peers, partners(), [this, done = std::move(done)]() mutable {
@@ -115,6 +128,7 @@ void Coordinators::replace_others(NodeDone done) {
   // With a second gossip key in the same version, AccessControl::resume finishes the key change after a crash.
   const Result<void> promoted = parts_.store.change([&](AccessTable& table) {
     table.gossip_keys = {table.gossip_keys.front(), std::string(random_key(node.random).reveal())};
+    AccessControl::retire_signing_key(table, node.clock.wall());
     return table.recover_with(self, node.clock.wall());
   });
   if (!promoted) return done(fail(promoted.error()));

@@ -35,8 +35,11 @@ void hand_over_writing(Coordinators* coordinators, ApiContext& api, const Reques
   if (auto allowed = api.node.leadership().check_may_write(); !allowed)
     return respond_error(api, request, exchange, allowed.error());
   const std::string& self = api.settings.self.node_id;
+  const Result<Value> body = request.http.body.empty() ? Value::object() : read_body(api, request);
+  if (!body) return respond_error(api, request, exchange, body.error());
   if (!is_start_recorded(api, request, exchange, action, self)) return;
-  api.node.audit().record_outcome(make_audit_event(request, action, self), coordinators->hand_over(),
+  api.node.audit().record_outcome(make_audit_event(request, action, self),
+                                  coordinators->hand_over((*body)["from"]),
                                   responder(api, request, exchange));
 }
 
@@ -54,12 +57,17 @@ void recover_coordinator(Coordinators* coordinators, ApiContext& api, const Requ
 
 }  // namespace
 
-/// A worker that reaches no coordinator can only tell which of them gossip shows as alive.
+/// Gossip suspects a machine without power sooner than etcd does. A worker that reaches no coordinator has only gossip.
 std::vector<std::string> Coordinators::voters() const {
-  if (parts_.etcd != nullptr) return parts_.etcd->voters();
-  std::vector<std::string> alive = parts_.node.leadership.coordinators();
-  std::erase_if(alive, [this](const std::string& id) { return !is_alive(id); });
-  return alive;
+  std::vector<std::string> ids =
+      parts_.etcd != nullptr ? parts_.etcd->voters() : parts_.node.leadership.coordinators();
+  const ClusterViewPtr view = parts_.node.peers.members();
+  std::erase_if(ids, [&](const std::string& id) {
+    const ClusterMember* const member = view->find(id);
+    return (member != nullptr && member->status == MemberStatus::suspected) ||
+           (parts_.etcd == nullptr && !is_alive(id));
+  });
+  return ids;
 }
 
 /// Null with fewer than three coordinators.
@@ -208,6 +216,8 @@ void add_coordinator_routes(NodeContext& node, Coordinators* coordinators) {
        .policy = policies::manage_access, .needs_writer = true,
        .doc = {.id = "handOverWriter", .tag = "Access", .summary = "Let three or more coordinators choose another writer",
                .description = "It responds when the handover has begun. `GET /cluster/coordinators` shows the new writer.",
+               .body = R"({"type": "object", "properties": {"from": {"type": "string",
+                 "description": "If the writer is another one than this, nothing happens."}}})", .example = R"({"from": "hub"})",
                .response = R"({"type": "object", "required": ["previous"], "properties": {"previous": {"type": "string"}}})",
                .errors = {Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
       {.verb = "POST", .pattern = "/admin/coordinators/recover", .handler = bound(&recover_coordinator, coordinators),

@@ -243,6 +243,12 @@ std::vector<std::string> Enrolment::revoke_dependent_tokens(AccessTable& table) 
   return ids;
 }
 
+void Enrolment::revoke_all_tokens(AccessTable& table) const {
+  for (const EnrolmentEntry& token : tokens_.list())
+    if (token.uses_left > 0 && table.uses_left(token.id) != 0)
+      table.spent_tokens.push_back(revocation_of(token));
+}
+
 std::vector<AccessTable::SpentToken> Enrolment::unrecorded_tokens() const {
   std::vector<AccessTable::SpentToken> spent;
   const AccessTablePtr table = parts_.access_table();

@@ -98,6 +98,8 @@ class Enrolment {
   /// Revokes in `table` the unused tokens that were requested with a credential that it revokes, and the claim tokens of
   /// users that it lacks. Returns their ids.
   [[nodiscard]] std::vector<std::string> revoke_dependent_tokens(AccessTable& table) const;
+  /// Revokes all unused tokens in `table`.
+  void revoke_all_tokens(AccessTable& table) const;
   /// The tokens that were used up under an earlier release, which the access table does not know of.
   [[nodiscard]] std::vector<AccessTable::SpentToken> unrecorded_tokens() const;
   /// The register of tokens, as its file has it.

@@ -180,6 +180,7 @@ void InventorySync::save() {
 }
 
 Result<void> InventorySync::commit(Inventory changed) {
+  if (parts_.store != nullptr && !parts_.store->may_write()) return fail(parts_.store->refusal());
   if (auto written = write(changed); !written) return written;
   inventory_ = std::move(changed);
   view_ = nullptr;

@@ -139,7 +139,6 @@ TEST_F(AccessMerge, a_standby_that_was_promoted_stays_the_writer_whatever_the_ea
     EXPECT_NE(table.node_epoch("hub"), 0U);
     EXPECT_EQ(user_names(table), "");
   }
-  EXPECT_FALSE(with_standby("hub3")(earlier));
   earlier =
       changed(earlier, "first", [](AccessTable& table) { return table.remove_node("hub2", backup_day); });
   EXPECT_FALSE(promoting(earlier)) << "it was removed";

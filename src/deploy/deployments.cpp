@@ -320,10 +320,22 @@ NodeProgress Deployments::progress_of(const std::string& node, const std::string
 
 // ---------------------------------------------------------------- what administrators order
 
+/// Not a coordinator that has just been lost: the deployments that follow an election would all wait for it.
+std::vector<std::string> Deployments::nodes_to_ask() const {
+  std::vector<std::string> nodes = node_.peers.live_others();
+  const ClusterViewPtr view = node_.peers.members();
+  if (node_.leadership.store().is_shared())
+    for (const std::string& id : node_.leadership.other_coordinators())
+      if (const ClusterMember* const member = view->find(id);
+          member != nullptr && member->status == MemberStatus::suspected)
+        std::erase(nodes, id);
+  return nodes;
+}
+
 /// How the services are on all other nodes that can be reached.
 void Deployments::ask_all(const std::string& also, Job done) {
   refresh_table();
-  reports_.refresh(node_.peers.live_others(), {}, table_.snapshot().version, also, std::move(done));
+  reports_.refresh(nodes_to_ask(), {}, table_.snapshot().version, also, std::move(done));
 }
 
 Result<Value> Deployments::change(const std::string& service, const FleetNodes& nodes, bool is_dry_run,

@@ -63,6 +63,7 @@ class Deployments {
   /// As ServiceKeeper::report. Of a folder that was put there by hand it also tells the package that it would make.
   void report_one(const std::string& service, std::move_only_function<void(ServiceReport)> done);
   void read_known(const std::string& service, Done done);
+  [[nodiscard]] std::vector<std::string> nodes_to_ask() const;
   void ask_all(const std::string& also, Job done);
   [[nodiscard]] Result<void> check_canaries_survive(const FleetNodes& nodes) const;
   /// Stores what `plan` makes, unless it is a dry run, and returns its page.

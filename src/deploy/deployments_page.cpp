@@ -96,7 +96,7 @@ void Deployments::read_known(const std::string& service, Done done) {
         return deployment.is_rolling() && (service.empty() || deployment.service == service);
       });
   std::vector<std::string> others;
-  if (!table_.snapshot().deployments.empty()) others = node_.peers.live_others();
+  if (!table_.snapshot().deployments.empty()) others = nodes_to_ask();
   const std::chrono::milliseconds age = is_rolling || !service.empty() ? page_age : idle_age;
   reports_.refresh(
       std::move(others), age, table_.snapshot().version, {},

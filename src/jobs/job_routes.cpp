@@ -5,6 +5,7 @@
 
 #include "fleet/broadcast.hpp"
 #include "jobs/job_follow.hpp"
+#include "jobs/job_keepers.hpp"
 #include "jobs/jobs_feature.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/lists/read_nodes.hpp"
@@ -43,70 +44,6 @@ class ReadRecord {
   std::string reading_;
   bool starts_over_ = false, reads_nothing_ = false;
 };
-
-/// The nodes that may keep the job, the most likely one first.
-std::vector<std::string> possible_keepers(const Jobs& jobs, const ApiContext& api, std::string_view job) {
-  const std::string &self = api.settings.self.node_id, origin(origin_of_job(job));
-  const ClusterViewPtr view = api.node.peers().members();
-  const ClusterMember* const first = view->find(origin);
-  if (first != nullptr && first->role() != "coordinator" && !jobs.has(job)) return {origin};
-  std::vector<std::string> nodes{jobs.has(job) ? self : origin};
-  const std::vector<std::string> others = api.node.leadership().other_coordinators();
-  for (const std::string& other : others)
-    if (other != nodes.front()) nodes.push_back(other);
-  if (!others.empty() && nodes.front() != self) nodes.push_back(self);
-  if (nodes.size() > 1 && nodes.front() != self && (first == nullptr || first->status != MemberStatus::alive))
-    std::rotate(nodes.begin(), nodes.begin() + 1, nodes.end());
-  return nodes;
-}
-
-/// One call to each of the possible keepers in turn, until one has the job.
-struct KeeperSearch {
-  Peers& peers;
-  std::vector<std::string> nodes;
-  std::string method, peer;
-  Value params;
-  CallerPtr caller;
-  CallOptions options;
-  NodeDone done;
-  std::optional<Error> error{};  ///< not_found only if all have said so
-
-  static void ask(const std::shared_ptr<KeeperSearch>& search, std::size_t index) {
-    CallRequest call;
-    call.path = {"system", search->method};
-    call.target = search->nodes[index];
-    call.params = search->params;
-    call.caller = search->caller;
-    call.options = search->options;
-    search->peers.call(std::move(call), search->peer, [search, index](Result<Value> result) {
-      const Errc code = result ? Errc::internal : result.error().code();
-      if (code != Errc::not_found && code != Errc::node_unreachable && code != Errc::node_not_found &&
-          code != Errc::timeout && code != Errc::draining)
-        return search->done(std::move(result));
-      if (!search->error || search->error->code() == Errc::not_found)
-        search->error = std::move(result.error());
-      index + 1 < search->nodes.size() ? ask(search, index + 1) : search->done(fail(*search->error));
-    });
-  }
-};
-
-/// Calls the node that keeps the job.
-void call_keeper(const Jobs& jobs, ApiContext& api, const Request& request, const char* method, Value params,
-                 NodeDone done) {
-  const std::string_view job = request.path_params[0], origin = origin_of_job(job);
-  if (origin.empty())
-    return done(fail(Errc::not_found, "no job " + std::string(job.substr(0, 300)),
-                     Value{{"hint", "GET /jobs lists the jobs; an id looks like k7m2xq-web-1"}}));
-  if (auto allowed = api.node.leadership().check_may_order(); !allowed && origin != api.settings.self.node_id)
-    return done(fail(allowed.error()));
-  KeeperSearch::ask(
-      std::make_shared<KeeperSearch>(
-          api.node.peers(), possible_keepers(jobs, api, job), method, request.http.client_name().text(),
-          std::move(params.set("job", job)), cluster_reader(request, method),
-          request.http.method == "DELETE" ? request.call_options() : cluster_read_options(request),
-          std::move(done)),
-      0);
-}
 
 void start_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange& exchange) {
   Result<Value> body = json::parse(request.http.body, api.settings.json);
@@ -151,7 +88,7 @@ void cancel_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchang
       make_audit_event(request, "job.cancel", std::string(request.path_params[0].substr(0, 300)));
   event.outcome = "started";
   api.node.audit().record(event);
-  call_keeper(jobs, api, request, "cancel_job", Value::object(), responder(api, request, exchange));
+  cancel_at_keeper(jobs, api, request, responder(api, request, exchange));
 }
 
 /// Running jobs are always listed, however old they are: the list is how users find them again.

@@ -129,6 +129,8 @@ Value JobRun::document(bool with_nodes) const {
   document.set("output_complete", log_->begin() == log_->origin() && !has_lost_rows &&
                                       std::ranges::none_of(job_.nodes, &JobNode::has_dropped_output));
   if (Value names = job_.request.env_names(); names.size() > 0) document.set("env", std::move(names));
+  if (is_running() && job_.is_cancelled && !job_.group.empty() && !is_cancel_shared_)
+    document.set("cancel_pending", true);
   if (!write_error_.empty()) document.set("write_error", write_error_);
   return document;
 }

@@ -125,7 +125,7 @@ class JobRun final : private RemoteCommandListener {
   SharedJobs::Known known_ = SharedJobs::Known::stored;
   std::string shared_stop_state_;
   int failed_shares_ = 0;
-  bool is_sharing_ = false;
+  bool is_sharing_ = false, is_cancel_shared_ = false;
   std::string pending_;      // rows that are not written yet
   std::string write_error_;  // empty when the last write has succeeded
   bool needs_save_ = false, needs_publishing_ = false;

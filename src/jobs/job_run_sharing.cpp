@@ -21,10 +21,13 @@ void JobRun::share() {
   is_sharing_ = true;
   hooks_.shared->share(job_, known_,
                        [this, alive = std::weak_ptr(alive_), starts = std::exchange(unshared_, {}), has_ended,
-                        stop = stop_state()](SharedJobs::Outcome outcome) {
+                        stop = stop_state(), is_cancelled = job_.is_cancelled](SharedJobs::Outcome outcome) {
                          if (alive.expired() || is_suspended_) return;
                          is_sharing_ = false;
-                         if (outcome == SharedJobs::Outcome::stored) shared_stop_state_ = stop;
+                         if (outcome == SharedJobs::Outcome::stored) {
+                           shared_stop_state_ = stop;
+                           is_cancel_shared_ = is_cancelled;
+                         }
                          on_shared(outcome, starts, has_ended);
                        });
 }
@@ -95,6 +98,7 @@ void JobRun::take_over(const std::string& from, bool is_recent) {
   const auto age = std::chrono::ceil<std::chrono::milliseconds>(
       calls_.loop.clock().wall() - WallTime(std::chrono::seconds(job_.started_seconds)));
   shared_stop_state_ = stop_state();
+  is_cancel_shared_ = job_.is_cancelled;
   add_notice_row(job_.node_id,
                  "the coordinator " + from + " is lost, and " + job_.node_id + " continues the job",
                  pending_);

@@ -327,11 +327,6 @@ Value Jobs::cancel(const std::string& job) {
                 "the job was not cancelled: the node that stores it is stopping; try again when that node "
                 "has restarted");
   run.cancel();
-  if (run.is_running() && !run.job().group.empty() && !shared_->has_majority())
-    throw Error(Errc::unavailable,
-                "the job's commands were told to stop, but this node reaches no majority of the "
-                "coordinators, and another one may continue the job")
-        .with("hint", "cancel it there too: p2p_admin jobs cancel " + job + " --coord HOST:PORT");
   return run.document(true);
 }
 

@@ -13,6 +13,8 @@ constexpr seconds start_time{30}, read_time{30}, stop_time{10};
 constexpr seconds pause_between_tries{1}, pause_between_stops{5};
 /// While the listener has no room, the other node is still called so often: without a reader it would drop output.
 constexpr seconds keepalive_interval{10};
+/// After a takeover. Later, a detached command that has run could have been forgotten by its node.
+constexpr seconds time_to_start_for_other{240};
 constexpr int max_starts = 5;
 constexpr std::int64_t env_level = 3;       // the protocol level from which start_command takes `env`
 constexpr std::int64_t detached_level = 4;  // and `user`, `input` and `reboot`
@@ -94,6 +96,7 @@ void RemoteCommand::take_over(Value params, std::chrono::milliseconds age) {
   params_ = std::move(params);
   may_start_again_ = true;
   known_since_ = first_start_ - age;
+  startable_until_ = first_start_ + time_to_start_for_other;
   resume();
 }
 
@@ -257,7 +260,7 @@ void RemoteCommand::on_not_found(const Error& error) {
   if (error.detail()["reason"] == Value("task_is_gone"))
     return end({.certainty = Certainty::unknown, .error = "outcome unknown: " + error.message()});
   const std::chrono::milliseconds uptime(unsigned_in(error.detail()["uptime_ms"]));
-  if (!may_start_again_ || uptime <= now() - known_since_)
+  if (!may_start_again_ || now() > startable_until_ || uptime <= now() - known_since_)
     return end({.certainty = Certainty::unknown,
                 .error =
                     "outcome unknown: this node or the node that stores the job was restarted before the "

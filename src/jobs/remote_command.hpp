@@ -143,7 +143,7 @@ class RemoteCommand final : private RpcCall {
   std::optional<CommandEnd> end_;
   Instant first_start_;
   Instant known_since_;  // no start was sent earlier
-  Instant called_at_{};
+  Instant startable_until_ = Instant::max(), called_at_{};
   std::optional<Instant> unreachable_since_, reported_absence_, stop_sent_at_;
   Executor::TimerId timer_ = 0;
   const std::shared_ptr<RemoteCommand*> self_;  // null after destruction: for posted jobs

@@ -45,7 +45,6 @@ class SharedJobs {
 
   /// For JobRecord::group of a new job.
   [[nodiscard]] std::string group() const { return std::string(store_.group()); }
-  [[nodiscard]] bool has_majority() const { return !store_.is_down(); }
   /// Differs after each start of that node.
   [[nodiscard]] std::string instance_of(const std::string& node) const;
 

@@ -23,7 +23,7 @@ struct JoinedCluster {
   std::vector<Secret> gossip_keys;
   std::string ca_certificate;
   Secret access_table;     ///< as the coordinator has signed it
-  Secret ca_key;           ///< empty unless the machine joins as a coordinator
+  Secret ca_key{};         ///< empty unless the machine joins as a coordinator
   bool uses_etcd = false;  ///< it is one of three or more
 };
 

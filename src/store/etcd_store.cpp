@@ -252,13 +252,6 @@ void EtcdStore::step_down() {
   parts_.stepped_down();
 }
 
-Result<void> EtcdStore::hand_over() {
-  if (!is_writer_) return fail(refusal());
-  if (member_->hand_over()) return {};
-  return fail(Errc::conflict, "no other coordinator could take over from " + self(),
-              Value{{"hint", "p2p_admin coordinators"}});
-}
-
 void EtcdStore::compact() {
   if (mirror_.revision() < compacted_at_ + commits_per_compaction) return;
   compacted_at_ = mirror_.revision();

@@ -40,8 +40,8 @@ class EtcdStore final : public ControlStore {
   /// Lets another coordinator take over at once. `finish` waits a moment for that.
   void begin_stop();
   void finish(Job done);
-  /// On the writer: asks etcd to choose another one.
-  [[nodiscard]] Result<void> hand_over();
+  /// On the writer: asks etcd to make `node` the next one. False when that one does not vote.
+  [[nodiscard]] bool hand_over(const std::string& node) { return is_writer_ && member_->hand_over(node); }
 
   /// The members that this node knows to have a vote and to be running.
   [[nodiscard]] std::vector<std::string> voters() const;

@@ -1,12 +1,17 @@
 """`keys rotate ca`: the CA is replaced while calls run, and `--finish` cuts off what it has listed."""
 
 import concurrent.futures
+import pathlib
+import shutil
+import subprocess
 import sys
 import unittest
 
 sys.dont_write_bytecode = True
 from quorum import QuorumCase, claim_of, greeter_on
 from wire import until
+
+PYTHON_CLIENT = pathlib.Path(__file__).resolve().parents[2] / "sdk/ansible/plugins/plugin_utils/p2p_client"
 
 
 def trusted(machine):
@@ -36,12 +41,19 @@ class CaRotation(QuorumCase):
                 machine.run(*args)
                 count += 1
             return count
+        shutil.copytree(PYTHON_CLIENT, self.laptop.home / "p2p_client")
+        program = "import p2p_client, sys\nc = p2p_client.Cluster()\nfor _ in sys.stdin: print(len(c.nodes()), flush=True); c.close()"
+        client = self.enterContext(subprocess.Popen(
+            self.laptop.words("-c", program, program="/usr/bin/python3"), cwd=self.laptop.home, env=self.laptop.env,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        print(file=client.stdin, flush=True)
+        self.assertEqual(client.stdout.readline(), "5\n")
         with concurrent.futures.ThreadPoolExecutor() as pool:
             loads = [pool.submit(repeat, self.net["db"], "call", "greeter.version", "--target", "web"),
                      pool.submit(repeat, self.laptop, "run", "--role", "worker", "--", "true"),
                      pool.submit(repeat, self.laptop, "cp", "/etc/passwd", f"web:{web.home}/copied")]
             try:
-                begun = self.laptop.ran("keys", "rotate", "ca")
+                begun = self.laptop.ran("keys", "rotate", "ca", "--yes")
                 self.assertEqual(begun.returncode, 0, begun)
                 self.assertNotIn("still depend", begun.stderr)
                 self.assertIn("the CA is being replaced", self.hub2.run("status"))
@@ -51,6 +63,7 @@ class CaRotation(QuorumCase):
                 is_over = True
             self.assertTrue(all(load.result() for load in loads))
 
+        self.assertEqual(client.communicate("\n", timeout=30)[0], "5\n", "a program that was started with the old CA")
         self.assertEqual({trusted(machine) for machine in self.hubs + self.workers}, {self.laptop.run("ca")})
         self.assertEqual(trusted(web).count("BEGIN"), 1)
         self.assertEqual([self.curl(each, web) for each in (old_ca, trusted(web))], [60, 0])
@@ -75,8 +88,8 @@ class CaRotation(QuorumCase):
         self.assertIn("nothing to finish", self.hub.run("keys", "rotate", "ca", "--finish", code=1))
         for machine in (late, off):
             machine.stop()
-        self.assertEqual(self.hub.ran("keys", "rotate", "ca").returncode, 7)
-        self.assertIn("already being replaced", self.hub.run("keys", "rotate", "ca", code=1))
+        self.assertEqual(self.hub.ran("keys", "rotate", "ca", "--yes").returncode, 7)
+        self.assertIn("already being replaced", self.hub.run("keys", "rotate", "ca", "--yes", code=1))
         self.assertIn("while the CA is being replaced", self.hub.run("token", "join", "--coordinator", code=1))
         self.hub.stop()
         self.hub.start("coordinator")
@@ -93,8 +106,12 @@ class CaRotation(QuorumCase):
         for text in ("late", "of ann", new_key["P2P_API_TOKEN"].split(".")[1]):
             self.assertNotIn(text, listed)
         self.assertEqual(trusted(self.hub).count("BEGIN"), 3)
+        self.hub.run("token", "join")
         self.hub.run("keys", "rotate", "ca", "--finish", "--yes")
 
+        self.assertEqual([(user["name"], user["keys"], len(user["api_keys"])) for user in self.hub.json("user", "ls")["users"]],
+                         [("sam", 0, 0), ("ann", 1, 0), ("ci", 0, 1)])
+        self.assertEqual([token for token in self.hub.json("token", "ls")["tokens"] if token["uses_left"]], [])
         awake.run("nodes")
         awake.run("nodes", env=new_key)
         for env in (None, old_key):

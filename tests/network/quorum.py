@@ -16,7 +16,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from deploy_test import SOURCE
 from machines import PATH, NetworkCase, cluster, network_of
-from wire import exchange, until
+from wire import UnixConnection, exchange, until
 
 IS_LONG = os.environ.get("P2P_LONG_TESTS") == "1"
 HUBS = ("hub", "hub2", "hub3")
@@ -124,6 +124,13 @@ class QuorumCase(NetworkCase):
             return [row["node_id"] for row in report(asked or self.hub).get("coordinators", ())
                     if (row["role"], row["status"]) == ("writer", "running")]
         return self.net[until(names, self.logs, 30)[0]]
+
+    def elect(self, machine):
+        while (writer := self.writer(machine)) is not machine:
+            with contextlib.closing(UnixConnection(str(machine.state / "nodes/8001/run/api.sock"))) as node:
+                token = exchange(node, "POST", "/auth/token", {"node_id": "test"}).json["access_token"]
+                exchange(node, "POST", "/admin/coordinators/handover", {"from": writer.name}, token)
+            until(lambda w=writer: self.writer(machine) is not w, self.logs)
 
     def others(self, machine):
         return [each for each in self.hubs if each is not machine]

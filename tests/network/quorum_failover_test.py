@@ -9,7 +9,7 @@ import time
 import unittest
 
 sys.dont_write_bytecode = True
-from quorum import IS_LONG, QuorumCase, greeter_on, join_as, table_of, users
+from quorum import IS_LONG, QuorumCase, frozen, greeter_on, join_as, table_of, users
 from wire import until
 
 
@@ -127,6 +127,25 @@ class Failover(QuorumCase):
         printed = run.communicate(timeout=90)[0]
         self.assertEqual((run.returncode, printed.count("| ended")), (0, 2), printed + self.logs())
         self.assertEqual([(marks / each.name).read_text() for each in self.workers], ["x\n"] * 2)
+
+    def test_a_cancel_is_acknowledged_only_when_a_majority_knows_of_it(self):
+        self.start_three("w1", "w2")
+        first, second = (worker.home / "ran" for worker in self.workers)
+        command = f"touch {self.net.folder}/{self.net.prefix}$(hostname)/ran; sleep 600"
+        job = self.hub.run("run", "--detach", "--role", "worker", "--batch", "1", "--", command).strip()
+        until(first.exists, self.logs)
+        with frozen(self.hub2), frozen(self.hub3):
+            self.assertIn("may continue the job", self.hub.run("jobs", "cancel", job, code=3))
+        self.wait_for_all()
+        until(lambda: self.hub2.json("jobs")["jobs"][0]["status"] == "cancelled", self.logs)
+        self.assertFalse(second.exists())
+
+        first.unlink()
+        job = self.hub.run("run", "--detach", "--role", "worker", "--batch", "1", "--", command).strip()
+        until(first.exists, self.logs)
+        self.hub.stop(signal.SIGKILL)
+        self.hub2.run("jobs", "cancel", job)  # it waits for the takeover
+        self.assertFalse(second.exists())
 
     def test_a_rollout_finishes_although_the_disk_of_its_coordinator_is_lost(self):
         self.start_three("w1", "w2")

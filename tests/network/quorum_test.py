@@ -99,12 +99,7 @@ class Membership(QuorumCase):
             self.wait_for_all()
             for machine in self.hubs:
                 until(lambda m=machine: self.contents(m) == before, f"{step}: {machine.name}")
-            while self.writer() is not self.hub:  # so that the next round has the same writer
-                self.writer().stop()
-                for machine in self.hubs:
-                    if machine.node is None:
-                        machine.start("coordinator")
-                self.wait_for_all()
+            self.elect(self.hub)
             self.hub.run("coordinators", "rm", "hub3", "--yes")
             self.assert_retires(self.hub3)
             self.hub.wait_nodes("hub", "hub2", "web")
@@ -177,10 +172,11 @@ class Resources(QuorumCase):
         for machine in self.hubs[1:]:
             self.add(machine)
         self.wait_for_all()
+        self.elect(self.hub3)
         filler = self.hub3.state / "filler"
         with self.assertRaises(OSError):
             filler.write_bytes(bytes(300 << 20))
-        self.hub.ran("user", "add", "eve")
+        until(lambda: self.hub.ran("user", "add", "eve").returncode == 0, self.logs)
         until(lambda: "eve" in users(self.hub3), self.logs)
         until(lambda: re.search("hub3: (etcd cannot start|a change that).*(is|disk) full", self.hub3.ran("doctor").stdout),
               self.logs)

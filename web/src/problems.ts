@@ -16,6 +16,7 @@ const t = texts({
     left: '{name} has left the cluster, last seen {when}',
     suspected: '{name} is not responding, last seen {when}',
     degraded: '{name} is degraded: {why}',
+    reports: '{name} reports: {why}',
     draining: '{name} is drained and does not accept new calls',
     service: 'Service {name} on {where}: {why}',
     folder: 'Services folder: {why}',
@@ -27,6 +28,7 @@ const t = texts({
     left: '{name} остановлен, последний ответ {when}',
     suspected: '{name} не отвечает, последний ответ {when}',
     degraded: 'У {name} проблема: {why}',
+    reports: '{name} сообщает: {why}',
     draining: '{name} выведен из работы и не принимает новых вызовов',
     service: 'Сервис {name} на {where}: {why}',
     folder: 'Папка сервисов: {why}',
@@ -121,8 +123,8 @@ export const problems = computed<Trouble[]>(() => {
     else if (node.degraded) add('warn', 'nodes', t('degraded', { name, why: node.degraded }), name);
     else if (node.state === 'draining') add('warn', 'nodes', t('draining', { name }), name);
   }
-  for (const { reason: why, nodes: where } of reported.value)
-    for (const name of where) add('warn', 'nodes', t('degraded', { name, why }), name);
+  for (const { kind, reason: why, nodes: where } of reported.value)
+    for (const name of where) add('warn', 'nodes', t(kind === 'coordinators' ? 'reports' : 'degraded', { name, why }), name);
   for (const { service, nodes: where, reason: why } of failures.value)
     add('bad', 'services', t('service', { name: service, where: where.join(', '), why }), service);
   for (const why of serviceProblems.value) add('warn', 'services', t('folder', { why }));

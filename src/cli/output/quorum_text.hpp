@@ -20,7 +20,7 @@ namespace p2p {
   const std::string count =
       fmt::format("{} of {}; ", cell_text(quorum["voters"]), cell_text(quorum["members"]));
   if (quorum["state"] == Value("starting"))
-    return count + "etcd is starting on them, and until then the writer does not change by itself";
+    return count + "etcd is starting, and until all vote, no other coordinator takes over by itself";
   if (quorum["state"] != Value("ok")) return count + "no majority, so changes are refused";
   return count + (quorum["may_fail"] == Value(0)   ? "none may fail"
                   : quorum["may_fail"] == Value(1) ? "one may fail"

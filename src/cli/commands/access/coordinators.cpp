@@ -68,7 +68,8 @@ Result<int> show_coordinators(const Invocation&, CliContext& cli, NodeSession& s
 /// Returns when another coordinator is the writer.
 Result<void> hand_over_from(const std::string& writer, CliContext& cli, NodeSession& session) {
   constexpr std::chrono::milliseconds pause{200};
-  if (const Result<Value> begun = session.client().post("/admin/coordinators/handover", Value::object());
+  if (const Result<Value> begun =
+          session.client().post("/admin/coordinators/handover", Value{{"from", writer}});
       !begun)
     return fail(begun.error());
   while (session.client().wait(pause)) {  // the client's timeout ends it
@@ -76,7 +77,7 @@ Result<void> hand_over_from(const std::string& writer, CliContext& cli, NodeSess
     if (!document) return fail(document.error());
     for (const Value& row : (*document)["coordinators"].as_array()) {
       if (row["role"] != Value("writer") || row["node_id"] == Value(writer)) continue;
-      cli.terminal.note(fmt::format("{} has handed over to {}\n", writer, cell_text(row["node_id"])));
+      cli.terminal.note(cell_text(row["node_id"]) + " is the writer now\n");
       return {};
     }
   }
@@ -112,6 +113,10 @@ Result<int> remove_coordinator(const Invocation& args, CliContext& cli, NodeSess
       fmt::format("{0} deletes its copy of the CA's key when it next reaches the writer; if it never runs "
                   "again, erase its disk or replace the CA: p2p_admin keys rotate ca\n",
                   name));
+  if (!session.context().empty())
+    cli.terminal.note(fmt::format(
+        "contexts with the address {} need that of another coordinator: p2p_admin login HOST:PORT\n",
+        cell_text((*row)["address"])));
   return status;
 }
 
@@ -167,6 +172,13 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
 }  // namespace
 
 Command coordinators_command() {
+  const Command ls{.name = "ls",
+                   .purpose = "list the coordinators, and how many may fail",
+                   .run = &connected<show_coordinators>,
+                   .option_sets = request_options,
+                   .examples = {"p2p_admin coordinators ls"},
+                   .any_node = true,
+                   .prints_list = true};
   const Command rm{
       .name = "rm",
       .purpose = "remove a coordinator from the cluster",
@@ -197,7 +209,7 @@ Command coordinators_command() {
           .run = &connected<show_coordinators>,
           .option_sets = request_options,
           .examples = {"p2p_admin coordinators", "p2p_admin coordinators recover"},
-          .subcommands = {rm, recover},
+          .subcommands = {ls, rm, recover},
           .description =
               "The writer changes users, labels and deployments, and admits machines. A second coordinator "
               "is its standby, which serves commands "

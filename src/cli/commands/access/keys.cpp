@@ -103,7 +103,8 @@ Command keys_command() {
       .examples = {"p2p_admin keys rotate jwt", "p2p_admin keys rotate ca",
                    "p2p_admin keys rotate ca --finish"},
       .description =
-          "After `keys rotate ca`, both CAs are trusted until you run it with --finish.\n"
+          "After `keys rotate ca`, both CAs are trusted until you run it with --finish. In between, all API "
+          "keys have to be replaced, and no coordinator can join.\n"
           "Exits with status 7 if a node was unreachable; that node gets the change when it reconnects."};
   return {.name = "keys",
           .purpose = "manage the cluster's keys (rotate)",

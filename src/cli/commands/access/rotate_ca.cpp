@@ -87,7 +87,10 @@ std::string unmoved_text(const Array& rows) {
 
 Result<int> begin_ca_rotation(const Invocation& args, CliContext& cli, NodeSession& session) {
   if (const Result<Value> supported = fetch_ca_status(session); !supported) return fail(supported.error());
-  if (auto agreed = confirm(args, cli, session, "keys rotate ca"); !agreed) return fail(agreed.error());
+  if (auto agreed =
+          confirm_risk(args, cli, "all API keys will have to be replaced, and the rotation cannot be undone");
+      !agreed)
+    return fail(agreed.error());
   Result<Value> begun = session.client().post("/admin/ca/rotate", Value::object());
   if (!begun) return fail(begun.error());
   try_to_move_own_login(cli, session);
@@ -123,8 +126,8 @@ Result<int> finish_ca_rotation(const Invocation& args, CliContext& cli, NodeSess
   try_to_move_own_login(cli, session);
   const int exit_status = report_change(cli, *finished, "the old CA is no longer trusted");
   cli.terminal.note(
-      "earlier backups, and access, join and claim tokens from before the rotation, no longer work; make a "
-      "new backup: p2p_admin backup\n");
+      "unused join and claim tokens, and access tokens and backups from before the rotation, no longer work; "
+      "make a new backup: p2p_admin backup\n");
   return exit_status;
 }
 

@@ -29,8 +29,9 @@ Part part_of(std::string_view name) {
   const bool is_lock_or_temporary =
       std::ranges::any_of(parts, [](std::string_view part) { return part.starts_with('.'); }) ||
       (top == "packages" && (name.ends_with(".part") || name == "packages/lock"));
-  const bool is_left_out = is_lock_or_temporary || of_node == "run" || top == "build" || top == "venv" ||
-                           top == etcd_folder || top == "lost+found" || top == replaced_folder;
+  const bool is_left_out = is_lock_or_temporary || of_node == "run" || of_node == "commands" ||
+                           top == "build" || top == "venv" || top == etcd_folder || top == "lost+found" ||
+                           top == replaced_folder;
   return is_left_out ? Part::left_out : Part::state;
 }
 

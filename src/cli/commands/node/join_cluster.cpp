@@ -255,6 +255,11 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
     request.set("role", "coordinator").set("port", *order.coordinator_port).set("etcd", order.has_etcd);
   const Result<JoinResponse> response =
       request_certificate(order, *token, request, own ? &*own : nullptr, cli);
+  if (!response && order.coordinator_port && response.error().code() == Errc::unauthenticated &&
+      response.error().detail()["hint"].is_null())
+    return fail(
+        Error(response.error())
+            .with("hint", "each coordinator needs a token of its own: p2p_admin token join --coordinator"));
   if (!response) return fail(response.error());
   if (order.coordinator_port && !response->document["ca_key"].is_string())
     return not_saved(

@@ -28,7 +28,7 @@ class _Transport(NamedTuple):
     tls: ssl.SSLContext | None = None
 
 
-def _choose_transport(address: Address, settings: Settings) -> _Transport:
+def _choose_transport(address: Address, settings: Settings, is_repeated: bool) -> _Transport:
     state = next((folder for folder in settings.state_dirs if os.path.exists(f"{folder}/tls/ca.pem")), "")
     if state and address.is_loopback and not settings.credential:  # a credential needs the node's certificate
         path = f"{state}/nodes/{address.port}/run/api.sock"
@@ -36,7 +36,8 @@ def _choose_transport(address: Address, settings: Settings) -> _Transport:
             return _Transport(path)
         if not settings.ca:
             return _Transport()  # a node with another state directory
-    ca = settings.ca or (state and read_text(f"{state}/tls/ca.pem", is_secret=False))
+    ca = read_text(settings.ca_file, is_secret=False) if is_repeated and settings.ca_file else settings.ca
+    ca = ca or (state and read_text(f"{state}/tls/ca.pem", is_secret=False))
     return _Transport(tls=trust.verifying_context(ca) if ca else None)
 
 
@@ -59,14 +60,15 @@ class Dialer:
             try:
                 wire = await self._connect(transport, deadline)
             except ssl.SSLCertVerificationError as error:
-                if error.verify_code not in _DATE_ERRORS or not transport.tls:
-                    raise
-                # A CA is trusted by its key. The saved copy of its certificate may have been renewed since.
-                transport = await self._trust_key(trust.key_hashes(transport.tls), deadline)
+                if error.verify_code in _DATE_ERRORS and transport.tls:
+                    # A CA is trusted by its key. The saved copy of its certificate may have been renewed since.
+                    transport = await self._trust_key(trust.key_hashes(transport.tls), deadline)
+                else:  # the cluster's CA may have been replaced, and the file with it
+                    transport = await self._first_transport(deadline, is_repeated=True)
                 wire = await self._connect(transport, deadline)
         except ssl.SSLCertVerificationError as error:
             raise UntrustedServer(f"{self._address}: its certificate is not trusted: {error.verify_message}",
-                                  "check the address, the CA and the clocks of both machines") from None
+                                  "check the address and the clocks of both machines, and whether the CA was replaced") from None
         except (OSError, UnicodeError) as error:
             if isinstance(error, ssl.SSLError) and error.errno == ssl.SSL_ERROR_SSL and "EOF" not in str(error.reason):
                 raise UntrustedServer(f"{self._address}: the TLS handshake failed: {error.reason}",
@@ -76,10 +78,10 @@ class Dialer:
         self._transport = transport
         return wire
 
-    async def _first_transport(self, deadline: float) -> _Transport:
+    async def _first_transport(self, deadline: float, is_repeated: bool = False) -> _Transport:
         if isinstance(self._settings.credential, ApiKey):
             return await self._trust_key({self._settings.credential.ca_key_hash}, deadline)
-        return await blocking(lambda: _choose_transport(self._address, self._settings), may_abandon=True)
+        return await blocking(lambda: _choose_transport(self._address, self._settings, is_repeated), may_abandon=True)
 
     async def _trust_key(self, hashes: set[str], deadline: float) -> _Transport:
         """Finds the CA with one of these keys among the server's certificates. The next connection is verified with it."""
@@ -92,7 +94,7 @@ class Dialer:
             if trust.key_hash(certificate) in hashes:
                 return _Transport(tls=trust.verifying_context(certificate))
         raise UntrustedServer(f"{self._address} belongs to a cluster with another CA, so nothing was sent to it",
-                              "check the address and the credentials")
+                              "check the address; if the cluster's CA was replaced, create a new API key")
 
     async def _connect(self, transport: _Transport, deadline: float) -> Wire:
         if transport.socket_path:

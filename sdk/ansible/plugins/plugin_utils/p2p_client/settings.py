@@ -32,6 +32,7 @@ class Settings:
     state_dirs: tuple[str, ...]
     login_name: str  # who has logged in, in a process of root
     may_fail_over: bool  # another coordinator may stand in for `address`
+    ca_file: str = ""  # where `ca` has come from
 
 
 class _Environment:
@@ -139,4 +140,4 @@ def find_settings(coord: str | None, context: str | None, token: str | None, tok
                  or environment.folder("XDG_STATE_HOME", ".local/state"))
     return Settings(address, saved, ca, credential, "" if credential else token, token_file, timeout,
                     environment.folder("XDG_CACHE_HOME", ".cache"), tuple(filter(None, (state_dir, "/var/lib/p2p_admin"))),
-                    _login_name(environment), may_fail_over)
+                    _login_name(environment), may_fail_over, ca_file)

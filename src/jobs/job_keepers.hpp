@@ -1,0 +1,27 @@
+// Finds the node that keeps a job: the one at which it was started, or a coordinator that has taken it over. The job's id is the
+// first parameter in the path of the request.
+//
+// Threads: the main loop.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "jobs/jobs.hpp"
+#include "service_layer/api_context.hpp"
+
+namespace p2p {
+
+/// The most likely one first.
+[[nodiscard]] std::vector<std::string> possible_keepers(const Jobs& jobs, const ApiContext& api,
+                                                        std::string_view job);
+
+/// Calls a method of `system` on that node, with the rights of the user.
+void call_keeper(const Jobs& jobs, ApiContext& api, const Request& request, const char* method, Value params,
+                 NodeDone done);
+
+/// `done` gets the job's document when no node can start further commands of it.
+void cancel_at_keeper(const Jobs& jobs, ApiContext& api, const Request& request, NodeDone done);
+
+}  // namespace p2p
