@@ -7,16 +7,34 @@
 namespace p2p {
 namespace {
 
-/// One call to each of the possible keepers in turn, until one has the job.
+bool is_keeper_away(const Error& error) {
+  const Errc code = error.code();
+  return code == Errc::node_unreachable || code == Errc::node_not_found || code == Errc::timeout ||
+         code == Errc::draining;
+}
+
+/// One call to each of the possible keepers in turn, until one has the job. That is repeated while a takeover is to be expected.
 struct KeeperSearch {
-  Peers& peers;
-  std::vector<std::string> nodes;
-  std::string method, peer;
+  /// After an election, this node may not have read the record of a new job yet.
+  static constexpr std::chrono::seconds time_for_record{3}, time_for_takeover{20};
+  static constexpr std::chrono::milliseconds pause{250};
+
+  const Jobs& jobs;
+  ApiContext& api;
+  std::string job, method, peer;
   Value params;
   CallerPtr caller;
   CallOptions options;
   NodeDone done;
+  Instant began = api.clock.now();
+  std::vector<std::string> nodes{};
   std::optional<Error> error{};  ///< not_found only if all have said so
+
+  static void begin(const std::shared_ptr<KeeperSearch>& search) {
+    search->nodes = possible_keepers(search->jobs, search->api, search->job);
+    search->error.reset();
+    ask(search, 0);
+  }
 
   static void ask(const std::shared_ptr<KeeperSearch>& search, std::size_t index) {
     CallRequest call;
@@ -25,68 +43,62 @@ struct KeeperSearch {
     call.params = search->params;
     call.caller = search->caller;
     call.options = search->options;
-    search->peers.call(std::move(call), search->peer, [search, index](Result<Value> result) {
-      const Errc code = result ? Errc::internal : result.error().code();
-      if (code != Errc::not_found && code != Errc::node_unreachable && code != Errc::node_not_found &&
-          code != Errc::timeout && code != Errc::draining)
+    search->api.node.peers().call(std::move(call), search->peer, [search, index](Result<Value> result) {
+      if (result || (result.error().code() != Errc::not_found && !is_keeper_away(result.error())))
         return search->done(std::move(result));
       if (!search->error || search->error->code() == Errc::not_found)
         search->error = std::move(result.error());
-      index + 1 < search->nodes.size() ? ask(search, index + 1) : search->done(fail(*search->error));
+      if (index + 1 < search->nodes.size()) return ask(search, index + 1);
+      if (!is_keeper_away(*search->error) || !search->expects_takeover())
+        return search->done(fail(*search->error));
+      search->api.node.peers().loop().post_at(search->api.clock.now() + pause, [search] { begin(search); });
     });
+  }
+
+  [[nodiscard]] bool expects_takeover() const {
+    const Leadership& leadership = api.node.leadership();
+    return leadership.store().is_shared() && !leadership.store().is_down() &&
+           std::ranges::count(leadership.coordinators(), origin_of_job(job)) > 0 &&
+           api.clock.now() - began < (jobs.is_shared(job) ? time_for_takeover : time_for_record);
   }
 };
 
-/// One cancel. Among three or more coordinators it lasts until a majority knows of it, and waits for the takeover of a job whose
-/// coordinator is lost.
+/// One cancel. Among three or more coordinators it lasts until a majority knows of it.
 struct JobCancel {
-  static constexpr std::chrono::seconds time_for_majority{4}, time_for_takeover{20};
+  static constexpr std::chrono::seconds time_for_majority{4};
+  static constexpr std::chrono::milliseconds pause{50};
 
   const Jobs& jobs;
   ApiContext& api;
   const WholeRequestCopy copy;
   NodeDone done;
-  const Instant began;
-  Instant delivered_at{};
+  Instant deadline{};
 
-  static void send(const std::shared_ptr<JobCancel>& self, const char* method) {
-    call_keeper(self->jobs, self->api, self->copy.request, method, Value::object(),
-                [self, method](Result<Value> job) {
-                  const bool is_cancel = std::string_view(method) == "cancel_job";
-                  const Instant now = self->api.clock.now();
-                  if (job && is_cancel) self->delivered_at = now;
-                  if (!job)
-                    return may_be_taken_over(*self, job.error())
-                               ? retry(self, now < self->began + time_for_takeover, "cancel_job")
-                               : self->done(std::move(job));
-                  if ((*job)["cancel_pending"] == Value(true))
-                    return retry(self, now < self->delivered_at + time_for_majority, "get_job");
-                  const bool is_uncancelled =
-                      !is_cancel && (*job)["status"] == Value("running") && (*job)["stopped_by"].is_null();
-                  is_uncancelled ? send(self, "cancel_job") : self->done(std::move(job));
+  static void send(const std::shared_ptr<JobCancel>& self) {
+    call_keeper(self->jobs, self->api, self->copy.request, "cancel_job", Value::object(),
+                [self](Result<Value> job) {
+                  self->deadline = self->api.clock.now() + time_for_majority;
+                  await_majority(self, std::move(job));
                 });
   }
 
-  static bool may_be_taken_over(const JobCancel& self, const Error& error) {
-    const Leadership& leadership = self.api.node.leadership();
-    return leadership.store().is_shared() &&
-           std::ranges::count(leadership.coordinators(), origin_of_job(self.copy.request.path_params[0])) >
-               0 &&
-           (error.code() == Errc::node_unreachable || error.code() == Errc::timeout ||
-            error.code() == Errc::draining);
-  }
-
-  static void retry(const std::shared_ptr<JobCancel>& self, bool has_time, const char* method) {
-    if (!has_time)
+  static void await_majority(const std::shared_ptr<JobCancel>& self, Result<Value> job) {
+    if (!job || (*job)["cancel_pending"].is_null()) return self->done(std::move(job));
+    if (self->api.clock.now() >= self->deadline)
       return self->done(fail(
           Errc::unavailable,
           "a majority of the coordinators has not confirmed the cancel, so one of them may continue the job",
           Value{{"hint",
                  "check 'p2p_admin coordinators', and cancel the job again on a coordinator that reaches a "
                  "majority"}}));
-    const std::chrono::milliseconds pause(std::string_view(method) == "get_job" ? 50 : 250);
-    self->api.node.peers().loop().post_at(self->api.clock.now() + pause,
-                                          [self, method] { send(self, method); });
+    self->api.node.peers().loop().post_at(self->api.clock.now() + pause, [self] {
+      call_keeper(self->jobs, self->api, self->copy.request, "get_job", Value::object(),
+                  [self](Result<Value> now) {
+                    const bool was_taken_over =
+                        now && (*now)["status"] == Value("running") && (*now)["stopped_by"].is_null();
+                    was_taken_over ? send(self) : await_majority(self, std::move(now));
+                  });
+    });
   }
 };
 
@@ -115,19 +127,16 @@ void call_keeper(const Jobs& jobs, ApiContext& api, const Request& request, cons
                      Value{{"hint", "GET /jobs lists the jobs; an id looks like k7m2xq-web-1"}}));
   if (auto allowed = api.node.leadership().check_may_order(); !allowed && origin != api.settings.self.node_id)
     return done(fail(allowed.error()));
-  KeeperSearch::ask(
-      std::make_shared<KeeperSearch>(
-          api.node.peers(), possible_keepers(jobs, api, job), method, request.http.client_name().text(),
-          std::move(params.set("job", job)), cluster_reader(request, method),
-          std::string_view(method) == "cancel_job" ? request.call_options() : cluster_read_options(request),
-          std::move(done)),
-      0);
+  KeeperSearch::begin(std::make_shared<KeeperSearch>(
+      jobs, api, std::string(job), method, request.http.client_name().text(),
+      std::move(params.set("job", job)), cluster_reader(request, method),
+      std::string_view(method) == "cancel_job" ? request.call_options() : cluster_read_options(request),
+      std::move(done)));
 }
 
 void cancel_at_keeper(const Jobs& jobs, ApiContext& api, const Request& request, NodeDone done) {
-  JobCancel::send(std::shared_ptr<JobCancel>(
-                      new JobCancel{jobs, api, WholeRequestCopy(request), std::move(done), api.clock.now()}),
-                  "cancel_job");
+  JobCancel::send(
+      std::shared_ptr<JobCancel>(new JobCancel{jobs, api, WholeRequestCopy(request), std::move(done)}));
 }
 
 }  // namespace p2p

@@ -73,6 +73,8 @@ class Jobs final : public system_service::NodeJobs {
   [[nodiscard]] Result<void> close_commands();
   void reopen_commands();
   [[nodiscard]] bool has(std::string_view job) const { return find_run(job) != nullptr; }
+  /// Whether another coordinator would continue the job if its own were lost.
+  [[nodiscard]] bool is_shared(std::string_view job) const { return shared_ && shared_->has(job); }
   /// Whether this node keeps the job, and `user` has started it.
   [[nodiscard]] bool is_job_of(const Caller& user, const std::string& job) const;
 

@@ -31,6 +31,10 @@ SharedJobs::SharedJobs(Peers& peers, const Leadership& leadership, Hooks hooks)
   store_.check_unneeded = [this] { return check_none_runs(); };
 }
 
+bool SharedJobs::has(std::string_view id) const {
+  return store_.documents().contains(record_name(std::string(id)));
+}
+
 std::string SharedJobs::instance_of(const std::string& node) const {
   const ClusterViewPtr view = peers_.members();
   const ClusterMember* const member = view->find(node);

@@ -45,6 +45,8 @@ class SharedJobs {
 
   /// For JobRecord::group of a new job.
   [[nodiscard]] std::string group() const { return std::string(store_.group()); }
+  /// Whether the store had a record of the job when this node last read it.
+  [[nodiscard]] bool has(std::string_view id) const;
   /// Differs after each start of that node.
   [[nodiscard]] std::string instance_of(const std::string& node) const;
 

@@ -16,8 +16,9 @@ from wire import until
 FOLDER = pathlib.Path(__file__).resolve().parents[2] / "packaging/monitoring"
 ALERTS = FOLDER / "prometheus-alerts.yml"
 DASHBOARD = json.loads((FOLDER / "grafana-dashboard.json").read_text())
-# Not on this node: standby_test.py, own_certificate_test.py and inventory_test.py in tests/network read them.
+# Not on this node: standby_test.py, quorum_test.py, own_certificate_test.py and inventory_test.py in tests/network read them.
 ELSEWHERE = {"p2p_coordinator_up": {"coordinator", "duty"},
+             "p2p_quorum_members": set(), "p2p_quorum_voters": set(), "p2p_quorum_has_majority": set(),
              "p2p_certificate_expiry_timestamp_seconds": {"certificate"},
              "p2p_node_last_seen_timestamp_seconds": {"node_id"}}  # only while a machine is missing
 OF_PROMETHEUS = {"up", "job", "instance", "le"}

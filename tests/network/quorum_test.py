@@ -126,6 +126,10 @@ class Recovery(QuorumCase):
 
         until(lambda: "reaches no majority" in self.hub3.ran("status").stdout, self.logs)
         self.assertRegex(self.hub3.ran("doctor").stdout, r"quorum +1 of 3; no majority")
+        bearer = "Authorization: Bearer " + self.hub3.run("token", "issue", "-q").strip()
+        metrics = self.laptop.tool("curl", "-sk", "-H", bearer, f"https://{self.hub3.at}/metrics")[1]
+        for line in ("p2p_quorum_members 3", "p2p_quorum_voters 1", "p2p_quorum_has_majority 0"):
+            self.assertIn(line, metrics)
         self.assertIn("coordinators recover", self.laptop.run("user", "add", "bob", code=3))
         recovered = self.laptop.run("coordinators", "recover", "--yes")
         self.assertRegex(recovered, r"hub3 is the writer, and hub2?, ?hub2? are removed")
