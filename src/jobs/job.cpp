@@ -42,6 +42,7 @@ void read_node(const Value& row, JobNode& node) {
   node.error = text_in(row["error"]);
   node.protocol_level = std::max<std::int64_t>(1, number_of(row["protocol_level"]));
   node.output_bytes = unsigned_in(row["output_bytes"]);
+  if (row["waited_for"] == Value(true)) node.absence = Absence::off;  // until the job has looked again
   node.has_dropped_output = row["output_dropped"] == Value(true);
 }
 
@@ -77,6 +78,8 @@ Value JobNode::to_value() const {
                  {"protocol_level", protocol_level}};
   if (certainty == Certainty::was_off) document.set("was_off", true);
   if (certainty == Certainty::lost) document.set("may_still_run", true);
+  if (absence != Absence::none) document.set("waited_for", true);
+  if (is_awaited()) document.set("offline", true);
   if (is_beside_job) document.set("beside_job", true);
   if (has_dropped_output) document.set("output_dropped", true);
   if (accepts_input && !has_ended()) document.set("accepts_input", true);
@@ -101,6 +104,9 @@ Value JobRecord::to_value(bool with_nodes) const {
       {"retry_of", request.body["retry_of"]},
       {"protocol_level", protocol_level}};
   request.add_mode(document);
+  if (request.wait_offline().count() > 0)
+    document.set("wait_offline_until", rfc3339(awaits_until()))
+        .set("offline_count", count([](const JobNode& each) { return each.is_awaited(); }));
   if (takeovers > 0) document.set("takeovers", takeovers);
   if (!by.rules.empty()) document.set("rules", Array(by.rules.begin(), by.rules.end()));
   if (request.is_reboot()) document.set("timeout_ms", request.timeout().count());
@@ -204,13 +210,14 @@ void JobRecord::apply_row(const Value& row) {
 }
 
 std::size_t JobRecord::reachable_count() const {
-  return nodes.size() -
-         static_cast<std::size_t>(std::ranges::count(nodes, Certainty::was_off, &JobNode::certainty));
+  return static_cast<std::size_t>(std::ranges::count_if(nodes, [](const JobNode& each) {
+    return each.certainty != Certainty::was_off && each.absence == Absence::none;
+  }));
 }
 
 std::size_t JobRecord::batch_size() const {
-  return request.has_batch ? request.nodes.batch_size(reachable_count())
-                           : std::max<std::size_t>(1, reachable_count());
+  if (request.has_batch) return request.nodes.batch_size(reachable_count());
+  return std::max<std::size_t>(1, request.wait_offline().count() > 0 ? nodes.size() : reachable_count());
 }
 
 std::vector<std::size_t> JobRecord::apply_stop_rules() {
@@ -247,7 +254,7 @@ std::vector<std::size_t> JobRecord::due() const {
   if (request.is_reboot() && running > 0) return all;
   const std::size_t at_once = batch_size();
   for (std::size_t i = 0; i < nodes.size() && running < at_once; ++i) {
-    if (nodes[i].status != JobNodeStatus::waiting) continue;
+    if (nodes[i].status != JobNodeStatus::waiting || nodes[i].is_awaited()) continue;
     if (goes_last(nodes[i]) && running > 0) continue;
     all.push_back(i);
     ++running;
@@ -256,6 +263,12 @@ std::vector<std::size_t> JobRecord::due() const {
 }
 
 bool JobRecord::is_over() const noexcept { return std::ranges::all_of(nodes, &JobNode::has_ended); }
+
+bool JobRecord::only_awaits_machines() const noexcept {
+  return request.wait_offline().count() > 0 && !is_over() &&
+         std::ranges::all_of(nodes,
+                             [](const JobNode& each) { return each.has_ended() || each.is_awaited(); });
+}
 
 bool JobRecord::has_undelivered_cancel() const noexcept {
   return is_cancelled && std::ranges::find(nodes, Certainty::lost, &JobNode::certainty) != nodes.end();

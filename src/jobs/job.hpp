@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/clock.hpp"
 #include "jobs/job_request.hpp"
 #include "model/caller.hpp"
 
@@ -26,6 +27,13 @@ enum class Certainty {
   lost  ///< its node is unreachable: it may still be running, and its end is recorded when the node returns
 };
 
+/// Of a machine in a job that waits for those that are off.
+enum class Absence {
+  none,
+  off,      ///< the job waits for it
+  returned  ///< it was off, and is not at the moment
+};
+
 struct JobNode {
   std::string id;
   JobNodeStatus status = JobNodeStatus::waiting;
@@ -39,7 +47,8 @@ struct JobNode {
   bool has_dropped_output = false;  ///< part of its output never reached the job's log
   bool accepts_input = false;       ///< its command can be reached by a channel of the kind `input`
   bool is_beside_job = false;       ///< of a reboot: another node on the machine that stores the job
-  std::string instance{};           ///< of a shared job: the start of the node to which its command was sent
+  Absence absence = Absence::none;
+  std::string instance{};  ///< of a shared job: the start of the node to which its command was sent
 
   [[nodiscard]] Value to_value() const;
   /// "ok", "failed", "not_run" or "unknown"; empty until it has ended.
@@ -47,6 +56,9 @@ struct JobNode {
   [[nodiscard]] bool has_ended() const noexcept { return status > JobNodeStatus::running; }
   [[nodiscard]] bool has_failed() const noexcept {
     return status == JobNodeStatus::failed || status == JobNodeStatus::unreachable;
+  }
+  [[nodiscard]] bool is_awaited() const noexcept {
+    return status == JobNodeStatus::waiting && absence == Absence::off;
   }
   /// Ends it without running its command.
   void leave_out(JobNodeStatus as, std::string why);
@@ -82,6 +94,12 @@ struct JobRecord {
   /// The waiting nodes whose commands may start now.
   [[nodiscard]] std::vector<std::size_t> due() const;
   [[nodiscard]] bool is_over() const noexcept;
+  /// Whether all that is left to do is on machines that are off.
+  [[nodiscard]] bool only_awaits_machines() const noexcept;
+  /// No command starts on a machine that was off after this time.
+  [[nodiscard]] WallTime awaits_until() const {
+    return WallTime(std::chrono::seconds(started_seconds + 1)) + request.wait_offline();
+  }
   /// Whether a node that may still run the command has to be told of the cancel.
   [[nodiscard]] bool has_undelivered_cancel() const noexcept;
   /// Sets `status` from the nodes, and `ended_at` if it is not set yet.

@@ -12,10 +12,10 @@
 namespace p2p {
 namespace {
 
-constexpr std::array<std::string_view, 16> request_members{
-    "command",       "script",       "script_base64", "arguments",   "select",  "batch",
-    "batch_wait_ms", "max_failures", "timeout_ms",    "working_dir", "dry_run", "retry_of",
-    "env",           "as",           "stdin",         "reboot"};
+constexpr std::array<std::string_view, 17> request_members{
+    "command",       "script",       "script_base64", "arguments",   "select",         "batch",
+    "batch_wait_ms", "max_failures", "timeout_ms",    "working_dir", "dry_run",        "retry_of",
+    "env",           "as",           "stdin",         "reboot",      "wait_offline_ms"};
 constexpr std::size_t max_command = std::size_t{96} << 10;  // bytes: what the kernel takes as one argument
 constexpr std::size_t max_shown_command = 4096;
 constexpr std::int64_t max_timeout_ms = std::int64_t{366} * 24 * 3600 * 1000;
@@ -102,6 +102,22 @@ Result<void> check_arguments(const Value& body) {
   return {};
 }
 
+Result<void> check_wait_offline(const Value& body) {
+  constexpr std::chrono::milliseconds shortest = std::chrono::seconds(1), longest = std::chrono::days(90);
+  const Value& wait = body["wait_offline_ms"];
+  if (wait.is_null()) return {};
+  if (wait.kind() != Value::Kind::integer || wait.as_int() < shortest.count() ||
+      wait.as_int() > longest.count())
+    return invalid("wait_offline_ms (--wait-offline): expected a time from 1 second to 90 days");
+  if (!body["reboot"].is_null()) return invalid("wait_offline_ms: not valid with reboot");
+  if (body["env"].size() > 0 || body["stdin"] == Value(true))
+    return fail(Errc::invalid_params,
+                "wait_offline_ms (--wait-offline): cannot be combined with env or stdin, because their "
+                "values are never stored",
+                Value{{"hint", "let the command read its input from a file on the machine"}});
+  return {};
+}
+
 /// Leaves only the names in `body`. Null when it has no value.
 Value take_env_values(Value& body) {
   Value values, names = Value::object();
@@ -124,6 +140,7 @@ Result<JobRequest> JobRequest::read(Value body) {
   if (auto checked = check_arguments(body); !checked) return fail(checked.error());
   if (std::string error = system_service::environment_error(body["env"]); !error.empty())
     return invalid(std::move(error));
+  if (auto checked = check_wait_offline(body); !checked) return fail(checked.error());
   Value env_values = take_env_values(body);
   if (!body["reboot"].is_null()) add_reboot_defaults(body);
   if (const Value& first = body["retry_of"];
@@ -151,6 +168,11 @@ void JobRequest::add_mode(Value& document) const {
   if (!user().empty()) document.set("as", user());
   if (has_input()) document.set("stdin", true);
   if (is_reboot()) document.set("reboot", body["reboot"]);
+  if (wait_offline().count() > 0) document.set("wait_offline_ms", wait_offline().count());
+}
+
+std::chrono::milliseconds JobRequest::wait_offline() const {
+  return std::chrono::milliseconds(unsigned_in(body["wait_offline_ms"]));
 }
 
 std::string JobRequest::source() const {

@@ -22,7 +22,9 @@ struct JobRequest {
   [[nodiscard]] std::string user() const;
   [[nodiscard]] bool has_input() const { return body["stdin"] == Value(true); }
   [[nodiscard]] bool is_reboot() const { return !body["reboot"].is_null(); }
-  /// The members `as`, `stdin` and `reboot`, as far as they are set.
+  /// How long the job waits for machines that are off; zero: not at all.
+  [[nodiscard]] std::chrono::milliseconds wait_offline() const;
+  /// The members `as`, `stdin`, `reboot` and `wait_offline_ms`, as far as they are set.
   void add_mode(Value& document) const;
   /// The command, or the whole script.
   [[nodiscard]] std::string source() const;

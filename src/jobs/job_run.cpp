@@ -60,7 +60,7 @@ void JobRun::start(std::function<void(Result<void>)> saved) {
   known_ = SharedJobs::Known::never_sent;
   feed_->expect_follower(now() + time_for_first_follower);
   for (std::size_t i = 0; i < job_.nodes.size(); ++i)
-    if (job_.nodes[i].has_ended()) changed(i);
+    if (job_.nodes[i].has_ended() || job_.nodes[i].is_awaited()) changed(i);
   mark_due();
   step();
 }
@@ -166,6 +166,7 @@ void JobRun::step() {
 
 void JobRun::mark_due() {
   for (const std::size_t index : job_.due()) {
+    if (refuse_late_start(index)) continue;
     job_.nodes[index].status = JobNodeStatus::running;
     job_.nodes[index].protocol_level = calls_.protocol_level(job_.nodes[index].id);
     if (!job_.group.empty()) job_.nodes[index].instance = hooks_.shared->instance_of(job_.nodes[index].id);
@@ -227,6 +228,7 @@ void JobRun::on_output(std::size_t index, const Value& item) {
 
 void JobRun::on_end(std::size_t index, CommandEnd end) {
   if (recalls_.contains(index)) return end_recall(index);
+  if (end.was_never_sent && await_again(index)) return step();
   JobNode& node = job_.nodes[index];
   node.status = end.status;
   node.certainty = end.certainty;
@@ -357,7 +359,8 @@ void JobRun::on_write_error(const Written& written) {
   }
   bool has_unstarted = false;
   for (std::size_t i = 0; i < job_.nodes.size(); ++i)
-    has_unstarted = has_unstarted || (!job_.nodes[i].has_ended() && commands_[i] == nullptr);
+    has_unstarted = has_unstarted || (!job_.nodes[i].has_ended() &&
+                                      (commands_[i] == nullptr || job_.nodes[i].absence != Absence::none));
   if (written.record || !has_unstarted || !job_.stopped_by.empty()) return;
   job_.stopped_by = "write_failed";
   if (error.detail()["is_marked"] != Value(true))

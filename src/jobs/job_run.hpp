@@ -32,7 +32,11 @@ class JobRun final : private RemoteCommandListener {
     std::function<void(const JobRecord&)> on_ended;  ///< again whenever a lost node has reported its outcome
     std::function<void(const Error&)> on_write_error;
     std::function<void(const JobRecord&)> on_revoked{};  ///< before the running job is cancelled for that
-    SharedJobs* shared = nullptr;                        ///< required for a job with a `group`
+    /// For a job that waits for machines that are off: whether one is no longer in the inventory, and whether the job's author
+    /// may still use one that has returned.
+    std::function<bool(const std::string& node)> is_forgotten{};
+    std::function<Result<void>(const JobRecord&, const std::string& node)> check_rights{};
+    SharedJobs* shared = nullptr;  ///< required for a job with a `group`
   };
   JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_ptr<JobLog> log, Hooks hooks);
   JobRun(const JobRun&) = delete;
@@ -45,6 +49,8 @@ class JobRun final : private RemoteCommandListener {
   void resume();
   /// Continues the job of the coordinator `from`. `is_recent`: as for SharedJobs::Hooks::adopt.
   void take_over(const std::string& from, bool is_recent);
+  /// Looks for the machines that the job waits for. Call it once a second.
+  void tick();
   void cancel();
   /// The node stops: lets go of the commands, which continue.
   void suspend();
@@ -88,6 +94,11 @@ class JobRun final : private RemoteCommandListener {
   void after(Executor::TimerId& timer, std::chrono::milliseconds pause, std::function<void()> action);
   [[nodiscard]] Instant now() const { return calls_.loop.clock().now(); }
 
+  // job_run_offline.cpp
+  [[nodiscard]] bool await_again(std::size_t index);
+  [[nodiscard]] bool refuse_late_start(std::size_t index);
+  void give_up_on(std::size_t index, const std::string& why);
+
   // job_run_sharing.cpp
   void share();
   void on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_t>& starts, bool has_ended);
@@ -95,9 +106,8 @@ class JobRun final : private RemoteCommandListener {
   void give_up_unstarted(const std::vector<std::size_t>& starts);
   void end_recall(std::size_t index);
   [[nodiscard]] bool is_end_settled() const;
-  [[nodiscard]] std::string stop_state() const {
-    return job_.stopped_by + (job_.is_cancelled ? " cancelled" : "");
-  }
+  /// What the other coordinators have to learn even if no command starts.
+  [[nodiscard]] std::string stop_state() const;
 
   void on_output(std::size_t index, const Value& item) override;
   void on_end(std::size_t index, CommandEnd end) override;
@@ -122,6 +132,8 @@ class JobRun final : private RemoteCommandListener {
   std::vector<std::size_t>
       unshared_;  // marked as running and saved, but the other coordinators do not know yet
   std::map<std::size_t, Recall> recalls_;
+  std::map<std::size_t, Instant>
+      retry_at_;  // for nodes that gossip shows as alive, but that a start has not reached
   SharedJobs::Known known_ = SharedJobs::Known::stored;
   std::string shared_stop_state_;
   int failed_shares_ = 0;

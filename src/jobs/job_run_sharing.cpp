@@ -13,6 +13,13 @@ constexpr int failed_shares_before_notice = 6;  // an election takes less
 
 }  // namespace
 
+/// A job may wait for days, and by then its nodes have forgotten how their commands ended.
+std::string JobRun::stop_state() const {
+  const auto ended = job_.only_awaits_machines() ? std::ranges::count_if(job_.nodes, &JobNode::has_ended) : 0;
+  return job_.stopped_by + (job_.is_cancelled ? " cancelled" : "") +
+         (ended > 0 ? " " + std::to_string(ended) : "");
+}
+
 void JobRun::share() {
   const bool has_ended = !job_.ended_at.empty() && !is_writing_;
   if (job_.group.empty() || is_sharing_ || share_timer_ != 0 || is_suspended_) return;

@@ -72,6 +72,12 @@ JobRun& Jobs::add(JobRecord job, std::shared_ptr<JobLog> log) {
     parts_.log.warn("Jobs", "job {} is cancelled: the access of user {}, who started it, was revoked",
                     revoked.id, revoked.by.subject);
   };
+  // In local mode there is no inventory, and gossip forgets a node that is off.
+  hooks.is_forgotten = [this](const std::string& node) {
+    return parts_.leadership != nullptr && parts_.leadership->is_networked() && !known(node).is_up &&
+           known(node).off_status.empty();
+  };
+  hooks.check_rights = std::bind_front(&Jobs::check_rights, this);
   hooks.shared = shared_ ? &*shared_ : nullptr;
   return runs_.emplace_front(calls_, *files_, std::move(job), std::move(log), std::move(hooks));
 }
@@ -91,6 +97,7 @@ void Jobs::resume() {
 }
 
 void Jobs::tick() {
+  for (JobRun& run : runs_) run.tick();
   if (shared_ && files_ && !is_stopping_) shared_->tick();
 }
 
@@ -143,11 +150,24 @@ std::string Jobs::new_id() {
   return id;
 }
 
-Result<void> Jobs::check_room() {
+Result<void> Jobs::check_room(const JobRecord& job) {
   if (is_stopping_) return fail(Errc::unavailable, "the node is stopping");
   if (!files_) files_ = JobFiles::open(parts_.state, folder_);  // the disk may have been full at the start
   if (!files_) return fail(not_started(files_.error()));
-  if (std::ranges::count_if(runs_, &JobRun::is_running) < static_cast<std::ptrdiff_t>(max_running)) return {};
+  const auto may_wait = [](const JobRun& run) {
+    return run.is_running() && run.job().request.wait_offline().count() > 0;
+  };
+  if (job.request.wait_offline().count() > 0 &&
+      std::ranges::count_if(runs_, may_wait) >= static_cast<std::ptrdiff_t>(max_waiting))
+    return fail(
+        Errc::overloaded,
+        std::to_string(max_waiting) +
+            " jobs on this node already wait for machines that are off, which is the limit; cancel one",
+        Value{{"hint", "p2p_admin jobs"}, {"retry_after", 60}});
+  const auto is_busy = [](const JobRun& run) {
+    return run.is_running() && !run.job().only_awaits_machines();
+  };
+  if (std::ranges::count_if(runs_, is_busy) < static_cast<std::ptrdiff_t>(max_running)) return {};
   return fail(
       Errc::overloaded,
       std::to_string(max_running) +
@@ -174,7 +194,10 @@ Result<JobRecord> Jobs::plan(JobStart& start) {
   JobRecord job;
   for (const std::string& id : choose_nodes(options, rows, start.chance).ids) {
     JobNode& node = job.nodes.emplace_back(JobNode{.id = id, .protocol_level = known(id).protocol_level});
-    if (const std::string& status = known(id).off_status; !status.empty()) {
+    const std::string& status = known(id).off_status;
+    if (!status.empty() && request->wait_offline().count() > 0) {
+      node.absence = Absence::off;
+    } else if (!status.empty()) {
       node.leave_out(JobNodeStatus::unreachable, "not run: the machine is off (" + status + ')');
       node.certainty = Certainty::was_off;
     }
@@ -212,6 +235,18 @@ Result<CallerPtr> Jobs::admit(const Caller& by, const JobRecord& job) const {
   return parts_.peers.rights().admit_job(caller, job.request.user(), job.request.body["reboot"], nodes);
 }
 
+Result<void> Jobs::check_rights(const JobRecord& job, const std::string& node) const {
+  if (parts_.peers.revocations().is_revoked(job.by))
+    return fail(Errc::forbidden, "the access of " + job.by.subject + " was revoked");
+  const std::string account = job.request.user();
+  if (job.by.role == Role::admin ||
+      (job.by.credential &&
+       parts_.peers.rights().confirms(*job.by.credential, {.action = Action::run, .account = account}, node)))
+    return {};
+  return fail(Errc::forbidden,
+              "the rules of " + job.by.subject + " no longer allow this command on this machine");
+}
+
 /// The job stands still while its machine is down, so the nodes of that machine go last, and the job's own node last of all.
 void Jobs::order_for_reboot(std::vector<JobNode>& nodes) {
   const std::string here = known(node_id_).address;
@@ -234,7 +269,7 @@ void Jobs::start(JobStart start) {
   Result<JobRecord> job = plan(start);
   if (!job) return start.done(fail(job.error()));
   if (job->request.nodes.dry_run) return start.done(job->to_plan());
-  if (auto room = check_room(); !room) return start.done(fail(room.error()));
+  if (auto room = check_room(*job); !room) return start.done(fail(room.error()));
   const Value document = job->to_value(false);
   Value what_runs = job->request.audit_params();
   start.record(document, std::move(what_runs),

@@ -37,7 +37,9 @@ struct JobStart {
 class Jobs final : public system_service::NodeJobs {
  public:
   static constexpr std::size_t max_running = 32;  ///< each costs memory, and a call on each of its nodes
-  static constexpr std::size_t max_kept = 200;    ///< ended ones
+  /// Jobs with `wait_offline_ms` that have not ended. While they only wait, they do not count for `max_running`.
+  static constexpr std::size_t max_waiting = 200;
+  static constexpr std::size_t max_kept = 200;  ///< ended ones
   static constexpr std::uint64_t max_kept_bytes =
       std::uint64_t{256} * 1024 * 1024;  ///< of their output, on disk
 
@@ -104,7 +106,8 @@ class Jobs final : public system_service::NodeJobs {
   };
 
   void order_for_reboot(std::vector<JobNode>& nodes);
-  [[nodiscard]] Result<void> check_room();
+  [[nodiscard]] Result<void> check_room(const JobRecord& job);
+  [[nodiscard]] Result<void> check_rights(const JobRecord& job, const std::string& node) const;
   [[nodiscard]] Result<JobRecord> plan(JobStart& start);
   [[nodiscard]] Result<CallerPtr> admit(const Caller& by, const JobRecord& job) const;
   void save_and_start(JobRecord job, std::function<void(Result<Value>)> done);

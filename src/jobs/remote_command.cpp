@@ -47,7 +47,8 @@ CommandEnd refused_start(const Error& error) {
           .certainty = Certainty::not_run,
           .error = error.code() == Errc::method_not_found
                        ? "the node runs an earlier release that does not support jobs; upgrade it"
-                       : error.message()};
+                       : error.message(),
+          .was_never_sent = is_unreachable(error)};
 }
 
 CommandEnd reported_end(const Value& ended) {

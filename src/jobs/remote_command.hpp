@@ -30,6 +30,7 @@ struct CommandEnd {
   std::string note{};  ///< for the job's output
   std::optional<std::int64_t> return_code{};
   std::int64_t duration_ms = 0;
+  bool was_never_sent = false;  ///< the node was unreachable, and would still accept the command
 };
 
 class RemoteCommandListener {

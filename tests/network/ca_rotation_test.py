@@ -42,7 +42,8 @@ class CaRotation(QuorumCase):
                 count += 1
             return count
         shutil.copytree(PYTHON_CLIENT, self.laptop.home / "p2p_client")
-        program = "import p2p_client, sys\nc = p2p_client.Cluster()\nfor _ in sys.stdin: print(len(c.nodes()), flush=True); c.close()"
+        program = ("import p2p_client, sys\nc = p2p_client.Cluster()\n"
+                   "for _ in sys.stdin: print(len(c.nodes()), flush=True); c.close()")
         client = self.enterContext(subprocess.Popen(
             self.laptop.words("-c", program, program="/usr/bin/python3"), cwd=self.laptop.home, env=self.laptop.env,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))

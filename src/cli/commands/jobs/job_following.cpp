@@ -1,5 +1,7 @@
 #include "cli/commands/jobs/job_following.hpp"
 
+#include <set>
+
 #include <fmt/format.h>
 
 #include "base/random.hpp"
@@ -55,6 +57,8 @@ class JobReader {
   void leave(P2PClient& client) const;
   /// After Ctrl-C, no further node gets the input.
   void forget_input() { input_ = nullptr; }
+  /// Makes `follow` return the running job's document when only machines that are off remain.
+  void stop_at_offline_machines(const Value& job);
   [[nodiscard]] JobOutput& output() { return output_; }
 
  private:
@@ -62,6 +66,10 @@ class JobReader {
   [[nodiscard]] bool fall_back_to_lines(const Error& error);
   Result<void> read_stream(P2PClient& client);
   bool take_row(const ByteRow& stored);
+  void take_state(const Value& node);
+  [[nodiscard]] bool only_offline_remain() const {
+    return stops_at_offline_ && active_.empty() && !offline_.empty();
+  }
 
   CliContext& cli_;
   JobInput* input_;  // may be null
@@ -71,7 +79,8 @@ class JobReader {
   JobOutput output_;
   bool wants_chunks_;
   const bool needs_chunks_;
-  bool is_revoked_ = false;
+  bool is_revoked_ = false, stops_at_offline_ = false;
+  std::set<std::string> active_, offline_;  // the nodes that have not ended
   Value end_;
   std::optional<Error> keeper_error_;
   std::optional<Instant> lost_since_;
@@ -97,6 +106,21 @@ bool JobReader::fall_back_to_lines(const Error& error) {
   return true;
 }
 
+void JobReader::stop_at_offline_machines(const Value& job) {
+  stops_at_offline_ = !job["wait_offline_ms"].is_null();
+  active_.clear();
+  offline_.clear();
+  for (std::size_t i = 0; stops_at_offline_ && i < job["nodes"].size(); ++i)
+    active_.insert(cell_text(job["nodes"][i]["node_id"]));
+}
+
+void JobReader::take_state(const Value& node) {
+  const std::string id = cell_text(node["node_id"]);
+  active_.erase(id);
+  offline_.erase(id);
+  if (node["outcome"].is_null()) (node["offline"] == Value(true) ? offline_ : active_).insert(id);
+}
+
 bool JobReader::take_row(const ByteRow& stored) {
   const Result<Value> row = parse_response_body(stored.line);
   is_revoked_ = row && (*row)["end"] == Value("token_revoked");
@@ -110,7 +134,9 @@ bool JobReader::take_row(const ByteRow& stored) {
   if (const Value& ended = (*row)["job"]; ended.is_object()) end_ = ended;
   output_.show(*row, stored.bytes);
   if (input_ != nullptr && (*row)["node"].is_object()) input_->take((*row)["node"]);
-  return !cli_.terminal.reader_has_gone() && (input_ == nullptr || !input_->needs_refresh());
+  if (stops_at_offline_ && (*row)["node"].is_object()) take_state((*row)["node"]);
+  return !cli_.terminal.reader_has_gone() && !only_offline_remain() &&
+         (input_ == nullptr || !input_->needs_refresh());
 }
 
 Result<void> JobReader::read_stream(P2PClient& client) {
@@ -143,6 +169,15 @@ Result<Value> JobReader::follow(NodeSession& session) {
     const Result<void> read = read_stream(client);
     if (!end_.is_null() || cli_.terminal.reader_has_gone()) return end_;
     if (client.cancelled()) return fail(interrupted_error());
+    if (only_offline_remain()) {
+      client.set_timeout(max_silence);
+      leave(client);
+      Result<Value> job = client.get(job_path(id_));
+      if (!job || (*job)["status"] == Value("running")) return job;
+      stops_at_offline_ = false;  // it has ended meanwhile, and the rest is in its log
+      client.set_timeout({});
+      continue;
+    }
     if (input_ != nullptr && input_->needs_refresh()) {
       client.set_timeout(max_silence);
       input_->refresh();
@@ -188,6 +223,7 @@ Result<void> JobReader::read_log(NodeSession& session) {
 int cancel_and_finish(const Invocation& args, CliContext& cli, const std::string& job, JobReader& reader) {
   cli.terminal.err(fmt::format("cancelling job {}; press Ctrl-C again to exit immediately\n", job));
   reader.forget_input();
+  reader.stop_at_offline_machines({});
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   const Result<Value> cancelled =
       session ? (*session)->client().remove(job_path(job)) : fail(session.error());
@@ -260,6 +296,7 @@ Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& ses
                        OnInterrupt on_interrupt, JobInput* input) {
   const std::string id = cell_text(job["job_id"]);
   JobReader reader(args, cli, job, input);
+  if (on_interrupt == OnInterrupt::cancel_job) reader.stop_at_offline_machines(job);
   const Result<Value> end = reader.follow(session);
   if (cli.terminal.reader_has_gone())
     return finish_without_reader(cli, id, leave_job(args, cli, id, reader, std::chrono::seconds(1)));
@@ -270,6 +307,11 @@ Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& ses
   }
   if (!end) return reader.output().abort(end.error());
   const bool is_complete = reader.output().finish(*end);
+  if ((*end)["status"] == Value("running"))
+    cli.terminal.err(
+        fmt::format("the job continues; to follow it: p2p_admin jobs attach {0}   to cancel it: p2p_admin "
+                    "jobs cancel {0}\n",
+                    id));
   return is_complete && (*end)["status"] == Value("done") ? 0 : exit_partial;
 }
 

@@ -12,6 +12,7 @@ enum class OnInterrupt { cancel_job, leave_job };
 
 /// Prints the output until the job ends, and then its summary. `job`: its document. Returns the exit status: 0 when the
 /// command succeeded on every node and all output was printed, else 7. `input` gets the states of the nodes.
+/// With `cancel_job`, it also returns 7 as soon as the job only waits for machines that are off.
 [[nodiscard]] Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& session,
                                      const Value& job, OnInterrupt on_interrupt, JobInput* input = nullptr);
 

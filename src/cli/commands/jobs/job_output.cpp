@@ -303,7 +303,7 @@ bool JobOutput::finish(Value job) {
     is_complete = false;
   }
   const std::string summary = job_summary_text(job);
-  if (!job_failure_lines(job).empty())
+  if (!job_failure_lines(job).empty() || !awaited_machines_text(job).empty())
     cli_.terminal.err(summary);
   else if (!is_machine_readable(cli_.output))
     cli_.terminal.note(summary);

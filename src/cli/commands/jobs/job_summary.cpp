@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/log_line.hpp"
+#include "base/units.hpp"
 #include "cli/commands/jobs/job_text.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/cells.hpp"
@@ -70,6 +71,19 @@ std::string job_failure_lines(const Value& job) {
   return text;
 }
 
+std::string awaited_machines_text(const Value& job) {
+  std::vector<std::string> names;
+  const Value& nodes = job["nodes"];
+  for (std::size_t i = 0; i < nodes.size(); ++i)
+    if (nodes[i]["offline"] == Value(true)) names.push_back(cell_text(nodes[i]["node_id"]));
+  if (names.empty()) return {};
+  const Value& until = job["wait_offline_until"];
+  return fmt::format("  {}: off; the job waits {}\n", names_text(names, all_names),
+                     until.is_string() ? "until " + cell_text(until)
+                                       : "for up to " + rounded_text(std::chrono::milliseconds(
+                                                            job["wait_offline_ms"].get<std::int64_t>())));
+}
+
 std::string job_summary_text(const Value& job) {
   std::map<std::string, std::size_t> counts;
   const Value& nodes = job["nodes"];
@@ -84,7 +98,7 @@ std::string job_summary_text(const Value& job) {
                                      {"running", "still running"},
                                      {"waiting", "waiting"}})
     if (const std::size_t count = counts[status]; count > 0) text += fmt::format(", {} {}", count, word);
-  return text + '\n' + job_failure_lines(job);
+  return text + '\n' + job_failure_lines(job) + awaited_machines_text(job);
 }
 
 bool looks_like_sandbox_error(std::string_view output) {
@@ -94,7 +108,8 @@ bool looks_like_sandbox_error(std::string_view output) {
 std::string job_plan_text(const Value& plan) {
   std::vector<std::string> reachable;
   for (const Value& node : plan["nodes"].as_array())
-    if (node["status"] == Value("waiting")) reachable.push_back(cell_text(node["node_id"]));
+    if (node["status"] == Value("waiting") && node["offline"].is_null())
+      reachable.push_back(cell_text(node["node_id"]));
   std::string text =
       fmt::format("would run on {} of {}", reachable.size(), quantity(plan["nodes"].size(), "node"));
   if (const Value& allowed = plan["max_failures"]; !allowed.is_null())
@@ -114,7 +129,7 @@ std::string job_plan_text(const Value& plan) {
         "alone    {}, in a batch of its own, because it shares a machine with the node that stores the job\n",
         node);
   if (has_last) text += fmt::format("last     {}, which stores the job\n", cell_text(plan["last"]));
-  return text + job_failure_lines(plan);
+  return text + job_failure_lines(plan) + awaited_machines_text(plan);
 }
 
 }  // namespace p2p

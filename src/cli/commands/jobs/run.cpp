@@ -192,6 +192,7 @@ int print_detached(CliContext& cli, const Value& job) {
   else
     cli.terminal.out(id + '\n');
   cli.terminal.note("to see its output: p2p_admin jobs attach " + id + '\n');
+  cli.terminal.note(awaited_machines_text(job));
   if (failures.empty()) return 0;
   cli.terminal.err("the job cannot run on all selected nodes:\n" + failures);
   return exit_partial;
@@ -354,7 +355,16 @@ Result<Value> job_body(const Invocation& args, CliContext& cli) {
   if (env->size() > 0) body->set("env", *std::move(env));
   if (args.has("dir")) body->set("working_dir", args.text("dir"));
   if (auto added = add_job_durations(args, *body); !added) return fail(added.error());
-  return body;
+  if (!args.has("wait-offline")) return body;
+  if (args.has("stdin") || args.has("env") || args.has("raw"))
+    return fail(Errc::invalid_params,
+                args.has("raw")
+                    ? "--wait-offline: cannot be combined with --raw; use 'jobs attach --raw' later"
+                    : "--wait-offline: cannot be combined with --env or --stdin, because their values are "
+                      "never stored");
+  const auto wait = args.duration("wait-offline", {});
+  if (!wait) return fail(wait.error());
+  return body->set("wait_offline_ms", wait->count());
 }
 
 Result<void> add_job_durations(const Invocation& args, Value& body) {
@@ -421,6 +431,8 @@ Command run_command() {
                   group_option,
                   raw_option,
                   {"--timeout", "DUR", "time limit on each node, such as 10m or 2h", "none"},
+                  {"--wait-offline", "DUR",
+                   "run the command on machines that are off when they return within this time, such as 7d"},
                   detach_job_option,
                   {.names = "--script",
                    .value = "FILE|-",
@@ -448,11 +460,13 @@ Command run_command() {
            "p2p_admin run --group -- uname -r", "p2p_admin run --node web-1 --exec -- rm -r '/srv/shop old'",
            "p2p_admin run --node db-1 --raw -- tar -cz /etc > etc.tar.gz",
            "p2p_admin run --node db-1 --env PGPASSWORD -- pg_dump -f /srv/shop.sql shop",
+           "p2p_admin run --node 'edge-*' --wait-offline 7d --script rotate.sh",
            "p2p_admin run --script patch.sh --timeout 2h -- --reboot"},
       .description =
           "Prints each line of output as it arrives, prefixed with the name of its node, and then lists the "
           "nodes that did not succeed. Unless you select nodes, the command runs on all machines; add "
-          "--status alive to skip those that are off.\n"
+          "--status alive to skip those that are off. With --wait-offline, `run` returns when only machines "
+          "that are off remain, and the job waits for them.\n"
           "With --as, the command runs outside the node's sandbox and survives a restart of the node. With "
           "--stdin, a command whose input breaks off is killed and counts as failed.\n"
           "The job continues if you lose this terminal; reattach from any node with `jobs attach`. Ctrl-C "

@@ -194,12 +194,14 @@ async def run(session: Session, /, command: Word | Sequence[Word] | None = None,
               args: Sequence[Word] = (), user: str | None = None, stdin: str | bytes | None = None,
               env: Mapping[str, Word] | None = None, cwd: Word | None = None, timeout: float | None = None,
               batch: int | str | None = None, batch_wait: float | None = None, max_failures: int | str | None = None,
-              max_output: int = MAX_OUTPUT_BYTES, on_output: OnOutput | None = None, **selectors: Selector) -> Results[RunResult]:
+              wait_offline: float | None = None, max_output: int = MAX_OUTPUT_BYTES, on_output: OnOutput | None = None,
+              **selectors: Selector) -> Results[RunResult]:
     """Runs a command or a script on the selected machines, or on all, and returns a result for each, also for one that is off.
 
     A text is a shell command line; the words of a list reach the program unchanged. `timeout` is for each machine. `batch`
     implies max_failures=0. `max_output` is the number of bytes that are kept for each machine. `on_output(node, stream, data)`
-    gets all output as it arrives. An interrupt, or the cancellation of the task, cancels the job."""
+    gets all output as it arrives. With `wait_offline`, it waits so many seconds for machines that are off. An interrupt, or the
+    cancellation of the task, cancels the job."""
     session.check_unprotected("run")
     selection = Selection(selectors)
     data = stdin.encode(errors="surrogateescape") if isinstance(stdin, str) else stdin
@@ -208,6 +210,7 @@ async def run(session: Session, /, command: Word | Sequence[Word] | None = None,
         select=selection.select() or None, env={name: _text("env", value) for name, value in env.items()} if env else None,
         working_dir=None if cwd is None else _text("cwd", cwd), timeout_ms=milliseconds(timeout),
         stdin=data is not None, batch=amount("batch", batch), batch_wait_ms=milliseconds(batch_wait or None),
+        wait_offline_ms=milliseconds(wait_offline),
         max_failures=0 if max_failures is None and batch is not None else max_failures, **{"as": session.account(user) or None})
     output = JobOutput(max_output, on_output)
     await check_selection(session, selection)

@@ -1,0 +1,65 @@
+// JobRun: a job that waits for machines that are off, and runs its command on each when it returns.
+#include "base/units.hpp"
+#include "jobs/job_output_rows.hpp"
+#include "jobs/job_run.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::seconds pause_after_unreachable_start{10};
+
+}  // namespace
+
+void JobRun::tick() {
+  if (job_.request.wait_offline().count() == 0 || is_suspended_ || on_first_save_ || !job_.ended_at.empty())
+    return;
+  const bool has_expired = calls_.loop.clock().wall() >= job_.awaits_until();
+  std::erase_if(retry_at_, [this](const auto& each) { return each.second <= now(); });
+  for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
+    JobNode& node = job_.nodes[i];
+    if (node.status != JobNodeStatus::waiting || node.absence == Absence::none) continue;
+    const Absence absence =
+        calls_.is_up(node.id) && !retry_at_.contains(i) ? Absence::returned : Absence::off;
+    if (has_expired) {
+      give_up_on(i, (node.is_awaited() ? "the machine did not return within "
+                                       : "the machine has returned, but its batch did not begin within ") +
+                        rounded_text(job_.request.wait_offline()));
+    } else if (hooks_.is_forgotten(node.id)) {
+      give_up_on(i, "the machine was off, and has been removed from the inventory");
+    } else if (absence != node.absence) {
+      node.absence = absence;
+      add_state_row(node, pending_);
+    }
+  }
+  step();
+}
+
+void JobRun::give_up_on(std::size_t index, const std::string& why) {
+  job_.nodes[index].leave_out(JobNodeStatus::unreachable, "not run: " + why);
+  job_.nodes[index].certainty = Certainty::was_off;
+  changed(index);
+}
+
+/// For a machine that has gone off before its turn. False when the job does not wait for it.
+bool JobRun::await_again(std::size_t index) {
+  if (job_.request.wait_offline().count() == 0 || calls_.loop.clock().wall() >= job_.awaits_until())
+    return false;
+  job_.nodes[index].status = JobNodeStatus::waiting;
+  job_.nodes[index].absence = Absence::off;
+  retry_at_[index] = now() + pause_after_unreachable_start;
+  changed(index);
+  return true;
+}
+
+/// Rules and labels may have changed since the job was admitted.
+bool JobRun::refuse_late_start(std::size_t index) {
+  JobNode& node = job_.nodes[index];
+  const Result<void> allowed =
+      node.absence == Absence::none ? Result<void>() : hooks_.check_rights(job_, node.id);
+  if (allowed) return false;
+  node.leave_out(JobNodeStatus::failed, "not run: " + allowed.error().message());
+  changed(index);
+  return true;
+}
+
+}  // namespace p2p
