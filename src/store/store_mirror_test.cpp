@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 #include <p2p/detail/base64.hpp>
+#include <algorithm>
+#include <array>
 
 namespace p2p {
 namespace {

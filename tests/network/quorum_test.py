@@ -1,5 +1,7 @@
 """Three and five coordinators: growing and shrinking, what etcd needs, and the recovery from a lost majority."""
 
+import collections
+import concurrent.futures
 import json
 import pathlib
 import re
@@ -203,8 +205,9 @@ class Resources(QuorumCase):
         count = 9_990 if IS_LONG else 150  # the cluster records 10,000 uses of tokens, including those of its coordinators
         self.start_three()
         token = self.hub.run("token", "join", "--uses", count, "--ttl", "24h", "-q").strip()
-        for number in range(count):
-            self.assertEqual(join_as(f"web-{number}", token, self.laptop, self.hubs[number % 3]).status, 200)
+        with concurrent.futures.ThreadPoolExecutor(3) as pool:
+            statuses = pool.map(lambda n: join_as(f"web-{n}", token, self.laptop, self.hubs[n % 3]).status, range(count))
+            self.assertEqual(collections.Counter(statuses), {200: count})
         self.assertEqual(report(self.hub)["quorum"]["voters"], 3)
         database = next(self.hub.state.glob("etcd/*/data/member/snap/db")).stat().st_size
         status = pathlib.Path(f"/proc/{etcd_of(self.hub)[0]}/status").read_text()
