@@ -191,9 +191,10 @@ class Resources(QuorumCase):
         until(lambda: [user["name"] for user in table_of(self.hub3)["users"]] == ["eve"], self.logs)
         self.wait_for_all()
 
-    def test_a_coordinator_whose_etcd_data_is_lost_fetches_it_again(self):
+    def test_a_coordinator_without_its_etcd_data_and_its_saved_options_returns(self):
         self.start_three()
         self.hub2.stop()
+        (self.hub2.state / "network.json").unlink()
         shutil.rmtree(self.hub2.state / "etcd")
         token = self.hub.run("token", "join", "-q").strip()
         self.hub2.start("coordinator")

@@ -152,6 +152,16 @@ void take_over_from_worker(const StateDir& state, Config& config) {
   if (!is_configured(config, "node.advertise")) config.advertise = worker->advertise;
 }
 
+/// For a coordinator that has joined, but was interrupted before it saved its options.
+SavedStart start_of_joined_coordinator(const StateDir& state, const Config& config) {
+  const bool is_v6 = !config.coordinators.empty() && config.coordinators.front().starts_with('[');
+  SavedStart start = read_saved_start(state, "worker")
+                         .value_or(std::nullopt)
+                         .value_or(SavedStart{is_v6 ? "::" : "0.0.0.0", 0, machine_name(), {}, {}});
+  start.coordinators.clear();
+  return start;
+}
+
 /// For a start without a join token.
 Result<void> check_same_machine(Config& config) {
   if (config.role != "worker") return {};
@@ -197,6 +207,8 @@ Result<void> add_network_defaults(Config& config) {
   if (!last) return fail(last.error());
   SavedStart saved = last->value_or(SavedStart());
   const bool is_worker = config.role == "worker";
+  if (!is_worker && !*last && state->read(joined_coordinator_file))
+    saved = start_of_joined_coordinator(*state, config);
   const bool others_run = is_worker && is_node_running(*state, saved.port);  // so this is another node
   if (others_run) {
     saved.port = 0;
