@@ -1,11 +1,11 @@
 #include "store/store_mirror.hpp"
 
+#include <algorithm>
+#include <array>
 #include <random>
 
 #include <gtest/gtest.h>
 #include <p2p/detail/base64.hpp>
-#include <algorithm>
-#include <array>
 
 namespace p2p {
 namespace {
