@@ -53,7 +53,11 @@ Result<std::unique_ptr<GossipDriver>> GossipDriver::make(GossipSettings settings
 
 GossipDriver::~GossipDriver() { stop(); }
 
-void GossipDriver::start() { impl_->start(); }
+void GossipDriver::start() {
+  started_.store(true, std::memory_order_release);
+  impl_->start();
+}
+
 void GossipDriver::stop() { impl_->stop(); }
 
 void GossipDriver::accept_stream(UniqueFd socket, const Endpoint& from, std::string read) {

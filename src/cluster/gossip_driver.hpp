@@ -108,6 +108,7 @@ class GossipDriver {
   void user_event(std::string name, std::string payload);
   /// Leaves the cluster; ends with GossipListener::on_left.
   void leave();
+  [[nodiscard]] bool has_started() const noexcept { return started_.load(std::memory_order_acquire); }
   /// Whether leave() is complete, even if the main loop has not been notified yet.
   [[nodiscard]] bool has_left() const noexcept { return left_.load(std::memory_order_acquire); }
 
@@ -117,6 +118,7 @@ class GossipDriver {
 
   Published<ClusterView> view_;
   GossipCounters counters_;
+  std::atomic<bool> started_{false};
   std::atomic<bool> left_{false};
   std::unique_ptr<Impl> impl_;
 };

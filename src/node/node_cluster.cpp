@@ -265,15 +265,10 @@ void NodeCluster::announce_tags() {
 }
 
 void NodeCluster::leave(Job done) {
-  parts_.loop.cancel(std::exchange(start_timer_, 0));  // if gossip has not started, there are no other nodes
-  if (is_alone()) return done();
+  parts_.loop.cancel(std::exchange(start_timer_, 0));
+  if (!driver_->has_started()) return done();  // no other node knows this one
   on_left_ = std::move(done);
   driver_->leave();
-}
-
-bool NodeCluster::is_alone() const {
-  const ClusterViewPtr now = view();
-  return now->count(MemberStatus::alive) + now->count(MemberStatus::suspected) <= 1;
 }
 
 void NodeCluster::on_left() {

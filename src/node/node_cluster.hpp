@@ -96,7 +96,7 @@ class NodeCluster final : private GossipListener {
   /// Leaves the cluster while the main loop is blocked; `has_left` says whether enough nodes know. Any
   /// thread.
   void leave_without_main_loop() { driver_->leave(); }
-  [[nodiscard]] bool has_left() const { return is_alone() || driver_->has_left(); }
+  [[nodiscard]] bool has_left() const { return !driver_->has_started() || driver_->has_left(); }
   void stop() {
     parts_.loop.cancel(std::exchange(start_timer_, 0));
     parts_.loop.cancel(std::exchange(address_timer_, 0));
@@ -133,7 +133,6 @@ class NodeCluster final : private GossipListener {
   void follow_address();
   void use_address(const Result<Endpoint>& found);
   void report_moved(const ClusterView& view, const std::vector<gossip::MemberEvent>& events);
-  [[nodiscard]] bool is_alone() const;
 
   Parts parts_;
   Endpoint advertised_;

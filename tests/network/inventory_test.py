@@ -96,7 +96,6 @@ class Missing(NetworkCase):
             hub.wait_nodes("hub", "auto1")
             first.stop()
             hub.wait_nodes("hub")
-            until(lambda: not hub.nodes("suspected"), hub.text, 60)  # a suspected node still holds its name
             second.start(*join_words(hub, "--ephemeral", "--label", "env=prod"), "--node-id", "auto1")
             ping(hub, "auto1")
             self.assertEqual(rows(hub)["auto1"]["labels"], {"env": "prod"})

@@ -315,6 +315,8 @@ void GossipLoop::set_keys(const std::vector<Secret>& keys) {
 
 void GossipLoop::leave() {
   phase_ = Phase::leaving;
+  // Decided here, because the published view may not show yet that this node has just joined.
+  if (core_.swim().members().living_count() <= 1) return act(gossip::LeaveDone{});
   core_.leave(now());
   act();
 }
