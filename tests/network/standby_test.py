@@ -131,6 +131,8 @@ class Standby(NetworkCase):
         self.net.unplug("hub", out=False)
         self.assert_retires(self.hub, self.hub.node)
         until(lambda: users(self.net["web"]) == [], "the removal")
+        # Without the new gossip key it could not say goodbye, so it holds its name until it is declared dead.
+        until(lambda: "hub" not in self.hub2.nodes() + self.hub2.nodes("suspected"), self.hub2.text, 60)
         self.hub.joins(self.hub2)
         self.hub2.wait_nodes("hub", "hub2", "web")
 
