@@ -17,7 +17,9 @@ Result<void> check_local_trust(ApiContext& api, const Request& request) {
   facts.listen_address = api.settings.listen_address;
   facts.port = api.settings.port;
   for (const HttpField& field : request.http.fields) facts.add_header(field.name, field.value);
-  if (request.http.local_peer != nullptr) {
+  if (request.http.relayed != Relayed::no) {
+    facts.relayed = true;
+  } else if (request.http.local_peer != nullptr) {
     facts.unix_socket = true;
     facts.socket_owner = request.http.local_peer->uid;
   } else if (facts.client_loopback && facts.server_loopback) {

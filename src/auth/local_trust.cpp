@@ -27,6 +27,7 @@ bool is_json(std::string_view content_type) noexcept {
 
 std::string sender_problem(const LocalTrustFacts& facts) {
   if (!facts.enabled) return "auth.local_trust is off; send Authorization: Bearer with a token";
+  if (facts.relayed) return "request comes through a hub";
   if (!facts.unix_socket) {
     if (!facts.listeners_loopback)
       return "this node listens on a network address, so only its Unix socket gives access without a token";

@@ -20,6 +20,7 @@ namespace p2p {
 struct LocalTrustFacts {
   bool enabled = true;              ///< auth.local_trust
   bool unix_socket = false;         ///< the request came over it, not TCP
+  bool relayed = false;             ///< it came through a hub, whatever its socket and addresses suggest
   bool listeners_loopback = false;  ///< every listener of the process
   bool client_loopback = false;     ///< getpeername
   bool server_loopback = false;     ///< getsockname

@@ -15,7 +15,11 @@
 
 namespace p2p {
 
-/// A server: over TCP, with TLS or without, or over a Unix socket.
+using DialCallback = std::move_only_function<void(Result<UniqueFd>)>;
+/// Provides a connected, non-blocking socket. `done` runs at most once, in a later turn of `loop`.
+using Dial = std::function<void(Loop& loop, DialCallback done)>;
+
+/// A server: over TCP, with TLS or without, over a Unix socket, or wherever `dial` leads.
 struct ServerAddress {
   ServerAddress(const Endpoint& at, TlsClientPtr client = {}) : endpoint(at), tls(std::move(client)) {}
   explicit ServerAddress(std::string path) : socket_path(std::move(path)) {}
@@ -25,8 +29,13 @@ struct ServerAddress {
   TlsClientPtr tls{};         ///< null: no TLS
   /// Decides by the server's certificate whether it is the right one, before anything is sent.
   std::function<Result<void>(const TlsPeer&)> check_server{};
+  TlsHello hello{};
+  Dial dial{};         ///< if set, it replaces the connection to `endpoint`
+  std::string name{};  ///< with `dial`: the server's name in messages and in the Host header
 
-  [[nodiscard]] std::string text() const { return socket_path.empty() ? endpoint.text() : socket_path; }
+  [[nodiscard]] std::string text() const {
+    return dial ? name : socket_path.empty() ? endpoint.text() : socket_path;
+  }
 };
 
 using ConnectCallback = std::move_only_function<void(Result<StreamSocket>)>;

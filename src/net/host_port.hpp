@@ -14,6 +14,12 @@ namespace p2p {
 struct HostPort {
   std::string host;  ///< without the brackets of an IPv6 address
   std::uint16_t port = 0;
+
+  /// "name:8001", "[::1]:8001"
+  [[nodiscard]] std::string text() const {
+    return (host.contains(':') ? '[' + host + ']' : host) + ':' + std::to_string(port);
+  }
+  friend bool operator==(const HostPort&, const HostPort&) = default;
 };
 
 /// Accepts "127.0.0.1:8001", "[::1]:8001" and "name:8001", also as http://name:8001/; without a port it uses

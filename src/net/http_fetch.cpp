@@ -24,21 +24,29 @@ constexpr std::size_t max_head = 16 * 1024;
 class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
  public:
   Operation(Loop& loop, ServerAddress server, const HttpFetchRequest& request, HttpFetchCallback done)
-      : loop_(loop), server_(std::move(server)), done_(std::move(done)) {
+      : loop_(loop),
+        server_(std::move(server)),
+        is_connect_(request.method == "CONNECT"),
+        done_(std::move(done)) {
+    const std::string host = is_connect_                   ? request.target
+                             : server_.socket_path.empty() ? server_.text()
+                                                           : "localhost";
     const std::string_view usual = request.json.empty() ? "GET" : "POST";
     request_ = fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n", request.method.empty() ? usual : request.method,
-                           request.target, server_.socket_path.empty() ? server_.text() : "localhost");
+                           request.target, host);
     if (!request.json.empty())
       request_ +=
           fmt::format("Content-Type: application/json\r\nContent-Length: {}\r\n", request.json.size());
     if (!request.bearer.empty()) request_ += "Authorization: Bearer " + request.bearer + "\r\n";
     request_ += request.headers;
-    request_ += request.upgrade.empty() ? "Connection: close\r\n\r\n"
-                                        : "Connection: Upgrade\r\nUpgrade: " + request.upgrade + "\r\n\r\n";
+    request_ += is_connect_               ? "\r\n"
+                : request.upgrade.empty() ? "Connection: close\r\n\r\n"
+                                          : "Connection: Upgrade\r\nUpgrade: " + request.upgrade + "\r\n\r\n";
     request_ += request.json;
     parser_.header_limit(max_head);
     parser_.body_limit(request.body_limit);
     parser_.eager(true);
+    parser_.skip(is_connect_);
   }
 
   void start(std::chrono::milliseconds timeout, std::chrono::milliseconds connect_timeout) {
@@ -96,7 +104,7 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
     auto message = parser_.release();
     HttpFetchResponse response{static_cast<int>(message.result_int()), std::move(message.body())};
     for (const auto& field : message) response.fields += field_line(field.name_string(), field.value());
-    if (response.status == 101) {
+    if (is_connect_ ? response.status / 100 == 2 : response.status == 101) {
       response.body = buffer_.view();
       response.socket = socket_->release();
     }
@@ -114,6 +122,7 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
 
   Loop& loop_;
   const ServerAddress server_;
+  const bool is_connect_;
   std::shared_ptr<AsyncSocket> socket_;  // null until connected
   HttpFetchCallback done_;
   std::string request_;

@@ -20,7 +20,7 @@ struct HttpFetchResponse {
   int status = 0;
   std::string body;       ///< of a 101: bytes received after the response head
   std::string fields{};   ///< the headers, in the format of HttpResponseHead::fields
-  StreamSocket socket{};  ///< of a 101: the connection
+  StreamSocket socket{};  ///< of a 101, and of a successful CONNECT: the connection
 };
 
 using HttpFetchCallback = std::move_only_function<void(Result<HttpFetchResponse>)>;

@@ -56,16 +56,20 @@ struct HttpServer::Impl {
                                        peer.pid, ::geteuid()));
   }
 
-  void accept_connection(UniqueFd fd, const Endpoint& client, std::optional<LocalPeer> peer = {}) {
-    const auto refusal = context->limiter->limit_reached(client, context->limits);
+  void accept_connection(UniqueFd fd, const Endpoint& client, std::optional<LocalPeer> peer = {},
+                         Relayed relayed = Relayed::no) {
+    const Endpoint counted = relayed == Relayed::no ? client : unix_client;
+    const auto refusal = context->limiter->limit_reached(counted, context->limits);
     // Connections to be rejected use a descriptor for a moment, so their number is limited too.
     if (!refusal.empty() && context->limiter->connections() >= context->limits.connections + 64) {
       ++context->counters.rejected_full;
       return;
     }
-    const auto server = peer ? client : local_endpoint(fd.get());
+    const auto server = peer ? client : relayed == Relayed::no ? local_endpoint(fd.get()) : Endpoint();
     const auto connection = std::make_shared<HttpConnection>(context, std::move(fd), client, server);
     connection->local_peer = peer;
+    connection->relayed = relayed;
+    connection->counted_as = counted;
     if (!connection->start())
       return context->log.error("Http",
                                 "client {}: connection closed because epoll cannot watch it; check the "
@@ -175,6 +179,11 @@ Result<void> HttpServer::listen_unix(const std::string& path) {
   if (!socket) return fail(std::move(socket.error()));
   impl_->add_listener(*std::move(socket), path);
   return {};
+}
+
+void HttpServer::accept_relayed(UniqueFd socket, const Endpoint& origin, Relayed kind) {
+  if (impl_->context->tls != nullptr && !impl_->context->draining)
+    impl_->accept_connection(std::move(socket), origin, {}, kind);
 }
 
 void HttpServer::divert_non_http(std::string_view first_bytes, std::function<void(Diverted)> handler) {

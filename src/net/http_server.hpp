@@ -42,6 +42,14 @@
 
 namespace p2p {
 
+/// Whether a connection has come through a hub. The client's address is then only what the hub says.
+enum class Relayed : std::uint8_t {
+  no,
+  member,  ///< from a node of the cluster
+  user,    ///< from anyone, through a hub that admits users
+  guest    ///< from anyone, who may only join the cluster or renew a certificate
+};
+
 /// A request. Its views point into the connection's buffer: valid only during the handler's call.
 struct HttpRequest {
   std::string_view method{};  ///< "GET"
@@ -55,6 +63,7 @@ struct HttpRequest {
   const Endpoint* server = nullptr;  ///< the local address of the connection
   /// The client's process on a Unix socket, where both addresses are 127.0.0.1 and mean nothing. Null over TCP.
   const LocalPeer* local_peer = nullptr;
+  Relayed relayed = Relayed::no;
 
   /// The client for logs and audit records; only if `client` is set.
   [[nodiscard]] ClientName client_name() const;
@@ -200,6 +209,10 @@ class HttpServer {
   /// Creates the file, which stop_accepting removes; one that is left by a killed process is replaced. The
   /// limit of connections per address does not apply.
   [[nodiscard]] Result<void> listen_unix(const std::string& path);
+
+  /// Serves a connection that a hub has relayed from `origin`. It is never local, although it arrives on a Unix socket: it
+  /// must use TLS, and has no `local_peer`. Many nodes may share an address, so the limit per address does not apply.
+  void accept_relayed(UniqueFd socket, const Endpoint& origin, Relayed kind);
 
   /// Connections whose first byte is one of `first_bytes` are not HTTP: `handler` gets them, on the server's
   /// loop. Call it before listening.

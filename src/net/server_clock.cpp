@@ -41,7 +41,9 @@ bool is_date_error(const Error& error) {
 HttpFetch add_clock_remark(Loop& loop, const ServerAddress& node, Error error,
                            std::move_only_function<void(Error)> done) {
   constexpr std::chrono::seconds timeout{1};
-  return http_fetch(loop, ServerAddress(node.endpoint), {.target = "/", .timeout = timeout},
+  ServerAddress plain(node);
+  plain.tls = nullptr;
+  return http_fetch(loop, plain, {.target = "/", .timeout = timeout},
                     [&loop, address = node.text(), error = std::move(error),
                      done = std::move(done)](const Result<HttpFetchResponse>& response) mutable {
                       const std::string remark =

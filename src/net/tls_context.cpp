@@ -5,6 +5,7 @@
 #include <openssl/x509v3.h>
 
 #include "base/digest.hpp"
+#include "base/endpoint.hpp"
 #include "net/impl/tls_session.hpp"
 
 namespace p2p {
@@ -143,10 +144,25 @@ struct TlsServer::Impl {
   static int choose(SSL* session, int* /*alert*/, void* self) {
     const auto& impl = *static_cast<const Impl*>(self);
     const char* const name = SSL_get_servername(session, TLSEXT_NAMETYPE_host_name);
-    if (name == nullptr || impl.internal_name != name) return SSL_TLSEXT_ERR_OK;
-    SSL_set_SSL_CTX(session, impl.internal.get());
-    SSL_set_verify(session, SSL_VERIFY_PEER, &accept_expired);  // not taken over from the context
+    if (name != nullptr && impl.internal_name == name) impl.use_internal(session);
     return SSL_TLSEXT_ERR_OK;
+  }
+
+  static int choose_by_protocol(SSL* session, int* /*alert*/, void* self) {
+    const unsigned char* list = nullptr;
+    std::size_t size = 0;
+    if (SSL_client_hello_get0_ext(session, TLSEXT_TYPE_application_layer_protocol_negotiation, &list,
+                                  &size) == 1) {
+      const std::string_view offered(reinterpret_cast<const char*>(list), size);
+      if (offered.contains(node_protocol) || offered.contains(tunnel_protocol))
+        static_cast<const Impl*>(self)->use_internal(session);
+    }
+    return SSL_CLIENT_HELLO_SUCCESS;
+  }
+
+  void use_internal(SSL* session) const {
+    SSL_set_SSL_CTX(session, internal.get());
+    SSL_set_verify(session, SSL_VERIFY_PEER, &accept_expired);  // not taken over from the context
   }
 };
 
@@ -167,6 +183,7 @@ Result<TlsServerPtr> TlsServer::make(const Settings& settings) {
     return fail(used.error());
   SSL_CTX_set_tlsext_servername_callback(impl->all_others.get(), &Impl::choose);
   SSL_CTX_set_tlsext_servername_arg(impl->all_others.get(), impl.get());
+  SSL_CTX_set_client_hello_cb(impl->all_others.get(), &Impl::choose_by_protocol, impl.get());
   return TlsServerPtr(new TlsServer(std::move(impl)));
 }
 
@@ -214,12 +231,18 @@ Result<TlsClientPtr> TlsClient::make(const Settings& settings) {
   return TlsClientPtr(new TlsClient(std::move(impl)));
 }
 
-StreamSocket TlsClient::connect(UniqueFd socket) const {
+StreamSocket TlsClient::connect(UniqueFd socket, const TlsHello& hello) const {
   OpenSslPtr<SSL> session(SSL_new(impl_->context.get()));
   if (session == nullptr) throw std::bad_alloc();
-  const char* const name = impl_->server_name.c_str();
-  X509_VERIFY_PARAM* const rules = SSL_get0_param(session.get());
-  const bool is_address = X509_VERIFY_PARAM_set1_ip_asc(rules, name) == 1;
+  if (!hello.protocol.empty()) {
+    const std::string list = static_cast<char>(hello.protocol.size()) + std::string(hello.protocol);
+    SSL_set_alpn_protos(session.get(), reinterpret_cast<const unsigned char*>(list.data()),
+                        static_cast<unsigned>(list.size()));
+  }
+  const char* const name = (hello.server_name.empty() ? impl_->server_name : hello.server_name).c_str();
+  const bool is_address = impl_->checks_name
+                              ? X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(session.get()), name) == 1
+                              : Endpoint::parse(name, 0).has_value();
   if (!is_address) SSL_set_tlsext_host_name(session.get(), name);
   if (!is_address && impl_->checks_name) SSL_set1_host(session.get(), name);
   SSL_set_connect_state(session.get());

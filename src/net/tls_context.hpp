@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/result.hpp"
 #include "base/secret.hpp"
@@ -20,6 +21,16 @@ namespace p2p {
 struct TlsCertificate {
   std::string chain;   ///< PEM: the certificate, then those that issued it
   Secret private_key;  ///< PEM
+};
+
+/// A client that offers one of these protocols (ALPN) counts as one that connects by the internal name. It can then send the
+/// real host name, which filters on its way may demand.
+inline constexpr std::string_view node_protocol = "p2p-node/1", tunnel_protocol = "p2p-tunnel/1";
+
+/// What a client says first, in plain text.
+struct TlsHello {
+  std::string server_name{};    ///< empty: that of the TlsClient
+  std::string_view protocol{};  ///< empty: none
 };
 
 /// TLS 1.3 only. Clients are asked for a certificate only if they connect by the server name `internal_name`;
@@ -73,7 +84,7 @@ class TlsClient {
   ~TlsClient();
 
   /// Call StreamSocket::handshake until it is complete.
-  [[nodiscard]] StreamSocket connect(UniqueFd socket) const;
+  [[nodiscard]] StreamSocket connect(UniqueFd socket, const TlsHello& hello = {}) const;
 
  private:
   struct Impl;

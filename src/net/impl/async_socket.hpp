@@ -37,7 +37,8 @@ class AsyncSocket : public std::enable_shared_from_this<AsyncSocket> {
   template <class Handler>
   void when_readable(Handler handler) {
     // The kernel does not report what TLS has already read.
-    if (socket_.has_buffered_input()) return boost::asio::post(descriptor_.get_executor(), guard(handler));
+    if (socket_.has_buffered_input())
+      return boost::asio::post(descriptor_.get_executor(), guard(std::move(handler)));
     descriptor_.async_wait(Wait::wait_read, guard(std::move(handler)));
   }
   template <class Handler>

@@ -25,7 +25,7 @@ HttpConnection::HttpConnection(std::shared_ptr<HttpServerContext> context, Uniqu
 bool HttpConnection::start() {
   watched_events_ = EPOLLIN;
   if (!context_->poller.add(socket_.fd(), watched_events_, *this)) return false;
-  context_->add(shared_from_this(), client_);
+  context_->add(shared_from_this(), counted_as);
   return true;
 }
 
@@ -74,7 +74,7 @@ bool HttpConnection::choose_protocol() {
   constexpr char tls_handshake = 0x16;
   if (count == 1 && first == tls_handshake) {
     socket_ = context_->tls->accept(socket_.release());
-  } else if (count == 1 && context_->non_http_first_bytes.find(first) == std::string::npos) {
+  } else if (count == 1 && (relayed != Relayed::no || !context_->non_http_first_bytes.contains(first))) {
     refuse({Errc::tls_required, "this node accepts HTTPS only"});
     return false;
   }
@@ -198,7 +198,7 @@ void HttpConnection::detach(RawConnectionHandler take) {
   context_->poller.remove(socket_.fd(), *this);
   leaving.socket = std::move(socket_);
   no_more_requests_ = true;
-  const auto self = context_->remove(*this, client_);
+  const auto self = context_->remove(*this, counted_as);
   take(std::move(leaving));
 }
 
@@ -212,6 +212,7 @@ HttpRequest HttpConnection::request() const {
   request.body = reader_.body();
   request.oversized = reader_.oversized();
   request.client = &client_;
+  request.relayed = relayed;
   request.server = &server_;
   request.local_peer = local_peer ? &*local_peer : nullptr;
   request.tls = socket_.tls_peer();

@@ -38,6 +38,8 @@ class HttpConnection final : public PollListener, public std::enable_shared_from
 
   std::size_t index = 0;                ///< in HttpServerContext's list
   std::optional<LocalPeer> local_peer;  ///< the client of a Unix socket; set before `start`
+  Relayed relayed = Relayed::no;        ///< likewise
+  Endpoint counted_as;                  ///< likewise: the address to which the limit of connections applies
   /// Bytes buffered for incomplete requests and unsent responses, as last counted.
   [[nodiscard]] std::size_t buffered() const noexcept { return counted_buffered_; }
   /// Whether the client has read nothing of its response for a second.

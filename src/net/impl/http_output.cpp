@@ -54,7 +54,7 @@ void HttpConnection::close() {
   if (std::exchange(lingers_long_, false)) --context_->long_lingers;
   empty_buffer(output_);
   sent_ = 0;
-  const auto self = context_->remove(*this, client_);
+  const auto self = context_->remove(*this, counted_as);
   drop_exchanges();
   context_->update_buffered(std::exchange(counted_buffered_, 0), 0);
 }

@@ -1,0 +1,24 @@
+// dial_host: reaches a server by its name, directly or through an HTTP proxy. All addresses of a name are tried in turn.
+//
+//   connect_to(loop, dial_host({"hub.example.com", 443}, proxy), timeout, done);
+//
+// Its errors have the detail `step`, which names what has failed: "dns", "connect" or "proxy".
+//
+// Threads: that of the loop which connects. A loop without a pool is blocked while a name is resolved.
+#pragma once
+
+#include <chrono>
+#include <optional>
+
+#include "net/connect.hpp"
+#include "net/http_proxy.hpp"
+
+namespace p2p {
+
+/// For each address, and for the response of the proxy.
+inline constexpr std::chrono::seconds dial_step_timeout{5};
+
+/// Without TLS; if the caller adds it, the server's name is sent.
+[[nodiscard]] ServerAddress dial_host(const HostPort& server, const std::optional<HttpProxy>& proxy = {});
+
+}  // namespace p2p
