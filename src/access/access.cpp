@@ -93,6 +93,14 @@ void AccessFeature::cluster_changed(const ClusterViewPtr& view, std::span<const 
   control_->cluster_changed(view);
 }
 
+void AccessFeature::change_table(const AccessStore::Edit& edit, NodeDone done) {
+  sync_->table().propose(
+      edit, [done = std::make_shared<NodeDone>(std::move(done))](const Result<Confirmations>& confirmations) {
+        (*done)(confirmations ? Result<Value>(with_confirmations(Value::object(), *confirmations))
+                              : fail(confirmations.error()));
+      });
+}
+
 void AccessFeature::config_changed() {
   if (certificate_files_) certificate_files_->reload(node_.config);
 }

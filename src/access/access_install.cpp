@@ -96,9 +96,14 @@ Result<void> AccessFeature::open_network() {
   renewal_.emplace(node_, tls, *identity_, enrolment(), [this] { hooks_.use_tls(tls_->server()); });
   make_control();
   if (etcd_) add_shared_documents();
-  const SavedStart start{config.address, facts.listen.port, facts.node_id,
+  const SavedStart start{config.address,
+                         facts.listen.port,
+                         facts.node_id,
                          facts.role == "worker" ? config.coordinators : std::vector<std::string>(),
-                         config.advertise};
+                         config.advertise,
+                         config.dial_out.hubs,
+                         config.dial_out.is_roaming,
+                         config.dial_out.site};
   if (auto saved = write_saved_start(node_.state, facts.role, start); !saved)
     node_.log.warn("Main",
                    "cannot save this node's start options to network.json in its state directory: {}; "
@@ -182,7 +187,8 @@ Result<void> AccessFeature::open_enrolment() {
                                    bool has_etcd) { return coordinators_->check_addition(id, has_etcd); },
        .add_coordinator = [this](const AccessTable::SpentToken& use,
                                  const Endpoint& address) { return coordinators_->add(use, address); },
-       .store = etcd()});
+       .store = etcd(),
+       .members = [this] { return node_.peers.members(); }});
   if (!opened) return fail(std::move(opened.error()));
   enrolment_.emplace(*std::move(opened)).check_hosts_with(claim_check(node_.peers, *tls_));
   return {};
@@ -259,10 +265,11 @@ void AccessFeature::find_addresses(AccessSync::Found found) {
     std::vector<ServerAddress> addresses;
     const ClusterView machines = inventory_->inventory().complete({}, node_.clock.now(), node_.clock.wall());
     for (const ClusterMember& machine : machines.members())
-      if (!read_node_certificate(node_.state, machine.id).value_or(std::nullopt))
+      if (!machine.dials_out() && !read_node_certificate(node_.state, machine.id).value_or(std::nullopt))
         addresses.push_back(tls_->address_of(machine.endpoint, machine.id));
     return found(std::move(addresses));
   }
+  if (node_.config.dials_out()) return found({});  // its hubs need no gossip key
   const auto problem = std::make_shared<std::string>();
   std::vector<std::string> names = node_.leadership.addresses();
   for (const std::string& name : node_.config.coordinators)

@@ -36,7 +36,10 @@ class CertificateRenewal {
   void renew_at_coordinator(const ClusterView& view);
 
  private:
-  [[nodiscard]] HostClaim claim() const { return own_host_claim(node_.advertised(), node_.config.advertise); }
+  [[nodiscard]] HostClaim claim() const {
+    return node_.config.dials_out() ? HostClaim()
+                                    : own_host_claim(node_.advertised(), node_.config.advertise);
+  }
   void request_certificate();
   void on_renewed();
   void on_failure(const Error& error);

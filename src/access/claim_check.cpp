@@ -53,7 +53,7 @@ class HostCheck final : public std::enable_shared_from_this<HostCheck> {
         taken_.add(host, parts_.tls.self().node_id);
     for (const ClusterMember& member : fleet.members()) {
       const bool shares_machine = member.is_self ? is_on_this_machine_ : is_source(member.endpoint);
-      if (member.id == node_id_ || member.is_dropped || shares_machine) continue;
+      if (member.id == node_id_ || member.is_dropped || member.dials_out() || shares_machine) continue;
       for (const std::string& host : {member.id, member.hostname, member.endpoint.unmapped().address_text()})
         taken_.add(host, member.id);
     }

@@ -34,6 +34,8 @@ std::string text_value(const Value& value) { return value.is_string() ? value.as
 Value with_terms(Value token, const JoinTerms& terms) {
   if (terms.is_ephemeral) token.set("ephemeral", true);
   if (terms.is_for_coordinator) token.set("coordinator", true);
+  if (terms.is_dial_out) token.set("dial_out", true);
+  if (terms.forbids_calls) token.set("no_calls", true);
   if (!terms.replaces.empty()) token.set("replace", terms.replaces);
   if (!terms.labels.empty()) token.set("labels", labels_value(terms.labels));
   return token;
@@ -151,15 +153,37 @@ EnrolmentRegister Enrolment::tokens_for(std::string_view id) const {
   return tokens;
 }
 
+Result<void> Enrolment::check_dial_out(const JoinTerms& terms) const {
+  if (!terms.is_dial_out)
+    return terms.forbids_calls
+               ? fail(Errc::invalid_params, "--no-calls is for machines that dial out; add --dial-out")
+               : Result<void>();
+  if (terms.is_for_coordinator)
+    return fail(Errc::invalid_params, "a coordinator cannot dial out; omit --dial-out or --coordinator");
+  if (parts_.access_table()->hubs().empty())
+    return fail(Errc::conflict, "the cluster has no hub that machines could dial",
+                Value{{"hint", "make a node one: p2p_admin hub add NODE --address HOST:PORT"}});
+  const ClusterViewPtr view = parts_.members();
+  for (const ClusterMember& member : view->members())
+    if (terms.forbids_calls && member.is_living() && member.is_node() && !member.knows_hubs())
+      return fail(
+          Errc::conflict,
+          member.id + " runs an earlier release, which would not enforce --no-calls; upgrade it first");
+  return {};
+}
+
 Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t uses) const {
   const Value &ephemeral = parameters["ephemeral"], &replace = parameters["replace"];
-  for (const char* flag : {"ephemeral", "coordinator"})
+  for (const char* flag : {"ephemeral", "coordinator", "dial_out", "no_calls"})
     if (!parameters[flag].is_null() && parameters[flag].kind() != Value::Kind::boolean)
       return fail(Errc::invalid_params, std::string(flag) + ": expected true or false");
   Result<Labels> labels = read_labels(parameters["labels"]);
   if (!labels) return fail(std::move(labels.error()));
   JoinTerms terms{ephemeral == Value(true), text_value(replace), *std::move(labels)};
   terms.is_for_coordinator = parameters["coordinator"] == Value(true);
+  terms.is_dial_out = parameters["dial_out"] == Value(true);
+  terms.forbids_calls = parameters["no_calls"] == Value(true);
+  if (auto possible = check_dial_out(terms); !possible) return fail(possible.error());
   if (terms.is_for_coordinator) {
     if (uses != 1 || terms.is_ephemeral)
       return fail(Errc::invalid_params,
@@ -259,8 +283,8 @@ std::vector<AccessTable::SpentToken> Enrolment::unrecorded_tokens() const {
 }
 
 Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node, const Value& request,
-                                               const Endpoint& from, std::uint64_t epoch,
-                                               std::vector<std::string> hosts) const {
+                                               const RequestOrigin& from, std::uint64_t epoch,
+                                               CallRight right, std::vector<std::string> hosts) const {
   const Value& signing_request = request["certificate_request"];
   if (!signing_request.is_string())
     return fail(Errc::invalid_request, "certificate_request: expected a PKCS #10 request in PEM");
@@ -270,9 +294,10 @@ Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node, 
   if (const AccessTable::RemovedNode* const removed = table->find_removed_node(node.node_id);
       removed != nullptr && removed->at < issued + std::chrono::minutes(1))
     issued = std::max<WallTime>(issued, removed->at + std::chrono::seconds(1));
-  if (std::string source = from.unmapped().address_text(); std::ranges::find(hosts, source) == hosts.end())
+  if (std::string source = from.address.unmapped().address_text();
+      !from.is_relayed && std::ranges::find(hosts, source) == hosts.end())
     hosts.push_back(std::move(source));
-  return ca_.issue(signing_request.as_string(), node, hosts, issued, epoch);
+  return ca_.issue(signing_request.as_string(), node, hosts, issued, epoch, right);
 }
 
 Result<void> Enrolment::check_role(const Value& request, const JoinTerms& terms) const {
@@ -293,7 +318,7 @@ Result<void> Enrolment::check_role(const Value& request, const JoinTerms& terms)
   return parts_.check_coordinator(text_value(request["node_id"]), request["etcd"] == Value(true));
 }
 
-Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const Endpoint& from,
+Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const RequestOrigin& from,
                                                    const std::string& worker) const {
   const std::string node_id = text_value(request["node_id"]);
   const std::string for_what =
@@ -308,6 +333,9 @@ Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const E
   if (!is_node_id(node_id))
     return fail(Errc::invalid_params, "node_id: expected 1 to 63 characters of a-z, 0-9, '.', '_' and '-'");
   const JoinTerms terms = changed.find(token_id)->terms;
+  if (from.is_relayed && !terms.is_dial_out)
+    return fail(Errc::conflict, "this join token cannot be used through a hub, and is still valid",
+                Value{{"hint", "create one that can: p2p_admin token join --dial-out"}});
   if (auto fits = check_role(request, terms); !fits) return fail(std::move(fits.error()));
   if (!terms.replaces.empty() && terms.replaces != node_id)
     return fail(
@@ -320,7 +348,7 @@ Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const E
                                    ? "choose another name with --node-id; the join token is still valid"
                                    : "stop that node, or wait until 'p2p_admin nodes' shows it as dead; the "
                                      "join token is still valid"}});
-  Machine machine{.name = node_id, .endpoint = from.unmapped(), .is_ephemeral = terms.is_ephemeral};
+  Machine machine{.name = node_id, .endpoint = from.address.unmapped(), .is_ephemeral = terms.is_ephemeral};
   machine.labels.values = terms.labels;
   if (terms.is_ephemeral && !terms.labels.empty())
     machine.joined_with = base64url(as_text(sha256(json::dump(labels_value(terms.labels)))));
@@ -361,13 +389,14 @@ void Enrolment::when_known(const Value& request, Job use) {
   held_requests_.push_back(std::move(use));
 }
 
-void Enrolment::join(const Value& request, const Endpoint& from, Done done, std::string worker) {
+void Enrolment::join(const Value& request, const RequestOrigin& from, Done done, std::string worker) {
   when_known(request, [this, request, from, worker = std::move(worker), done = std::move(done)]() mutable {
     join_now(request, from, worker, std::move(done));
   });
 }
 
-void Enrolment::join_now(const Value& request, const Endpoint& from, const std::string& worker, Done done) {
+void Enrolment::join_now(const Value& request, const RequestOrigin& from, const std::string& worker,
+                         Done done) {
   Result<Admission> admission = check_join(request, from, worker);
   if (!admission) return done(fail(std::move(admission.error())));
   if (!admission->must_revoke) return done(admit(*std::move(admission), request, from));
@@ -386,15 +415,17 @@ void Enrolment::join_now(const Value& request, const Endpoint& from, const std::
   });
 }
 
-Result<Value> Enrolment::admit(Admission admission, const Value& request, const Endpoint& from) {
+Result<Value> Enrolment::admit(Admission admission, const Value& request, const RequestOrigin& from) {
   const Result<ClusterKeys> keys = load_cluster_keys(parts_.state, parts_.random);
   if (!keys) return fail(keys.error());
   AccessTable::SpentToken use = use_of(*admission.tokens.find(admission.token_id));
   use.node_id = admission.machine.name;
   use.epoch = parts_.access_table()->node_epoch(use.node_id);
+  const CallRight right =
+      admission.tokens.find(admission.token_id)->terms.forbids_calls ? CallRight::no_calls : CallRight::calls;
   const Result<std::string> certificate =
       certificate_for({parts_.cluster_id, admission.is_coordinator ? "coordinator" : "worker", use.node_id},
-                      request, from, use.epoch);
+                      request, from, use.epoch, right);
   if (!certificate) return fail(certificate.error());
   // The name first: if the token cannot be saved, the same machine may try again with it.
   if (auto enrolled =
@@ -403,7 +434,7 @@ Result<Value> Enrolment::admit(Admission admission, const Value& request, const 
     return fail(std::move(enrolled.error()));
   if (auto saved = save_use(std::move(admission.tokens)); !saved)
     return fail(partly_done(saved.error(), "this machine has not joined; the join token is still valid"));
-  Endpoint address = from.unmapped();
+  Endpoint address = from.address.unmapped();
   address.port =
       static_cast<std::uint16_t>(read_number(request, "port", usual_coordinator_port, max_port).value_or(0));
   if (auto spent =
@@ -426,14 +457,15 @@ Result<Value> Enrolment::admit(Admission admission, const Value& request, const 
   return response;
 }
 
-void Enrolment::renew(const Caller& node, std::string_view serial, const Value& request, const Endpoint& from,
-                      Done done) {
+void Enrolment::renew(const Caller& node, std::string_view serial, const Value& request,
+                      const RequestOrigin& from, Done done) {
   Result<HostClaim> claim = HostClaim::read(request);
   if (!claim) return done(fail(std::move(claim.error())));
   // After a restore, the node may belong to an epoch that this coordinator has yet to learn of.
   const std::uint64_t known = parts_.access_table()->node_epoch(node.subject);
   const std::uint64_t epoch = known != 0 ? known : epoch_of_serial(serial).value_or(0);
-  Granted issue = [this, id = node.subject, request, from, known, epoch,
+  const CallRight right = forbids_calls(serial) ? CallRight::no_calls : CallRight::calls;
+  Granted issue = [this, id = node.subject, request, from, known, epoch, right,
                    done = std::move(done)](HostGrant hosts) mutable {
     // The node may have been removed while its names were checked, or by a writer that has replaced this one.
     if (auto current = parts_.store != nullptr ? parts_.store->confirm_writer() : Result<void>(); !current)
@@ -441,14 +473,14 @@ void Enrolment::renew(const Caller& node, std::string_view serial, const Value& 
     if (parts_.access_table()->node_epoch(id) != known)
       return done(fail(Errc::forbidden, id + " was removed from the cluster"));
     // A coordinator has the CA and renews its certificate itself, so this is a worker.
-    const Result<std::string> certificate =
-        certificate_for({parts_.cluster_id, "worker", id}, request, from, epoch, std::move(hosts.granted));
+    const Result<std::string> certificate = certificate_for({parts_.cluster_id, "worker", id}, request, from,
+                                                            epoch, right, std::move(hosts.granted));
     if (!certificate) return done(fail(certificate.error()));
     done(Value{
         {"certificate", *certificate}, {"ca_certificate", ca_.certificate()}, {"refused", hosts.refused}});
   };
-  if (!check_hosts_) return issue({});
-  check_hosts_(node.subject, *std::move(claim), from, std::move(issue));
+  if (!check_hosts_ || from.is_relayed) return issue({});
+  check_hosts_(node.subject, *std::move(claim), from.address, std::move(issue));
 }
 
 Result<Secret> Enrolment::issue_claim(const std::string& user, std::chrono::seconds lifetime,

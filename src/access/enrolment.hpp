@@ -29,6 +29,14 @@
 
 namespace p2p {
 
+/// Where a machine's request has come from.
+struct RequestOrigin {
+  RequestOrigin(const Endpoint& at, bool through_hub = false) : address(at), is_relayed(through_hub) {}
+
+  Endpoint address;
+  bool is_relayed;  ///< the address is only what a hub says, so no certificate may name it
+};
+
 class Enrolment {
  public:
   using Done = NodeDone;
@@ -54,11 +62,13 @@ class Enrolment {
     std::function<Result<void>(const AccessTable::SpentToken& use, const Endpoint& address)> add_coordinator =
         {};
     ControlStore* store = nullptr;
+    std::function<ClusterViewPtr()> members = {};
   };
   /// unavailable when the register cannot be read.
   [[nodiscard]] static Result<Enrolment> open(ClusterCa ca, Parts parts);
 
-  /// Creates a join token. `parameters`: "uses", "ttl_seconds", "ephemeral", "replace", "labels", "coordinator". It ends when the token of `by` is
+  /// Creates a join token. `parameters`: "uses", "ttl_seconds", "ephemeral", "replace", "labels", "coordinator", "dial_out",
+  /// "no_calls". It ends when the token of `by` is
   /// revoked.
   [[nodiscard]] Result<Value> issue_join_token(const Value& parameters, const Caller& by);
   /// The join tokens, without their secrets.
@@ -68,9 +78,9 @@ class Enrolment {
   /// Exchanges a join token for a certificate and the keys of the cluster. `from`: the machine's address.
   /// `worker`: the id in its certificate if it is a member already, which lets it keep its name when it becomes a coordinator.
   /// May call `done` inside.
-  void join(const Value& request, const Endpoint& from, Done done, std::string worker = {});
+  void join(const Value& request, const RequestOrigin& from, Done done, std::string worker = {});
   /// The next certificate of a node that has sent its current one, with this `serial` number. May call `done` inside.
-  void renew(const Caller& node, std::string_view serial, const Value& request, const Endpoint& from,
+  void renew(const Caller& node, std::string_view serial, const Value& request, const RequestOrigin& from,
              Done done);
 
   using Granted = std::move_only_function<void(HostGrant)>;
@@ -131,13 +141,15 @@ class Enrolment {
   /// The register, with what the access table knows of this token.
   [[nodiscard]] EnrolmentRegister tokens_for(std::string_view id) const;
   [[nodiscard]] Result<JoinTerms> read_terms(const Value& parameters, std::int64_t uses) const;
-  void join_now(const Value& request, const Endpoint& from, const std::string& worker, Done done);
-  [[nodiscard]] Result<Admission> check_join(const Value& request, const Endpoint& from,
+  [[nodiscard]] Result<void> check_dial_out(const JoinTerms& terms) const;
+  void join_now(const Value& request, const RequestOrigin& from, const std::string& worker, Done done);
+  [[nodiscard]] Result<Admission> check_join(const Value& request, const RequestOrigin& from,
                                              const std::string& worker) const;
   [[nodiscard]] Result<void> check_role(const Value& request, const JoinTerms& terms) const;
-  [[nodiscard]] Result<Value> admit(Admission admission, const Value& request, const Endpoint& from);
+  [[nodiscard]] Result<Value> admit(Admission admission, const Value& request, const RequestOrigin& from);
   [[nodiscard]] Result<std::string> certificate_for(const CertificateIdentity& node, const Value& request,
-                                                    const Endpoint& from, std::uint64_t epoch,
+                                                    const RequestOrigin& from, std::uint64_t epoch,
+                                                    CallRight right = CallRight::calls,
                                                     std::vector<std::string> hosts = {}) const;
 
   CheckHosts check_hosts_;

@@ -33,6 +33,9 @@ void run_enrolment(Enrolment* enrolment, ApiContext& api, const Request& request
   AuditEvent event = make_audit_event(request, action, std::move(object));
   if (const Value& labels = (*body)["labels"]; request.caller != nullptr && !labels.is_null())
     event.params = Value{{"labels", labels}};
+  for (const char* term : {"dial_out", "no_calls"})
+    if (request.caller != nullptr && (*body)[term] == Value(true))
+      event.params = (event.params.is_null() ? Value::object() : event.params).set(term, true);
   if ((*body)["coordinator"] == Value(true) || (*body)["role"] == Value("coordinator")) {
     if (event.params.is_null()) event.params = Value::object();
     event.params.set("coordinator", true);
@@ -54,7 +57,8 @@ void join(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExc
       worker = (*member)->subject;
   run_enrolment(enrolment, api, request, exchange, "node.join", {},
                 [&worker](Enrolment& at, const Request& joining, const Value& body, NodeDone done) {
-                  at.join(body, *joining.http.client, std::move(done), worker);
+                  at.join(body, {*joining.http.client, joining.http.relayed != Relayed::no}, std::move(done),
+                          worker);
                 });
 }
 
@@ -63,7 +67,7 @@ void renew(NodeContext& node, Enrolment& enrolment, const PeerCall& call, NodeDo
   AuditEvent event = call.event;
   event.action = "certificate.renew";
   event.object = call.from.subject;
-  enrolment.renew(call.from, call.serial, call.body, call.address,
+  enrolment.renew(call.from, call.serial, call.body, {call.address, call.is_relayed},
                   [&node, event = std::move(event), reply = std::move(reply)](Result<Value> done) mutable {
                     node.audit.record_outcome(event, with_change_outcome(std::move(done)), std::move(reply));
                   });
@@ -109,7 +113,7 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
   // clang-format off
   node.add_routes({
       {.verb = "POST", .pattern = "/auth/join", .handler = bound(&join, enrolment),
-       .policy = policies::credential, .needs_writer = true,
+       .policy = policies::with_guests(policies::credential), .needs_writer = true,
        .doc = {.id = "joinCluster", .tag = "Access", .summary = "Join the cluster with a join token",
                .description = "`p2p_admin worker --join-token TOKEN` sends this request.",
                .body = R"({"type": "object"})", .response = R"({"type": "object"})",
@@ -123,6 +127,7 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                  "required": ["id", "uses_left", "expires"], "properties": {"id": {"type": "string"},
                  "purpose": {"type": "string"}, "uses_left": {"type": "integer"},
                  "expires": {"type": "string", "format": "date-time"}, "ephemeral": {"type": "boolean"},
+                 "dial_out": {"type": "boolean"}, "no_calls": {"type": "boolean"},
                  "coordinator": {"type": "boolean"}, "replace": {"type": "string"}, "labels": {"type": "object"}}}}}})",
                .errors = {Errc::unavailable}}},
       {.verb = "POST", .pattern = "/admin/join-tokens", .handler = bound(&issue_join_token, enrolment),
@@ -136,12 +141,16 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                  "description": "The labels of the machines that join with it."},
                  "coordinator": {"type": "boolean", "default": false, "description":
                  "The machine becomes a coordinator and gets the key of the CA. The default lifetime is then 600 s."},
+                 "dial_out": {"type": "boolean", "default": false, "description": "It may be used through a hub."},
+                 "no_calls": {"type": "boolean", "default": false,
+                 "description": "With dial_out: the machines may call no other node."},
                  "replace": {"type": "string",
                  "description": "The name of the machine that the joining one replaces."}}})",
                .example = R"({"uses": 40, "ttl_seconds": 86400})",
                .response = R"({"type": "object", "required": ["token", "id", "uses", "expires_in"],
                  "properties": {"token": {"type": "string"}, "id": {"type": "string"},
                  "uses": {"type": "integer"}, "expires_in": {"type": "integer"}, "coordinator": {"type": "boolean"},
+                 "dial_out": {"type": "boolean"}, "no_calls": {"type": "boolean"},
                  "ephemeral": {"type": "boolean"}, "replace": {"type": "string"}, "labels": {"type": "object"}}})",
                .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::unavailable,
                           Errc::audit_unavailable}}},

@@ -23,6 +23,8 @@ gossip::Tags lasting_tags(const ClusterMember& member) {
   gossip::Tags tags = member.operator_tags();
   for (const char* key : {"inst", "proto_level", "role", "svc", "ver"})
     if (const std::string_view value = member.tag(key); !value.empty()) tags[key] = value;
+  for (const auto& [key, value] : member.tags)
+    if (key.starts_with('@')) tags[key] = value;
   return tags;
 }
 
@@ -76,7 +78,13 @@ const Machine* Inventory::find(std::string_view name) const {
 ClusterView Inventory::complete(const ClusterView& view, Instant now, WallTime wall) const {
   std::vector<ClusterMember> members = view.members();
   for (ClusterMember& member : members)
-    if (const Machine* machine = find(member.id)) add_known_facts(member, *machine);
+    if (const Machine* machine = find(member.id)) {
+      // Gossip remembers for a day what it was before it began to dial out.
+      if (!member.is_living() && !member.dials_out() && machine->tags.contains(dial_out_tag) &&
+          machine->is_expected())
+        member = absent_member(*machine, now, wall);
+      add_known_facts(member, *machine);
+    }
   for (const auto& [name, machine] : machines_)
     if (machine.is_expected() && view.find(name) == nullptr)
       members.push_back(absent_member(machine, now, wall));

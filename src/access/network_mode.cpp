@@ -89,6 +89,9 @@ Result<bool> choose_mode(const Config& config, const StateDir& state, const Cloc
   if (!network) return fail(network.error());
   const Result<Endpoint> address = Endpoint::parse(config.address, 0);
   if (!address) return fail(address.error());
+  if (!*network && config.dials_out())
+    return fail(Errc::invalid_params, "--hub: this machine has not joined a cluster; add --join-token TOKEN",
+                Value{{"hint", "create the token on the coordinator: p2p_admin token join --dial-out"}});
   if (!*network && address->is_loopback()) {
     if (auto local = check_local_coordinators(config); !local) return fail(std::move(local.error()));
     return false;

@@ -38,6 +38,7 @@ class NodeTls {
                                             const std::vector<std::string>& hosts, WallTime now);
 
   [[nodiscard]] const TlsServerPtr& server() const noexcept { return server_; }
+  [[nodiscard]] const TlsClientPtr& client() const noexcept { return client_; }
   /// For a connection to the node `node_id` at `endpoint`, or to any; `role`: "coordinator", or empty for any.
   [[nodiscard]] ServerAddress address_of(const Endpoint& endpoint, const std::string& node_id,
                                          const std::string& role = {}) const;

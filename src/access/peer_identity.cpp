@@ -44,6 +44,11 @@ Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, const RoutePolicy&
                         " is a worker, and only a coordinator can control other nodes; send the command to "
                         "the coordinator, or to the node itself (--coord)";
   }
+  if (forbids_calls(peer.serial)) {
+    caller->scopes = {{"none"}};  // an empty list would allow everything
+    caller->role_hint =
+        identity->node_id + " has joined with --no-calls, so it may not read from other nodes";
+  }
   if (accepts_returning) return caller;
   if (auto admitted = check_member(*caller); !admitted) return fail(std::move(admitted.error()));
   return caller;
@@ -78,12 +83,14 @@ ServerAddress PeerIdentity::address_of(const ClusterMember& member) const {
     if (!is_removed(id, peer)) return Result<void>();
     return Result<void>(fail(Errc::forbidden, id + " was removed from the cluster"));
   };
+  if (route_) route_(member, address);
   return address;
 }
 
 Role PeerIdentity::role_limit(const StreamSocket& connection) const {
   const TlsPeer* const peer = connection.tls_peer();
   if (peer == nullptr || tls_ == nullptr) return Role::admin;
+  if (forbids_calls(peer->serial)) return Role::none;
   const Result<CertificateIdentity> identity = tls_->identify(*peer);
   return identity && identity->role == "coordinator" ? Role::admin : Role::operator_;
 }

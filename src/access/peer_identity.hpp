@@ -32,7 +32,11 @@ class PeerIdentity {
   [[nodiscard]] Result<CallerPtr> identify(const TlsPeer& peer, const RoutePolicy& policy) const;
   /// How to reach a member, which must not have been removed.
   [[nodiscard]] ServerAddress address_of(const ClusterMember& member) const;
-  /// The highest role of the users for whom the node at the other end may call: for a worker, operator.
+  /// Lets `address_of` lead through hubs.
+  void use_route(std::function<void(const ClusterMember&, ServerAddress&)> route) {
+    route_ = std::move(route);
+  }
+  /// The highest role of the users for whom the node at the other end may call: for a worker operator, or none.
   [[nodiscard]] Role role_limit(const StreamSocket& connection) const;
 
   // In local mode.
@@ -60,6 +64,7 @@ class PeerIdentity {
   Authenticator& authenticator_;
   const NodeTls* const tls_;
   const AccessStore* const store_;
+  std::function<void(const ClusterMember&, ServerAddress&)> route_;
   UsedTokens used_tokens_{Authenticator::peer_token_memory};
   std::set<std::string, std::less<>> other_secrets_;  // nodes that were reported, by their tag `inst`
 };

@@ -114,6 +114,7 @@ void add_revocations(AccessTable& table, const AccessTable& other) {
   add_missing(table.spent_tokens, other.spent_tokens);
   if (other.roster.is_newer_than(table.roster)) table.roster = other.roster;
   if (other.authority.serial > table.authority.serial) table.authority = other.authority;
+  if (other.hub_list.serial > table.hub_list.serial) table.hub_list = other.hub_list;
 }
 
 /// Adds the keys of the same user in another table, up to the limit.

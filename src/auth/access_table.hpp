@@ -146,6 +146,21 @@ struct AccessTable {
     [[nodiscard]] bool is_rotating() const noexcept { return rotating_since != 0; }
   };
 
+  /// A node that relays connections for the nodes that dial out.
+  struct Hub {
+    std::string node_id;
+    std::string address;     ///< HOST:PORT, as those nodes reach it
+    std::uint16_t port = 0;  ///< where it listens
+    bool admits_users = false;
+    std::uint64_t epoch = 0;  ///< as for a coordinator
+    bool operator==(const Hub&) const = default;
+  };
+  struct HubList {
+    static constexpr std::size_t max_members = 3;  ///< every node has a tunnel to each
+    std::uint64_t serial = 0;                      ///< counts all changes
+    std::vector<Hub> members{};
+  };
+
   std::uint64_t version = 0;
   std::vector<Writer> history{};  ///< empty: an earlier release wrote all versions
   std::vector<User> users{};
@@ -160,6 +175,15 @@ struct AccessTable {
   std::vector<std::string> removed_rules{};
   Roster roster{};
   Authority authority{};
+  HubList hub_list{};
+
+  /// The members of `hub_list` that have not been removed from the cluster.
+  [[nodiscard]] std::vector<Hub> hubs() const;
+  [[nodiscard]] std::optional<Hub> find_hub(std::string_view node_id) const;
+  /// Adds or changes a hub; conflict when there are too many, or another one has its address.
+  [[nodiscard]] Result<void> set_hub(Hub hub);
+  /// not_found.
+  [[nodiscard]] Result<void> remove_hub(std::string_view node_id);
 
   /// The members of the roster that have not been removed.
   [[nodiscard]] std::vector<Coordinator> coordinators() const;

@@ -223,6 +223,30 @@ AccessTable::Roster read_roster(Reader& reader, const Value& roster) {
           std::move(group), roster["group_active"] == Value(true)};
 }
 
+Value hubs_value(const AccessTable::HubList& hubs) {
+  const auto row = [](const AccessTable::Hub& hub) {
+    return Value{{"node_id", hub.node_id},
+                 {"address", hub.address},
+                 {"port", hub.port},
+                 {"users", hub.admits_users},
+                 {"epoch", count_value(hub.epoch)}};
+  };
+  return {{"serial", count_value(hubs.serial)}, {"members", list_of(hubs.members, row)}};
+}
+
+AccessTable::HubList read_hubs(Reader& reader, const Value& hubs) {
+  constexpr std::size_t max_listed = 16;  // leaves room for later releases
+  const auto read = [&](const Value& row) {
+    const std::uint64_t port = reader.count(row["port"]);
+    reader.expect(port <= UINT16_MAX);
+    return AccessTable::Hub{reader.text(row, "node_id"), reader.text(row, "address"),
+                            static_cast<std::uint16_t>(port), row["users"] == Value(true),
+                            reader.count(row["epoch"])};
+  };
+  return {reader.count(hubs["serial"]),
+          reader.optional_list<AccessTable::Hub>(hubs, "members", max_listed, read)};
+}
+
 User read_user(Reader& reader, const Value& row) {
   User user;
   user.name = reader.text(row, "name");
@@ -286,6 +310,7 @@ Secret AccessTable::serialise() const {
                  {"gossip_keys", list_of(gossip_keys, encoded)}};
   if (!roster.members.empty()) document.set("coordinators", roster_value(roster));
   if (authority.serial != 0) document.set("authority", authority_value(authority));
+  if (hub_list.serial != 0) document.set("hubs", hubs_value(hub_list));
   return Secret(json::dump(document));
 }
 
@@ -325,6 +350,7 @@ Result<AccessTable> AccessTable::parse(std::string_view json) {
   read_history(reader, *document, table);
   table.roster = read_roster(reader, (*document)["coordinators"]);
   table.authority = read_authority(reader, (*document)["authority"]);
+  table.hub_list = read_hubs(reader, (*document)["hubs"]);
   table.token_keys = reader.list<VerificationKey>(*document, "token_keys", 8, [&](const Value& row) {
     return VerificationKey{reader.key(row["key"]), reader.optional_time(row, "until")};
   });

@@ -35,6 +35,8 @@ struct RoutePolicy {
   bool runs_commands = false;
   /// A user with a rule for one of these reaches the handler with any role. The handler must then ask Rights.
   Actions rules = 0;
+  /// Also for clients that a hub has passed on without knowing them: what a machine needs to join, or to return.
+  bool admits_guests = false;
 };
 
 /// The policies that several routes share.
@@ -43,6 +45,10 @@ namespace policies {
 inline constexpr RoutePolicy everyone{.access = Access::open, .min_role = Role::none, .allows_nodes = true};
 inline constexpr RoutePolicy credential{
     .access = Access::credential, .min_role = Role::none, .allows_nodes = true};
+[[nodiscard]] constexpr RoutePolicy with_guests(RoutePolicy policy) {
+  policy.admits_guests = true;
+  return policy;
+}
 inline constexpr RoutePolicy read_cluster{
     .min_role = Role::viewer, .allows_nodes = true, .scope = "read:cluster"};
 inline constexpr RoutePolicy read_logs{.min_role = Role::operator_, .scope = "read:cluster"};

@@ -8,6 +8,7 @@
 #include "client/line_buffer.hpp"
 #include "client/query_builder.hpp"
 #include "client/response_error.hpp"
+#include "net/dial_host.hpp"
 #include "net/host_port.hpp"
 #include "net/server_clock.hpp"
 
@@ -373,9 +374,12 @@ Result<std::unique_ptr<P2PClient>> P2PClient::make(Loop& loop, Settings settings
   if (!place) return fail(place.error());
   if (place->host == "localhost")
     place->host = "127.0.0.1";  // nodes listen there, even if localhost resolves to ::1 first
-  const Result<Endpoint> at = resolve(*place);
+  const std::optional<ProxyRules>& hub = settings.through_hub;
+  const Result<Endpoint> at = hub ? Endpoint() : resolve(*place);
   if (!at) return fail(at.error());
-  ServerAddress server(*at, settings.tls);
+  ServerAddress server = hub ? dial_host(*place, hub->proxy_for(*place)) : ServerAddress(*at);
+  if (hub) server.hello.protocol = node_protocol;
+  server.tls = settings.tls;
   server.check_server = settings.check_server;
   return std::unique_ptr<P2PClient>(new P2PClient(std::make_unique<Impl>(loop, std::move(settings), server)));
 }

@@ -28,6 +28,7 @@
 #include "base/secret.hpp"
 #include "client/open_channel.hpp"
 #include "net/http_client_connection.hpp"
+#include "net/http_proxy.hpp"
 
 namespace p2p {
 
@@ -66,6 +67,8 @@ class P2PClient {
     /// HOST:PORT, or unix:PATH for the node's socket in its state directory. Shown in errors.
     std::string address = "127.0.0.1:8001";
     TlsClientPtr tls{};  ///< null: HTTP without TLS
+    /// With TLS: `address` is that of a hub, which is dialled by name, through this proxy if there is one.
+    std::optional<ProxyRules> through_hub{};
     /// With TLS: whether it is the right server; called before anything is sent.
     std::function<Result<void>(const TlsPeer&)> check_server{};
     Secret token{};  ///< empty: requested from the node

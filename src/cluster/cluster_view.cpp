@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <utility>
 
 namespace p2p {
@@ -24,7 +25,14 @@ std::string_view status_name(MemberStatus status) noexcept {
   return "";
 }
 
-bool is_reserved_tag(std::string_view key) noexcept { return std::ranges::binary_search(reserved, key); }
+bool is_reserved_tag(std::string_view key) noexcept {
+  return key.starts_with('@') || std::ranges::binary_search(reserved, key);
+}
+
+bool started_before(std::string_view instance, std::string_view other) {
+  const std::string_view own = instance.substr(0, instance.find('-')), its = other.substr(0, other.find('-'));
+  return own.size() != its.size() ? own.size() < its.size() : own < its;  // base 36 numbers
+}
 
 gossip::Tags with_node_tags(gossip::Tags tags, std::string_view degraded_reasons, bool draining) {
   if (!degraded_reasons.empty()) tags["deg"] = degraded_reasons;
@@ -42,6 +50,14 @@ std::string_view ClusterMember::tag(std::string_view key) const {
   return found == tags.end() ? std::string_view{} : found->second;
 }
 
+bool ClusterMember::knows_hubs() const {
+  constexpr int first_level = 8;
+  const std::string_view text = tag("proto_level");
+  int level = 0;
+  std::from_chars(text.data(), text.data() + text.size(), level);
+  return level >= first_level;
+}
+
 gossip::Tags ClusterMember::operator_tags() const {
   gossip::Tags user_tags = tags;
   std::erase_if(user_tags, [](const auto& tag) { return is_reserved_tag(tag.first); });
@@ -55,6 +71,7 @@ ClusterView::ClusterView(std::vector<ClusterMember> members) : members_(std::mov
 ClusterView ClusterView::with_members(std::vector<ClusterMember> members) const {
   ClusterView view(std::move(members));
   view.detached = detached;
+  view.is_withdrawn = is_withdrawn;
   view.joined = joined;
   view.join_status = join_status;
   view.is_joining = is_joining;

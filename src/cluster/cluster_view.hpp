@@ -22,6 +22,9 @@ enum class MemberStatus : std::uint8_t { alive, suspected, dead, left };
 /// "alive", "suspected", "dead", "left", as in the HTTP API.
 [[nodiscard]] std::string_view status_name(MemberStatus status) noexcept;
 
+/// Tags of nodes that dial out. Operators cannot write an "@", so no tag of theirs is displaced.
+inline constexpr std::string_view dial_out_tag = "@dial_out", roaming_tag = "@roaming", site_tag = "@site";
+
 struct ClusterMember {
   std::string id;
   Endpoint endpoint;
@@ -34,6 +37,7 @@ struct ClusterMember {
   /// suspicion here.
   Instant last_seen;
   bool is_self = false;
+  std::vector<std::string> via{};  ///< of a node that dials out: the hubs that connect it with this one
 
   // From the inventory (access/inventory.hpp); gossip does not know them.
   std::string hostname;       ///< empty: unknown
@@ -48,6 +52,13 @@ struct ClusterMember {
   [[nodiscard]] bool is_missing() const { return !is_living() && in_inventory(); }
   [[nodiscard]] std::string_view tag(std::string_view key) const;
   [[nodiscard]] std::string_view role() const { return tag("role"); }
+  /// Whether it is reached through hubs, and takes no part in gossip.
+  [[nodiscard]] bool dials_out() const { return tags.contains(dial_out_tag); }
+  /// Whether its release can reach nodes that dial out, and be a hub.
+  [[nodiscard]] bool knows_hubs() const;
+  /// Whether it is normal for it to be away.
+  [[nodiscard]] bool is_roaming() const { return tags.contains(roaming_tag); }
+  [[nodiscard]] std::string_view site() const { return tag(site_tag); }
   /// Alive, or suspected and not refuted yet.
   [[nodiscard]] bool is_living() const noexcept {
     return status == MemberStatus::alive || status == MemberStatus::suspected;
@@ -74,6 +85,7 @@ class ClusterView {
   [[nodiscard]] ClusterView with_members(std::vector<ClusterMember> members) const;
 
   bool detached = false;           ///< this node cannot reach most of the cluster
+  bool is_withdrawn = false;       ///< no node can connect to this one, so it lets them consider it dead
   bool joined = false;             ///< a member has accepted this node, or it has no seeds
   std::string join_status;         ///< why it has not joined
   bool is_joining = false;         ///< it still looks for members: seeds, or those known before the last stop
@@ -83,6 +95,9 @@ class ClusterView {
   std::vector<ClusterMember> members_;
 };
 using ClusterViewPtr = std::shared_ptr<const ClusterView>;
+
+/// Whether the node with the tag `inst` started before the other one.
+[[nodiscard]] bool started_before(std::string_view instance, std::string_view other);
 
 /// Whether the node itself sets the tag `key`: operators may not set it.
 [[nodiscard]] bool is_reserved_tag(std::string_view key) noexcept;

@@ -90,6 +90,10 @@ void GossipDriver::set_degraded_reasons(std::string reasons) {
   });
 }
 
+void GossipDriver::withdraw() {
+  impl_->post([](GossipLoop& gossip) { gossip.set_withdrawn(true); });
+}
+
 void GossipDriver::probe_soon(std::string node) {
   impl_->post([node = std::move(node)](GossipLoop& gossip) { gossip.probe_soon(node); });
 }

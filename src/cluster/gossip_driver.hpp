@@ -99,6 +99,9 @@ class GossipDriver {
   void set_keys(std::vector<Secret> keys);
   /// Sets the tag `deg`, sent a second after the last change of tags at the earliest; empty: healthy.
   void set_degraded_reasons(std::string reasons);
+  /// For a node that the others cannot reach: stops telling them that it is alive, so that they declare it dead once
+  /// instead of again and again. That ends when one of them connects to it, or its address changes.
+  void withdraw();
   /// Probes a node soon, since a connection to it broke.
   void probe_soon(std::string node);
   /// Makes all nodes forget a dead member. node_not_found; conflict when it is alive. `done` runs on the main

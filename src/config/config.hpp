@@ -47,7 +47,17 @@ struct GossipTiming {
   std::chrono::milliseconds reap_after{24 * 3'600'000};
 };
 
+/// Settings of a worker that accepts no connections, and dials a hub instead.
+struct DialOutConfig {
+  std::vector<std::string> hubs;  ///< empty: the node takes part in gossip
+  std::string proxy;              ///< empty: that of HTTPS_PROXY; "none": none
+  bool is_roaming = false;
+  std::string site;
+};
+
 struct Config {
+  [[nodiscard]] bool dials_out() const { return role == "worker" && !dial_out.hubs.empty(); }
+
   std::string role = "coordinator";   ///< or "worker"; chosen by the command, not by a key
   std::string address = "127.0.0.1";  ///< loopback only in this version
   /// none: 8001, for a worker the first free port from 8002 to 8101; 0: any
@@ -61,6 +71,7 @@ struct Config {
   std::vector<std::string> coordinators{"127.0.0.1:8001"};  ///< addresses that a worker joins
   std::chrono::milliseconds join_timeout{0};                ///< 0: no limit
 
+  DialOutConfig dial_out;
   GossipTiming gossip;
 
   std::string services_dir = "./services";

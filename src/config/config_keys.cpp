@@ -7,6 +7,7 @@
 
 #include "config/config_rows.hpp"
 #include "config/config_values.hpp"
+#include "config/dial_out.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {
@@ -69,6 +70,17 @@ constexpr ConfigKey redis_url() {
     Result<void> read = text<AT(cache.redis_url)>({}, {}, {}).read(self, config, value);
     if (read || !value.is_string()) return read;
     return fail(Errc::invalid_params, read.error().message() + ": " + redis_url_mistake(value.as_string()));
+  };
+  key.secret = true;
+  return key;
+}
+
+constexpr ConfigKey join_proxy() {
+  ConfigKey key =
+      text<AT(dial_out.proxy)>("join.proxy", &is_proxy_setting, "http://[user:password@]host:port, or none");
+  key.get = [](const Config& config) {
+    const Result<HttpProxy> proxy = HttpProxy::parse(config.dial_out.proxy);
+    return !proxy ? Value() : Value(proxy->credentials.empty() ? config.dial_out.proxy : proxy->text());
   };
   key.secret = true;
   return key;
@@ -155,6 +167,20 @@ constexpr std::array keys = std::to_array<ConfigKey>({
     with_effect(
         duration<AT(join_timeout)>("join.timeout", 0s, 24h),
         "the worker exits with status 3 if no coordinator responds within this time; 0 means no limit"),
+    with_effect(
+        list<AT(dial_out.hubs)>("join.hubs", &is_hub_address, "HOST:PORT"),
+        "the addresses of hubs, for a worker that accepts no connections; it then dials out and ignores "
+        "join.coordinators; one address is enough, since it learns the others"),
+    with_effect(join_proxy(), "the HTTP proxy through which a worker reaches its hubs",
+                "HTTPS_PROXY, with the exceptions in NO_PROXY"),
+    with_effect(boolean<AT(dial_out.is_roaming)>("join.roaming"),
+                "for a worker that dials out: it is often away, as a laptop is, so its absence is no problem "
+                "and fails no rollout"),
+    with_effect(
+        text<AT(dial_out.site)>("join.site", &is_site_name, "up to 63 characters (a-z, 0-9, '.', '_', '-')"),
+        "for a worker that dials out: machines of the same site connect to each other directly, also while "
+        "no hub is reachable",
+        "none"),
 
     with_effect(duration<AT(gossip.interval)>("gossip.interval", 5s, 300s),
                 "time between exchanges of the full cluster state with another node; a shorter time recovers "

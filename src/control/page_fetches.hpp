@@ -18,6 +18,7 @@ namespace p2p {
 
 inline constexpr PeerRoute page_route{.verb = "GET",
                                       .pattern = "/peer/pages/{name}/{path...}",
+                                      .scope = "read:cluster",
                                       .content_type = "application/octet-stream",
                                       .max_response = max_page_file};
 

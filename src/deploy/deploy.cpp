@@ -1,5 +1,9 @@
 #include "deploy/deploy.hpp"
 
+#include <algorithm>
+#include <map>
+#include <ranges>
+
 #include "deploy/package_versions.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/service_actions.hpp"
@@ -70,12 +74,23 @@ void check_service_health(NodeContext& node, const std::string& name, ServiceKee
       [done = std::move(done)](const Result<Value>& health) mutable { done(judge_health(health)); });
 }
 
+/// Lower is a better source of packages. A node that dials out is the last resort, since its upload is often slow.
+int distance_of(const ClusterMember* member, const Config& own) {
+  if (member == nullptr || member->is_roaming()) return 4;
+  if (member->dials_out()) return !member->site().empty() && member->site() == own.dial_out.site ? 0 : 3;
+  return own.dials_out() && member->role() != "coordinator" ? 2 : 1;
+}
+
 PackageFetches::Network package_sources(NodeContext& node) {
   PackageFetches::Network network;
   network.nodes = [&node] {  // in any order, so that the nodes of a rollout do not all read from the same one
     std::vector<std::string> nodes = node.peers.live_others();
     for (std::size_t left = nodes.size(); left > 1; --left)
       std::swap(nodes[left - 1], nodes[node.random.next() % left]);
+    const ClusterViewPtr view = node.peers.members();
+    std::multimap<int, std::string> nearest;
+    for (const std::string& id : nodes) nearest.emplace(distance_of(view->find(id), node.config), id);
+    std::ranges::copy(nearest | std::views::values, nodes.begin());
     return nodes;
   };
   network.read = [&node](const std::string& from, const std::string& hash, std::uint64_t offset,

@@ -114,7 +114,8 @@ std::vector<RolloutNode> steps_for(const Chosen& chosen, const std::string& serv
   std::vector<NodeToPlan> nodes;
   for (const FleetNode* node : chosen) {
     const ServiceReport* const report = node->report(service);
-    nodes.push_back({node->id, node->folder, report == nullptr ? "" : report->package, node->is_off});
+    nodes.push_back({node->id, node->folder, report == nullptr ? "" : report->package, node->is_off,
+                     node->row["roaming"] == Value(true)});
   }
   return plan_steps(nodes, batch);
 }

@@ -303,6 +303,16 @@ bool Deployments::save(const Store::Edit& edit) {
 }
 
 NodeProgress Deployments::progress_of(const std::string& node, const std::string& service) const {
+  NodeProgress progress = reported_progress(node, service);
+  const ClusterViewPtr machines = node_.peers.machines();
+  const ClusterMember* const machine = machines->find(node);
+  progress.is_roaming = machine != nullptr && machine->is_roaming();
+  if (progress.is_roaming && machine->status != MemberStatus::alive)
+    progress.presence = NodeProgress::Presence::gone;
+  return progress;
+}
+
+NodeProgress Deployments::reported_progress(const std::string& node, const std::string& service) const {
   using Presence = NodeProgress::Presence;
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const member = view->find(node);

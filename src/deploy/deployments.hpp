@@ -80,6 +80,7 @@ class Deployments {
   void run_rollouts();
   void advance_rollouts();
   [[nodiscard]] NodeProgress progress_of(const std::string& node, const std::string& service) const;
+  [[nodiscard]] NodeProgress reported_progress(const std::string& node, const std::string& service) const;
   [[nodiscard]] std::vector<Value> neighbours_of(const ClusterMember& member) const;
 
   /// All machines with their last reports. `own` takes the place of this node's report about that service.

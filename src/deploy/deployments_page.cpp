@@ -40,7 +40,7 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
   const Value rows = node_.view.known_nodes();
   FleetNodes fleet;
   for (const Value& row : rows.as_array()) {
-    FleetNode node{.id = row["node_id"].as_string(), .row = row, .is_off = is_off(row)};
+    FleetNode node{.id = row["node_id"].as_string(), .row = row, .is_off = is_away(row)};
     const ClusterMember* const member = view->find(node.id);  // null: only the inventory knows it
     if (node.id == node_.facts.node_id) {
       node.folder = folder_;

@@ -11,15 +11,21 @@
 
 #include "deploy/deployment.hpp"
 #include "deploy/service_report.hpp"
+#include "fleet/broadcast.hpp"
 
 namespace p2p {
+
+/// Whether the node with this row of /cluster/nodes is off, or is a roaming one that has lost its hubs.
+[[nodiscard]] inline bool is_away(const Value& row) {
+  return is_off(row) || (row["roaming"] == Value(true) && row["status"] != Value("alive"));
+}
 
 struct FleetNode {
   std::string id;
   Value row{};                      ///< as in /cluster/nodes
   std::string folder{};             ///< identifies its services folder; empty: not known
   std::vector<Value> neighbours{};  ///< the rows of the other nodes with this folder
-  bool is_off = false;              ///< dead or left
+  bool is_off = false;              ///< see is_away
   bool is_unsuitable = false;       ///< its version of this program has no deployments
   std::string problem{};            ///< why it cannot store the current table of deployments
   std::map<std::string, ServiceReport, std::less<>> reports{};  ///< the last ones, by service

@@ -102,6 +102,12 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
   const auto age = now - since_;
   if (progress.presence == Presence::unsuitable)
     return end_node(node, Outcome::skipped, std::string(older_program));
+  const auto last = reported_.find(node.id);
+  const auto silence =
+      progress.has_report ? Instant::duration() : now - (last == reported_.end() ? since_ : last->second);
+  // The tunnel of a sleeping machine closes only after about `longest_silence`.
+  if (progress.is_roaming && (progress.presence == Presence::gone || silence > 2 * longest_silence))
+    return end_node(node, Outcome::skipped, std::string(not_reachable));
   if (progress.presence == Presence::gone) {
     if (reported_.contains(node.id))
       return end_node(node, Outcome::failed,
@@ -113,9 +119,7 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
         node, Outcome::skipped,
         "the node is not in the cluster's current list of nodes; it gets the new version when it reconnects");
   if (!progress.has_report) {
-    const auto last = reported_.find(node.id);
-    if (progress.presence == Presence::alive &&
-        now - (last == reported_.end() ? since_ : last->second) > longest_silence)
+    if (progress.presence == Presence::alive && !progress.is_roaming && silence > longest_silence)
       end_node(node, Outcome::failed,
                fmt::format("the node has not responded for {} s; see its log", longest_silence.count()));
     return;
@@ -162,12 +166,17 @@ bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Insta
   return true;
 }
 
-std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& nodes, const Amount& batch) {
+std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& chosen, const Amount& batch) {
+  std::vector<NodeToPlan> nodes;
+  for (const bool is_roaming : {false, true})
+    std::ranges::copy_if(chosen, std::back_inserter(nodes), std::bind_front(std::equal_to(), is_roaming),
+                         &NodeToPlan::is_roaming);
   const std::size_t size =
       batch.resolve(static_cast<std::size_t>(std::ranges::count(nodes, false, &NodeToPlan::is_off)), 1);
   std::vector<RolloutNode> planned;
   std::map<std::string, std::size_t> step_of_folder;
   std::size_t step = 1, in_step = 0;
+  bool is_first_roaming = false;
   for (const NodeToPlan& node : nodes) {
     if (node.is_off) continue;
     const auto known = node.folder.empty() ? step_of_folder.end() : step_of_folder.find(node.folder);
@@ -176,7 +185,9 @@ std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& nodes, const 
       if (known->second == step) ++in_step;
       continue;
     }
-    if (in_step >= size) {
+    const bool has_others_before = step == 1 && in_step > 0 && node.is_roaming && !is_first_roaming;
+    if (planned.empty()) is_first_roaming = node.is_roaming;
+    if (in_step >= size || has_others_before) {
       ++step;
       in_step = 0;
     }

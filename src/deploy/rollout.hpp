@@ -39,7 +39,8 @@ struct NodeProgress {
   Presence presence = Presence::unknown;
   bool has_report = false;  ///< a recent one
   ServiceReport report{};
-  std::string problem{};  ///< why it cannot store the current table of deployments
+  std::string problem{};    ///< why it cannot store the current table of deployments
+  bool is_roaming = false;  ///< it may vanish at any time, and that says nothing about the version
 };
 
 class RolloutWatch {
@@ -68,10 +69,12 @@ struct NodeToPlan {
   std::string folder{};  ///< nodes with the same one share a services folder, and get the version together
   std::string before{};
   bool is_off = false;
+  bool is_roaming = false;
 };
+/// Roaming nodes come after the others, and never share the first step with them: their silence would not be noticed.
 /// Nodes that are off take no place in a batch and cannot fail. They are put into the last step, so that one that returns
 /// early does not get an untested version.
-[[nodiscard]] std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& nodes, const Amount& batch);
+[[nodiscard]] std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& chosen, const Amount& batch);
 
 /// Begins a rollout of `next`, whose `nodes` are planned, in place of what `current` wants (null: nothing). `next` has the
 /// service, the package and how the rollout is to go; for a canary also the rollout's package.

@@ -51,6 +51,31 @@ struct Fleet {
   Instant now{1h};
 };
 
+TEST(Rollout, roaming_nodes_come_last_and_never_share_the_first_step_with_others) {
+  const auto steps = [](const std::vector<NodeToPlan>& nodes) {
+    std::string text;
+    for (const RolloutNode& node : plan_steps(nodes, {100, true}))
+      text += node.id + std::to_string(node.step);
+    return text;
+  };
+  const NodeToPlan first{.id = "a", .is_roaming = true}, second{.id = "b", .is_roaming = true};
+  EXPECT_EQ(steps({first, second, {.id = "c"}, {.id = "d"}}), "c1d1a2b2");
+  EXPECT_EQ(steps({first, second}), "a1b1");
+}
+
+TEST(Rollout, a_roaming_node_that_vanishes_or_falls_silent_is_skipped_and_fails_nothing) {
+  Fleet fleet({"a", "b", "c"}, {3, false});
+  for (const char* name : {"a", "b", "c"}) fleet.runs(name, "new", 0s);
+  EXPECT_FALSE(fleet.advance());
+  fleet.runs("a", "new", 10s);
+  fleet.nodes["b"] = {.presence = Presence::gone, .is_roaming = true};
+  fleet.nodes["c"] = {.presence = Presence::alive, .is_roaming = true};
+  EXPECT_FALSE(fleet.advance(45s));
+  EXPECT_TRUE(fleet.advance(30s));
+  EXPECT_EQ(fleet.rollout().status, RolloutStatus::done);
+  EXPECT_EQ(fleet.rollout().count(Outcome::skipped), 2U);
+}
+
 TEST(Rollout, goes_on_when_all_nodes_of_a_step_have_been_healthy_long_enough) {
   Fleet fleet({"a", "b", "c"}, {2, false});
   EXPECT_EQ(fleet.rollout().steps, 2U);
@@ -198,4 +223,5 @@ TEST(RolloutEnd, it_is_recorded_for_the_user_who_began_it) {
 }
 
 }  // namespace
+
 }  // namespace p2p

@@ -57,7 +57,11 @@ Error Leadership::not_leader() const {
     return error.with("hint",
                       "this worker cannot reach the coordinator; check with `p2p_admin nodes` that the "
                       "coordinator is running, then try again");
-  const std::string address = coordinator->endpoint.text();
+  const std::string address = hub_for_users_.value_or(coordinator->endpoint.text());
+  if (address.empty())
+    return error.with("hint",
+                      "this machine dials out; run the command on a machine that reaches " + coordinator->id +
+                          ", or let a hub admit users: p2p_admin hub add NODE --address HOST:PORT --users");
   return error.with("coordinator", address).with("hint", "send it to the coordinator: --coord " + address);
 }
 

@@ -8,6 +8,7 @@
 // Threads: the main loop.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,8 @@ class Leadership {
   /// On a coordinator, before other features are installed. `store` outlives all use of this.
   void use_store(ControlStore& store) noexcept { store_ = &store; }
   [[nodiscard]] ControlStore& store() const noexcept { return *store_; }
+  /// On a node that dials out: where users reach a coordinator, or empty if no hub admits them.
+  void use_hub_for_users(std::string address) { hub_for_users_ = std::move(address); }
   /// This node is a coordinator that the cluster has removed, although its own table does not say so.
   void resign() noexcept { has_resigned_ = true; }
   [[nodiscard]] bool has_resigned() const noexcept { return has_resigned_; }
@@ -66,6 +69,7 @@ class Leadership {
   ControlStore files_;
   ControlStore* store_ = &files_;
   std::vector<std::string> coordinators_, addresses_;
+  std::optional<std::string> hub_for_users_;
   bool has_resigned_ = false;
 };
 

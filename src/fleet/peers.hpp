@@ -36,7 +36,8 @@ namespace p2p {
 struct PeerRoute {
   std::string_view verb;
   std::string_view pattern;  ///< "/peer/traces/{trace_id}"
-  std::string_view scope{};  ///< in network mode, workers have only "read:cluster"
+  std::string_view
+      scope{};  ///< in network mode, workers have only "read:cluster", and those that may not call none
   /// Also accepts nodes that return after a long time: their certificate has expired, or gossip does not know them.
   bool accepts_returning = false;
   bool accepts_removed_coordinator = false;  ///< as in RoutePolicy
@@ -65,6 +66,7 @@ struct PeerCall {
   Endpoint address{};         ///< where the request came from
   std::string_view serial{};  ///< of the node's certificate; empty in local mode
   AuditEvent event{};         ///< for a record of this request; without action and object
+  bool is_relayed = false;    ///< it came through a hub, so `address` is only what the hub says
 };
 
 class Peers {

@@ -38,7 +38,8 @@ Jobs::Jobs(Parts parts, std::string node_id, std::string folder)
       folder_(std::move(folder)),
       files_(JobFiles::open(parts_.state, folder_)),
       calls_{parts_.loop, parts_.peers, [this](const std::string& node) { return known(node).is_up; },
-             [this](const std::string& node) { return known(node).protocol_level; }} {
+             [this](const std::string& node) { return known(node).protocol_level; },
+             [this](const std::string& node) { return known(node).dials_out; }} {
   const auto own_copy = [this](const std::string& id) {
     const JobRun* const run = find_run(id);
     return run == nullptr ? nullptr : &run->job();
@@ -393,10 +394,12 @@ void Jobs::remember_nodes(const Value& rows) {
   nodes_.clear();
   nodes_read_at_ = parts_.loop.clock().now();
   for (const Value& row : rows.as_array())
-    nodes_[text_in(row["node_id"])] = {.is_up = !is_off(row),
-                                       .off_status = is_off(row) ? text_in(row["status"]) : std::string(),
-                                       .protocol_level = protocol_level_of(row),
-                                       .address = text_in(row["address"])};
+    nodes_[text_in(row["node_id"])] = {
+        .is_up = !is_off(row),
+        .off_status = is_off(row) ? text_in(row["status"]) : std::string(),
+        .protocol_level = protocol_level_of(row),
+        .address = row["dial_out"] == Value(true) ? "" : text_in(row["address"]),
+        .dials_out = row["dial_out"] == Value(true)};
 }
 
 /// Many commands ask in the same moment, and each would cost the rows of all nodes.

@@ -102,7 +102,8 @@ class Jobs final : public system_service::NodeJobs {
     bool is_up = false;
     std::string off_status;  // "dead" or "left"; empty when it is up or unknown
     std::int64_t protocol_level = 1;
-    std::string address{};
+    std::string address{};  // empty if it dials out: other machines may have the same one
+    bool dials_out = false;
   };
 
   void order_for_reboot(std::vector<JobNode>& nodes);

@@ -278,6 +278,8 @@ void RemoteCommand::on_not_found(const Error& error) {
 std::chrono::milliseconds RemoteCommand::grace() const {
   const bool is_overdue = where_.timeout.count() > 0 && now() > first_start_ + where_.timeout;
   if (wants_stop_ || is_overdue) return short_grace;
+  if (calls_.dials_out(node_))
+    return std::max<std::chrono::milliseconds>(where_.time_to_return, grace_for_dial_out);
   if (where_.time_to_return.count() > 0) return where_.time_to_return;
   return calls_.is_up(node_) ? long_grace : short_grace;
 }

@@ -59,6 +59,7 @@ struct CommandCalls {
   /// Whether gossip knows the node as alive or suspected.
   std::function<bool(const std::string& node)> is_up;
   std::function<std::int64_t(const std::string& node)> protocol_level;
+  std::function<bool(const std::string& node)> dials_out = [](const std::string&) { return false; };
 };
 
 class RemoteCommand final : private RpcCall {
@@ -71,6 +72,8 @@ class RemoteCommand final : private RpcCall {
 
   /// For a command that outlives its node: enough for a restart, or for an upgrade by the command itself.
   static constexpr std::chrono::seconds grace_for_detached{120};
+  /// For a node that dials out, whose network often fails while the node and its command keep running.
+  static constexpr std::chrono::minutes grace_for_dial_out{10};
 
   struct Where {
     std::string job;

@@ -66,7 +66,7 @@ Result<BoundPort> listen_on(HttpServer& server, const Config& config, const Cloc
   if (config.port || config.role == "coordinator") return listen_with_retry(server, *address, clock, log);
   Endpoint next = *address;
   // On loopback the coordinator of the same machine has the first port.
-  for (next.port = address->is_loopback() ? first_worker_port : coordinator_port;
+  for (next.port = address->is_loopback() && !config.dials_out() ? first_worker_port : coordinator_port;
        next.port < last_worker_port; ++next.port)
     if (Result<BoundPort> bound = listen_once(server, next); !is_taken(bound)) return bound;
   return listen_once(server, next);

@@ -7,6 +7,7 @@
 #include "base/pool_job.hpp"
 #include "cluster/catalogue_document.hpp"
 #include "cluster/degraded_state.hpp"
+#include "config/dial_out.hpp"
 #include "config/gossip_timing.hpp"
 #include "model/protocol_level.hpp"
 #include "net/host_port.hpp"
@@ -47,7 +48,7 @@ Result<Endpoint> reachable_address(const std::vector<std::string>& coordinators,
 
 /// The nodes on other machines that this one looks for.
 std::vector<std::string> coordinators_of(const Config& config) {
-  return config.role == "worker" ? config.coordinators : std::vector<std::string>();
+  return config.role == "worker" && !config.dials_out() ? config.coordinators : std::vector<std::string>();
 }
 
 }  // namespace
@@ -94,11 +95,6 @@ std::string instance_tag(WallTime start, Random& random) {
   return base36(static_cast<std::uint64_t>(ms)) + '-' + chance;
 }
 
-bool started_before(std::string_view instance, std::string_view other) {
-  const std::string_view own = instance.substr(0, instance.find('-')), its = other.substr(0, other.find('-'));
-  return own.size() != its.size() ? own.size() < its.size() : own < its;  // base 36 numbers
-}
-
 Result<std::unique_ptr<NodeCluster>> NodeCluster::make(const Config& config, const NodeFacts& facts,
                                                        std::vector<Secret> keys,
                                                        std::vector<std::string> remembered,
@@ -108,7 +104,8 @@ Result<std::unique_ptr<NodeCluster>> NodeCluster::make(const Config& config, con
   if (!advertise) return fail(advertise.error());
   std::unique_ptr<NodeCluster> cluster(new NodeCluster(
       parts, std::move(hooks),
-      facts.listen.is_loopback() && advertise->is_loopback() ? PeerReach::loopback : PeerReach::everywhere));
+      facts.listen.is_loopback() && advertise->is_loopback() && !config.dials_out() ? PeerReach::loopback
+                                                                                    : PeerReach::everywhere));
   cluster->base_tags_ = {{"role", facts.role},
                          {"ver", facts.version},
                          {"proto_level", std::to_string(protocol_level)},
@@ -123,11 +120,14 @@ Result<std::unique_ptr<NodeCluster>> NodeCluster::make(const Config& config, con
     cluster->find_address_ = [coordinators = coordinators_of(config), listen = facts.listen] {
       return reachable_address(coordinators, listen);
     };
+  cluster->advertised_ = *advertise;
+  if (auto made = cluster->make_tunnels(config); !made) return fail(made.error());
+  if (config.dials_out()) return cluster;
 
   GossipSettings settings;
   settings.node_id = facts.node_id;
   settings.listen = facts.listen;
-  settings.advertise = cluster->advertised_ = *advertise;
+  settings.advertise = *advertise;
   settings.tags = cluster->announced_tags_;
   settings.keys = std::move(keys);
   settings.seeds = config.role == "worker" ? config.coordinators : cluster->hooks_.seeds;
@@ -156,6 +156,64 @@ NodeCluster::NodeCluster(Parts parts, Hooks hooks, PeerReach reach)
       peer_client_(parts.loop, hooks_.sign, reach, hooks_.verify, hooks_.address_of) {
   fetcher_.cluster_changed(
       std::make_shared<const ClusterView>());  // from now on, the other nodes are awaited
+}
+
+Result<void> NodeCluster::make_tunnels(const Config& config) {
+  if (!hooks_.address_of) return {};
+  Result<ProxyRules> proxy = proxy_rules(config);
+  if (!proxy) return fail(std::move(proxy.error()));
+  ClusterMember self;
+  self.id = self_id_;
+  self.endpoint = advertised_;
+  self.is_self = true;
+  self.status_since = self.last_seen = parts_.clock.now();
+  self.tags = {{"inst", base_tags_["inst"]}};
+  if (config.dials_out()) {
+    self.tags = announced_tags_;
+    self.tags[std::string(dial_out_tag)] = "1";
+    if (config.dial_out.is_roaming) self.tags[std::string(roaming_tag)] = "1";
+    if (!config.dial_out.site.empty()) self.tags[std::string(site_tag)] = config.dial_out.site;
+  }
+  const auto changed = [this](const ClusterViewPtr& relayed, const std::vector<gossip::MemberEvent>& events) {
+    on_members_changed(driver_ ? view() : relayed, events);
+  };
+  tunnels_ =
+      std::make_unique<Tunnels>(parts_.loop, parts_.log, parts_.random, std::move(self), *std::move(proxy),
+                                TunnelListener{changed, hooks_.relayed, hooks_.id_in_use});
+  return {};
+}
+
+ClusterViewPtr NodeCluster::with_dial_out_nodes(const ClusterViewPtr& gossip) const {
+  if (!tunnels_) return gossip;
+  ClusterViewPtr relayed = tunnels_->view();
+  if (relayed->members().empty() && !relayed->is_joining) return gossip;
+  const std::lock_guard lock(merged_.mutex);
+  if (merged_.gossip != gossip || merged_.relayed != relayed) {
+    merged_.both = std::make_shared<const ClusterView>(with_relayed(*gossip, *relayed));
+    merged_.gossip = gossip;
+    merged_.relayed = std::move(relayed);
+  }
+  return merged_.both;
+}
+
+/// A node that dials out drops out of the view by itself, soon after it is off.
+void NodeCluster::forget(std::string node, std::move_only_function<void(Result<void>)> done) {
+  const ClusterViewPtr members = view();
+  const ClusterMember* const member = members->find(node);
+  if (driver_ && (member == nullptr || !member->dials_out()))
+    return driver_->forget_node(std::move(node), std::move(done));
+  Result<void> result;
+  if (member != nullptr && member->is_living())
+    result = fail(Errc::conflict, node + " is " + std::string(status_name(member->status)) +
+                                      "; stop it, and wait until 'p2p_admin nodes' shows it as dead or left");
+  parts_.loop.post(
+      [done = std::move(done), result = std::move(result)]() mutable { done(std::move(result)); });
+}
+
+void NodeCluster::probe_soon(const std::string& node) {
+  const ClusterViewPtr members = view();
+  const ClusterMember* const member = members->find(node);
+  driver_ && (member == nullptr || !member->dials_out()) ? driver_->probe_soon(node) : tunnels_->probe();
 }
 
 void NodeCluster::fetch_catalogues(const CatalogueTracker::FetchRequest& request,
@@ -214,7 +272,7 @@ void NodeCluster::start() {
                     "one as soon as the machine has one");
   start_timer_ = parts_.loop.post_at(parts_.clock.now() + first_services_wait, [this] {
     start_timer_ = 0;
-    driver_->start();
+    begin_joining();
   });
 }
 
@@ -233,7 +291,7 @@ void NodeCluster::use_address(const Result<Endpoint>& found) {
     parts_.log.warn("Cluster", "this machine's address changed to {} (was {}); notifying the other nodes",
                     found->text(), advertised_.text());
     advertised_ = *found;
-    driver_->set_advertised(advertised_);
+    driver_ ? driver_->set_advertised(advertised_) : tunnels_->set_address(advertised_);
     peer_client_.own_address_changed();
     if (hooks_.moved) hooks_.moved(self_id_);
   }
@@ -244,7 +302,12 @@ void NodeCluster::use_address(const Result<Endpoint>& found) {
 void NodeCluster::start_gossip() {
   if (start_timer_ == 0) return;
   parts_.loop.cancel(std::exchange(start_timer_, 0));
-  driver_->start();
+  begin_joining();
+}
+
+void NodeCluster::begin_joining() {
+  if (driver_) driver_->start();
+  if (tunnels_) tunnels_->start();
 }
 
 void NodeCluster::announce_tags() {
@@ -256,7 +319,9 @@ void NodeCluster::announce_tags() {
     room = services_room(tags);
   tags["svc"] = services_tag(services_, room);
   if (tags == announced_tags_) return;
-  if (auto announced = driver_->set_tags(tags); !announced)
+  if (!driver_)
+    tunnels_->set_tags(tags);
+  else if (auto announced = driver_->set_tags(tags); !announced)
     parts_.log.error(
         "Cluster",
         "node tags: the new ones were not announced to the other nodes, which still see the old ones: {}",
@@ -266,9 +331,12 @@ void NodeCluster::announce_tags() {
 
 void NodeCluster::leave(Job done) {
   parts_.loop.cancel(std::exchange(start_timer_, 0));
-  if (!driver_->has_started()) return done();  // no other node knows this one
-  on_left_ = std::move(done);
-  driver_->leave();
+  Job leave_gossip = [this, done = std::move(done)]() mutable {
+    if (!driver_ || !driver_->has_started()) return done();  // no other node knows this one
+    on_left_ = std::move(done);
+    driver_->leave();
+  };
+  tunnels_ ? tunnels_->leave(std::move(leave_gossip)) : leave_gossip();
 }
 
 void NodeCluster::on_left() {
@@ -285,6 +353,12 @@ void NodeCluster::report_moved(const ClusterView& view, const std::vector<gossip
 }
 
 void NodeCluster::on_cluster_changed(const ClusterViewPtr& view,
+                                     const std::vector<gossip::MemberEvent>& events) {
+  if (tunnels_) tunnels_->gossip_changed(view, events);
+  on_members_changed(with_dial_out_nodes(view), events);
+}
+
+void NodeCluster::on_members_changed(const ClusterViewPtr& view,
                                      const std::vector<gossip::MemberEvent>& events) {
   peer_client_.cluster_changed(hooks_.fleet ? hooks_.fleet() : view);
   fetcher_.cluster_changed(view);

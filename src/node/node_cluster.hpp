@@ -1,6 +1,6 @@
-// NodeCluster: connects this node with the cluster. It configures and runs GossipDriver, announces this
+// NodeCluster: connects this node with the cluster. It configures and runs GossipDriver and Tunnels, announces this
 // node's tags and services, provides the view of the other nodes and their catalogues, and owns the HTTP
-// client for requests to them.
+// client for requests to them. A node that dials out has no gossip, and a node in local mode has no tunnels.
 //
 // Threads:  the main loop, unless stated otherwise.
 // Lifetime: created after the services, whose states it announces, and before the watchdog, which reports
@@ -11,6 +11,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,7 @@
 #include "net/loop.hpp"
 #include "net/udp_socket.hpp"
 #include "node/loop_pulse.hpp"
+#include "tunnel/tunnels.hpp"
 
 namespace p2p {
 
@@ -38,8 +40,8 @@ class NodeCluster final : private GossipListener {
   };
   struct Hooks {
     Job join_failed;  ///< no node was joined within join.timeout
-    /// another node, at this endpoint, has the same id and keeps it
-    std::function<void(const Endpoint&)> id_in_use;
+    /// another node has the same id and keeps it; the text says which
+    std::function<void(const std::string&)> id_in_use;
     std::function<void(const std::vector<std::string>&)> save_members;
     std::function<bool(const std::vector<Secret>&)> save_keys = {};  ///< both as in GossipSettings
     PeerHttpClient::Sign sign;                                       ///< signs requests to other nodes
@@ -52,6 +54,7 @@ class NodeCluster final : private GossipListener {
     /// The view with the machines of the inventory, so that a request to one that is off is not "no such node".
     std::function<ClusterViewPtr()> fleet = {};
     std::vector<std::string> seeds = {};  ///< where a coordinator joins; a worker uses join.coordinators
+    std::function<void(RelayedConnection)> relayed = {};  ///< a hub has brought a connection
   };
 
   /// invalid_params when the tags are too large.
@@ -66,7 +69,8 @@ class NodeCluster final : private GossipListener {
   void start();
   /// Takes over a connection that carries gossip. Any thread.
   void accept_stream(HttpServer::Diverted connection) {
-    driver_->accept_stream(connection.socket.release(), connection.client, std::move(connection.read));
+    if (driver_)
+      driver_->accept_stream(connection.socket.release(), connection.client, std::move(connection.read));
   }
   /// Sets the tags of the operator.
   void set_tags(const std::map<std::string, std::string>& tags);
@@ -75,37 +79,57 @@ class NodeCluster final : private GossipListener {
   /// no service is still starting.
   void announce_services(std::vector<std::string> services, const CatalogueDocumentPtr& document,
                          std::string whole_hash, bool complete);
-  void set_draining(bool draining) { driver_->set_draining(draining); }
-  void set_keys(std::vector<Secret> keys) { driver_->set_keys(std::move(keys)); }
+  void set_draining(bool draining) {
+    driver_ ? driver_->set_draining(draining) : tunnels_->set_draining(draining);
+  }
+  void set_keys(std::vector<Secret> keys) {
+    if (driver_) driver_->set_keys(std::move(keys));
+  }
   /// Sets a tag of a feature.
   void set_tag(std::string_view key, std::string value);
   /// Sets the tag `deg`, the reasons why this node is degraded; empty: none. Any thread.
-  void set_degraded_reasons(std::string reasons) { driver_->set_degraded_reasons(std::move(reasons)); }
-  /// As GossipDriver::forget_node.
-  void forget(std::string node, std::move_only_function<void(Result<void>)> done) {
-    driver_->forget_node(std::move(node), std::move(done));
+  void set_degraded_reasons(std::string reasons) {
+    driver_ ? driver_->set_degraded_reasons(std::move(reasons))
+            : tunnels_->set_degraded_reasons(std::move(reasons));
   }
+  /// As GossipDriver::forget_node.
+  void forget(std::string node, std::move_only_function<void(Result<void>)> done);
   /// Sends an event to all nodes, which receive it once or not at all.
   void send_event(std::string name, std::string payload) {
-    driver_->user_event(std::move(name), std::move(payload));
+    driver_ ? driver_->user_event(std::move(name), std::move(payload))
+            : tunnels_->send_event({std::move(name), std::move(payload)});
   }
   /// Probes the node soon, because a connection to it was lost.
-  void probe_soon(const std::string& node) { driver_->probe_soon(node); }
+  void probe_soon(const std::string& node);
+  /// As GossipDriver::withdraw.
+  void withdraw() {
+    if (driver_) driver_->withdraw();
+  }
   /// Leaves the cluster; `done` runs when enough nodes know, or there are no others.
   void leave(Job done);
   /// Leaves the cluster while the main loop is blocked; `has_left` says whether enough nodes know. Any
   /// thread.
-  void leave_without_main_loop() { driver_->leave(); }
-  [[nodiscard]] bool has_left() const { return !driver_->has_started() || driver_->has_left(); }
+  void leave_without_main_loop() {
+    driver_ ? driver_->leave() : tunnels_->leave([] {});
+  }
+  [[nodiscard]] bool has_left() const {
+    return driver_ ? !driver_->has_started() || driver_->has_left() : tunnels_->has_left();
+  }
   void stop() {
     parts_.loop.cancel(std::exchange(start_timer_, 0));
     parts_.loop.cancel(std::exchange(address_timer_, 0));
     fetcher_.stop();
     peer_client_.stop();
-    driver_->stop();
+    if (tunnels_) tunnels_->stop();
+    if (driver_) driver_->stop();
   }
 
-  [[nodiscard]] ClusterViewPtr view() const { return driver_->view(); }
+  /// Any thread.
+  [[nodiscard]] ClusterViewPtr view() const {
+    return driver_ ? with_dial_out_nodes(driver_->view()) : tunnels_->view();
+  }
+  /// Null in local mode.
+  [[nodiscard]] Tunnels* tunnels() noexcept { return tunnels_.get(); }
   /// The address that is announced to other nodes.
   [[nodiscard]] const Endpoint& advertised() const noexcept { return advertised_; }
   /// Which nodes offer which methods. Any thread.
@@ -117,15 +141,21 @@ class NodeCluster final : private GossipListener {
   }
   /// The client for signed HTTP requests to other nodes.
   [[nodiscard]] PeerHttpClient& peer_client() noexcept { return peer_client_; }
-  [[nodiscard]] const GossipCounters& counters() const noexcept { return driver_->counters(); }
+  [[nodiscard]] const GossipCounters& counters() const noexcept {
+    return driver_ ? driver_->counters() : no_counters_;
+  }
 
  private:
   NodeCluster(Parts parts, Hooks hooks, PeerReach reach);
 
   void on_cluster_changed(const ClusterViewPtr& view,
                           const std::vector<gossip::MemberEvent>& events) override;
-  void on_id_conflict(const Endpoint& at) override { hooks_.id_in_use(at); }
+  void on_id_conflict(const Endpoint& at) override { hooks_.id_in_use(at.text()); }
   void on_left() override;
+  [[nodiscard]] Result<void> make_tunnels(const Config& config);
+  [[nodiscard]] ClusterViewPtr with_dial_out_nodes(const ClusterViewPtr& gossip) const;
+  void on_members_changed(const ClusterViewPtr& view, const std::vector<gossip::MemberEvent>& events);
+  void begin_joining();
   void start_gossip();
   void use_operator_tags(const std::map<std::string, std::string>& tags);
   void announce_tags();
@@ -147,8 +177,14 @@ class NodeCluster final : private GossipListener {
   std::function<Result<Endpoint>()> find_address_;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();  ///< for jobs on the pool
   Job on_left_;
+  mutable struct {
+    std::mutex mutex;
+    ClusterViewPtr gossip, relayed, both;
+  } merged_;
+  const GossipCounters no_counters_{};
   CatalogueFetcher fetcher_;
-  PeerHttpClient peer_client_;            // destroyed before the members above, which use it
+  PeerHttpClient peer_client_;  // destroyed before the members above, which use it
+  std::unique_ptr<Tunnels> tunnels_;
   std::unique_ptr<GossipDriver> driver_;  // destroyed first: its thread calls the hooks
 };
 
@@ -163,8 +199,5 @@ class NodeCluster final : private GossipListener {
 [[nodiscard]] std::size_t services_room(gossip::Tags others);
 /// The tag `inst`: the start in milliseconds, base 36, and four random characters.
 [[nodiscard]] std::string instance_tag(WallTime start, Random& random);
-
-/// Whether the node with the tag `inst` started before the other one.
-[[nodiscard]] bool started_before(std::string_view instance, std::string_view other);
 
 }  // namespace p2p

@@ -32,7 +32,7 @@ class Alone {
     auto made = NodeCluster::make(
         Config{}, facts, std::move(keys), {}, nullptr, {loop_, clock, random_, pool_, log},
         {.join_failed = [] {},
-         .id_in_use = [](const Endpoint&) {},
+         .id_in_use = [](const std::string&) {},
          .save_members = [](const std::vector<std::string>&) {},
          .sign = [](const PeerHttpClient::UnsignedRequest&) { return Result<std::string>("token"); },
          .changed = [this](const ClusterViewPtr& view,

@@ -79,6 +79,11 @@ void NodeState::add_inventory_facts(Value& row, const ClusterMember* member) con
   row.set("in_inventory", known == nullptr || known->in_inventory());
   row.set("ephemeral", known != nullptr && known->is_ephemeral);
   row.set("labels", known == nullptr ? Value::object() : labels_value(known->labels));
+  if (known == nullptr || !known->dials_out()) return;
+  row.set("dial_out", true)
+      .set("via", Array(known->via.begin(), known->via.end()))
+      .set("roaming", known->is_roaming());
+  if (!known->site().empty()) row.set("site", known->site());
 }
 
 /// The row of another node, from gossip or the inventory. Its load and the details of its services are known only to the node

@@ -44,6 +44,7 @@ void Reachability::check_one(std::string_view id, Done done) {
   const ClusterViewPtr view = peers_.members();
   const ClusterMember* const member = view->find(id);
   if (member == nullptr) return done(fail(Errc::node_not_found, "no node " + std::string(id.substr(0, 64))));
+  if (member->dials_out()) return done(Value{{"time_ms", unix_ms(loop_.clock().wall())}});
   if (probes_.size() >= max_for_peers)
     return done(
         fail(Errc::overloaded,
@@ -54,6 +55,12 @@ void Reachability::check_one(std::string_view id, Done done) {
           add_probe(document, probed.front());
           done(std::move(document));
         });
+}
+
+bool Reachability::dials_out() const {
+  const ClusterViewPtr view = peers_.members();
+  const ClusterMember* const self = view->find(peers_.self());
+  return self != nullptr && self->dials_out();
 }
 
 void Reachability::check_all(Done done) {
@@ -67,10 +74,13 @@ void Reachability::check_all(Done done) {
     members.push_back(row.probed);
     ids.push_back(row.id);
   }
-  probe(std::move(members), [this](std::vector<GossipProbe::Member> probed) {
-    for (std::size_t i = 0; i < probed.size(); ++i) rows_[i].probed = std::move(probed[i]);
-    finish_one();
-  });
+  if (dials_out())
+    --pending_;
+  else
+    probe(std::move(members), [this](std::vector<GossipProbe::Member> probed) {
+      for (std::size_t i = 0; i < probed.size(); ++i) rows_[i].probed = std::move(probed[i]);
+      finish_one();
+    });
   const auto ask = [this](std::size_t index, const std::string& id, NodeDone asked) {
     peers_.request(route, {.node = id},
                    [this, index, asked = std::move(asked)](Result<Value> response) mutable {
@@ -87,8 +97,11 @@ std::vector<Reachability::Row> Reachability::choose_nodes(const ClusterView& vie
   std::vector<Row> rows;
   std::size_t unwell = 0;
   for (const ClusterMember& member : view.members()) {
-    if (member.is_self || member.status == MemberStatus::left || member.tag("inst").empty()) continue;
+    if (member.is_self || member.status == MemberStatus::left || member.tag("inst").empty() ||
+        member.dials_out())
+      continue;
     const bool is_alive = member.status == MemberStatus::alive;
+    if (dials_out() && (!is_alive || member.role() != "coordinator")) continue;
     rows.insert(is_alive ? rows.end() : rows.begin(), Row{member.id,
                                                           std::string(status_name(member.status)),
                                                           {.id = member.id, .at = member.endpoint},
@@ -128,7 +141,7 @@ Value Reachability::result() const {
   Value nodes = Value::array();
   for (const Row& row : rows_) {
     Value shown{{"node_id", row.id}, {"status", row.status}};
-    add_probe(shown, row.probed);
+    if (!dials_out()) add_probe(shown, row.probed);
     if (row.response) {
       shown.set("clock_ahead_ms", row.clock_ahead.count());
       Value back = Value::object();
@@ -144,7 +157,8 @@ Value Reachability::result() const {
   return Value{{"node_id", peers_.self()},
                {"address", self == nullptr ? Value() : Value(self->endpoint.text())},
                {"nodes", std::move(nodes)},
-               {"omitted", omitted_}};
+               {"omitted", omitted_},
+               {"dial_out", dials_out()}};
 }
 
 std::string firewall_commands(std::uint16_t port, bool tcp, bool udp) {
@@ -157,6 +171,13 @@ std::string firewall_commands(std::uint16_t port, bool tcp, bool udp) {
     nft += fmt::format("{}nft insert rule inet filter input {} dport {} accept", next, protocol, port);
   }
   return fmt::format("{}   (firewalld: {} && firewall-cmd --reload; nftables: {})", ufw, firewalld, nft);
+}
+
+std::string dial_out_advice(const std::string& hub) {
+  return "if the machine is behind NAT or may accept no connections, " +
+         (hub.empty() ? "add a hub (p2p_admin hub add NODE --address HOST:PORT), and start the worker with "
+                        "--hub HOST:PORT"
+                      : "start the worker with --hub " + hub);
 }
 
 }  // namespace p2p

@@ -3,7 +3,7 @@
 // problems, since it finds other ways.
 //
 // A node probes the others itself, and asks each to probe it back (GET /peer/reachability). Nodes are probed only
-// at the addresses that gossip knows.
+// at the addresses that gossip knows. A node that dials out is not probed, and only asks the coordinators for their time.
 //
 // Threads: the main loop.
 // Limits:  64 nodes a run; callers meanwhile get the result of the same run.
@@ -54,6 +54,7 @@ class Reachability {
   void probe(std::vector<GossipProbe::Member> members, GossipProbe::Done done);
   [[nodiscard]] std::vector<Row> choose_nodes(const ClusterView& view);
   void on_response(std::size_t index, Result<Value> document);
+  [[nodiscard]] bool dials_out() const;
   void finish_one();
   [[nodiscard]] Value result() const;
 
@@ -70,5 +71,8 @@ class Reachability {
 
 /// The commands that open a port in the usual firewalls: "ufw allow 8001/udp   (firewalld: ...; nft: ...)".
 [[nodiscard]] std::string firewall_commands(std::uint16_t port, bool tcp, bool udp);
+
+/// The alternative to an open port. `hub`: the address of one; empty if none is known.
+[[nodiscard]] std::string dial_out_advice(const std::string& hub);
 
 }  // namespace p2p

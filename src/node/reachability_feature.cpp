@@ -11,10 +11,11 @@ namespace {
 class ReachabilityFeature final : public Feature {
  public:
   ReachabilityFeature(NodeContext& node, Loop& loop, const AccessFeature& access,
-                      std::function<void(const std::string&)> warn)
+                      std::function<void(const std::string&)> warn, std::function<void()> withdraw)
       : node_(node),
         access_(access),
         warn_(std::move(warn)),
+        withdraw_(std::move(withdraw)),
         checks_(loop, node.random, node.peers, [this] { return gossip_keys(); }) {
     node.peers.handle(Reachability::route, [this](const PeerCall& call, NodeDone reply) {
       checks_.check_one(call.from.subject, std::move(reply));
@@ -29,7 +30,7 @@ class ReachabilityFeature final : public Feature {
                .response = R"({"type": "object", "required": ["node_id", "address", "nodes"], "properties": {
                  "node_id": {"type": "string"}, "address": {"type": "string"},
                  "nodes": {"type": "array", "items": {"type": "object"}},
-                 "omitted": {"type": "integer"}}})"}},
+                 "omitted": {"type": "integer"}, "dial_out": {"type": "boolean"}}})"}},
     });
     // clang-format on
   }
@@ -38,9 +39,15 @@ class ReachabilityFeature final : public Feature {
   /// later, so it asks the coordinator once to connect back.
   void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) override {
     constexpr int tries = 5;  // the coordinator may not know this node yet
-    const bool is_worker = node_.leadership.is_networked() && !node_.leadership.is_leader();
+    const bool is_worker =
+        node_.leadership.is_networked() && !node_.leadership.is_leader() && !node_.config.dials_out();
     if (view->joined && is_worker && !std::exchange(is_address_checked_, true))
       request_connection_back(tries);
+  }
+
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override {
+    if (!node_.peers.members()->is_withdrawn) return {};
+    return {{"network", problem_}};
   }
 
  private:
@@ -74,22 +81,30 @@ class ReachabilityFeature final : public Feature {
         });
   }
 
-  void report(const std::string& coordinator, const Value& found) const {
+  void report(const std::string& coordinator, const Value& found) {
     const std::string& address = found["address"].as_string();
     const bool tcp = found["tcp"] == Value(true), udp = found["udp"] == Value(true);
     if (tcp && udp)
       return node_.log.info("Cluster", "{} reaches this node at {} over TCP and UDP", coordinator, address);
     const std::string_view transport = tcp ? "over UDP" : udp ? "over TCP" : "over TCP or UDP";
-    const std::string_view other_cause =
-        tcp || udp ? "" : "; if the address is wrong, start this node with --advertise ADDRESS";
-    warn_(fmt::format("{} cannot reach this node at {} {}: open the port on this machine: {}{}", coordinator,
-                      address, transport, firewall_commands(node_.advertised().port, !tcp, !udp),
-                      other_cause));
+    problem_ =
+        fmt::format("{} cannot reach this node at {} {}: open the port on this machine: {}", coordinator,
+                    address, transport, firewall_commands(node_.advertised().port, !tcp, !udp));
+    if (tcp || udp) return warn_(problem_);
+    problem_ += "; if the address is wrong, start this node with --advertise ADDRESS";
+    if (node_.facts.role != "worker") return warn_(problem_);
+    const std::vector<AccessTable::Hub> hubs = access_.table()->hubs();
+    problem_ += "; " + dial_out_advice(hubs.empty() ? "" : hubs.front().address) +
+                "; until then the other nodes list this one as dead";
+    warn_(problem_);
+    withdraw_();
   }
 
   NodeContext& node_;
   const AccessFeature& access_;
   const std::function<void(const std::string&)> warn_;
+  const std::function<void()> withdraw_;
+  std::string problem_;  // while this node is withdrawn
   Reachability checks_;
   bool is_address_checked_ = false;
 };
@@ -97,8 +112,8 @@ class ReachabilityFeature final : public Feature {
 }  // namespace
 
 Installed install_reachability(NodeContext& node, Loop& loop, const AccessFeature& access,
-                               std::function<void(const std::string&)> warn) {
-  return std::make_unique<ReachabilityFeature>(node, loop, access, std::move(warn));
+                               std::function<void(const std::string&)> warn, std::function<void()> withdraw) {
+  return std::make_unique<ReachabilityFeature>(node, loop, access, std::move(warn), std::move(withdraw));
 }
 
 }  // namespace p2p

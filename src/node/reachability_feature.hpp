@@ -12,6 +12,7 @@ namespace p2p {
 
 /// `warn` also writes to the terminal.
 [[nodiscard]] Installed install_reachability(NodeContext& node, Loop& loop, const AccessFeature& access,
-                                             std::function<void(const std::string&)> warn);
+                                             std::function<void(const std::string&)> warn,
+                                             std::function<void()> withdraw);
 
 }  // namespace p2p

@@ -41,6 +41,7 @@ class CallerDecoder {
   /// `node`: the other node. Callers with a higher role than `max_role` get that one.
   explicit CallerDecoder(std::string node = {}, Role max_role = Role::admin)
       : node_(std::move(node)), max_role_(max_role) {}
+  [[nodiscard]] Role max_role() const noexcept { return max_role_; }
 
   /// Handles a `caller` frame. forbidden for a caller that no node may act for.
   [[nodiscard]] Result<void> define(std::uint32_t number, std::string_view json);

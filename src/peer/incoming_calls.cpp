@@ -179,6 +179,8 @@ Result<void> IncomingCalls::start_call(const Frame& frame) {
     send_result(frame.id, fail(with_may_have_run(Error(code, std::move(why)), false)));
     return {};
   };
+  if (callers_.max_role() == Role::none)
+    return refuse(Errc::forbidden, node_ + " has joined with --no-calls, so it may not call other nodes");
   const CallerPtr& caller = callers_.find(call->caller);
   if (caller == nullptr)
     return refuse(Errc::unauthenticated, "the call was refused: " + node_ +

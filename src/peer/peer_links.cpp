@@ -196,18 +196,40 @@ void PeerLinks::connect_next() {
     PeerState& peer = peers_[node];
     peer.connecting =
         !peer.queued_calls.empty();  // else no call waits any more, or the node has opened a link
-    if (!peer.connecting) continue;
-    ++connecting_;
-    const std::uint32_t attempt = ++peer.attempt;
-    hooks_.connect(node, [this, alive = alive_, node, attempt](Result<PeerConnection> connection) {
-      if (*alive) on_connected(node, attempt, std::move(connection));
-    });
+    if (peer.connecting) begin_attempt(node, peer, &PeerLinks::connecting_);
   }
+}
+
+void PeerLinks::prepare(std::vector<std::string> nodes) {
+  to_prepare_ = std::move(nodes);
+  prepare_next();
+}
+
+void PeerLinks::prepare_next() {
+  const Instant now = loop_.clock().now();
+  for (; !stopped_ && preparing_ < max_preparing && !to_prepare_.empty(); to_prepare_.pop_back()) {
+    auto& [node, peer] = peer_entry(to_prepare_.back());
+    if (peer.open_link() != nullptr || peer.connecting || now < peer.prepare_after) continue;
+    peer.connecting = true;
+    peer.prepare_after = now + prepare_pause;
+    begin_attempt(node, peer, &PeerLinks::preparing_);
+  }
+}
+
+/// `running` counts the attempt until it ends.
+void PeerLinks::begin_attempt(const std::string& node, PeerState& peer, std::size_t PeerLinks::* running) {
+  ++(this->*running);
+  const std::uint32_t attempt = ++peer.attempt;
+  hooks_.connect(node, [this, alive = alive_, node, attempt, running](Result<PeerConnection> connection) {
+    if (!*alive) return;
+    --(this->*running);
+    on_connected(node, attempt, std::move(connection));
+    prepare_next();
+  });
 }
 
 void PeerLinks::on_connected(const std::string& node, std::uint32_t attempt,
                              Result<PeerConnection> connection) {
-  --connecting_;
   if (stopped_) return;
   connect_next();
   PeerState& peer = peers_[node];
@@ -402,7 +424,7 @@ void PeerLinks::sweep() {
       }
     }
     const bool idle = peer.open_link() == nullptr && !peer.connecting && peer.pending_calls == 0 &&
-                      peer.queued_calls.empty();
+                      peer.queued_calls.empty() && now >= peer.prepare_after;
     if (idle) peers_.erase(node);
   }
   if (!peers_.empty()) schedule_sweep();

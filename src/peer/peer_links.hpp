@@ -39,6 +39,8 @@ class PeerLinks final : public RemoteCaller, private PeerLinkListener {
  public:
   static constexpr std::size_t max_calls_per_node = 4096;  ///< pending calls to one node
   static constexpr std::size_t max_connecting = 16;        ///< connection attempts at once; others wait
+  static constexpr std::size_t max_preparing = 32;         ///< further attempts, for `prepare`
+  static constexpr std::chrono::seconds prepare_pause{10};
   static constexpr std::chrono::seconds stalled_timeout{5};
   static constexpr std::chrono::seconds unknown_node_retry_time{2};
 
@@ -58,6 +60,10 @@ class PeerLinks final : public RemoteCaller, private PeerLinkListener {
   std::uint64_t send(std::string_view node, const RemoteCall& call, RemoteListener& listener) override;
   void cancel(std::uint64_t call, Stop why) override;
   void grant_items(std::uint64_t call, std::uint32_t items) override;
+
+  /// Opens links to those of `nodes` that have none, a few at a time, so that the first call to all of them does not wait for as
+  /// many handshakes. Replaces the earlier list. A node is tried at most once in `prepare_pause`.
+  void prepare(std::vector<std::string> nodes);
 
   /// Adds a link that the other node has opened.
   void add_incoming(const std::string& node, PeerConnection connection);
@@ -97,6 +103,7 @@ class PeerLinks final : public RemoteCaller, private PeerLinkListener {
     bool connecting = false;            // or waiting to connect
     std::uint32_t attempt = 0;          // the last one to connect; results of earlier ones are dropped
     Instant rejected_since{};           // since when the node rejects this one as unknown; zero: it does not
+    Instant prepare_after{};            // no link is opened in advance before this
     bool is_draining = false;           // it accepts no new calls
     Instant stalled{};                  // since when its main loop is blocked; zero: it is not
     bool stalled_calls_failed = false;  // the calls that were pending then have been ended
@@ -120,6 +127,8 @@ class PeerLinks final : public RemoteCaller, private PeerLinkListener {
   void finish(std::uint32_t id, Result<Value> result, std::int64_t age_ns = -1);
   void connect(const std::string& node);
   void connect_next();
+  void prepare_next();
+  void begin_attempt(const std::string& node, PeerState& peer, std::size_t PeerLinks::* running);
   void on_connected(const std::string& node, std::uint32_t attempt, Result<PeerConnection> connection);
   [[nodiscard]] bool retry_unknown_node(const std::string& node, PeerState& peer, const Error& why);
   void send_queued(PeerState& peer);
@@ -148,7 +157,8 @@ class PeerLinks final : public RemoteCaller, private PeerLinkListener {
   std::deque<SentCall> pending_;  // by id - 1
   std::vector<std::uint32_t> free_ids_;
   std::deque<std::string> to_connect_;  // nodes waiting to be connected to
-  std::size_t connecting_ = 0;
+  std::vector<std::string> to_prepare_;
+  std::size_t connecting_ = 0, preparing_ = 0;
   // Destroyed in the next turn: a callback of one may be running.
   std::vector<std::unique_ptr<PeerLink>> closed_links_;
   Executor::TimerId sweep_timer_ = 0;

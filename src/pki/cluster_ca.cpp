@@ -129,8 +129,8 @@ Result<ClusterCa> ClusterCa::load(std::string certificate_pem, Secret private_ke
 }
 
 Result<std::string> ClusterCa::issue(std::string_view request_pem, const CertificateIdentity& identity,
-                                     const std::vector<std::string>& hosts, WallTime now,
-                                     std::uint64_t epoch) const {
+                                     const std::vector<std::string>& hosts, WallTime now, std::uint64_t epoch,
+                                     CallRight right) const {
   const pki::ErrorQueue errors;
   if (auto checked = CertificateIdentity::parse(identity.uri()); !checked)
     return fail(std::move(checked.error()));
@@ -153,7 +153,8 @@ Result<std::string> ClusterCa::issue(std::string_view request_pem, const Certifi
                                 .lifetime = certificate_lifetime,
                                 .extensions = node_extensions,
                                 .alternative_names = names->get(),
-                                .epoch = epoch},
+                                .epoch = epoch,
+                                .right = right},
                                issuer->get(), key->get(), now);
 }
 

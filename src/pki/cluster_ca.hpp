@@ -18,6 +18,7 @@
 #include "base/result.hpp"
 #include "base/secret.hpp"
 #include "pki/certificate_identity.hpp"
+#include "pki/serial_number.hpp"
 
 namespace p2p {
 
@@ -41,7 +42,7 @@ class ClusterCa {
   /// invalid_params when one of these is invalid; unavailable when the CA itself has expired.
   [[nodiscard]] Result<std::string> issue(std::string_view request_pem, const CertificateIdentity& identity,
                                           const std::vector<std::string>& hosts, WallTime now,
-                                          std::uint64_t epoch = 0) const;
+                                          std::uint64_t epoch = 0, CallRight right = CallRight::calls) const;
 
   /// A signature of `text`, which everyone with the CA's certificate can verify (verify_ca_signature).
   [[nodiscard]] Result<std::string> sign(std::string_view text) const;

@@ -28,6 +28,8 @@ Value row_of(const EnrolmentEntry& token) {
   if (!token.last_use.empty()) row.set("last_use", token.last_use);
   if (token.terms.is_ephemeral) row.set("ephemeral", true);
   if (token.terms.is_for_coordinator) row.set("coordinator", true);
+  if (token.terms.is_dial_out) row.set("dial_out", true);
+  if (token.terms.forbids_calls) row.set("no_calls", true);
   if (!token.terms.replaces.empty()) row.set("replace", token.terms.replaces);
   if (const auto& labels = token.terms.labels; !labels.empty()) {
     Value pairs = Value::object();
@@ -65,6 +67,8 @@ std::optional<EnrolmentEntry> token_of(const Value& row) {
   JoinTerms terms{row["ephemeral"] == Value(true),
                   replaces.is_string() ? replaces.as_string() : std::string()};
   terms.is_for_coordinator = row["coordinator"] == Value(true);
+  terms.is_dial_out = row["dial_out"] == Value(true);
+  terms.forbids_calls = row["no_calls"] == Value(true);
   if (const Value& labels = row["labels"]; !labels.is_null()) {
     if (!labels.is_object()) return std::nullopt;
     for (const auto& [key, value] : labels.as_object()) {

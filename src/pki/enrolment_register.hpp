@@ -38,6 +38,8 @@ struct JoinTerms {
   std::string replaces{};  ///< it is only for this name, which another machine may have; empty: any free name
   std::map<std::string, std::string, std::less<>> labels{};  ///< that its machines get
   bool is_for_coordinator = false;                           ///< its machine gets the key of the CA
+  bool is_dial_out = false;                                  ///< it may be used through a hub
+  bool forbids_calls = false;                                ///< its machines may call no other node
 };
 
 struct EnrolmentEntry {

@@ -23,7 +23,7 @@ std::vector<const ClusterMember*> rank_witnesses(const ClusterView& view, const 
   for (const ClusterMember& member : view.members()) {
     if (member.id == node_id || !member.is_node() || member.is_dropped) continue;
     const std::string_view level = member.tag("proto_level");
-    order.emplace_back(member.is_ephemeral || level.empty() || level == "2",
+    order.emplace_back(member.is_ephemeral || member.dials_out() || level.empty() || level == "2",
                        sha256(node_id + ' ' + member.id), &member);
   }
   std::ranges::sort(order);

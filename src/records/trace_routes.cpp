@@ -20,7 +20,7 @@ constexpr std::string_view trace_searched_columns[] = {"method", "caller", "trac
 constexpr ListShape traces_shape{"traces", "span_id", trace_columns, trace_searched_columns};
 
 constexpr std::size_t max_nodes_of_trace = 64;
-constexpr PeerRoute spans_route{.verb = "GET", .pattern = "/peer/traces/{trace_id}"};
+constexpr PeerRoute spans_route{.verb = "GET", .pattern = "/peer/traces/{trace_id}", .scope = "read:cluster"};
 
 /// The last calls from outside, of all loops, newest first.
 std::vector<TracedCall> last_calls(const NodeContext& node) {

@@ -42,6 +42,10 @@ std::string allowed_verbs(const RouteMatch& match) {
   return allow;
 }
 
+bool admits_guests(const RouteMatch& match) {
+  return match.route != nullptr && match.route->policy.admits_guests;
+}
+
 Error unknown_path(std::string_view path, const RouteTable& routes) {
   std::vector<std::string_view> known;
   for (const Route& route : routes.all()) known.push_back(route.pattern);
@@ -90,6 +94,13 @@ void P2PServiceLayer::on_request(const HttpRequest& http, HttpExchange& exchange
         Error(Errc::wrong_host, "the Host header does not match a name or address of this node",
               Value{{"hint", "use http://" + api_.settings.listen_address + ':' +
                                  std::to_string(api_.settings.port)}}));
+  if (http.relayed == Relayed::guest && !admits_guests(routes_.match(http.method, http.path)))
+    return respond_error(
+        api_, request, exchange,
+        Error(Errc::forbidden, "this hub only lets machines join the cluster and renew their certificates",
+              Value{{"hint",
+                     "connect to a coordinator, or let the hub admit users: p2p_admin hub add NODE --address "
+                     "HOST:PORT --users"}}));
   if (!request.headers.origin.empty()) {
     exchange.set_extra_headers(api_.cross_origin.headers_for(request.headers.origin));
     if (http.method == "OPTIONS" && respond_preflight(request, exchange)) return;

@@ -83,7 +83,8 @@ RequestCopy::RequestCopy(const Request& request)
              .path = request.http.path,
              .client = request.http.client,
              .server = request.http.server,
-             .local_peer = request.http.local_peer}),
+             .local_peer = request.http.local_peer,
+             .relayed = request.http.relayed}),
       accept_encoding_(request.headers.accept_encoding),
       if_none_match_(request.headers.if_none_match),
       request_{.http = http_.request(), .headers = {}} {

@@ -30,18 +30,32 @@ Result<Value> parse_starts(const StateDir& state, std::string_view text) {
   return document;
 }
 
+Value list_value(const std::vector<std::string>& addresses) {
+  return Array(addresses.begin(), addresses.end());
+}
+
 Value value_of(const SavedStart& start) {
-  Value coordinators = Value::array();
-  for (const std::string& at : start.coordinators) coordinators.push_back(at);
-  return {{"address", start.address},
-          {"port", start.port},
-          {"node_id", start.node_id},
-          {"coordinators", std::move(coordinators)},
-          {"advertise", start.advertise}};
+  Value value{{"address", start.address},
+              {"port", start.port},
+              {"node_id", start.node_id},
+              {"coordinators", list_value(start.coordinators)},
+              {"advertise", start.advertise}};
+  if (!start.hubs.empty())
+    value.set("hubs", list_value(start.hubs)).set("roaming", start.is_roaming).set("site", start.site);
+  return value;
+}
+
+bool read_addresses(const Value& list, std::vector<std::string>& addresses) {
+  if (!list.is_array() || list.size() > max_coordinators) return false;
+  for (const Value& at : list.as_array()) {
+    if (!at.is_string()) return false;
+    addresses.push_back(at.as_string());
+  }
+  return true;
 }
 
 std::optional<SavedStart> start_of(const Value& value) {
-  const Value &port = value["port"], &coordinators = value["coordinators"];
+  const Value& port = value["port"];
   SavedStart start;
   for (const auto& [name, text] : {std::pair("address", &start.address), std::pair("node_id", &start.node_id),
                                    std::pair("advertise", &start.advertise)}) {
@@ -51,11 +65,10 @@ std::optional<SavedStart> start_of(const Value& value) {
   if (port.kind() != Value::Kind::integer || !std::in_range<std::uint16_t>(port.as_int()))
     return std::nullopt;
   start.port = static_cast<std::uint16_t>(port.as_int());
-  if (!coordinators.is_array() || coordinators.size() > max_coordinators) return std::nullopt;
-  for (const Value& at : coordinators.as_array()) {
-    if (!at.is_string()) return std::nullopt;
-    start.coordinators.push_back(at.as_string());
-  }
+  if (!read_addresses(value["coordinators"], start.coordinators)) return std::nullopt;
+  if (!value["hubs"].is_null() && !read_addresses(value["hubs"], start.hubs)) return std::nullopt;
+  start.is_roaming = value["roaming"] == Value(true);
+  if (value["site"].is_string()) start.site = value["site"].as_string();
   return start;
 }
 
@@ -83,6 +96,9 @@ Result<void> write_saved_start(const StateDir& state, std::string_view role, con
     return fail(Errc::invalid_params, "an address in --coord is longer than 255 bytes");
   if (start.coordinators.size() > max_coordinators)
     return fail(Errc::invalid_params, "--coord has more than 64 addresses");
+  if (start.hubs.size() > max_coordinators || !std::ranges::all_of(start.hubs, fits))
+    return fail(Errc::invalid_params,
+                "--hub has more than 64 addresses, or one that is longer than 255 bytes");
   return state.update(starts_file, [&](std::string_view text) -> Result<Secret> {
     Result<Value> document = Value{{"format", starts_format}};
     if (!text.empty()) document = parse_starts(state, text);

@@ -19,6 +19,9 @@ struct SavedStart {
   std::string node_id;
   std::vector<std::string> coordinators;
   std::string advertise;
+  std::vector<std::string> hubs{};  ///< not empty: it dials out, and the next two apply
+  bool is_roaming = false;
+  std::string site{};
 
   friend bool operator==(const SavedStart&, const SavedStart&) = default;
 };

@@ -14,6 +14,9 @@ export interface Node {
   hostname?: string | null;
   in_inventory?: boolean;
   ephemeral?: boolean;
+  /** Only for a machine that dials out: the hubs through which it is connected. */
+  via?: string[];
+  roaming?: boolean;
   metadata: { started_at?: string; version?: string };
   tags: Record<string, string>;
   labels?: Record<string, string>;
@@ -22,6 +25,10 @@ export interface Node {
   cpu_percent: number | null;
   memory_percent: number | null;
 }
+
+/** How other nodes reach it: "10.0.0.6:8001", or "via dmz1,dmz2". */
+export const routeOf = (node: Node): string =>
+  node.via ? `via ${node.via.join(',') || '-'}` : `${node.address}:${node.port}`;
 
 export const isOff = (node: { status: string }): boolean => node.status === 'dead' || node.status === 'left';
 

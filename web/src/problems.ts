@@ -66,7 +66,7 @@ export const conditionsError = signal<unknown>(null);
 
 poll(reportInterval, async () => {
   const { problems: all } = await get<{ problems: Reported[] }>('/cluster/problems');
-  reported.value = all.filter(({ kind }) => ['config', 'inventory', 'access', 'coordinators', 'history'].includes(kind));
+  reported.value = all.filter(({ kind }) => ['config', 'inventory', 'access', 'coordinators', 'history', 'hubs', 'network'].includes(kind));
 });
 
 export interface Quorum {
@@ -118,6 +118,7 @@ export const problems = computed<Trouble[]>(() => {
     found.push({ level, place, text, href: link([place, ...parts]) });
   for (const node of nodes.value ?? []) {
     const name = node.node_id;
+    if (node.roaming && node.status !== 'alive') continue;
     if (node.status === 'dead' ? node.ephemeral : node.status === 'left' && !node.in_inventory) continue;
     if (node.status !== 'alive') found.push({ level: 'bad', place: 'nodes', topic: 'missing', text: t(node.status, { name, when: ago(node.last_seen) }), href: link(['nodes', name]) });
     else if (node.degraded) add('warn', 'nodes', t('degraded', { name, why: node.degraded }), name);

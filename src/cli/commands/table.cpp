@@ -13,7 +13,7 @@ Command run_command(), jobs_command(), deploy_command(), unit_command(), call_co
     mcp_command();
 Command cp_command(), shell_command(), forward_command(), reboot_command(), setup_command();
 Command facts_command(), history_command(), label_command(), allow_command(), can_command(), ui_command();
-Command new_command(), lint_command(), ansible_command(), coordinators_command();
+Command new_command(), lint_command(), ansible_command(), coordinators_command(), hub_command();
 Command login_command(), logout_command(), whoami_command(), user_command(), keys_command(), ca_command(),
     context_command(), token_command(), config_command(), backup_command(), restore_command(),
     doctor_command(), completions_command(), capabilities_command(), cheat_command(), version_command(),
@@ -39,12 +39,13 @@ std::vector<Command> make_command_table() {
                    bench_command(), drain_command(), resume_command(), label_command(), forget_command(),
                    service_command(), cache_command(), mcp_command()});
   add(Group::develop, {new_command(), lint_command()});
-  add(Group::set_up, {setup_command(),   coordinators_command(), login_command(),        logout_command(),
-                      whoami_command(),  user_command(),         allow_command(),        can_command(),
-                      keys_command(),    ca_command(),           context_command(),      ansible_command(),
-                      token_command(),   config_command(),       backup_command(),       restore_command(),
-                      doctor_command(),  completions_command(),  capabilities_command(), cheat_command(),
-                      version_command(), help_command()});
+  add(Group::set_up,
+      {setup_command(),   coordinators_command(), hub_command(),         login_command(),
+       logout_command(),  whoami_command(),       user_command(),        allow_command(),
+       can_command(),     keys_command(),         ca_command(),          context_command(),
+       ansible_command(), token_command(),        config_command(),      backup_command(),
+       restore_command(), doctor_command(),       completions_command(), capabilities_command(),
+       cheat_command(),   version_command(),      help_command()});
   return table;
 }
 

@@ -35,6 +35,11 @@ const Value& node_condition_of(const Value& row) {
 }
 
 std::string address_text(const Value& row) {
+  if (const Value& via = row["via"]; via.is_array()) {
+    std::string hubs;
+    for (const Value& hub : via.as_array()) hubs += (hubs.empty() ? "" : ",") + plain_text(hub);
+    return hubs.empty() ? "dials out" : "via " + hubs;
+  }
   if (!row["address"].is_string()) return "-";
   const std::string& address = row["address"].as_string();
   const std::string port = plain_text(row["port"]);

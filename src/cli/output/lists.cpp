@@ -117,9 +117,11 @@ std::string token_summary(const Value& document) {
 }
 
 std::string token_note(const Value& row) {
-  std::string ephemeral = row["ephemeral"] == Value(true) ? "for ephemeral machines" : "";
-  if (!row["replace"].is_string()) return ephemeral;
-  return "replaces " + cell_text(row["replace"]) + (ephemeral.empty() ? "" : "; ") + ephemeral;
+  std::string note = row["replace"].is_string() ? "replaces " + cell_text(row["replace"]) : "";
+  for (const auto& [term, text] :
+       {std::pair{"ephemeral", "for ephemeral machines"}, {"dial_out", "dial-out"}, {"no_calls", "no calls"}})
+    if (row[term] == Value(true)) note += (note.empty() ? "" : "; ") + std::string(text);
+  return note;
 }
 
 /// The API keys one by one: their ids are needed to revoke them.

@@ -38,6 +38,7 @@ std::string_view logger_of(std::string_view kind) {
   if (kind == "inventory") return "Inventory";
   if (kind == "history") return "History";
   if (kind == "facts") return "Facts";
+  if (kind == "network") return "Cluster";
   return kind == "access" ? "Access" : "";
 }
 
@@ -50,6 +51,7 @@ struct NodeGroup {
 }  // namespace
 
 bool is_off_as_expected(const Value& node) {
+  if (node["roaming"] == Value(true)) return node["status"] != Value("alive");
   if (node["status"] == Value("left")) return node["in_inventory"] != Value(true);
   return node["status"] == Value("dead") && node["ephemeral"] == Value(true);
 }
@@ -167,6 +169,7 @@ Problem ProblemTexts::text_of(const Value& problem) const {
                 (on.empty() ? "" : " --node " + cell_text(ids[0]))};
   if (kind == "coordinators")
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin coordinators"};
+  if (kind == "hubs") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin hub ls"};
   if (kind == "disk" || kind == "unit")
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
             kind == "disk" ? "p2p_admin facts 'disks.*' --where 'disks.full=*'"

@@ -19,7 +19,7 @@ struct Problem {
   std::string what, hint;
 };
 
-/// Whether this row of /cluster/nodes is of a node that is off without being missing: it is ephemeral, or it has left and
+/// Whether this row of /cluster/nodes is of a node that is off without being missing: it is ephemeral or roaming, or it has left and
 /// is not in the inventory.
 [[nodiscard]] bool is_off_as_expected(const Value& node);
 /// "is dead", "have left".

@@ -124,6 +124,9 @@ void ConfigReader::merge_entry(const TomlNode& entry, const std::string& key_nam
   if (key->name == "cache.redis_url" && all_may_read && has_password(config_))
     add_error(where, "cache.redis_url contains a password and every user can read the file; run: chmod o-r " +
                          name + ", or put the URL into a private file and set REDIS_URL_FILE");
+  if (key->name == "join.proxy" && all_may_read && config_.dial_out.proxy.contains('@'))
+    add_error(where,
+              "join.proxy contains a password and every user can read the file; run: chmod o-r " + name);
 }
 
 // ---- flags

@@ -171,6 +171,7 @@ void GossipLoop::on_frame(gossip::StreamId id, std::string frame) {
     core_.on_stream_failed(now(), id, Errc::parse_error);
   } else {
     ++dependencies_.counters.messages_in[message->index()];
+    if (incoming && std::holds_alternative<gossip::PushPull>(*message)) set_withdrawn(false);
     const Endpoint from = streams_.peer(id);
     const std::uint64_t before = core_.swim().rejected_addresses();
     core_.on_stream(now(), id, *message);
@@ -198,6 +199,18 @@ void GossipLoop::act() {
 }
 
 void GossipLoop::act(const gossip::SendPacket& packet) {
+  if (!is_withdrawn_) return send(packet);
+  gossip::SendPacket rest = packet;
+  std::erase_if(rest.parts, [this](const gossip::Message& part) {
+    const auto* const alive = std::get_if<gossip::Alive>(&part);
+    return alive != nullptr
+               ? alive->info->name == settings_.node_id
+               : std::holds_alternative<gossip::Suspect>(part) || std::holds_alternative<gossip::Dead>(part);
+  });
+  if (!rest.parts.empty()) send(rest);
+}
+
+void GossipLoop::send(const gossip::SendPacket& packet) {
   const gossip::Bytes sealed = keys_.seal(gossip::encode_packet(packet.parts));
   if (!udp_->send(packet.to, sealed)) {
     ++dependencies_.counters.not_sent;
@@ -209,6 +222,8 @@ void GossipLoop::act(const gossip::SendPacket& packet) {
 }
 
 void GossipLoop::act(const gossip::OpenStream& stream) {
+  if (is_withdrawn_ && std::holds_alternative<gossip::PushPull>(stream.first))
+    return core_.on_stream_failed(now(), stream.id, Errc::node_unreachable);  // it would list this node
   ++dependencies_.counters.streams_out;
   ++dependencies_.counters.messages_out[stream.first.index()];
   streams_.open(stream.id, stream.to, keys_.seal_frame(gossip::encode_stream(stream.first)),
@@ -268,6 +283,7 @@ void GossipLoop::set_draining(bool draining) {
 
 void GossipLoop::set_advertised(const Endpoint& at) {
   settings_.advertise = at;
+  set_withdrawn(false);
   core_.set_address(now(), at);
   act();
   publish_soon();
@@ -275,6 +291,12 @@ void GossipLoop::set_advertised(const Endpoint& at) {
 
 void GossipLoop::set_degraded_reasons(std::string reasons) {
   if (std::exchange(degraded_reasons_, std::move(reasons)) != degraded_reasons_) broadcast_tags();
+}
+
+void GossipLoop::set_withdrawn(bool is_withdrawn) {
+  if (std::exchange(is_withdrawn_, is_withdrawn) == is_withdrawn) return;
+  if (!is_withdrawn) dependencies_.log.info("Gossip", "this node takes part in the cluster again");
+  publish_soon();
 }
 
 void GossipLoop::probe_soon(const std::string& node) {
@@ -452,6 +474,7 @@ void GossipLoop::publish() {
   view->is_joining = is_joining(view->members().size());
   view->join_status = conflict_status.empty() ? joiner_.status() : conflict_status;
   view->detached = partition_detector_.detached();
+  view->is_withdrawn = is_withdrawn_;
   view->health_score = core_.swim().health_score();
   const ClusterViewPtr published_view = std::move(view);
   dependencies_.view.set(published_view);

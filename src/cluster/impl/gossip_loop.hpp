@@ -52,6 +52,7 @@ class GossipLoop final : private StreamListener {
   void set_advertised(const Endpoint& at);
   void set_keys(const std::vector<Secret>& keys);
   void set_degraded_reasons(std::string reasons);
+  void set_withdrawn(bool is_withdrawn);
   void probe_soon(const std::string& node);
   void forget(const std::string& node, std::move_only_function<void(Result<void>)> done);
   void user_event(std::string name, std::string payload);
@@ -72,6 +73,7 @@ class GossipLoop final : private StreamListener {
   // actions
   void act();
   void act(const gossip::SendPacket& packet);
+  void send(const gossip::SendPacket& packet);
   void act(const gossip::OpenStream& stream);
   void act(const gossip::StreamReply& reply);
   void act(const gossip::CloseStream& close) { streams_.close(close.id); }
@@ -156,6 +158,7 @@ class GossipLoop final : private StreamListener {
 
   std::string degraded_reasons_;  ///< the value of the tag `deg`
   enum class Phase { not_started, joining, joined, leaving } phase_ = Phase::not_started;
+  bool is_withdrawn_ = false;
   bool draining_ = false;
   gossip::TimePoint tags_sent_at_ = 0;
   bool tags_planned_ = false;

@@ -179,6 +179,7 @@ struct P2PAdminSystem::Parts {
   void cluster_changed(const ClusterViewPtr& view, const std::vector<gossip::MemberEvent>& events);
   void make_catalogue();
   void make_links();
+  void prepare_links();
   [[nodiscard]] Result<std::string> prove_identity(const Request& request) const;
   void open_link(ApiContext& http, const Request& request, HttpExchange& exchange);
   void accept_link(const std::string& from, RawConnection connection);
@@ -186,7 +187,7 @@ struct P2PAdminSystem::Parts {
                                               std::string_view inst);
   [[nodiscard]] Result<void> make_loops(const Config& config, const ClusterKeys& keys);
   void make_watchdog();
-  void stop_for_duplicate_id(const Endpoint& to);
+  void stop_for_duplicate_id(const std::string& other);
   void stop_as_removed_coordinator(const std::string& why);
   void stop_beside_other_coordinator(const ClusterView& view);
   void start_loops();

@@ -8,6 +8,7 @@
 #include "gateway/gateway_feature.hpp"
 #include "history/history_feature.hpp"
 #include "hosting/builtin_instance.hpp"
+#include "hubs/hubs_feature.hpp"
 #include "jobs/jobs_feature.hpp"
 #include "node/impl/parts.hpp"
 #include "node/reachability_feature.hpp"
@@ -22,16 +23,25 @@ namespace p2p {
 /// Those after `access`, in the order in which they are called.
 Result<void> P2PAdminSystem::Parts::install_features() {
   const auto reachability = [this](NodeContext& given) {
-    return install_reachability(given, loop, *access, [this](const std::string& text) {
-      log.warn("Cluster", "{}", text);
-      if (print_on_terminal && !live.current().log_file.empty()) print_on_terminal("warning: " + text);
-    });
+    return install_reachability(
+        given, loop, *access,
+        [this](const std::string& text) {
+          log.warn("Cluster", "{}", text);
+          if (print_on_terminal && !live.current().log_file.empty()) print_on_terminal("warning: " + text);
+        },
+        [this] { cluster->withdraw(); });
+  };
+  const auto hubs = [this](NodeContext& given) {
+    return install_hubs(given,
+                        {cluster->tunnels(), [this] { return access->table(); },
+                         [this] { return std::pair(access->tls()->server(), access->tls()->client()); },
+                         std::bind_front(&AccessFeature::change_table, access)});
   };
   const auto records = [this](NodeContext& given) { return install_records(given, loop); };
   const auto exec = [this](NodeContext& given) { return install_exec(given, loop); };
   const std::vector<std::function<Installed(NodeContext&)>> all{
       records,         install_jobs,   install_gateway, install_files,   install_shell, exec,
-      install_control, install_deploy, install_facts,   install_history, reachability};
+      install_control, install_deploy, install_facts,   install_history, reachability,  hubs};
   for (const auto& install : all) {
     Installed feature = install(*context);
     if (!feature) return fail(std::move(feature.error()));

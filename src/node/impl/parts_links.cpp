@@ -42,7 +42,13 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, const Clu
   NodeCluster::Hooks hooks;
   hooks.seeds = access->coordinator_seeds();
   hooks.join_failed = [this] { give_up_joining(); };
-  hooks.id_in_use = [this](const Endpoint& at) { stop_for_duplicate_id(at); };
+  hooks.id_in_use = [this](const std::string& other) { stop_for_duplicate_id(other); };
+  hooks.relayed = [this](RelayedConnection connection) {
+    const std::optional<AccessTable::Hub> hub = access->table()->find_hub(connection.hub);
+    const Relayed stranger = hub && hub->admits_users ? Relayed::user : Relayed::guest;
+    server.accept_relayed(std::move(connection.socket), connection.origin,
+                          connection.is_guest ? stranger : Relayed::member);
+  };
   hooks.save_members = [this, peers_file](const std::vector<std::string>& addresses) {
     Value list = Value::array();
     for (const std::string& address : addresses) list.push_back(address);
@@ -86,6 +92,8 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, const Clu
                                 {loop, clock, random, pool, log}, std::move(hooks));
   if (!made) return fail(made.error());
   cluster = *std::move(made);
+  if (Tunnels* const tunnels = cluster->tunnels())
+    access->identity().use_route(std::bind_front(&Tunnels::route, tunnels));
   return {};
 }
 
@@ -158,6 +166,16 @@ void P2PAdminSystem::Parts::make_links() {
                         .pattern = "/peer",
                         .handler = std::bind_front(&Parts::open_link, this),
                         .policy = policies::peer}});
+}
+
+/// A link through a hub takes five round trips to open, so a coordinator keeps one to every node that dials out.
+void P2PAdminSystem::Parts::prepare_links() {
+  if (facts.role != "coordinator" || !is_networked) return;
+  const ClusterViewPtr view = cluster->view();
+  std::vector<std::string> nodes;
+  for (const ClusterMember& member : view->members())
+    if (!member.via.empty()) nodes.push_back(member.id);
+  links->prepare(std::move(nodes));
 }
 
 Result<std::string> P2PAdminSystem::Parts::prove_identity(const Request& request) const {

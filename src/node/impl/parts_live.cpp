@@ -88,14 +88,18 @@ void P2PAdminSystem::Parts::log_startup(const Config& config) {
              "this node runs {} event loops; a method that is declared threadsafe runs on the loop that "
              "receives the call",
              calls.loops());
-  log.info(
-      "Gossip",
-      "node {} gossips on {}, encrypted, probe interval {}, full state exchange every {}, failure timeout {}",
-      facts.node_id, listen.text(), duration_text(config.gossip.probe_interval),
-      duration_text(config.gossip.interval), duration_text(config.gossip.failure_timeout));
+  if (!config.dials_out())
+    log.info("Gossip",
+             "node {} gossips on {}, encrypted, probe interval {}, full state exchange every {}, failure "
+             "timeout {}",
+             facts.node_id, listen.text(), duration_text(config.gossip.probe_interval),
+             duration_text(config.gossip.interval), duration_text(config.gossip.failure_timeout));
   log.info("Http", "{}://{}   metrics /metrics   services {}", is_networked ? "https" : "http", listen.text(),
            config.services_dir);
-  if (is_networked)
+  if (config.dials_out())
+    log.info("Main", "{} dials out to {}; certificate valid until {}", facts.node_id,
+             config.dial_out.hubs.front(), access->certificates()["cluster"].as_string());
+  else if (is_networked)
     log.info("Main", "other machines connect to {}; certificate valid until {}", cluster->advertised().text(),
              access->certificates()["cluster"].as_string());
   else if (facts.role == "coordinator")
@@ -215,6 +219,7 @@ void P2PAdminSystem::Parts::tick() {
   node->tick();
   live.tick();
   for (const auto& feature : features) feature->tick();
+  prepare_links();
   notify_systemd(live.current().notify_socket, "WATCHDOG=1");
   tell_systemd_when_ready();
   loop.post_at(clock.now() + std::chrono::seconds(1), [this] { tick(); });

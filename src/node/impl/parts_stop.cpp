@@ -67,9 +67,9 @@ void P2PAdminSystem::Parts::give_up_joining() {
 }
 
 /// Another node already uses this node's id: this one stops.
-void P2PAdminSystem::Parts::stop_for_duplicate_id(const Endpoint& to) {
-  log.error("Cluster", "node id \"{}\" is in use by {}; choose another with --node-id", facts.node_id,
-            to.text());
+void P2PAdminSystem::Parts::stop_for_duplicate_id(const std::string& other) {
+  if (stopping) return;
+  log.error("Cluster", "node id \"{}\" is in use by {}; choose another with --node-id", facts.node_id, other);
   if (auto undone = restore_node_id(*state, listen.port, settled_id, facts.role); !undone)
     log.warn("Main",
              "the duplicate node id \"{}\" could not be removed from the state directory: {}; the node will "

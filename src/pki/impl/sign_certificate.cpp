@@ -10,8 +10,8 @@
 namespace p2p::pki {
 namespace {
 
-bool set_serial(X509* certificate, std::uint64_t epoch) {
-  const std::string prefix = serial_prefix(epoch);
+bool set_serial(X509* certificate, const CertificateContent& content) {
+  const std::string prefix = serial_prefix(content.epoch, content.right);
   std::vector<unsigned char> bytes(prefix.begin(), prefix.end());
   bytes.resize(prefix.size() + serial_random_bytes);
   return RAND_bytes(&bytes[prefix.size()], serial_random_bytes) == 1 &&
@@ -51,7 +51,7 @@ Result<std::string> sign_certificate(const CertificateContent& content, X509* is
                                      WallTime now) {
   const Owned<X509> certificate(X509_new());
   X509* const made = certificate.get();
-  if (made == nullptr || X509_set_version(made, X509_VERSION_3) != 1 || !set_serial(made, content.epoch) ||
+  if (made == nullptr || X509_set_version(made, X509_VERSION_3) != 1 || !set_serial(made, content) ||
       !set_dates(made, content.is_valid_from_1970 ? WallTime() : now - clock_tolerance,
                  now + content.lifetime) ||
       !set_names(made, content.common_name, issuer) || X509_set_pubkey(made, content.public_key) != 1 ||

@@ -9,6 +9,7 @@
 #include "base/clock.hpp"
 #include "base/result.hpp"
 #include "pki/impl/openssl.hpp"
+#include "pki/serial_number.hpp"
 
 namespace p2p::pki {
 
@@ -28,6 +29,7 @@ struct CertificateContent {
   std::span<const Extension> extensions;
   GENERAL_NAMES* alternative_names = nullptr;  ///< may be null
   std::uint64_t epoch = 0;                     ///< for the serial number
+  CallRight right = CallRight::calls;          ///< likewise
   bool is_valid_from_1970 = false;             ///< so that it does not matter whether the clock was ahead
 };
 

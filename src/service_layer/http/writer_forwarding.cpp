@@ -55,6 +55,7 @@ Value client_document(const Request& request) {
   const HttpRequest& http = request.http;
   Value client{{"address", http.client->address_text()}, {"port", http.client->port}};
   if (request.caller != nullptr) client.set("caller", caller_document(*request.caller));
+  if (http.relayed != Relayed::no) client.set("relayed", true);
   if (http.local_peer != nullptr) client.set("uid", http.local_peer->uid);
   if (http.tls != nullptr)
     client.set(
@@ -229,6 +230,8 @@ void run_forwarded(ApiContext& api, const Request& request, HttpExchange& exchan
                     .serial = from_base64url(text_or_none(certificate["serial"])).value_or("")};
   HttpRequest http = request.http;
   http.client = &*address;
+  http.relayed =
+      client["relayed"] == Value(true) ? Relayed::user : Relayed::no;  // guests were checked by the sender
   http.local_peer = client["uid"].is_null() ? nullptr : &process;
   http.tls = certificate.is_null() ? nullptr : &tls;
   Request own = request.with_http(http);

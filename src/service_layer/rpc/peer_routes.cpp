@@ -28,7 +28,8 @@ void serve_peer(const Peers::Handled& handled, ApiContext& api, const Request& r
                       .path_params = request.path_params,
                       .address = *request.http.client,
                       .serial = request.http.tls == nullptr ? std::string_view() : request.http.tls->serial,
-                      .event = make_audit_event(request, {}, {})};
+                      .event = make_audit_event(request, {}, {}),
+                      .is_relayed = request.http.relayed != Relayed::no};
   if (handled.acceptor) return accept_peer(handled.acceptor, call, api, request, exchange);
   const std::string_view type = handled.route.content_type;
   if (type.empty()) return handled.handler(call, responder(api, request, exchange));
@@ -46,6 +47,7 @@ std::vector<Route> peer_routes(const Peers& peers) {
     RoutePolicy policy = policies::peer;
     policy.scope = handled.route.scope;
     policy.accepts_returning = handled.route.accepts_returning;
+    policy.admits_guests = handled.route.accepts_returning && handled.route.scope.empty();
     policy.accepts_removed_coordinator = handled.route.accepts_removed_coordinator;
     routes.push_back({.verb = handled.route.verb,
                       .pattern = handled.route.pattern,

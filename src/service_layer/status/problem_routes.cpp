@@ -35,7 +35,7 @@ std::vector<Route> problem_routes() {
                .summary = "List problems and version differences across all nodes",
                .response = R"({"type": "object", "required": ["problems", "nodes"], "properties": {
                  "problems": {"type": "array", "items": {"type": "object", "required": ["kind"],
-                 "properties": {"kind": {"type": "string", "enum": ["service", "folder", "audit", "config",
+                 "properties": {"kind": {"type": "string", "enum": ["service", "folder", "audit", "config", "hubs", "network",
                  "inventory", "access", "versions", "disk", "unit", "facts", "history", "coordinators"]},
                  "service": {"type": "string"},
                  "nodes": {"type": "array", "items": {"type": "string"}}}}},

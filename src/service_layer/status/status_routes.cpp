@@ -9,10 +9,10 @@ namespace p2p {
 namespace {
 
 constexpr std::string_view node_columns[] = {
-    "node_id",       "address",     "port",         "role",           "capabilities", "last_seen",
-    "metadata",      "status",      "state",        "self",           "tags",         "services",
-    "rtt_ms",        "incarnation", "cpu_percent",  "memory_percent", "facts_age_ms", "catalog",
-    "catalog_known", "hostname",    "in_inventory", "ephemeral",      "labels"};
+    "node_id",     "address",        "port",         "role",    "capabilities",  "last_seen", "metadata",
+    "status",      "state",          "self",         "tags",    "services",      "rtt_ms",    "incarnation",
+    "cpu_percent", "memory_percent", "facts_age_ms", "catalog", "catalog_known", "hostname",  "in_inventory",
+    "ephemeral",   "labels",         "dial_out",     "via",     "roaming",       "site"};
 constexpr std::string_view node_texts[] = {"node_id", "address", "services"};
 constexpr std::string_view node_fleeting[] = {"last_seen", "rtt_ms", "facts_age_ms", "cpu_percent",
                                               "memory_percent"};
@@ -131,7 +131,7 @@ std::vector<Route> status_routes() {
        .runs_on_side_loops = true,
        .doc = {.id = "getHealth", .tag = "Health", .summary = "Get the health of this node",
                .response = "Health"}},
-      {.verb = "GET", .pattern = "/livez", .handler = &livez, .policy = policies::everyone,
+      {.verb = "GET", .pattern = "/livez", .handler = &livez, .policy = policies::with_guests(policies::everyone),
        .query = {"verbose", "exclude"}, .runs_on_side_loops = true,
        .doc = {.id = "getLivez", .tag = "Health", .summary = "Liveness check: 200 while the process responds",
                .response = R"({"type": "string"})", .media = "text/plain",

@@ -7,7 +7,7 @@ import { factText, listOf } from '../facts.ts';
 import { failures } from '../failures.ts';
 import { series } from '../figures.ts';
 import { nodes } from '../live.ts';
-import { isOff, type Node } from '../model.ts';
+import { isOff, type Node, routeOf } from '../model.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { Chart } from '../parts/chart.tsx';
 import { ask } from '../parts/dialog.tsx';
@@ -139,7 +139,7 @@ function Daemon({ node }: { node: Node }) {
   const change = node.state === 'draining' ? 'resume' : 'drain';
   const details: [string, ComponentChildren][] = [
     [t('problem'), node.degraded],
-    [t('address'), `${node.address}:${node.port}`],
+    [t('address'), routeOf(node)],
     [t('role'), node.role],
     [t('version'), node.metadata.version],
     [t('started'), node.metadata.started_at && dateAndTime(node.metadata.started_at)],

@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import { query } from '../api.ts';
 import { factsPath, factText, type MachineFacts, plainFact } from '../facts.ts';
 import { nodes, ownAddress, samples } from '../live.ts';
-import { isOff, type Node } from '../model.ts';
+import { isOff, type Node, routeOf } from '../model.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { FactValue, Meter } from '../parts/fact.tsx';
 import { LabelForm, Labels, pairsOf } from '../parts/labels.tsx';
@@ -85,7 +85,7 @@ function nodeColumns(rows: Node[], facts: Column<Node>[], withDetails: boolean):
     ...facts,
     loadColumn('cpu'),
     loadColumn('memory'),
-    code('address', (n) => `${n.address}:${n.port}`),
+    code('address', routeOf),
     any('tags') && code('tags', (n) => pairsOf(n.tags).join(' ')),
   ];
   if (withDetails)

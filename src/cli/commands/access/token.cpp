@@ -77,6 +77,8 @@ Result<void> check_terms(P2PClient& client, const Value& request, const Value& i
   for (const auto& [option, member] : {std::pair{"ephemeral", "ephemeral"},
                                        {"replace", "replace"},
                                        {"coordinator", "coordinator"},
+                                       {"dial-out", "dial_out"},
+                                       {"no-calls", "no_calls"},
                                        {"label", "labels"}}) {
     if (request[member] == issued[member]) continue;
     (void)client.remove("/admin/join-tokens/" + cell_text(issued["id"]));  // nobody has seen its secret
@@ -236,6 +238,14 @@ std::string join_addresses(P2PClient& client) {
   return addresses;
 }
 
+std::string hub_addresses(P2PClient& client) {
+  const Value hubs = client.get("/cluster/hubs").value_or(Value())["hubs"];
+  std::string addresses;
+  for (std::size_t i = 0; i < hubs.size(); ++i)
+    addresses += (i == 0 ? "" : ",") + cell_text(hubs[i]["address"]);
+  return addresses.empty() ? "HOST:PORT" : addresses;
+}
+
 Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   const auto uses = args.number("uses", 1, 1, 10'000);
   if (!uses) return fail(uses.error());
@@ -248,6 +258,8 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   P2PClient& client = (*session)->client();
   Value request{{"uses", *uses}, {"ttl_seconds", std::max<std::int64_t>(1, ttl->count() / 1000)}};
   if (args.has("coordinator")) request.set("coordinator", true);
+  if (args.has("dial-out")) request.set("dial_out", true);
+  if (args.has("no-calls")) request.set("no_calls", true);
   if (args.has("ephemeral")) request.set("ephemeral", true);
   if (args.has("replace")) request.set("replace", args.text("replace"));
   if (!labels->empty()) request.set("labels", labels_value(*labels));
@@ -261,9 +273,10 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   }
   cli.terminal.out((*issued)["token"].as_string() + '\n');
   cli.terminal.note(fmt::format(
-      "join token for {}, valid for {}; to join, run: p2p_admin {} --coord {} --join-token TOKEN{}\n",
+      "join token for {}, valid for {}; to join, run: p2p_admin {} {} --join-token TOKEN{}\n",
       args.has("coordinator") ? "a coordinator" : quantity(static_cast<std::size_t>(*uses), "machine"),
-      rounded_text(*ttl), args.has("coordinator") ? "coordinator" : "worker", join_addresses(client),
+      rounded_text(*ttl), args.has("coordinator") ? "coordinator" : "worker",
+      args.has("dial-out") ? "--hub " + hub_addresses(client) : "--coord " + join_addresses(client),
       args.has("replace") ? " --node-id " + args.text("replace") : ""));
   return 0;
 }
@@ -314,6 +327,10 @@ Command token_command() {
                   {"--ttl", "DUR", "how long the token is valid", "1h, or 10m with --coordinator"},
                   {.names = "--coordinator",
                    .purpose = "let one machine join as a further coordinator, which gets the key of the CA"},
+                  {.names = "--dial-out",
+                   .purpose = "for machines that accept no connections: the token may be used through a hub"},
+                  {.names = "--no-calls",
+                   .purpose = "with --dial-out: the machines can be managed, but may call no other node"},
                   {.names = "--label",
                    .value = "KEY=VALUE",
                    .purpose = "give this label to the machines that join with the token; repeatable",
@@ -331,7 +348,8 @@ Command token_command() {
       .examples = {"p2p_admin token join", "p2p_admin token join --uses 40 --ttl 24h",
                    "p2p_admin token join --ephemeral --uses 500 --ttl 720h",
                    "p2p_admin token join --label env=prod --label team=shop",
-                   "p2p_admin token join --replace web-1", "p2p_admin token join --coordinator"}};
+                   "p2p_admin token join --replace web-1", "p2p_admin token join --coordinator",
+                   "p2p_admin token join --dial-out --no-calls --uses 200"}};
   const Command ls{.name = "ls",
                    .purpose = "list join tokens (for machines) and claim tokens (for users), without secrets",
                    .run = &connected<list_join_tokens>,

@@ -72,10 +72,13 @@ Result<Value> drain_and_wait(CliContext& cli, P2PClient& client, const std::stri
     cli.terminal.note(calls_text(calls_of(*row)) + ", waiting\n");
   while (row && calls_of(*row) > 0 && (*row)["state"] == Value("draining")) {
     if (!is_contacted_node)
-      return fail(Errc::timeout, name + " accepts no new calls; " + calls_text(calls_of(*row)),
-                  Value{{"hint", "to wait for the running calls, connect to that node: p2p_admin drain " +
-                                     name + " --wait --timeout 5m --coord " + cell_text((*row)["address"]) +
-                                     ':' + cell_text((*row)["port"])}});
+      return fail(
+          Errc::timeout, name + " accepts no new calls; " + calls_text(calls_of(*row)),
+          Value{{"hint", (*known)["dial_out"] == Value(true)
+                             ? "to wait longer, run the command again"
+                             : "to wait for the running calls, connect to that node: p2p_admin drain " +
+                                   name + " --wait --timeout 5m --coord " + cell_text((*row)["address"]) +
+                                   ':' + cell_text((*row)["port"])}});
     if (!client.wait(between_looks)) return fail(interrupted_error());
     row = client.get(node);
   }

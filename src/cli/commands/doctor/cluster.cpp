@@ -6,6 +6,7 @@
 
 #include "cli/commands/doctor/network.hpp"
 #include "cli/commands/doctor/programs.hpp"
+#include "cli/commands/doctor/tunnels.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/quorum_text.hpp"
 
@@ -140,6 +141,12 @@ bool check_cluster(P2PClient& node, DoctorReport& report, std::size_t max_names)
   const auto nodes = node.get("/cluster/nodes"), status = node.get("/cluster/status");
   if (!nodes || !status) return false;  // check_node has reported missing rights
   report_redis_of_node((*status)["cache"], report);
+  const Value hubs = node.get("/cluster/hubs").value_or(Value());  // an older node has none
+  report_tunnels(hubs, report);
+  if (hubs["dial_out"] == Value(true) &&
+      std::ranges::count(hubs["tunnels"].as_array(), Value(true),
+                         [](const Value& row) { return row["connected"]; }) == 0)
+    return true;  // it knows nothing about the other nodes
   report_members(*nodes, *status, report, max_names);
   check_quorum(node, (*nodes)["nodes"], report);
   check_problems_of_others(node, (*nodes)["nodes"], max_names, report);

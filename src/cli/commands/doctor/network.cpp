@@ -58,7 +58,8 @@ void report_node(const Value& row, const std::string& self, const Value& nodes, 
                                    report.start_command(role.empty() ? "worker" : role)));
   }
   if (status == "dead" && closed.tcp && closed.udp)
-    return report.warn(name, text, "if it is running, " + open_port_on(id, address, closed));
+    return report.warn(name, text,
+                       "if it is running, " + open_port_on(id, address, closed) + "; " + dial_out_advice({}));
   if (status == "alive" && !state.empty() && state != "ready")
     return report.warn(name, text + "; it is " + state, "p2p_admin nodes " + id);
   report.fail(name, text, open_port_on(id, address, closed));
@@ -81,9 +82,9 @@ void report_own_port(const Value& found, const std::string& self, DoctorReport& 
   report.fail("network",
               fmt::format("{} at {} does not respond to {} {}", self, address, from, closed.text()),
               open_port_on(self, address, closed) +
-                  (closed.tcp && closed.udp
-                       ? "; if the address is wrong, restart " + self + " with --advertise ADDRESS"
-                       : std::string()));
+                  (closed.tcp && closed.udp ? "; if the address is wrong, restart " + self +
+                                                  " with --advertise ADDRESS; " + dial_out_advice({})
+                                            : std::string()));
 }
 
 struct ClockOf {
@@ -115,6 +116,9 @@ void report_reachability(const Value& found, const Value& nodes, DoctorReport& r
   }
   report_own_port(found, self, report);
   if (reached < found["nodes"].size()) return;
+  if (found["dial_out"] == Value(true))
+    return report.ok(name,
+                     fmt::format("{} reaches {} through a hub", self, quantity(reached, "coordinator")));
   const Value& omitted = found["omitted"];  // in a large cluster
   report.ok(name, fmt::format("{} and {} reach each other over TCP and UDP{}", self,
                               quantity(reached, "other node"),

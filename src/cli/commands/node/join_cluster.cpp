@@ -9,6 +9,7 @@
 #include "cli/output/cells.hpp"
 #include "client/p2p_client.hpp"
 #include "client/response_error.hpp"
+#include "config/dial_out.hpp"
 #include "fleet/control_store.hpp"
 #include "net/host_port.hpp"
 #include "pki/ca_bundle.hpp"
@@ -106,9 +107,13 @@ Error other_cluster(const std::string& coordinator, const Value& cause) {
 }
 
 Result<JoinResponse> send_request(const Endpoint& to, const std::string& coordinator, const TlsClientPtr& tls,
-                                  const std::string& request, const Clock& clock) {
+                                  const std::string& request, const Clock& clock,
+                                  const std::optional<ProxyRules>& through_hub = {}) {
   Loop loop(clock, nullptr);
-  P2PClient::Settings settings{.address = to.text(), .tls = tls, .timeout = request_timeout};
+  P2PClient::Settings settings{.address = through_hub ? coordinator : to.text(),
+                               .tls = tls,
+                               .through_hub = through_hub,
+                               .timeout = request_timeout};
   settings.check_server = [&coordinator](const TlsPeer& peer) -> Result<void> {
     const Result<CertificateIdentity> identity = CertificateIdentity::parse(peer.uri);
     if (identity && identity->role == "coordinator") return {};
@@ -123,6 +128,15 @@ Result<JoinResponse> send_request(const Endpoint& to, const std::string& coordin
   const Value& cause = document.error().detail()["cause"];
   const bool is_rejected = document.error().code() == Errc::unauthenticated && cause.is_string() &&
                            cause.as_string().starts_with(certificate_rejected);
+  if (is_rejected && through_hub)
+    return fail(
+        Error(Errc::unauthenticated,
+              coordinator +
+                  ": is not a hub of the cluster that issued this join token, so nothing was sent to it")
+            .with("cause", cause)
+            .with("hint",
+                  "check --hub and the token; a proxy that inspects TLS causes this too, and needs an "
+                  "exception for the hub"));
   if (is_rejected) return fail(other_cluster(coordinator, cause));
   return fail(std::move(document.error()));
 }
@@ -141,10 +155,12 @@ Result<JoinResponse> try_coordinators(const JoinOrder& order, const TlsClientPtr
   for (const std::string& coordinator : order.coordinators) {
     const Result<HostPort> place = split_host_port(coordinator, default_port);
     if (!place) return fail(place.error());
-    const Result<std::vector<Endpoint>> all = resolve_all(*place);
+    // The name of a hub is resolved when it is dialled, perhaps by the proxy.
+    const Result<std::vector<Endpoint>> all =
+        order.through_hub ? std::vector<Endpoint>(1) : resolve_all(*place);
     if (!all) last = all.error();
     for (const Endpoint& at : all.value_or(std::vector<Endpoint>())) {
-      Result<JoinResponse> response = send_request(at, coordinator, tls, request, clock);
+      Result<JoinResponse> response = send_request(at, coordinator, tls, request, clock, order.through_hub);
       if (response || !is_temporary(response.error())) return response;
       last = std::move(response.error());
     }
@@ -170,7 +186,9 @@ Result<JoinResponse> request_certificate(const JoinOrder& order, const Enrolment
     const Value& cause = response.error().detail()["cause"];
     const std::string text =
         response.error().message() + (cause.is_string() ? " (" + cause.as_string() + ")" : "");
-    if (text != reported) cli.terminal.err(fmt::format("waiting for a coordinator: {}\n", reported = text));
+    if (text != reported)
+      cli.terminal.err(
+          fmt::format("waiting for a {}: {}\n", order.through_hub ? "hub" : "coordinator", reported = text));
     Loop pause(cli.clock, nullptr);
     pause.post_at(cli.clock.now() + retry_pause, [&pause] { pause.stop(); });
     pause.run();
@@ -203,6 +221,18 @@ Result<bool> has_joined(const JoinOrder& order, const EnrolmentToken& token, con
 
 }  // namespace
 
+Result<JoinOrder> join_order(const Config& config, Secret token, std::string node_id) {
+  JoinOrder order{config.coordinators, std::move(token), std::move(node_id), config.join_timeout};
+  if (!config.dials_out()) return order;
+  Result<ProxyRules> proxy = proxy_rules(config);
+  if (!proxy) return fail(std::move(proxy.error()));
+  order.through_hub = *std::move(proxy);
+  order.coordinators.clear();
+  for (const std::string& hub : config.dial_out.hubs)
+    order.coordinators.push_back(split_host_port(hub, default_hub_port).value_or(HostPort()).text());
+  return order;
+}
+
 std::optional<bool> was_removed(const JoinOrder& order, const StateDir& state, const Clock& clock) {
   const std::optional<TlsCertificate> own = own_tls_certificate(state, order.node_id);
   const Result<CaFiles> ca = read_ca(state);
@@ -215,8 +245,10 @@ std::optional<bool> was_removed(const JoinOrder& order, const StateDir& state, c
   for (const std::string& coordinator : order.coordinators) {
     Loop loop(clock, nullptr);
     if (!tls) return std::nullopt;
-    const auto client =
-        P2PClient::make(loop, {.address = coordinator, .tls = *tls, .timeout = std::chrono::seconds(3)});
+    const auto client = P2PClient::make(loop, {.address = coordinator,
+                                               .tls = *tls,
+                                               .through_hub = order.through_hub,
+                                               .timeout = std::chrono::seconds(3)});
     const Result<ClientResponse> response =
         client ? (*client)->send({.target = "/peer/access", .without_token = true}) : fail(client.error());
     if (response) return response->status == 403;

@@ -10,6 +10,8 @@
 #include "base/result.hpp"
 #include "base/secret.hpp"
 #include "cli/cli_context.hpp"
+#include "config/config.hpp"
+#include "net/http_proxy.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
@@ -22,7 +24,11 @@ struct JoinOrder {
   bool is_copy = false;  ///< the certificates in the state directory belong to another machine
   std::optional<std::uint16_t> coordinator_port{};  ///< set when the machine joins as a coordinator
   bool has_etcd = false;
+  std::optional<ProxyRules> through_hub{};  ///< if set, `coordinators` are the addresses of hubs
 };
+
+/// With the addresses and the timeout of `config`.
+[[nodiscard]] Result<JoinOrder> join_order(const Config& config, Secret token, std::string node_id);
 
 /// Exchanges the token for a certificate and the keys of the cluster, and stores them in the state directory. Does
 /// nothing if the node is already a member, so that a script may repeat the command. Returns the coordinator's

@@ -214,8 +214,17 @@ Result<void> add_network_defaults(Config& config) {
     saved.port = 0;
     saved.advertise.clear();
   }
+  // A worker keeps its way of joining until it is given addresses for the other one.
+  if (!is_configured(config, "join.hubs") && !is_configured(config, "join.coordinators"))
+    config.dial_out.hubs = saved.hubs;
+  if (config.dials_out() && !is_configured(config, "join.roaming"))
+    config.dial_out.is_roaming = saved.is_roaming;
+  if (config.dials_out() && !is_configured(config, "join.site")) config.dial_out.site = saved.site;
   if (!is_configured(config, "node.address")) {
-    if (!saved.address.empty())
+    const bool listened_for_others = saved.hubs.empty() || !saved.site.empty();
+    if (config.dials_out() && config.dial_out.site.empty())
+      config.address = "127.0.0.1";
+    else if (!saved.address.empty() && listened_for_others)
       config.address = saved.address;
     else if (is_worker)
       config.address = "0.0.0.0";
@@ -234,7 +243,8 @@ NetworkSettings::NetworkSettings(const Config& config)
       port(config.port),
       node_id(config.node_id),
       advertise(config.advertise),
-      coordinators(config.coordinators) {}
+      coordinators(config.coordinators),
+      dial_out(config.dial_out) {}
 
 void NetworkSettings::complete(Config& config) const {
   if (!is_configured(config, "node.address")) config.address = address;
@@ -242,6 +252,24 @@ void NetworkSettings::complete(Config& config) const {
   if (!is_configured(config, "node.id")) config.node_id = node_id;
   if (!is_configured(config, "node.advertise")) config.advertise = advertise;
   if (!is_configured(config, "join.coordinators")) config.coordinators = coordinators;
+  if (!is_configured(config, "join.hubs")) config.dial_out.hubs = dial_out.hubs;
+  if (!is_configured(config, "join.roaming")) config.dial_out.is_roaming = dial_out.is_roaming;
+  if (!is_configured(config, "join.site")) config.dial_out.site = dial_out.site;
+}
+
+Result<void> check_dial_out_options(const Config& config) {
+  const auto is_flag = [&config](std::string_view key) {
+    return is_configured(config, key) && config.origins.find(key)->second.starts_with("flag");
+  };
+  if (config.dials_out() && is_flag("join.coordinators"))
+    return fail(Errc::invalid_params, "--coord: this worker dials out, because of " +
+                                          config.origins.at("join.hubs") + "; use one of the two");
+  for (const auto& [key, flag] :
+       {std::pair{"join.roaming", "--roaming"}, {"join.site", "--site"}, {"join.proxy", "--proxy"}})
+    if (!config.dials_out() && is_flag(key))
+      return fail(Errc::invalid_params,
+                  std::string(flag) + " is for a worker that dials out; add --hub HOST:PORT");
+  return {};
 }
 
 Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
@@ -252,7 +280,9 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
   const Result<StateDir> state = StateDir::open(config.state_dir);
   if (!state) return fail(state.error());
   if (config.role == "coordinator") take_over_from_worker(*state, config);
-  JoinOrder order{config.coordinators, std::move(token), config.node_id, config.join_timeout};
+  Result<JoinOrder> planned = join_order(config, std::move(token), config.node_id);
+  if (!planned) return fail(std::move(planned.error()));
+  JoinOrder& order = *planned;
   if (config.role == "coordinator") order.coordinator_port = config.port.value_or(default_port);
   order.has_etcd = !find_etcd(etcd_search_path(config.variables)).empty();
   if (order.node_id.empty()) order.node_id = config.node_id = machine_name();
@@ -276,13 +306,40 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
     return fail(order.is_copy && is_refused ? copy_not_joined(*copy, config.node_id, order, error) : error);
   }
   if (!is_configured(config, "node.id")) config.node_id = order.node_id;
-  if (*joined && !is_configured(config, "node.address"))  // the nodes of a cluster share one family
+  const bool listens_for_others = !config.dials_out() || !config.dial_out.site.empty();
+  if (*joined && listens_for_others &&
+      !is_configured(config, "node.address"))  // the nodes of a cluster share one family
     config.address = (*joined)->v6 ? "::" : "0.0.0.0";
   remember_machine(*state, config);
   if (!*joined || !order.coordinator_port) return {};
   // The node's first start may be that of another process, after `setup`.
   return write_saved_start(*state, config.role,
                            {config.address, *order.coordinator_port, config.node_id, {}, config.advertise});
+}
+
+std::vector<Option> dial_out_options() {
+  return {
+      {.names = "--hub",
+       .value = "HOST:PORT",
+       .purpose = "instead of --coord: dial out to this hub, and accept no connections; further addresses "
+                  "are fallbacks",
+       .repeatable = true,
+       .list = true},
+      {"--proxy", "URL", "with --hub: reach the hubs through this HTTP proxy, or `none`", "env HTTPS_PROXY"},
+      {.names = "--roaming",
+       .purpose =
+           "with --hub: this machine is often away, so its absence is no problem and fails no rollout"},
+      {"--site", "NAME", "with --hub: machines of the same site connect to each other directly"}};
+}
+
+std::vector<FlagSetting> dial_out_settings(const Invocation& args) {
+  std::vector<FlagSetting> settings;
+  if (args.command->name != "worker") return settings;
+  for (const auto& [flag, key] :
+       {std::pair{"hub", "join.hubs"}, {"proxy", "join.proxy"}, {"site", "join.site"}})
+    if (args.has(flag)) settings.push_back({key, std::string("--") + flag, args.all(flag)});
+  if (args.has("roaming")) settings.push_back({"join.roaming", "--roaming", {"true"}});
+  return settings;
 }
 
 }  // namespace p2p

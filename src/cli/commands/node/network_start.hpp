@@ -10,6 +10,7 @@
 #include "base/result.hpp"
 #include "cli/cli_context.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/settings/config_sources.hpp"
 #include "cli/settings/environment.hpp"
 #include "config/config.hpp"
 
@@ -36,6 +37,14 @@ struct NetworkSettings {
   std::optional<std::uint16_t> port;
   std::string node_id, advertise;
   std::vector<std::string> coordinators;
+  DialOutConfig dial_out;
 };
+
+/// invalid_params for options that contradict the worker's way of joining. Call it after `add_network_defaults`.
+[[nodiscard]] Result<void> check_dial_out_options(const Config& config);
+
+/// --hub, --proxy, --roaming and --site, and the settings that they give.
+[[nodiscard]] std::vector<Option> dial_out_options();
+[[nodiscard]] std::vector<FlagSetting> dial_out_settings(const Invocation& args);
 
 }  // namespace p2p

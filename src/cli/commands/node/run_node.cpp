@@ -96,6 +96,7 @@ Result<int> run_node(const Invocation& args, CliContext& cli) {
     return fail(
         Errc::invalid_params, "--coord: a coordinator needs --join-token to join an existing cluster",
         Value{{"hint", "create the token on the first coordinator: p2p_admin token join --coordinator"}});
+  if (auto fits = check_dial_out_options(*config); !fits) return fail(fits.error());
   if (auto joined = join_if_ordered(*std::move(join_token), *config, cli); !joined)
     return joined.error().detail()["refused"] == Value(true) ? Result<int>(print_refusal(cli, joined.error()))
                                                              : fail(joined.error());
@@ -200,6 +201,7 @@ Result<ConfigSources> node_sources(const Invocation& args, Environment environme
   };
   for (const FlagKey& entry : flag_keys) take(entry);
   for (const FlagKey& entry : join_keys) take(entry);
+  std::ranges::move(dial_out_settings(args), std::back_inserter(sources.flags));
   if (args.has("verbose")) sources.flags.push_back({"log.level", "--verbose", {"debug"}});
   return sources;
 }
@@ -231,13 +233,16 @@ Command worker_command() {
        .repeatable = true,
        .list = true},
       "the token from `token join`, needed to join a coordinator on another machine (env P2P_JOIN_TOKEN)");
+  const std::vector<Option> dial_out = dial_out_options();
+  options.insert(std::ranges::find(options, "--port", &Option::names), dial_out.begin(), dial_out.end());
   return {.name = "worker",
           .purpose = "run a worker and join a coordinator",
           .run = &run_node,
           .options = std::move(options),
           .option_sets = state_dir_options,
           .examples = {"p2p_admin worker --coord 127.0.0.1:8001 --port 8002",
-                       "p2p_admin worker --coord 10.0.0.5:8001 --join-token p2pj1..."}};
+                       "p2p_admin worker --coord 10.0.0.5:8001 --join-token p2pj1...",
+                       "p2p_admin worker --hub hub1.example.com:8443 --join-token p2pj1... --roaming"}};
 }
 
 }  // namespace p2p

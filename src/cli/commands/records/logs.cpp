@@ -49,6 +49,10 @@ Result<std::vector<NodeTarget>> log_targets(const Array& nodes, const Invocation
   for (const Value& node : nodes) {
     Result<NodeTarget> target = resolve_node(args, cli.environment);
     if (!target) return fail(target.error());
+    if (node["self"] != Value(true) && node["dial_out"] == Value(true))
+      return fail(Errc::unavailable,
+                  cell_text(node["node_id"]) +
+                      " dials out, so only a coordinator can fetch its log; connect to one with --coord");
     if (node["self"] != Value(true)) {
       const auto at =
           Endpoint::parse(node["address"].as_string(), static_cast<std::uint16_t>(node["port"].as_int()));

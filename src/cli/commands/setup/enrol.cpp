@@ -13,6 +13,7 @@
 #include "cli/commands/node/join_cluster.hpp"
 #include "cli/commands/node/network_start.hpp"
 #include "cli/settings/config_edit.hpp"
+#include "config/dial_out.hpp"
 #include "node/p2p_admin_system.hpp"
 #include "state/network_files.hpp"
 #include "state/saved_start.hpp"
@@ -99,7 +100,8 @@ Result<void> check_token_fits(Membership membership, const Config& config, const
     return fail(Errc::conflict,
                 "setup worker: this machine is the coordinator of a cluster and cannot join another",
                 Value{{"hint", "to run a worker beside the coordinator, omit the join token"}});
-  if (membership == Membership::none && (token.empty() || !config.origins.contains("join.coordinators")))
+  if (membership == Membership::none &&
+      (token.empty() || (!config.origins.contains("join.coordinators") && !config.dials_out())))
     return fail(Errc::invalid_params,
                 "setup worker: needs --coord and --join-token, because this machine has not joined a cluster",
                 Value{{"hint", "create a token on the coordinator: sudo p2p_admin token join"}});
@@ -123,8 +125,15 @@ Result<void> check_changes_of_member(const StateDir& state, const Config& config
                        "to join under that id, create a token on the coordinator with `sudo p2p_admin token "
                        "join`, and pass it with --join-token"}});
   }
-  if (!is_given("join.coordinators") || was_removed({config.coordinators, {}, id}, state, clock).has_value())
-    return {};
+  if (!is_given("join.coordinators") && !is_given("join.hubs") && !is_given("join.proxy")) return {};
+  const Result<JoinOrder> route = join_order(config, {}, id);
+  if (!route) return fail(route.error());
+  if (was_removed(*route, state, clock).has_value()) return {};
+  if (config.dials_out())
+    return fail(
+        Errc::node_unreachable, "--hub: no hub of this cluster responds at that address; nothing was changed",
+        Value{{"hint",
+               "check the address and the proxy, and that `p2p_admin hub ls` shows the hub as running"}});
   return fail(Errc::node_unreachable,
               "--coord: no node of this cluster responds at that address; nothing was changed",
               Value{{"hint",
@@ -132,8 +141,31 @@ Result<void> check_changes_of_member(const StateDir& state, const Config& config
                      "current address"}});
 }
 
+/// The unit does not get the variables of this process, so a proxy from HTTPS_PROXY becomes a setting.
+Result<void> plan_dial_out(Config& config, const EnrolOrder& order, EnrolPlan& plan) {
+  const auto is_given = [&](std::string_view key) {
+    return std::ranges::count(order.settings, key, &FlagSetting::key) > 0;
+  };
+  if (is_given("join.coordinators") && config.dials_out()) {
+    config.dial_out.hubs.clear();
+    plan.assignments.push_back({"join.hubs", Value::array()});
+  }
+  if (auto fits = check_dial_out_options(config); !fits) return fits;
+  if (!is_given("join.hubs") || !config.dial_out.proxy.empty()) return {};
+  Config of_caller;
+  of_caller.role = config.role;
+  of_caller.dial_out = config.dial_out;
+  of_caller.variables = Environment::capture().for_services();
+  const Result<ProxyRules> rules = proxy_rules(of_caller);
+  if (!rules) return fail(rules.error());
+  if (rules->proxy_for(split_host_port(config.dial_out.hubs.front(), default_hub_port).value_or(HostPort())))
+    plan.assignments.push_back({"join.proxy", config.dial_out.proxy = proxy_url(of_caller)});
+  return {};
+}
+
 Result<void> plan_worker(const PackagedUnit& unit, const StateDir& state, Config& config, EnrolOrder& order,
                          EnrolPlan& plan, CliContext& cli) {
+  if (auto planned = plan_dial_out(config, order, plan); !planned) return planned;
   if (auto fits = check_token_fits(membership_of(state), config, order.token); !fits) return fits;
   if (order.token.empty()) return check_changes_of_member(state, config, order, cli.clock);
   if (auto added = add_network_defaults(config); !added) return added;
@@ -165,19 +197,25 @@ Result<EnrolPlan> plan_as_node(const PackagedUnit& unit, EnrolOrder& order, CliC
   EnrolPlan plan;
   plan.result.state_dir = std::filesystem::absolute(config->state_dir);
   for (const FlagSetting& setting : order.settings)
-    plan.assignments.push_back({setting.key, find_config_key(setting.key)->get(*config)});
+    plan.assignments.push_back({setting.key, setting.key == "join.proxy"
+                                                 ? Value(config->dial_out.proxy)  // with its password
+                                                 : find_config_key(setting.key)->get(*config)});
   const Result<void> planned = unit.role == "worker" ? plan_worker(unit, *state, *config, order, plan, cli)
                                                      : plan_coordinator(*state, *config, order, plan, cli);
   if (!planned) return fail(planned.error());
   return plan;
 }
 
-/// Keeps the owner and the mode, and follows a link.
-Result<void> replace_config_file(std::string_view text) {
+/// Keeps the owner and the mode, and follows a link. With `only_group`, only that group and the owner can read the file.
+Result<void> replace_config_file(std::string_view text, std::optional<gid_t> only_group) {
   std::error_code ignored;
   const std::filesystem::path path = std::filesystem::weakly_canonical(system_config_file, ignored);
   struct stat old{};
   if (::stat(path.c_str(), &old) != 0) old.st_mode = 0644;
+  if (only_group && (old.st_mode & S_IROTH) != 0) {
+    old.st_gid = *only_group;
+    old.st_mode = (old.st_mode & S_IRWXU) | S_IRGRP;
+  }
   Result<StagedFile> file = StagedFile::create(path, {.mode = old.st_mode & 0777});
   if (!file) return fail(file.error());
   if (::fchown(file->descriptor(), old.st_uid, old.st_gid) != 0)
@@ -189,8 +227,11 @@ Result<void> replace_config_file(std::string_view text) {
 /// Returns whether the file has changed.
 Result<bool> write_assignments(const std::vector<Assignment>& assignments, CliContext& cli) {
   std::string text, changes;
+  gid_t node_group = 0;
+  bool has_password = false;
   {
     const ActingAsNode acting;  // the file may belong to that user
+    node_group = ::getegid();
     Result<GuardedFile> file = read_guarded(system_config_file, Guard::readable, ConfigReader::file_bytes);
     if (!file && file.error().code() != Errc::not_found) return fail(file.error());
     if (file) text = std::move(file->text);
@@ -198,12 +239,18 @@ Result<bool> write_assignments(const std::vector<Assignment>& assignments, CliCo
   for (const auto& [key, value] : assignments) {
     Result<std::string> edited = with_setting(text, key, value);
     if (!edited) return fail(edited.error());
+    const bool is_secret = key == "join.proxy" && value.as_string().contains('@');
+    has_password = has_password || is_secret;
     if (*edited != text)
-      changes += fmt::format("{}: set {} = {}\n", system_config_file, key, toml_text(value));
+      changes += fmt::format(
+          "{}: set {} = {}\n", system_config_file, key,
+          is_secret ? "a URL with a password; other users can no longer read the file" : toml_text(value));
     text = *std::move(edited);
   }
   if (changes.empty()) return false;
-  if (auto written = replace_config_file(text); !written) return fail(written.error());
+  if (auto written = replace_config_file(text, has_password ? std::optional(node_group) : std::nullopt);
+      !written)
+    return fail(written.error());
   cli.terminal.note(changes);
   return true;
 }

@@ -76,7 +76,7 @@ Error not_joined_yet(P2PClient& client) {
   for (std::size_t i = 0; i < checks.size(); ++i)
     if (checks[i]["ok"] == Value(false)) error.with("cause", cell_text(checks[i]["text"]));
   return error.with("hint",
-                    "check that the coordinator is running, that --coord is its address, and that no "
+                    "check that the coordinator is running, that --coord or --hub is right, and that no "
                     "firewall blocks its port; the worker keeps trying");
 }
 
@@ -112,7 +112,7 @@ Result<StartedNode> check_joined(const PackagedUnit& unit, const std::string& st
   const bool has_partners = unit.role == "coordinator" && report["coordinators"].size() > 1;
   if (has_partners)
     if (auto joined = check_partners(report, id); !joined) return fail(joined.error());
-  if (unit.role == "worker")
+  if (unit.role == "worker" && (*self)["nodes"][0]["dial_out"] != Value(true))
     if (auto reached = check_both_directions(**client, *coordinators); !reached) return fail(reached.error());
   return StartedNode{id, cell_text(Cell::address, (*self)["nodes"][0], {}),
                      cell_text(Cell::address, (*coordinators)["nodes"][0], {}), has_partners};

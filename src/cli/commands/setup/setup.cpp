@@ -1,5 +1,7 @@
 // setup coordinator | worker: makes a machine with the Debian package a node of a cluster.
+#include <algorithm>
 #include <array>
+#include <iterator>
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -39,6 +41,9 @@ Result<EnrolOrder> read_enrol_order(const Invocation& args) {
   for (const auto& [flag, key] : keys)
     if (std::vector<std::string> texts = args.values_of(flag); !texts.empty())
       order.settings.push_back({key, "--" + std::string(flag), std::move(texts)});
+  std::ranges::move(dial_out_settings(args), std::back_inserter(order.settings));
+  if (args.has("coord") && !args.values_of("hub").empty())
+    return fail(Errc::invalid_params, "--coord and --hub exclude each other; use one of the two");
   const auto timeout = args.duration("join-timeout", default_setup_timeout);
   if (!timeout) return fail(timeout.error());
   Result<Secret> token = read_join_token(args, Environment::capture());
@@ -73,10 +78,13 @@ void print_set_up_node(const std::string& role, const StartedNode& node, CliCont
                                 {"address", node.address},
                                 {"coordinator", node.coordinator},
                                 {"root_socket", allows_root}});
-  cli.terminal.out(fmt::format("{} is running at {}{}\n", node.id, node.address,
-                               role == "worker" ? " and connected to the coordinator at " + node.coordinator
-                               : node.has_partners ? " as a further coordinator"
-                                                   : ""));
+  if (node.address.starts_with("via "))
+    cli.terminal.out(fmt::format("{} is running and connected {}\n", node.id, node.address));
+  else
+    cli.terminal.out(fmt::format("{} is running at {}{}\n", node.id, node.address,
+                                 role == "worker" ? " and connected to the coordinator at " + node.coordinator
+                                 : node.has_partners ? " as a further coordinator"
+                                                     : ""));
   cli.terminal.note(allows_root
                         ? "the root socket is on (--allow-root): administrators of the cluster can act as "
                           "root on this machine\n"
@@ -152,7 +160,7 @@ Command setup_command() {
           "Makes the node listen on the network, enables and starts the systemd unit p2p-admin@coordinator, "
           "and prints how to log in and add machines. Other settings in /etc/p2p_admin/config.toml are kept, "
           "and it is safe to run the command again."};
-  const Command worker{
+  Command worker{
       .name = "worker",
       .purpose = "join this machine to a cluster as a worker",
       .run = &set_up_node,
@@ -161,12 +169,15 @@ Command setup_command() {
           "the token from `token join`; not needed once the machine has joined (env P2P_JOIN_TOKEN)",
           "the host name"),
       .option_sets = message_options | output_options,
-      .examples = {"sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token p2pj1... --allow-root",
-                   "sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token-file - < join.token"},
+      .examples =
+          {"sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token p2pj1... --allow-root",
+           "sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token-file - < join.token",
+           "sudo p2p_admin setup worker --hub hub1.example.com:8443 --join-token p2pj1... --allow-root"},
       .description =
           "Joins the cluster, enables and starts the systemd unit p2p-admin@worker, and waits until the "
           "worker and the coordinator reach each other. The token is not stored. Other settings in "
           "/etc/p2p_admin/config.toml are kept, and it is safe to run the command again."};
+  std::ranges::move(dial_out_options(), std::back_inserter(worker.options));
   return {.name = "setup",
           .purpose = "run a coordinator or worker under systemd (needs the Debian package)",
           .examples = {"sudo p2p_admin setup coordinator",

@@ -1,0 +1,155 @@
+// Hubs: adds and removes hubs, on the writer.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "config/dial_out.hpp"
+#include "hubs/hubs.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::milliseconds hub_poll{100};
+
+Result<AccessTable::Hub> read_hub_request(const std::string& id, const Value& request) {
+  const Value &address = request["address"], &port = request["port"], &users = request["users"];
+  if (!address.is_string() || !is_hub_address(address.as_string()))
+    return fail(Errc::invalid_params,
+                "address: expected HOST:PORT, as the machines that dial out reach the hub");
+  if (!port.is_null() &&
+      (port.kind() != Value::Kind::integer || port.as_int() < 1 || port.as_int() > UINT16_MAX))
+    return fail(Errc::invalid_params, "port: expected a whole number from 1 to 65535");
+  if (!users.is_null() && users.kind() != Value::Kind::boolean)
+    return fail(Errc::invalid_params, "users: expected true or false");
+  const HostPort outside = split_host_port(address.as_string(), default_hub_port).value_or(HostPort());
+  constexpr std::uint16_t first_unprivileged_port = 1024;
+  const std::uint16_t usual = outside.port < first_unprivileged_port ? default_hub_port : outside.port;
+  return AccessTable::Hub{id, outside.text(), static_cast<std::uint16_t>(port.get<std::int64_t>(usual)),
+                          users == Value(true)};
+}
+
+}  // namespace
+
+Result<void> Hubs::check_may_change() const {
+  if (parts_.tunnels != nullptr) return node_.leadership.check_may_write();
+  return fail(Errc::unavailable, "a cluster in local mode has no hubs",
+              Value{{"hint", "start the coordinator with --listen 0.0.0.0"}});
+}
+
+Result<void> Hubs::check_candidate(const std::string& id) const {
+  const ClusterViewPtr view = node_.peers.machines();
+  const ClusterMember* const member = view->find(id);
+  if (member == nullptr || !member->is_node())
+    return fail(Errc::node_not_found, fmt::format("no node {:.64}", id),
+                Value{{"hint", "a hub is a node that has joined; list them: p2p_admin nodes"}});
+  if (member->dials_out())
+    return fail(Errc::conflict, id + " dials out itself; choose a node that the others can reach");
+  if (!member->is_living())
+    return fail(Errc::node_unreachable,
+                fmt::format("{} is {}; start it first", id, status_name(member->status)));
+  for (const ClusterMember& needed :
+       view->members())  // a coordinator of an earlier release would drop the list of hubs
+    if ((needed.id == id || (needed.role() == "coordinator" && !needed.is_dropped)) && !needed.knows_hubs())
+      return fail(Errc::conflict,
+                  needed.id + " runs an earlier release, which has no hubs; upgrade it first");
+  return {};
+}
+
+void Hubs::add(const std::string& id, const Value& request, NodeDone done) {
+  if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
+  const Result<AccessTable::Hub> hub = read_hub_request(id, request);
+  if (!hub) return done(fail(hub.error()));
+  if (auto fits = check_candidate(id); !fits) return done(fail(fits.error()));
+  const auto addition = std::make_shared<Addition>(*hub, parts_.table()->find_hub(id), std::move(done));
+  parts_.change_table([&hub](AccessTable& table) { return table.set_hub(*hub); },
+                      [this, addition](Result<Value> changed) {
+                        if (!changed) return addition->done(std::move(changed));
+                        const AccessTable::Hub& added = addition->hub;
+                        addition->result = changed->set("node_id", added.node_id)
+                                               .set("address", added.address)
+                                               .set("port", added.port)
+                                               .set("users", added.admits_users);
+                        addition->deadline = node_.clock.now() + connect_time;
+                        follow_table();
+                        check_listening(addition);
+                      });
+}
+
+/// A node that has just joined may not have the new table yet, or not know this node.
+void Hubs::check_listening(const AdditionPtr& addition) {
+  NodeDone decide = [this, addition](const Result<Value>& report) {
+    const bool knows_change = report && (*report)["port"] == Value(addition->hub.port);
+    if (knows_change && (*report)["error"].is_null()) return wait_for_tunnel(addition);
+    if (knows_change)
+      return undo(
+          addition,
+          Error(Errc::conflict, message_text((*report)["error"]))
+              .with("hint",
+                    "choose a free port above 1023 with --port; a router can forward another port to it"));
+    if (node_.clock.now() >= addition->deadline)
+      return undo(addition, {Errc::node_unreachable,
+                             report ? "it has not received the change" : report.error().message()});
+    node_.loop.post_at(node_.clock.now() + hub_poll, [this, addition] { check_listening(addition); });
+  };
+  const std::string& id = addition->hub.node_id;
+  id == node_.facts.node_id ? report_listening(std::move(decide))
+                            : node_.peers.request(listening_route, {.node = id}, std::move(decide));
+}
+
+void Hubs::undo(const AdditionPtr& addition, const Error& cause) {
+  const std::optional<AccessTable::Hub>& before = addition->before;
+  const std::string& id = addition->hub.node_id;
+  parts_.change_table(
+      [&](AccessTable& table) { return before ? table.set_hub(*before) : table.remove_hub(id); },
+      [addition, cause](const Result<Value>& undone) {
+        addition->done(fail(cause.code(),
+                            fmt::format("{} cannot be a hub: {}; {}", addition->hub.node_id, cause.message(),
+                                        undone ? "nothing was changed"
+                                               : "it is still listed as one: " + undone.error().message()),
+                            cause.detail()));
+      });
+}
+
+/// Without this node's tunnel no machine could join through the hub, so the result says if it is missing.
+void Hubs::wait_for_tunnel(const AdditionPtr& addition) {
+  const std::shared_ptr<const TunnelStatus> status = parts_.tunnels->status();
+  const auto uplink = std::ranges::find(status->uplinks, addition->hub.node_id, &UplinkStatus::hub);
+  const bool is_known = uplink != status->uplinks.end(), is_up = is_known && uplink->is_up;
+  if (!is_up && node_.clock.now() < addition->deadline) {
+    node_.loop.post_at(node_.clock.now() + hub_poll, [this, addition] { wait_for_tunnel(addition); });
+    return;
+  }
+  Value& result = addition->result;
+  Array unreachable = result["unreachable"].as_array();  // the hub has shown meanwhile that it has the table
+  if (std::erase(unreachable, Value(addition->hub.node_id)) > 0)
+    result.set("unreachable", std::move(unreachable)).set("confirmed", result["confirmed"].as_int() + 1);
+  Array earlier;
+  const ClusterViewPtr view = node_.peers.members();
+  for (const ClusterMember& member : view->members())
+    if (member.is_living() && member.is_node() && !member.knows_hubs()) earlier.push_back(member.id);
+  result.set("connected", is_up).set("earlier_release", std::move(earlier));
+  if (!is_up) result.set("error", is_known && !uplink->error.empty() ? uplink->error : "it does not respond");
+  addition->done(std::move(result));
+}
+
+void Hubs::remove(const std::string& id, bool is_forced, NodeDone done) {
+  if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
+  const bool is_last = parts_.table()->hubs().size() == 1 && parts_.table()->find_hub(id);
+  const ClusterViewPtr view = node_.peers.machines();
+  const auto is_stranded = [&](const ClusterMember& member) {
+    return member.dials_out() && !member.is_dropped && (is_last || member.via == std::vector{id});
+  };
+  const auto first = std::ranges::find_if(view->members(), is_stranded);
+  if (const auto others = std::ranges::count_if(view->members(), is_stranded) - 1; others >= 0 && !is_forced)
+    return done(fail(Errc::conflict,
+                     fmt::format("{} is the only hub of {}{}; nothing was changed", id, first->id,
+                                 others > 0 ? fmt::format(" and {} more", others) : ""),
+                     Value{{"hint", "add another hub first, or use --force to cut those machines off"}}));
+  parts_.change_table([&id](AccessTable& table) { return table.remove_hub(id); },
+                      [id, done = std::move(done)](Result<Value> changed) mutable {
+                        if (changed) changed->set("removed", id);
+                        done(std::move(changed));
+                      });
+}
+
+}  // namespace p2p

@@ -1,0 +1,69 @@
+// Hubs: the state and the operations behind the routes of the feature `hubs`.
+//
+//   hubs.cpp         follows the table, and reports
+//   hub_changes.cpp  adds and removes hubs
+//   hub_routes.cpp   the routes
+//
+// Threads: the main loop.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "hubs/hubs_feature.hpp"
+
+namespace p2p {
+
+class Hubs final : public Feature {
+ public:
+  /// {"port", "error"} of a hub, where the error says why it does not listen; {} from any other node.
+  static constexpr PeerRoute listening_route{.verb = "GET", .pattern = "/peer/hub", .scope = "admin:nodes"};
+  /// How long `add` waits for this node's own tunnel to a new hub.
+  static constexpr std::chrono::seconds connect_time{6};
+
+  Hubs(NodeContext& node, HubParts parts) : node_(node), parts_(std::move(parts)) {}
+
+  /// GET /cluster/hubs.
+  [[nodiscard]] Value list() const;
+  /// `request`: "address", "port", "users". A node that cannot listen does not become a hub.
+  void add(const std::string& id, const Value& request, NodeDone done);
+  /// Unless `is_forced`, conflict when machines would lose their only hub.
+  void remove(const std::string& id, bool is_forced, NodeDone done);
+  void report_listening(NodeDone done);
+
+  void tick() override { follow_table(); }
+  void cluster_changed(const ClusterViewPtr&, std::span<const std::string_view>) override { follow_table(); }
+  void add_metrics(MetricsText& text) const override;
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override;
+
+ private:
+  /// A hub that is in the table, and has yet to prove that it works.
+  struct Addition {
+    AccessTable::Hub hub;
+    std::optional<AccessTable::Hub> before;
+    NodeDone done;
+    Value result{};
+    Instant deadline{};
+  };
+  using AdditionPtr = std::shared_ptr<Addition>;
+
+  void follow_table();
+  [[nodiscard]] Result<void> check_may_change() const;
+  [[nodiscard]] Result<void> check_candidate(const std::string& id) const;
+  void check_listening(const AdditionPtr& addition);
+  void wait_for_tunnel(const AdditionPtr& addition);
+  void undo(const AdditionPtr& addition, const Error& cause);
+
+  NodeContext& node_;
+  const HubParts parts_;
+  // What the tunnels were told last.
+  AccessTablePtr table_;
+  TlsServerPtr server_;
+  std::vector<HubTarget> targets_;
+};
+
+void add_hub_routes(NodeContext& node, Hubs& hubs);
+
+}  // namespace p2p

@@ -1,0 +1,5 @@
+p2p_folder(tunnel)
+find_package(ZLIB REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET GLOBAL libnghttp2)
+target_link_libraries(p2p_tunnel PRIVATE PkgConfig::NGHTTP2 ZLIB::ZLIB)
