@@ -7,6 +7,9 @@ add_executable(p2p_bench_redis_hit redis_hit.cpp)
 target_include_directories(p2p_bench_redis_hit PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(p2p_bench_redis_hit PRIVATE p2p_cache PkgConfig::hiredis)
 
+add_executable(p2p_bench_hub_clients hub_clients.cpp)
+target_link_libraries(p2p_bench_hub_clients PRIVATE p2p_tunnel p2p_peer)
+
 add_executable(p2p_bench_raw_epoll raw_epoll.cpp)
 add_executable(p2p_bench_http_load http_load.cpp)
 add_executable(p2p_bench_raw_frames raw_frames.cpp)

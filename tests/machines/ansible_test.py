@@ -42,7 +42,7 @@ def results(output):
 
 
 class Scenarios:
-    """web-1 and web-2 have the label team=shop. web-3 is off."""
+    """web-1 and web-2 have the label team=shop, and web-2 dials out. web-3 is off."""
 
     @classmethod
     def setUpClass(cls):
@@ -52,6 +52,8 @@ class Scenarios:
         wait_for("the facts of web-3", lambda: cls.ctl.succeeds("p2p_admin facts os.id --node web-3"))
         off.run("systemctl stop p2p-admin@worker")
         off.power_off()
+        cls.ctl.run(f"p2p_admin hub add coordinator-8001 --address {cls.ctl.address}:8443", code=7)  # web-3 is off
+        cls.web2.run(f"p2p_admin setup worker --hub {cls.ctl.address}:8443")
         cls.ctl.run("p2p_admin label web-1 web-2 team=shop")
         for machine in (cls.web1, cls.web2):
             machine.run("useradd -m -G sudo deploy && chpasswd", "deploy:pässword of deploy\nroot:password of root\n")

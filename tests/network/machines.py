@@ -106,12 +106,17 @@ class Machine:
     def json(self, *args):
         return json.loads(self.run(*args, "-o", "json"))
 
-    def start(self, *args, env=None):
-        """Starts a node, and waits until it responds to commands of this machine."""
+    def ran_json(self, *args):
+        """Whatever the exit code."""
+        return json.loads(self.ran(*args, "-o", "json").stdout)
+
+    def start(self, *args, env=None, ready=True):
+        """Starts a node, and waits until it responds to commands of this machine; with `ready`, until it has joined."""
         with self.log.open("ab") as log:
             self.node = subprocess.Popen(self.words(*args), cwd=self.home, env=self.env | (env or {}),
                                          stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        until(self.is_ready, lambda: f"{self.space} is ready: {self.text()[-3000:]}", 60)
+        until(self.is_ready if ready else lambda: self.ran("nodes").returncode == 0,
+              lambda: f"{self.space} is ready: {self.text()[-3000:]}", 60)
 
     def is_ready(self):
         assert self.node.poll() is None, self.text()[-3000:]
