@@ -210,14 +210,14 @@ void JobRecord::apply_row(const Value& row) {
 }
 
 std::size_t JobRecord::reachable_count() const {
-  return static_cast<std::size_t>(std::ranges::count_if(nodes, [](const JobNode& each) {
-    return each.certainty != Certainty::was_off && each.absence == Absence::none;
-  }));
+  if (request.wait_offline().count() > 0) return nodes.size();
+  return static_cast<std::size_t>(
+      std::ranges::count_if(nodes, [](const JobNode& each) { return each.certainty != Certainty::was_off; }));
 }
 
 std::size_t JobRecord::batch_size() const {
   if (request.has_batch) return request.nodes.batch_size(reachable_count());
-  return std::max<std::size_t>(1, request.wait_offline().count() > 0 ? nodes.size() : reachable_count());
+  return std::max<std::size_t>(1, reachable_count());
 }
 
 std::vector<std::size_t> JobRecord::apply_stop_rules() {

@@ -108,7 +108,8 @@ struct JobRecord {
   void apply_row(const Value& node);
 
  private:
-  /// Machines that were off are neither failures nor part of a batch, so percentages do not include them.
+  /// Machines that were off are neither failures nor part of a batch, so percentages do not include them, unless
+  /// the job waits for them.
   [[nodiscard]] std::size_t reachable_count() const;
   [[nodiscard]] std::size_t batch_size() const;
   /// The job's own machine is rebooted last and alone, because the job stands still meanwhile.

@@ -209,7 +209,7 @@ RemoteCommand& JobRun::make_command(std::size_t index) {
   commands_[index] = std::make_unique<RemoteCommand>(
       calls_,
       RemoteCommand::Where{job_.id, index, by_, job_.request.timeout(), wait_for_nodes_until_,
-                           time_to_return_for(job_.request)},
+                           time_to_return_for(job_.request), job_.request.wait_offline().count() > 0},
       recalls_.contains(index) ? recalls_[index].read : job_.nodes[index], listener);
   return *commands_[index];
 }

@@ -76,7 +76,7 @@ JobRun& Jobs::add(JobRecord job, std::shared_ptr<JobLog> log) {
   // In local mode there is no inventory, and gossip forgets a node that is off.
   hooks.is_forgotten = [this](const std::string& node) {
     return parts_.leadership != nullptr && parts_.leadership->is_networked() && !known(node).is_up &&
-           known(node).off_status.empty();
+           !known(node).is_expected;
   };
   hooks.check_rights = std::bind_front(&Jobs::check_rights, this);
   hooks.shared = shared_ ? &*shared_ : nullptr;
@@ -123,20 +123,23 @@ void Jobs::drop(const std::string& id, const std::string& keeper) {
   std::erase_if(runs_, [&](const JobRun& each) { return &each == &run; });
 }
 
-/// A job that is being read, or whose cancel is still to be delivered, stays beyond the limits.
+/// Keeps the jobs that have ended last. One that is being read, or whose cancel is still to be delivered, stays beyond the
+/// limits.
 void Jobs::remove_old() {
+  std::multimap<std::string_view, std::list<JobRun>::iterator, std::greater<>> ended;
+  for (auto run = runs_.begin(); run != runs_.end(); ++run)
+    if (!run->is_running() && run->job().group.empty()) ended.emplace(run->job().ended_at, run);
   std::size_t count = 0;
   std::uint64_t bytes = 0;
-  std::erase_if(runs_, [&](JobRun& run) {
-    if (run.is_running() || !run.job().group.empty()) return false;
-    bytes += run.feed()->log->bytes();
-    if (++count <= max_kept && (count == 1 || bytes <= max_kept_bytes)) return false;
-    if (run.feed()->slowest_position(parts_.loop.clock().now()) ||
-        (run.job().has_undelivered_cancel() && count <= 2 * max_kept))
-      return false;
-    run.remove_files();
-    return true;
-  });
+  for (const auto& [time, run] : ended) {
+    bytes += run->feed()->log->bytes();
+    if (++count <= max_kept && (count == 1 || bytes <= max_kept_bytes)) continue;
+    if (run->feed()->slowest_position(parts_.loop.clock().now()) ||
+        (run->job().has_undelivered_cancel() && count <= 2 * max_kept))
+      continue;
+    run->remove_files();
+    runs_.erase(run);
+  }
 }
 
 std::string Jobs::new_id() {
@@ -399,7 +402,8 @@ void Jobs::remember_nodes(const Value& rows) {
         .off_status = is_off(row) ? text_in(row["status"]) : std::string(),
         .protocol_level = protocol_level_of(row),
         .address = row["dial_out"] == Value(true) ? "" : text_in(row["address"]),
-        .dials_out = row["dial_out"] == Value(true)};
+        .dials_out = row["dial_out"] == Value(true),
+        .is_expected = row["in_inventory"] != Value(false) || row["ephemeral"] == Value(true)};
 }
 
 /// Many commands ask in the same moment, and each would cost the rows of all nodes.

@@ -104,6 +104,7 @@ class Jobs final : public system_service::NodeJobs {
     std::int64_t protocol_level = 1;
     std::string address{};  // empty if it dials out: other machines may have the same one
     bool dials_out = false;
+    bool is_expected = false;  ///< it has not been forgotten
   };
 
   void order_for_reboot(std::vector<JobNode>& nodes);

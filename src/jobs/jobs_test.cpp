@@ -84,6 +84,20 @@ TEST_F(JobsTest, the_oldest_that_have_ended_are_removed_with_their_files) {
   EXPECT_TRUE(std::filesystem::exists(folder_ / "state/jobs" / (running + ".json")));
 }
 
+TEST_F(JobsTest, a_job_that_has_ended_last_is_kept_although_it_has_started_first) {
+  const std::string slow = start();
+  for (std::size_t i = 0; i <= Jobs::max_kept; ++i) {
+    (void)start();
+    respond(fail(Errc::overloaded, "no place"));
+  }
+  executor_.advance(11s);
+  (void)jobs_->cancel(slow);
+  executor_.advance(60s);
+  (void)start();
+  respond(fail(Errc::overloaded, "no place"));
+  EXPECT_EQ(status_of(slow), "cancelled");
+}
+
 TEST_F(JobsTest, nothing_starts_and_no_id_is_given_before_the_job_is_on_disk) {
   begin(Value{{"select", Value{{"nodes", "web-1"}}}});
   executor_.run_ready();

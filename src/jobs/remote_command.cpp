@@ -9,7 +9,7 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr seconds start_time{30}, read_time{30}, stop_time{10};
+constexpr seconds probe_time{10}, start_time{30}, read_time{30}, stop_time{10};
 constexpr seconds pause_between_tries{1}, pause_between_stops{5};
 /// While the listener has no room, the other node is still called so often: without a reader it would drop output.
 constexpr seconds keepalive_interval{10};
@@ -88,6 +88,7 @@ RemoteCommand::~RemoteCommand() {
 void RemoteCommand::start(Value params) {
   params_ = std::move(params);
   may_start_again_ = true;
+  if (where_.probes_first) return schedule(State::probing, {}, &RemoteCommand::send_probe);
   schedule(State::starting, {}, &RemoteCommand::send_start);
 }
 
@@ -103,7 +104,7 @@ void RemoteCommand::take_over(Value params, std::chrono::milliseconds age) {
 
 void RemoteCommand::cancel() {
   wants_stop_ = true;
-  if (state_ != State::starting && state_ != State::ended) send_stop();
+  if (state_ != State::probing && state_ != State::starting && state_ != State::ended) send_stop();
 }
 
 void RemoteCommand::release() {
@@ -140,6 +141,21 @@ void RemoteCommand::call(const char* method, Value params, std::chrono::nanoseco
   is_calling_ = true;
   called_at_ = now();
   calls_.peers.call(request(method, std::move(params), timeout), *this);
+}
+
+void RemoteCommand::send_probe() {
+  wants_items = false;
+  call("read_command", Value{{"job", where_.job}, {"after", 0}, {"max_bytes", 0}}, probe_time);
+}
+
+/// Any response will do; the usual one is that the node does not know the job.
+void RemoteCommand::on_probe(const Result<Value>& result) {
+  if (result || wants_stop_ || !(is_unreachable(result.error()) || result.error().code() == Errc::timeout))
+    return schedule(State::starting, {}, &RemoteCommand::send_start);
+  end({.status = JobNodeStatus::unreachable,
+       .certainty = Certainty::not_run,
+       .error = result.error().message(),
+       .was_never_sent = true});
 }
 
 void RemoteCommand::send_start() {
@@ -217,6 +233,7 @@ void RemoteCommand::on_item(const Value& item) {
 void RemoteCommand::on_result(Result<Value> result) {
   is_calling_ = false;
   if (state_ == State::ended) return;
+  if (state_ == State::probing) return on_probe(result);
   if (state_ == State::starting) return on_start(result);
   if (result && timeouts_ > 0 && now() - called_at_ < pause_between_tries) --timeouts_;
   if (result && reads_chunks_) on_item(*result);

@@ -83,6 +83,8 @@ class RemoteCommand final : private RpcCall {
     Instant wait_until{};                  ///< before this, an unreachable node is waited for in any case
     /// Replaces both graces until the command is overdue or cancelled; zero: none.
     std::chrono::milliseconds time_to_return{0};
+    /// The node must respond before the start is sent. If it has just vanished, the start would have an unknown outcome.
+    bool probes_first = false;
   };
   /// `node` tells its id, its protocol level and how far its output was read.
   RemoteCommand(CommandCalls& calls, Where where, const JobNode& node, RemoteCommandListener& listener);
@@ -104,10 +106,12 @@ class RemoteCommand final : private RpcCall {
   void proceed();
 
  private:
-  enum class State { starting, reading, waiting_for_room, pausing, ended };
+  enum class State { probing, starting, reading, waiting_for_room, pausing, ended };
 
   [[nodiscard]] CallRequest request(const char* method, Value params, std::chrono::nanoseconds timeout) const;
   void call(const char* method, Value params, std::chrono::nanoseconds timeout);
+  void send_probe();
+  void on_probe(const Result<Value>& result);
   void send_start();
   void send_stop();
   void read();

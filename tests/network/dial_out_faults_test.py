@@ -102,6 +102,23 @@ class OneHub(FaultCase):
         self.assertEqual((edge.home / "ran").read_text(), "x\n")
         self.assert_never_dead(net, "edge1")
 
+    def test_a_job_waits_for_a_machine_that_has_vanished_just_before_its_start(self):
+        net = self.enterContext(hub_cluster(edges=("edge1",)))
+        edge = net.dial("edge1")
+        self.assertTrue(net.answers(net.ctl, "edge1"))
+        with net.dropping(net.router, "forward"):
+            job = net.ctl.run("run", "--detach", "--wait-offline", "1h", "--node", "edge1", "--",
+                              f"echo x >> {edge.home}/ran").strip()
+            until(lambda: "waits for 1 machine until" in net.ctl.ran("jobs").stdout, net.ctl.text, 60)
+        net.ctl.run("jobs", "attach", job)
+        self.assertEqual((edge.home / "ran").read_text(), "x\n")
+        edge.stop()
+        until(lambda: net.ctl.nodes("left") == ["edge1"], net.ctl.text)
+        job = net.ctl.run("run", "--detach", "--wait-offline", "1h", "--node", "edge1", "--", "true").strip()
+        net.ctl.run("forget", "edge1")
+        until(lambda: "waits for" not in net.ctl.ran("jobs").stdout, net.ctl.text, 5)
+        self.assertIn("removed from the inventory", net.ctl.run("jobs", "attach", job, code=7))
+
     def test_a_laptop_that_sleeps_in_a_rollout_is_skipped_and_catches_up(self):
         net = self.enterContext(hub_cluster(edges=("a-laptop",)))
         laptop = net.dial("a-laptop", "--roaming")

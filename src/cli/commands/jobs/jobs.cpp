@@ -125,11 +125,18 @@ std::string job_list_summary(const Value& document) {
   return quantity(document["jobs"].size(), "job") + (parts.empty() ? "" : ": " + parts);
 }
 
+std::string waiting_note(const Value& job) {
+  const auto offline = job["offline_count"].get<std::size_t>(0);
+  if (offline == 0) return {};
+  return fmt::format("waits for {} until {}", quantity(offline, "machine"),
+                     cell_text(job["wait_offline_until"]));
+}
+
 constexpr ListLayout job_list{.member = "jobs",
                               .command = "jobs",
                               .columns = job_columns,
                               .summary = &job_list_summary,
-                              .row_note = nullptr,
+                              .row_note = &waiting_note,
                               .paged = false};
 
 struct OpenJob {
@@ -207,6 +214,8 @@ Result<int> attach_job(const Invocation& args, CliContext& cli) {
   const Result<OpenJob> job = open_job(args, cli);
   if (!job) return fail(job.error());
   if (auto usable = check_raw_view(args, cli, job->document); !usable) return fail(usable.error());
+  if (const std::string note = waiting_note(job->document); !note.empty())
+    cli.terminal.note("the job " + note + '\n');
   return follow_job(args, cli, *job->session, job->document, OnInterrupt::leave_job);
 }
 
