@@ -13,6 +13,7 @@ import traceback
 import types
 
 RELATIVE = re.compile(r"\s*from\s+(\.+)\s*([\w.]*)\s+import\s+(\([^)]*\)|[^\n;#]*)")
+NO_ATTRIBUTE = re.compile(r"module '([\w.]+)' has no attribute")
 
 
 def import_advice(error: BaseException, folder: str) -> str:
@@ -21,6 +22,8 @@ def import_advice(error: BaseException, folder: str) -> str:
         return _advice_for_relative(error, folder)
     module = error.name if isinstance(error, ImportError) else getattr(error, "obj", None)
     name = module.__name__ if isinstance(module, types.ModuleType) else module
+    if name is None and (found := NO_ATTRIBUTE.match(str(error))):  # Python 3.9 has no `obj`
+        name = found[1]
     return _advice_for_hidden(name.partition(".")[0], folder) if isinstance(name, str) else ""
 
 

@@ -9,6 +9,7 @@ from typing import Any, Callable
 from .base_service import BaseService
 from .declaration import MARK
 from .facts import facts_of, info_of
+from .hints import signature
 from .method import Method, bound
 from .node import Node, Params
 from .runtime import Runtime
@@ -97,7 +98,7 @@ def _is_for_callers(method: Callable[..., Any], arguments: tuple[Any, ...]) -> b
     if not hasattr(method, MARK):
         return False
     try:
-        inspect.signature(method).bind(*arguments)
+        signature(method).bind(*arguments)
     except TypeError:
         return True
     return False

@@ -37,7 +37,7 @@ FINAL = (Errc.invalid_request, Errc.invalid_params, Errc.unauthenticated, Errc.f
 NOT_RUN = (Errc.overloaded, Errc.draining)
 
 
-@dataclasses.dataclass(frozen=True, slots=True)
+@dataclasses.dataclass(frozen=True)
 class ItemAnswer:
     """What became of one work item."""
 
@@ -106,7 +106,7 @@ class Mapping:
             while self._unread >= MOST_UNREAD + self._per_node * len(self._nodes) or not self._free_node():
                 await self._change()
             try:
-                item = await anext(source)
+                item = await source.__anext__()
             except StopAsyncIteration:
                 return
             self._unread += 1

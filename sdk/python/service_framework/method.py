@@ -11,6 +11,7 @@ import types
 from typing import Any, Callable, get_args, get_origin, get_type_hints
 
 from .declaration import BadDeclaration, Options, declared_methods
+from .hints import signature, unresolved_hints
 from .legacy import is_legacy
 from .members import REQUIRED, Member, Members, member
 from .nearest import did_you_mean
@@ -42,7 +43,7 @@ class Method:
         hints = _hints(self.function)
         members: dict[str, Member] = {}
         rest: Shape | None = None
-        for name, parameter in inspect.signature(self.function).parameters.items():
+        for name, parameter in signature(self.function).parameters.items():
             hint = hints.get(name, Any)
             if parameter.kind is parameter.VAR_KEYWORD:
                 rest = shape_of(hint)
@@ -81,7 +82,7 @@ def _hints(function: Function) -> dict[str, Any]:
     except NameError:  # fine for a result, whose type may be imported for type checkers only
         hints: dict[str, Any] = {}
         plain = inspect.unwrap(function)
-        for name, hint in plain.__annotations__.items():
+        for name, hint in unresolved_hints(plain).items():
             one = types.SimpleNamespace(__annotations__={name: hint})
             try:
                 hints.update(get_type_hints(one, getattr(plain, "__globals__", {})))

@@ -23,7 +23,7 @@ Errors: a failed call raises RpcError. Threads: only the service's event loop, n
 
 from __future__ import annotations
 
-from typing import Any, AsyncIterator, NamedTuple, Never, TypeVar
+from typing import Any, AsyncIterator, NamedTuple, NoReturn, TypeVar
 
 from .call_context import current
 from .mapping import ItemAnswer, Mapping
@@ -93,7 +93,7 @@ class ServiceMethodProxy(_Names):
 class MethodCaller(ServiceMethodProxy):
     """`proxy.a.b`: the method `b` if it is called, the node `b` if another name follows."""
 
-    def __call__(self, /, *unnamed: Never, **arguments: Any) -> OutgoingCall:
+    def __call__(self, /, *unnamed: NoReturn, **arguments: Any) -> OutgoingCall:
         if unnamed:
             method = self._names[-1]
             raise TypeError(f"{'.'.join(self._names)}: pass arguments by name, such as {method}(name=value)")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import inspect
 import logging
 import os
 import re
@@ -21,6 +20,7 @@ from . import layers
 from .base_service import BaseService
 from .declaration import BadDeclaration
 from .facts import Facts, info_of, name_of
+from .hints import signature
 from .legacy import is_legacy, set_legacy
 from .method import Method
 from .nearest import did_you_mean
@@ -87,7 +87,7 @@ def make(run: type[BaseService], proxy: SimpleLocalProxy) -> BaseService:
     """Creates the service. Its constructor may have the parameters `service_name` and `proxy_client`, or none."""
     Facts.proxy = proxy
     offered: dict[str, Any] = {"service_name": run.SERVICE_NAME, "proxy_client": proxy}
-    taken = inspect.signature(run).parameters.values()
+    taken = signature(run).parameters.values()
     needed = [one for one in taken if one.default is one.empty and one.kind is one.POSITIONAL_OR_KEYWORD]
     if any(one.name not in offered for one in needed):  # under other names: `def __init__(self, name, proxy)`
         return run(*list(offered.values())[: len(needed)])

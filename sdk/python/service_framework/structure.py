@@ -7,6 +7,7 @@ import dataclasses
 import typing
 from typing import Any, Callable
 
+from .hints import field_hints
 from .members import REQUIRED, Member, Members, member
 from .misfit import misfit
 from .model import is_model, model_shape
@@ -26,8 +27,14 @@ class Unsupported(TypeError):
 
 def once(kind: Any, schema: Schema, make: Callable[[], Shape]) -> Shape:
     """Makes the shape of `kind` at the first use. `schema`: where `kind` contains itself."""
+
+    def read(value: Any) -> Any:
+        if _known[kind].read is read:  # it is still being made, and Optional asks whether it accepts null
+            raise misfit("")
+        return _known[kind].read(value)
+
     if kind not in _known:
-        _known[kind] = Shape(schema, "object" if schema else "another type", lambda value: _known[kind].read(value))
+        _known[kind] = Shape(schema, "object" if schema else "another type", read)
         try:
             _known[kind] = make()
         except BaseException:
@@ -41,10 +48,11 @@ def structure(kind: Any, shape_of: ShapeOf) -> Shape:
     return once(kind, {"type": "object"}, lambda: _make(kind, shape_of))
 
 
-def _make(kind: Any, shape_of: ShapeOf) -> Shape:
+def _make(hint: Any, shape_of: ShapeOf) -> Shape:
+    kind = typing.get_origin(hint) or hint
     if is_model(kind):
         return model_shape(kind)
-    members = Members(_members(kind, shape_of))
+    members = Members(_members(hint, shape_of))
 
     def read(value: Any) -> Any:
         given = members.read(value)
@@ -56,12 +64,13 @@ def _make(kind: Any, shape_of: ShapeOf) -> Shape:
     return Shape(members.schema, "object", read)
 
 
-def _members(kind: Any, shape_of: ShapeOf) -> dict[str, Member]:
+def _members(whole: Any, shape_of: ShapeOf) -> dict[str, Member]:
+    kind: Any = typing.get_origin(whole) or whole
     if dataclasses.is_dataclass(kind):
-        hints = typing.get_type_hints(kind)
+        hints = field_hints(whole)
         return {one.name: _field(one, shape_of(hints[one.name])) for one in dataclasses.fields(kind) if one.init}
     if hasattr(kind, "__required_keys__"):  # a TypedDict
-        keys = typing.get_type_hints(kind, include_extras=True).items()
+        keys = field_hints(whole, include_extras=True).items()
         return {name: member(shape_of(hint))._replace(required=_is_required(kind, name, hint)) for name, hint in keys}
     raise Unsupported(kind)
 

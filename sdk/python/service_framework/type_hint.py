@@ -15,8 +15,9 @@ import enum
 import functools
 import json
 import types
-from typing import Annotated, Any, Callable, Iterable, Literal, Union, get_args, get_origin, get_type_hints
+from typing import Annotated, Any, Callable, Iterable, Literal, TypeVar, Union, get_args, get_origin
 
+from .hints import field_hints
 from .misfit import Misfit, expected, misfit, read_each
 from .shape import PLAIN, Shape, enum_shape, kinds_of, literal_shape, with_null
 from .structure import QUALIFIERS, once, structure
@@ -34,6 +35,8 @@ def shape_of(hint: Any) -> Shape:
         return once(hint, {}, lambda: shape_of(value))
     if origin is Annotated or getattr(origin, "_name", "") in QUALIFIERS:
         return shape_of(arguments[0])
+    if isinstance(hint, TypeVar):  # of a generic class that is named without its parameters
+        return _union(*hint.__constraints__) if hint.__constraints__ else shape_of(hint.__bound__ or Any)
     if hint is any:  # a common slip, which Python accepts
         return PLAIN[Any]
     if not arguments and origin in PLAIN:
@@ -43,8 +46,8 @@ def shape_of(hint: Any) -> Shape:
     if isinstance(origin, type) and issubclass(origin, enum.Enum):
         return enum_shape(origin)
     if isinstance(origin, type) and issubclass(origin, tuple) and hasattr(origin, "_fields"):
-        return _named_tuple(origin)
-    return structure(origin, shape_of)
+        return _named_tuple(origin, field_hints(hint))
+    return structure(hint if hasattr(origin, "__parameters__") else origin, shape_of)
 
 
 def _steps(items: list[Any]) -> Iterable[str]:
@@ -79,8 +82,7 @@ def _tuple(*items: Any) -> Shape:
     return Shape({**schema, "minItems": len(shapes), "maxItems": len(shapes)}, "array", read)
 
 
-def _named_tuple(kind: Any) -> Shape:
-    hints = get_type_hints(kind)
+def _named_tuple(kind: Any, hints: dict[str, Any]) -> Shape:
     shape = _tuple(*(hints.get(name, Any) for name in kind._fields))
     return shape._replace(read=lambda value: kind(*shape.read(value)))
 

@@ -68,7 +68,7 @@ class Mapping(unittest.IsolatedAsyncioTestCase):
     async def test_or_as_they_come_and_a_slow_node_keeps_no_more_than_its_share(self):
         cluster = Cluster(slow=never, quick=double)
         results = cluster.map(itertools.count(), ordered=False)
-        first = [await anext(results) for _ in range(100)]
+        first = [await results.__anext__() for _ in range(100)]
         self.assertEqual({one.node_id for one in first}, {"quick"})
         self.assertEqual([node for node, _ in cluster.ran].count("slow"), 2)
         await results.aclose()
@@ -83,7 +83,7 @@ class Mapping(unittest.IsolatedAsyncioTestCase):
 
         results = Cluster(a=double).map(items())
         for _ in range(300):
-            await anext(results)
+            await results.__anext__()
         self.assertLess(next(taken), 300 + mapping.MOST_UNREAD + 4)
         await results.aclose()
 
@@ -133,16 +133,16 @@ class Mapping(unittest.IsolatedAsyncioTestCase):
 
     async def test_errors_of_the_whole(self):
         with self.assertRaisesRegex(RpcError, "no node offers a/b"):
-            await anext(Cluster().map([1]))
+            await Cluster().map([1]).__anext__()
 
         def items():
             yield 1
             raise OSError("unreadable")
 
         results = Cluster(a=double).map(items())
-        self.assertEqual((await anext(results)).result, 2)
+        self.assertEqual((await results.__anext__()).result, 2)
         with self.assertRaisesRegex(OSError, "unreadable"):
-            await anext(results)
+            await results.__anext__()
 
 
 if __name__ == "__main__":

@@ -73,7 +73,8 @@ class Memory(HostCase):
         self.assertLess(self.peak(), 200)
 
     def test_without_memory_a_call_fails_and_the_process_goes_on(self):
-        node = self.enterContext(FakeNode(SOURCE))
+        node = FakeNode(SOURCE).__enter__()
+        self.addCleanup(node.__exit__, None, None, None)
         node.start()
         pid = node.process.pid
         with open(f"/proc/{pid}/statm") as statm:

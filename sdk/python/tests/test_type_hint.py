@@ -11,6 +11,7 @@ from typing import (
     Annotated,
     Any,
     Dict,
+    Generic,
     List,
     Literal,
     NamedTuple,
@@ -19,6 +20,7 @@ from typing import (
     Set,
     Tuple,
     TypedDict,
+    TypeVar,
     Union,
 )
 
@@ -57,6 +59,20 @@ class Tree:
 
 class Address(TypedDict, total=False):
     city: str
+
+
+T = TypeVar("T")
+
+
+@dataclass
+class Page(Generic[T]):
+    items: List[T]
+    rest: "Optional[Page[T]]" = None
+
+
+@dataclass
+class Days(Page[date]):
+    title: str = ""
 
 
 class Schemas(unittest.TestCase):
@@ -197,6 +213,12 @@ class Reading(unittest.TestCase):
     def test_the_error_for_a_union_lists_the_alternatives_or_describes_the_nearest(self):
         self.refused(Union[int, str], [], "expected integer or string, got array")
         self.refused(Union[int, Limits], {"most": ""}, "most: expected integer, got string")
+
+    def test_a_generic_dataclass_has_the_types_of_its_arguments(self):
+        self.assertEqual(shape_of(Page[int]).read({"items": [1], "rest": {"items": [2]}}), Page([1], Page([2])))
+        self.refused(Page[int], {"items": [], "rest": {"items": ["a"]}}, "rest.items[0]: expected integer, got string")
+        self.assertEqual(shape_of(Days).read({"items": ["2025-01-31"]}), Days([date(2025, 1, 31)]))
+        self.assertEqual(shape_of(Page).read({"items": [1, "a"]}), Page([1, "a"]))
 
     def test_a_dataclass_can_refuse_its_own_fields(self):
         self.refused(Limits, {"most": -1}, "most: is negative")
