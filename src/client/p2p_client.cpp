@@ -375,9 +375,9 @@ Result<std::unique_ptr<P2PClient>> P2PClient::make(Loop& loop, Settings settings
   if (place->host == "localhost")
     place->host = "127.0.0.1";  // nodes listen there, even if localhost resolves to ::1 first
   const std::optional<ProxyRules>& hub = settings.through_hub;
-  const Result<Endpoint> at = hub ? Endpoint() : resolve(*place);
+  const Result<std::vector<Endpoint>> at = hub ? std::vector<Endpoint>() : resolve_all(*place);
   if (!at) return fail(at.error());
-  ServerAddress server = hub ? dial_host(*place, hub->proxy_for(*place)) : ServerAddress(*at);
+  ServerAddress server = hub ? dial_host(*place, hub->proxy_for(*place)) : dial_any(*at);
   if (hub) server.hello.protocol = node_protocol;
   server.tls = settings.tls;
   server.check_server = settings.check_server;

@@ -1,22 +1,21 @@
 #include "net/dial_host.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <vector>
 
 #include <fmt/format.h>
-#include <openssl/evp.h>
+#include <p2p/detail/base64.hpp>
 
 #include "net/http_fetch.hpp"
 
 namespace p2p {
 namespace {
 
+constexpr std::chrono::milliseconds next_address_delay{250};
+
 std::string basic_authorization(const std::string& credentials) {
-  if (credentials.empty()) return {};
-  std::vector<unsigned char> text((credentials.size() + 2) / 3 * 4 + 1);
-  const int size = EVP_EncodeBlock(text.data(), reinterpret_cast<const unsigned char*>(credentials.data()),
-                                   static_cast<int>(credentials.size()));
-  return "Proxy-Authorization: Basic " + std::string(text.begin(), text.begin() + size) + "\r\n";
+  return credentials.empty() ? "" : "Proxy-Authorization: Basic " + detail::to_base64(credentials) + "\r\n";
 }
 
 std::string proxy_refusal(int status, const HttpProxy& proxy, const HostPort& server) {
@@ -31,6 +30,44 @@ std::string proxy_refusal(int status, const HttpProxy& proxy, const HostPort& se
   return fmt::format("it could not connect (status {})", status);
 }
 
+std::string reason_of(const Error& error) {
+  const Value& reason = error.detail()["reason"];
+  return reason.is_string() ? reason.as_string() : error.message();
+}
+
+/// Connects to one of several addresses. If all fail, `done` gets the first address's error. Kept alive by its attempts.
+class AddressRace : public std::enable_shared_from_this<AddressRace> {
+ public:
+  AddressRace(Loop& loop, std::vector<Endpoint> addresses, DialCallback done)
+      : loop_(loop), addresses_(std::move(addresses)), done_(std::move(done)) {}
+
+  void start_next() {
+    const std::size_t index = started_++;
+    const auto self = shared_from_this();
+    if (started_ < addresses_.size())
+      timer_ = loop_.post_at(loop_.clock().now() + next_address_delay, [self] { self->start_next(); });
+    connect_to(loop_, addresses_.at(index), dial_step_timeout,
+               [self, index](Result<StreamSocket> socket) { self->on_end(index, std::move(socket)); });
+  }
+
+ private:
+  void on_end(std::size_t index, Result<StreamSocket> socket) {
+    if (!done_) return;
+    loop_.cancel(std::exchange(timer_, 0));
+    if (socket) return std::exchange(done_, {})(socket->release());
+    if (index == 0) first_error_ = socket.error();
+    if (++failed_ == addresses_.size()) return std::exchange(done_, {})(fail(first_error_));
+    if (started_ < addresses_.size()) start_next();
+  }
+
+  Loop& loop_;
+  const std::vector<Endpoint> addresses_;
+  DialCallback done_;
+  std::size_t started_ = 0, failed_ = 0;
+  Executor::TimerId timer_ = 0;
+  Error first_error_{Errc::node_unreachable, ""};
+};
+
 /// Kept alive by its pending operation.
 class HostDialling : public std::enable_shared_from_this<HostDialling> {
  public:
@@ -42,40 +79,32 @@ class HostDialling : public std::enable_shared_from_this<HostDialling> {
       self->loop_.post([self, found = resolve_all(self->proxy_ ? self->proxy_->place : self->server_)] {
         if (!found) return self->give_up("dns", found.error().message());
         self->addresses_ = *found;
-        self->try_next();
+        self->proxy_ ? self->ask_proxy(*self->proxy_) : self->connect_directly();
       });
     };
     if (!loop_.run_blocking(look_up)) look_up();
   }
 
  private:
-  void try_next() {
-    const Endpoint address = addresses_.at(tried_++);
-    if (proxy_) return ask_proxy(address, *proxy_);
-    connect_to(loop_, address, dial_step_timeout, [self = shared_from_this()](Result<StreamSocket> socket) {
-      socket ? self->done_(socket->release()) : self->on_failure("connect", socket.error());
-    });
+  void connect_directly() {
+    std::make_shared<AddressRace>(loop_, addresses_, [self = shared_from_this()](Result<UniqueFd> socket) {
+      socket ? self->done_(std::move(socket)) : self->give_up("connect", reason_of(socket.error()));
+    })->start_next();
   }
 
-  void ask_proxy(const Endpoint& address, const HttpProxy& proxy) {
-    http_fetch(loop_, address,
+  void ask_proxy(const HttpProxy& proxy) {
+    http_fetch(loop_, dial_any(addresses_),
                {.target = server_.text(),
                 .headers = basic_authorization(proxy.credentials),
                 .timeout = 2 * dial_step_timeout,
                 .method = "CONNECT",
                 .connect_timeout = dial_step_timeout},
                [self = shared_from_this(), &proxy](Result<HttpFetchResponse> response) {
-                 if (!response) return self->on_failure("proxy", response.error());
+                 if (!response) return self->give_up("proxy", reason_of(response.error()));
                  if (!response->socket)
                    return self->give_up("proxy", proxy_refusal(response->status, proxy, self->server_));
                  self->done_(response->socket.release());
                });
-  }
-
-  void on_failure(const char* step, const Error& error) {
-    if (tried_ < addresses_.size()) return try_next();
-    const Value& reason = error.detail()["reason"];
-    give_up(step, reason.is_string() ? reason.as_string() : error.message());
   }
 
   void give_up(const char* step, std::string cause) {
@@ -88,10 +117,20 @@ class HostDialling : public std::enable_shared_from_this<HostDialling> {
   const std::optional<HttpProxy> proxy_;
   DialCallback done_;
   std::vector<Endpoint> addresses_;
-  std::size_t tried_ = 0;
 };
 
 }  // namespace
+
+ServerAddress dial_any(std::vector<Endpoint> addresses) {
+  const auto remote = std::ranges::find_if_not(addresses, &Endpoint::is_loopback);
+  ServerAddress address(remote == addresses.end() ? addresses.front() : *remote);
+  if (addresses.size() == 1) return address;
+  address.name = addresses.front().text();
+  address.dial = [addresses = std::move(addresses)](Loop& loop, DialCallback done) {
+    std::make_shared<AddressRace>(loop, addresses, std::move(done))->start_next();
+  };
+  return address;
+}
 
 ServerAddress dial_host(const HostPort& server, const std::optional<HttpProxy>& proxy) {
   ServerAddress address{Endpoint()};

@@ -1,4 +1,5 @@
-// dial_host: reaches a server by its name, directly or through an HTTP proxy. All addresses of a name are tried in turn.
+// dial_host: reaches a server by its name, directly or through an HTTP proxy. All addresses of a name are tried:
+// the next one as soon as an attempt has failed or has taken 250 ms, and the first connection wins (RFC 8305).
 //
 //   connect_to(loop, dial_host({"hub.example.com", 443}, proxy), timeout, done);
 //
@@ -9,6 +10,7 @@
 
 #include <chrono>
 #include <optional>
+#include <vector>
 
 #include "net/connect.hpp"
 #include "net/http_proxy.hpp"
@@ -20,5 +22,9 @@ inline constexpr std::chrono::seconds dial_step_timeout{5};
 
 /// Without TLS; if the caller adds it, the server's name is sent.
 [[nodiscard]] ServerAddress dial_host(const HostPort& server, const std::optional<HttpProxy>& proxy = {});
+
+/// The same for a name that is already resolved. `addresses` must not be empty. The result's `endpoint` is a loopback
+/// address only if all are.
+[[nodiscard]] ServerAddress dial_any(std::vector<Endpoint> addresses);
 
 }  // namespace p2p

@@ -118,12 +118,6 @@ std::string complete_address(std::string_view text) {
   return port ? fmt::format("127.0.0.1:{}", *port) : std::string(text);
 }
 
-Result<Endpoint> resolve(const HostPort& host_port) {
-  auto all = resolve_all(host_port);
-  if (!all) return fail(std::move(all.error()));
-  return all->front();
-}
-
 Result<std::vector<Endpoint>> resolve_all(const HostPort& host_port) {
   if (const auto address = Endpoint::parse(host_port.host, host_port.port)) return std::vector{*address};
   addrinfo hints{};
@@ -145,12 +139,6 @@ Result<std::vector<Endpoint>> resolve_all(const HostPort& host_port) {
     if (std::ranges::find(all, endpoint) == all.end()) all.push_back(endpoint);
   }
   return all;
-}
-
-Result<Endpoint> resolve(std::string_view host_port, std::uint16_t default_port) {
-  auto parsed = split_host_port(host_port, default_port);
-  if (!parsed) return fail(std::move(parsed.error()));
-  return resolve(*parsed);
 }
 
 }  // namespace p2p

@@ -29,15 +29,9 @@ struct HostPort {
 /// The same address without a scheme, and with its host: "127.0.0.1:9400" for "9400". Any other text as it is.
 [[nodiscard]] std::string complete_address(std::string_view text);
 
-/// The address of `host`, a name or an IP address; the first one when it has several. Uses the system's
-/// resolver, which may block for seconds: call it on a pool thread or at the start. node_not_found when the
+/// All addresses of `host`, a name or an IP address: 1 to 16, in the resolver's order. A client tries them all
+/// (dial_host.hpp). The resolver may block for seconds: call this on a pool thread or at the start. node_not_found when the
 /// name is unknown.
-[[nodiscard]] Result<Endpoint> resolve(const HostPort& host_port);
-
-/// All addresses of `host`, 1 to 16, in the resolver's order; otherwise like resolve().
 [[nodiscard]] Result<std::vector<Endpoint>> resolve_all(const HostPort& host_port);
-
-/// split_host_port() and resolve() in one call.
-[[nodiscard]] Result<Endpoint> resolve(std::string_view host_port, std::uint16_t default_port);
 
 }  // namespace p2p

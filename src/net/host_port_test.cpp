@@ -54,10 +54,10 @@ TEST(HostPort, invalid_ones_are_refused) {
 }
 
 TEST(HostPort, localhost_resolves_to_loopback) {
-  const auto endpoint = resolve("localhost:8001", 1);
+  const auto endpoint = resolve_all({"localhost", 8001});
   ASSERT_TRUE(endpoint.has_value()) << endpoint.error().what();
-  EXPECT_TRUE(endpoint->is_loopback());
-  EXPECT_EQ(endpoint->port, 8001);
+  EXPECT_TRUE(endpoint->front().is_loopback());
+  EXPECT_EQ(endpoint->front().port, 8001);
 }
 
 TEST(Resolve, returns_every_address_once) {

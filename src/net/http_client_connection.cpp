@@ -39,7 +39,7 @@ struct HttpClientConnection::Impl : std::enable_shared_from_this<Impl> {
     reading = Reading::running;
     request.clear();
     const std::string host = !new_request.host.empty()    ? std::string(new_request.host)
-                             : server.socket_path.empty() ? server.endpoint.text()
+                             : server.socket_path.empty() ? server.text()
                                                           : "localhost";
     fmt::format_to(std::back_inserter(request), "{} {} HTTP/1.1\r\nHost: {}\r\n{}", new_request.method,
                    new_request.target, host, new_request.headers);

@@ -8,6 +8,7 @@
 #include "base/backoff.hpp"
 #include "base/json.hpp"
 #include "base/read_text.hpp"
+#include "net/dial_host.hpp"
 
 namespace p2p {
 namespace {
@@ -128,9 +129,9 @@ void TraceExporter::send_batch() {
 /// The address is looked up again after each failure: the collector may have moved.
 Result<void> TraceExporter::connect() {
   if (connection_ != nullptr) return {};
-  const Result<Endpoint> endpoint = resolve(settings_.server);
-  if (!endpoint) return fail(endpoint.error());
-  ServerAddress address(*endpoint);
+  Result<std::vector<Endpoint>> endpoints = resolve_all(settings_.server);
+  if (!endpoints) return fail(endpoints.error());
+  ServerAddress address = dial_any(*std::move(endpoints));
   if (settings_.is_secured) {
     TlsClient::Settings tls{.server_name = settings_.server.host};
     if (!settings_.ca_file.empty()) {
