@@ -30,6 +30,12 @@ Result<std::unique_ptr<UdpSocket>> UdpSocket::bind(const Endpoint& at) {
   return std::make_unique<UdpSocket>(std::move(socket));
 }
 
+bool has_address(const Endpoint& at) {
+  const UniqueFd socket(::socket(at.v6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  SocketAddress address = to_sockaddr(at);
+  return !socket || ::bind(socket.get(), address.get(), address.size) == 0 || errno != EADDRNOTAVAIL;
+}
+
 void UdpSocket::receive(Loop& loop, DatagramHandler handler) {
   handler_ = std::move(handler);
   watch_ = std::make_unique<FdWatch>(loop, socket_.get(), [this] { read_some(); });

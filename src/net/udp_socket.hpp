@@ -48,4 +48,7 @@ class UdpSocket {
   std::unique_ptr<FdWatch> watch_;
 };
 
+/// False if the kernel says that `at` is not, or not yet, an address of this machine.
+[[nodiscard]] bool has_address(const Endpoint& at);
+
 }  // namespace p2p

@@ -106,7 +106,7 @@ class Places(ClusterCase):
     def test_an_invalid_advertised_address_is_refused(self):
         words = ["coordinator", "--port", 0, "--state-dir", self.folders.state, "--advertise"]
         code, _, err = run_program(self.folders, *words, "nobody.invalid")
-        self.assertEqual(code, 78, err)
+        self.assertEqual(code, 75, err)
         self.assertIn("node.advertise: cannot resolve 'nobody.invalid'", err)
         code, _, err = run_program(self.folders, *words, "[::1]:8001")
         self.assertEqual(code, 78, err)

@@ -10,6 +10,7 @@
 
 #include "base/process_limits.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/commands/node/late_address.hpp"
 #include "cli/commands/node/network_start.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/errors.hpp"
@@ -96,6 +97,10 @@ Result<int> run_node(const Invocation& args, CliContext& cli) {
     return fail(
         Errc::invalid_params, "--coord: a coordinator needs --join-token to join an existing cluster",
         Value{{"hint", "create the token on the first coordinator: p2p_admin token join --coordinator"}});
+  if (auto there = await_own_address(*config, cli.clock, cli.terminal); !there) {
+    print_error(cli.terminal, cli.output, there.error());
+    return exit_try_again;
+  }
   if (auto fits = check_dial_out_options(*config); !fits) return fail(fits.error());
   if (auto joined = join_if_ordered(*std::move(join_token), *config, cli); !joined)
     return joined.error().detail()["refused"] == Value(true) ? Result<int>(print_refusal(cli, joined.error()))

@@ -1,0 +1,43 @@
+#include "cli/commands/node/late_address.hpp"
+
+#include <chrono>
+
+#include "cli/output/terminal.hpp"
+#include "net/host_port.hpp"
+#include "net/loop.hpp"
+#include "net/udp_socket.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::milliseconds check_interval{250};
+constexpr std::chrono::seconds longest_wait{30};
+
+/// Other faults of these settings are permanent, and are reported when the node starts.
+Result<void> check_own_address(const Config& config) {
+  if (const Result<Endpoint> listen = Endpoint::parse(config.address, 0); listen && !has_address(*listen))
+    return fail(Errc::unavailable, "node.address: " + config.address + " is not an address of this machine",
+                Value{{"hint", "choose one that `ip address` shows, or 0.0.0.0 for all"}});
+  if (const Result<HostPort> advertised = split_host_port(config.advertise, 1); advertised)
+    if (const auto found = resolve_all(*advertised); !found)
+      return fail(Errc::unavailable, "node.advertise: " + found.error().message());
+  return {};
+}
+
+}  // namespace
+
+Result<void> await_own_address(const Config& config, const Clock& clock, Terminal& terminal) {
+  Result<void> checked = check_own_address(config);
+  if (checked || config.notify_socket.empty()) return checked;
+  terminal.err(checked.error().message() + "; waiting for it\n");
+  const auto end = clock.now() + longest_wait;
+  while (!checked && clock.now() < end) {
+    Loop pause(clock, nullptr);
+    pause.post_at(clock.now() + check_interval, [&pause] { pause.stop(); });
+    pause.run();
+    checked = check_own_address(config);
+  }
+  return checked;
+}
+
+}  // namespace p2p

@@ -1,0 +1,17 @@
+// At boot a node may start before its machine has the address in node.address (DHCP, a VPN), or before the name in
+// node.advertise can be resolved. Neither is a reason to stay down.
+#pragma once
+
+#include "base/clock.hpp"
+#include "base/result.hpp"
+#include "config/config.hpp"
+
+namespace p2p {
+
+class Terminal;
+
+/// Waits for both, for 30 s at most: long enough that systemd's limit on the rate of restarts is never reached. Only a
+/// node that systemd has started waits; elsewhere the cause is more often a typing error.
+[[nodiscard]] Result<void> await_own_address(const Config& config, const Clock& clock, Terminal& terminal);
+
+}  // namespace p2p
