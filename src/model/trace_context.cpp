@@ -36,7 +36,7 @@ std::optional<TraceParent> read_traceparent(std::string_view header) noexcept {
   const auto high = read_hex(header.substr(3, 16)), low = read_hex(header.substr(19, 16));
   const auto span = read_hex(header.substr(36, 16)), flags = read_hex(header.substr(53, 2));
   if (!high || !low || !span || !flags || (*high == 0 && *low == 0) || *span == 0) return std::nullopt;
-  return TraceParent{{*high, *low}, *span, static_cast<std::uint8_t>(*flags & 1)};
+  return TraceParent{{*high, *low}, *span, static_cast<std::uint8_t>(*flags & known_trace_flags)};
 }
 
 bool is_tracestate(std::string_view text) noexcept {

@@ -9,11 +9,15 @@
 
 namespace p2p {
 
+inline constexpr std::uint8_t sampled_trace_flag = 1;
+inline constexpr std::uint8_t random_trace_flag = 2;  ///< the trace id is random, on which samplers rely
+inline constexpr std::uint8_t known_trace_flags = sampled_trace_flag | random_trace_flag;
+
 struct TraceParent {
   TraceId trace;
   std::uint64_t span;  ///< the client's span
-  std::uint8_t flags;  ///< 1: sampled; bits without a meaning are dropped
-  [[nodiscard]] bool is_sampled() const noexcept { return (flags & 1) != 0; }
+  std::uint8_t flags;  ///< unknown ones are dropped
+  [[nodiscard]] bool is_sampled() const noexcept { return (flags & sampled_trace_flag) != 0; }
 };
 /// Parses "00-<32 hex>-<16 hex>-<2 hex>"; none when it is malformed or an id is zero.
 [[nodiscard]] std::optional<TraceParent> read_traceparent(std::string_view header) noexcept;

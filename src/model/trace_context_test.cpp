@@ -46,7 +46,8 @@ TEST(Traceparent, version_ff_and_ids_of_zeros_are_refused) {
 
 TEST(Traceparent, says_whether_the_trace_is_sampled) {
   EXPECT_EQ(read_traceparent(good.substr(0, 53) + "00")->flags, 0);
-  EXPECT_EQ(read_traceparent(good.substr(0, 53) + "03")->flags, 1) << "bits without a meaning are dropped";
+  EXPECT_EQ(read_traceparent(good.substr(0, 53) + "03")->flags, 3);
+  EXPECT_EQ(read_traceparent(good.substr(0, 53) + "fe")->flags, 2) << "bits without a meaning are dropped";
 }
 
 TEST(Tracestate, is_a_list_of_keys_and_values) {

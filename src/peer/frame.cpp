@@ -42,7 +42,7 @@ void read_extensions(std::string_view bytes, CallOptions& options) {
     if (bytes.size() - extension_head_size < size) return;
     const std::string_view body = bytes.substr(extension_head_size, size);
     if (get<std::uint8_t>(bytes, 0) == trace_extension && !body.empty()) {
-      options.trace_flags = get<std::uint8_t>(body, 0) & 1;
+      options.trace_flags = get<std::uint8_t>(body, 0) & known_trace_flags;
       if (is_tracestate(body.substr(1)))
         options.trace_state = std::make_shared<const std::string>(body.substr(1));
     }

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include <fmt/format.h>
+#include <p2p/detail/base64.hpp>
 
 #include "base/lower_case.hpp"
 #include "base/trimmed.hpp"
@@ -56,15 +57,33 @@ class Reader {
   }
 
   [[nodiscard]] bool is_turned_off() {
-    if (lower_case(get("OTEL_SDK_DISABLED")) == "true") return true;
-    if (const auto exporter = get("OTEL_TRACES_EXPORTER"); !exporter.empty() && !exporter.contains("otlp"))
-      return true;
+    constexpr std::string_view disabled = "OTEL_SDK_DISABLED", exporters = "OTEL_TRACES_EXPORTER";
+    if (lower_case(get(disabled)) == "true") return true;
+    warn_unless(disabled, {"false"}, "expected true or false; false is used instead");
+    const bool uses_otlp = get(exporters).empty() || lower_case(get(exporters)).contains("otlp");
+    warn_unless(exporters, {"otlp", "none"},
+                uses_otlp ? "only otlp is supported; the other exporters are ignored"
+                          : "traces are not exported: only otlp and none are supported");
+    if (!uses_otlp) return true;
     const std::string protocol = exporter_variable("PROTOCOL");
-    if (get(protocol) != "grpc") return false;
+    if (lower_case(get(protocol)) != "grpc") {
+      warn_unless(protocol, {"http/json"}, "only http/json is supported, and is used instead");
+      return false;
+    }
     warn(protocol,
          "traces are not exported: only http/json is supported; use the collector's HTTP port, usually 4318, "
          "and set this variable to http/json");
     return true;
+  }
+
+  /// The variables of the specification that would change the export, and have no effect here.
+  void warn_of_unsupported() {
+    warn_unless(exporter_variable("COMPRESSION"), {"none"}, "not supported; traces are sent uncompressed");
+    warn_unless("OTEL_PROPAGATORS", {"tracecontext"}, "only tracecontext is supported, and is used instead");
+    for (const char* name : {"CLIENT_CERTIFICATE", "CLIENT_KEY"})
+      warn_unless(exporter_variable(name), {}, "not supported; no client certificate is sent");
+    for (const char* name : {"OTEL_CONFIG_FILE", "OTEL_EXPERIMENTAL_CONFIG_FILE"})
+      warn_unless(name, {}, "not supported; the file is not read");
   }
 
   void read_number(std::string_view name, std::size_t least, std::size_t most, std::size_t& value) {
@@ -123,7 +142,8 @@ class Reader {
 
   void read_sampler(TraceSampler& sampler) {
     constexpr std::string_view name = "OTEL_TRACES_SAMPLER", argument = "OTEL_TRACES_SAMPLER_ARG";
-    std::string_view text = get(name);
+    const std::string sampler_name = lower_case(get(name));
+    std::string_view text = sampler_name;
     if (text.empty()) return;
     constexpr std::string_view parent = "parentbased_";
     const bool follows_parent = text.starts_with(parent);
@@ -149,9 +169,30 @@ class Reader {
   }
 
  private:
+  void warn_unless(std::string_view name, std::initializer_list<std::string_view> supported,
+                   std::string_view what) {
+    const std::string value = lower_case(get(name));
+    if (!value.empty() && std::ranges::find(supported, value) == supported.end()) warn(name, what);
+  }
+
   const OtlpSettings::Variables& variables_;
   std::vector<std::string>& warnings_;
 };
+
+/// Removes "USER:PASSWORD@" from the part of a URL that follows the scheme, and returns it as a header line.
+Result<std::string> take_credentials(std::string_view& url) {
+  const auto host_end = std::min(url.find_first_of("/?#"), url.size());
+  const auto at = url.rfind('@');
+  if (at == url.npos) return std::string();
+  const auto credentials = at < host_end ? percent_decoded(url.substr(0, at)) : std::nullopt;
+  if (!credentials)  // the message must not quote the URL
+    return fail(Errc::invalid_params,
+                "the URL has an @ in its path, or one of / ? # % in its password; percent-encode it, such as "
+                "%40 for @");
+  url.remove_prefix(at + 1);
+  return "Authorization: Basic " + detail::to_base64(*credentials + (credentials->contains(':') ? "" : ":")) +
+         "\r\n";
+}
 
 /// The URL of a signal's own variable is used as it is; the path of traces is added to the common one.
 Result<void> read_url(std::string_view url, bool is_common, OtlpSettings& settings) {
@@ -161,6 +202,9 @@ Result<void> read_url(std::string_view url, bool is_common, OtlpSettings& settin
     return fail(Errc::invalid_params, "expected a URL such as http://collector:4318");
   settings.is_secured = name == "https";
   std::string_view rest = url.substr(scheme + 3);
+  Result<std::string> authorization = take_credentials(rest);
+  if (!authorization) return fail(authorization.error());
+  settings.headers = Secret(*std::move(authorization));
   rest = rest.substr(0, rest.find('#'));
   const auto end = std::min(rest.find_first_of("/?"), rest.size());
   settings.host = rest.substr(0, end);
@@ -190,7 +234,10 @@ std::optional<OtlpSettings> OtlpSettings::read(const Variables& variables,
     reader.warn(endpoint, "traces are not exported: " + url.error().message());
     return std::nullopt;
   }
-  settings.headers = Secret(reader.read_headers(reader.exporter_variable("HEADERS")));
+  std::string headers = reader.read_headers(reader.exporter_variable("HEADERS"));
+  if (!("\n" + lower_case(headers)).contains("\nauthorization:")) headers += settings.headers.reveal();
+  settings.headers = Secret(std::move(headers));
+  reader.warn_of_unsupported();
   settings.ca_file = reader.get(reader.exporter_variable("CERTIFICATE"));
   reader.read_milliseconds(reader.exporter_variable("TIMEOUT"), settings.timeout);
   reader.read_milliseconds("OTEL_BSP_SCHEDULE_DELAY", settings.interval);

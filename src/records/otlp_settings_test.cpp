@@ -42,6 +42,48 @@ TEST(OtlpSettings, the_path_of_traces_is_added_to_the_common_endpoint_only) {
   }
 }
 
+TEST(OtlpSettings, values_ignore_case) {
+  const ReadSettings read({{"OTEL_EXPORTER_OTLP_ENDPOINT", "http://c"},
+                           {"OTEL_TRACES_EXPORTER", "OTLP"},
+                           {"OTEL_SDK_DISABLED", "False"},
+                           {"OTEL_EXPORTER_OTLP_PROTOCOL", "HTTP/JSON"},
+                           {"OTEL_TRACES_SAMPLER", "Always_Off"}});
+  ASSERT_TRUE(read.settings);
+  EXPECT_EQ(read.settings->sampler.ratio, 0);
+  EXPECT_TRUE(read.warnings.empty());
+  EXPECT_FALSE(
+      ReadSettings({{"OTEL_EXPORTER_OTLP_ENDPOINT", "http://c"}, {"OTEL_EXPORTER_OTLP_PROTOCOL", "gRPC"}})
+          .settings);
+}
+
+TEST(OtlpSettings, a_value_without_an_effect_causes_a_warning) {
+  for (const auto& [name, value] : Variables{{"OTEL_SDK_DISABLED", "1"},
+                                             {"OTEL_TRACES_EXPORTER", "zipkin"},
+                                             {"OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf"},
+                                             {"OTEL_EXPORTER_OTLP_TRACES_COMPRESSION", "gzip"},
+                                             {"OTEL_EXPORTER_OTLP_CLIENT_KEY", "/etc/key.pem"},
+                                             {"OTEL_PROPAGATORS", "b3"}}) {
+    const ReadSettings read({{"OTEL_EXPORTER_OTLP_ENDPOINT", "http://c"}, {name, value}});
+    ASSERT_EQ(read.warnings.size(), 1U) << name;
+    EXPECT_TRUE(read.warnings[0].starts_with(name + ": "));
+    EXPECT_EQ(read.settings.has_value(), value != "zipkin");
+  }
+}
+
+TEST(OtlpSettings, a_password_in_the_endpoint_is_sent_and_never_shown) {
+  const ReadSettings read({{"OTEL_EXPORTER_OTLP_ENDPOINT", "https://ann:s%2Fcret@c:4318"}});
+  ASSERT_TRUE(read.settings);
+  EXPECT_EQ(read.settings->url, "https://c:4318/v1/traces");
+  EXPECT_EQ(read.settings->headers.reveal(), "Authorization: Basic YW5uOnMvY3JldA==\r\n");
+  for (const char* url : {"https://ann:cret/x@c", "https://ann:1#cret@c", "https://ann:1?cret@c",
+                          "https://ann:cret%@c", "https://ann:cret@c:x", "ann:cret@c"}) {
+    const ReadSettings wrong({{"OTEL_EXPORTER_OTLP_ENDPOINT", url}});
+    ASSERT_EQ(wrong.warnings.size(), 1U) << url;
+    EXPECT_FALSE(wrong.settings);
+    EXPECT_FALSE(wrong.warnings[0].contains("cret")) << url;
+  }
+}
+
 TEST(OtlpSettings, the_variables_for_traces_win_over_those_for_all_signals) {
   const ReadSettings read({{"OTEL_EXPORTER_OTLP_ENDPOINT", "http://all"},
                            {"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "http://traces/in"},

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 
@@ -82,6 +83,7 @@ struct LimitHits {
 };
 
 class Broadcasts;
+class McpReply;
 class OpenApiDocuments;
 class RpcExchanges;
 
@@ -107,6 +109,7 @@ struct ApiContext {
   const std::string ran_here_headers;  ///< response headers that say: ran on this node
   const std::string run_id;            ///< start time of the node, to detect cursors of an earlier run
   Idempotency idempotency;
+  std::set<std::pair<std::string, McpReply*>> mcp_requests;  ///< those that their client can cancel
   LimitHits limit_hits;
   FailedLogins failed_logins;                   ///< from other machines
   std::string response_body, response_headers;  ///< of the response being built; reused to avoid allocations
@@ -151,6 +154,7 @@ using Responder = std::function<void(const Result<Value>&)>;
 
 /// Whether limits for users and addresses hold: never for clients on loopback or the Unix socket.
 [[nodiscard]] inline bool is_from_other_machine(const ApiContext& api, const Request& request) {
+  if (request.http.relayed != Relayed::no) return true;
   return !api.settings.loopback && request.http.local_peer == nullptr && !request.http.client->is_loopback();
 }
 

@@ -42,6 +42,15 @@ std::string allowed_verbs(const RouteMatch& match) {
   return allow;
 }
 
+/// Outside the routes for nodes, this includes a member that shows no certificate, or has joined with --no-calls.
+bool is_guest(const ApiContext& api, const HttpRequest& http) {
+  if (http.relayed != Relayed::member || http.path.starts_with("/peer"))
+    return http.relayed == Relayed::guest;
+  if (http.tls == nullptr) return true;
+  const auto member = api.settings.identify_peer(*http.tls, {});
+  return !member || !(*member)->has_scope("read:cluster");
+}
+
 bool admits_guests(const RouteMatch& match) {
   return match.route != nullptr && match.route->policy.admits_guests;
 }
@@ -85,6 +94,7 @@ void P2PServiceLayer::on_request(const HttpRequest& http, HttpExchange& exchange
   request.span = trace_ids_.next_span();
   request.trace_flags = api_.settings.trace_sampler.samples(
       request.trace[1], parent ? std::optional(parent->is_sampled()) : std::nullopt);
+  if (parent) request.trace_flags |= parent->flags & random_trace_flag;
   if (parent && !request.headers.tracestate.empty()) request.trace_state = read_tracestate(http.fields);
   const LogScope scope({request.trace, request.span});
   if (api_.log.enabled(LogLevel::debug)) request.started = api_.clock.now();
@@ -94,7 +104,7 @@ void P2PServiceLayer::on_request(const HttpRequest& http, HttpExchange& exchange
         Error(Errc::wrong_host, "the Host header does not match a name or address of this node",
               Value{{"hint", "use http://" + api_.settings.listen_address + ':' +
                                  std::to_string(api_.settings.port)}}));
-  if (http.relayed == Relayed::guest && !admits_guests(routes_.match(http.method, http.path)))
+  if (is_guest(api_, http) && !admits_guests(routes_.match(http.method, http.path)))
     return respond_error(
         api_, request, exchange,
         Error(Errc::forbidden, "this hub only lets machines join the cluster and renew their certificates",

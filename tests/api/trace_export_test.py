@@ -73,7 +73,7 @@ class Context(TraceCase):
             for service in ("spot", "apart", "snake"):
                 node.wait_call(f"{service}/inner", seconds=120)
         self.wait_all_see([first, other])
-        for flags in ("01", "00"):
+        for flags in ("01", "00", "03", "02"):
             headers = {"traceparent": f"00-{TRACE}-{PARENT}-{flags}", "tracestate": STATE}
             for asked in ("spot", "apart"):
                 for service in ("spot", "apart", "snake"):

@@ -1,12 +1,19 @@
 // The official client, driven by mcp_test.py: each line of the input is a call of it, {call,
 // parameters}, each line of the output {result} or {error}.
 import { createInterface } from 'node:readline';
-import { Client } from '@modelcontextprotocol/sdk/client/index.js';
-import { StdioClientTransport } from '@modelcontextprotocol/sdk/client/stdio.js';
-import { StreamableHTTPClientTransport } from '@modelcontextprotocol/sdk/client/streamableHttp.js';
+
+// Version 1 of the client speaks the revisions of 2025. With MCP_REVISION, version 2 insists on that one.
+const pin = process.env.MCP_REVISION;
+const modules = pin
+  ? ['client', 'client/stdio']
+  : ['sdk/client/index.js', 'sdk/client/stdio.js', 'sdk/client/streamableHttp.js'];
+const { Client, StdioClientTransport, StreamableHTTPClientTransport } = Object.assign(
+  {}, ...await Promise.all(modules.map((name) => import(`@modelcontextprotocol/${name}`))));
 
 const [server, ...more] = process.argv.slice(2);  // URL TOKEN, or a command with its arguments
-const client = new Client({ name: 'test', version: '1' });
+const client = new Client({ name: 'test', version: '1' }, pin ? { versionNegotiation: { mode: { pin } } } : {});
+const callTool = (parameters, options) =>
+  pin ? client.callTool(parameters, options) : client.callTool(parameters, undefined, options);
 const transport = server.startsWith('http:')
   ? new StreamableHTTPClientTransport(new URL(server), {
       requestInit: { headers: more[0] ? { Authorization: `Bearer ${more[0]}` } : {} },
@@ -28,12 +35,12 @@ const calls = {
   callTool: (parameters) => client.callTool(parameters),
   callToolWithProgress: async (parameters) => {
     const progress = [];
-    const result = await client.callTool(parameters, undefined, { onprogress: (report) => progress.push(report) });
+    const result = await callTool(parameters, { onprogress: (report) => progress.push(report) });
     return { result, progress };
   },
   startTool: (parameters) => {
     const stop = new AbortController();
-    running = { stop, result: client.callTool(parameters, undefined, { signal: stop.signal }) };
+    running = { stop, result: callTool(parameters, { signal: stop.signal }) };
     running.result.catch(() => {});
     return {};
   },

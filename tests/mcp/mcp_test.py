@@ -158,13 +158,13 @@ class OneNode(unittest.TestCase):
 
     # ---- the official client
 
-    def test_the_official_client_connects_without_a_session(self):
+    def test_the_official_client_connects(self):
         assistant = Assistant.over_http(self.node, self.node.token("viewer"))
         self.addCleanup(assistant.close)
         connected = assistant.call("connect")
         self.assertEqual(connected["protocol"], "2025-11-25")
         self.assertEqual(connected["server"]["name"], "p2p_admin")
-        self.assertIsNone(connected["session"])
+        self.assertRegex(connected["session"], "^[0-9a-f]{32}$")
         self.assertEqual(assistant.call("ping"), {})
 
     def test_a_client_without_a_token_is_told_so(self):
@@ -235,6 +235,54 @@ class OneNode(unittest.TestCase):
         until(lambda: self.node.call("flow/get_waiting") == 1, "the call runs")
         assistant.process.kill()
         until(lambda: self.node.call("flow/get_waiting") == 0, "the call has ended")
+
+    def test_an_assistant_cancels_its_own_call_only(self):
+        token = self.node.token("viewer")
+        assistants = [Assistant.over_http(self.node, token) for _ in range(2)]
+        for assistant in assistants:  # their requests have the same id
+            self.addCleanup(assistant.close)
+            assistant.call("connect")
+            assistant.call("startTool", name="flow-wait")
+        for waiting, assistant in zip((2, 1), reversed(assistants)):
+            until(lambda: self.node.call("flow/get_waiting") == waiting, "the calls run")
+            assistant.try_call("stopTool")
+        until(lambda: self.node.call("flow/get_waiting") == 0, "the calls have ended")
+
+    # ---- the stateless revision
+
+    def test_the_official_client_speaks_the_stateless_revision_over_http_and_through_the_command(self):
+        env = {**environment(self.node.folders), "MCP_REVISION": "2026-07-28"}
+        for server in ((f"http://127.0.0.1:{self.node.port}/mcp", self.node.token("viewer")),
+                       (str(PROGRAM), "mcp", "--coord", f"127.0.0.1:{self.node.port}")):
+            with self.subTest(server=server[0]):
+                assistant = Assistant(*server, env=env)
+                self.addCleanup(assistant.close)
+                self.assertEqual(assistant.call("connect")["server"]["name"], "p2p_admin")
+                self.assertIn("bench-add", self.names(assistant.call("listTools")["tools"]))
+                self.assertEqual(assistant.use("bench-add", a=2)["structuredContent"], {"sum": 3})
+                self.assertTrue(assistant.use("bench-fail")["isError"])
+                self.assertEqual(assistant.call("callToolWithProgress", name="flow-copy")["progress"][0]["message"], "step 1")
+                assistant.call("startTool", name="flow-wait")
+                until(lambda: self.node.call("flow/get_waiting") == 1, "the call runs")
+                assistant.try_call("stopTool")
+                until(lambda: self.node.call("flow/get_waiting") == 0, "the call has ended")
+
+    def test_a_stateless_request_must_agree_with_its_headers(self):
+        def send(method="tools/call", revision="2026-07-28", capabilities={}, **changed):
+            meta = {"io.modelcontextprotocol/protocolVersion": revision,
+                    "io.modelcontextprotocol/clientCapabilities": capabilities}
+            headers = {"MCP-Protocol-Version": revision, "Mcp-Method": method, "Mcp-Name": "system-ping"}
+            headers |= {name.replace("_", "-"): value for name, value in changed.items()}
+            response = self.send(method, {"name": "system-ping", "_meta": meta}, headers=headers)
+            return response.status, response.json.get("error", {}).get("code") or response.json["result"]["resultType"]
+
+        self.assertEqual(send(Mcp_Name="=?base64?c3lzdGVtLXBpbmc=?="), (200, "complete"))
+        self.assertEqual(send(Mcp_Name="bench-add"), (400, -32020))
+        self.assertEqual(send(Mcp_Method="tools/list"), (400, -32020))
+        self.assertEqual(send(MCP_Protocol_Version="2025-11-25"), (400, -32020))
+        self.assertEqual(send(revision="2099-01-01"), (400, -32022))
+        self.assertEqual(send(capabilities=None), (400, -32602))
+        self.assertEqual(send("ping"), (404, -32601))
 
     # ---- the same through p2p_admin mcp
 

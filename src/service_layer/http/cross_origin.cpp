@@ -7,7 +7,7 @@ CrossOrigin::CrossOrigin(const std::vector<std::string>& allowed) {
     allowed_.push_back(
         {origin, "Access-Control-Allow-Origin: " + origin +
                      "\r\nVary: Origin\r\nAccess-Control-Expose-Headers: X-Trace-Id, X-P2P-Node, "
-                     "X-P2P-Path, P2P-Outcome, Retry-After, WWW-Authenticate\r\n"});
+                     "X-P2P-Path, P2P-Outcome, Retry-After, WWW-Authenticate, Mcp-Session-Id\r\n"});
 }
 
 std::string_view CrossOrigin::headers_for(std::string_view origin) const noexcept {

@@ -22,7 +22,7 @@ class CrossOrigin {
   static constexpr std::string_view preflight_headers =
       "Access-Control-Allow-Methods: GET, HEAD, POST, PUT, DELETE\r\n"
       "Access-Control-Allow-Headers: Authorization, Content-Type, Cache-Control, Idempotency-Key, "
-      "Last-Event-ID, "
+      "Last-Event-ID, MCP-Protocol-Version, Mcp-Method, Mcp-Name, Mcp-Session-Id, "
       "X-P2P-Target, X-P2P-Timeout, traceparent, tracestate\r\n"
       "Access-Control-Allow-Private-Network: true\r\n"
       "Access-Control-Max-Age: 600\r\n";

@@ -101,8 +101,9 @@ class Forwarding : public std::enable_shared_from_this<Forwarding> {
   void send() {
     const Request& request = copy_.request;
     const std::string headers =
-        fmt::format("{}: {}\r\ntraceparent: 00-{}-{:016x}-01\r\n", forwarded_client_header,
-                    base64url(json::dump(client_document(request))), trace_text(request.trace), request.span);
+        fmt::format("{}: {}\r\ntraceparent: 00-{}-{:016x}-{:02x}\r\n", forwarded_client_header,
+                    base64url(json::dump(client_document(request))), trace_text(request.trace), request.span,
+                    request.trace_flags);
     fetch_ =
         store_.send_to(writer_,
                        {.target = std::string(request.http.target),

@@ -52,13 +52,12 @@ class ToolCall final : public RpcCall,
     request.path = *mcp::method_of_tool(tool_);
     api_.rpc.call(std::move(request), *this);
     if (self_ == nullptr) return;
-    is_watched_ = true;
-    reply_.exchange().set_listener(this);
+    reply_.set_listener(this);
   }
 
   void on_result(Result<Value> result) override {
     auto keep = std::exchange(self_, nullptr);
-    if (is_watched_) reply_.exchange().set_listener(nullptr);
+    reply_.set_listener(nullptr);
     try {
       respond(result);
     } catch (const std::bad_alloc&) {
@@ -145,7 +144,7 @@ class ToolCall final : public RpcCall,
   const ClientName client_;
   std::string tool_;                // the call's MethodPath views it
   std::shared_ptr<ToolCall> self_;  // null once the call has ended
-  bool is_watched_ = false, too_large_ = false;
+  bool too_large_ = false;
 
   Value token_;
   std::string items_;  // of a stream, as JSON
@@ -179,7 +178,7 @@ class RouteAsTool final : public HttpExchange {
     reply_.send_tool_failure(text);
   }
   void set_extra_headers(std::string_view lines) override { reply_.exchange().set_extra_headers(lines); }
-  void set_listener(HttpExchangeListener* listener) override { reply_.exchange().set_listener(listener); }
+  void set_listener(HttpExchangeListener* listener) override { reply_.set_listener(listener); }
   [[nodiscard]] std::size_t queued() const override { return reply_.exchange().queued(); }
   void on_writable(Job job) override { reply_.exchange().on_writable(std::move(job)); }
   // Never used: the request accepts JSON only.
@@ -288,8 +287,7 @@ void call_method(ApiContext& api, const Request& request, McpReply reply, std::s
 
 }  // namespace
 
-void call_tool(ApiContext& api, const Request& request, HttpExchange& exchange, EnvelopeId id, Value params) {
-  McpReply reply(api, request, exchange, std::move(id));
+void call_tool(ApiContext& api, const Request& request, McpReply reply, Value params) {
   const Value& name = params["name"];
   if (!name.is_string())
     return reply.send_protocol_error(

@@ -5,11 +5,11 @@
 #pragma once
 
 #include "service_layer/api_context.hpp"
-#include "service_layer/rpc/envelope.hpp"
+#include "service_layer/mcp/mcp_reply.hpp"
 
 namespace p2p {
 
 /// `params`: {"name", "arguments"?, "_meta"?}. Sends the response now or later.
-void call_tool(ApiContext& api, const Request& request, HttpExchange& exchange, EnvelopeId id, Value params);
+void call_tool(ApiContext& api, const Request& request, McpReply reply, Value params);
 
 }  // namespace p2p

@@ -16,16 +16,46 @@ std::string text_content(std::string_view text) {
   return content += "}]";
 }
 
+/// Request ids are unique only within a client. Its session id tells it from others with the same token, and outlives
+/// the token.
+std::string cancel_key(const Request& request, const Value& id) {
+  const std::string_view session = request.http.header("mcp-session-id");
+  return json::dump(Value::array({request.caller->subject, static_cast<int>(request.caller->role),
+                                  session.empty() ? std::string_view(request.caller->jti) : session, id}));
+}
+
 }  // namespace
 
-McpReply::McpReply(ApiContext& api, const Request& request, HttpExchange& exchange, EnvelopeId id)
+Value mcp_server_info(const ApiContext& api) {
+  return Value{{"name", "p2p_admin"}, {"version", api.node.health()["version"]}};
+}
+
+McpReply::McpReply(ApiContext& api, const Request& request, HttpExchange& exchange, EnvelopeId id,
+                   bool is_stateless)
     : api_(api),
       exchange_(exchange),
       route_(request.route),
       trace_(request.trace),
       started_(request.started),
       gzip_(accepts_gzip(request.headers.accept_encoding)),
-      id_(id.text.empty() ? json::dump(id.value) : std::move(id.text)) {}
+      is_stateless_(is_stateless),
+      id_(id.text.empty() ? json::dump(id.value) : std::move(id.text)),
+      cancel_key_(cancel_key(request, id.value)) {}
+
+void McpReply::set_listener(HttpExchangeListener* listener) {
+  api_.mcp_requests.erase({cancel_key_, this});
+  if (listener != nullptr && !is_stateless_) api_.mcp_requests.emplace(cancel_key_, this);
+  exchange_.set_listener(listener_ = listener);
+}
+
+void McpReply::cancel(ApiContext& api, const Request& request, const Value& id) {
+  const std::string key = cancel_key(request, id);
+  const auto found = api.mcp_requests.lower_bound({key, nullptr});
+  if (found == api.mcp_requests.end() || found->first != key) return;  // it has ended
+  HttpExchangeListener* listener = found->second->listener_;
+  found->second->set_listener(nullptr);
+  listener->on_client_disconnected();
+}
 
 void McpReply::send_result(const Value& result, std::string_view headers) {
   send("result", json::dump(result), 200, headers);
@@ -34,6 +64,8 @@ void McpReply::send_result(const Value& result, std::string_view headers) {
 void McpReply::send_protocol_error(const Error& error, int status) {
   send("error", json::dump(error_object(error, "/mcp", trace_)), status, {});
 }
+
+void McpReply::send_refusal(const Value& error_object) { send("error", json::dump(error_object), 400, {}); }
 
 void McpReply::send_tool_result(Content kind, std::string_view text, std::string_view headers,
                                 bool is_failure) {
@@ -73,11 +105,18 @@ void McpReply::notify(std::string_view method, const Value& params, std::string_
 }
 
 void McpReply::send(std::string_view member, std::string_view json, int status, std::string_view headers) {
+  if (listener_ != nullptr) set_listener(nullptr);
   std::string& body = api_.response_body;
   body.clear();
   if (begun_) begin_piece(events, "message", body);
   body.append(R"({"jsonrpc":"2.0","id":)").append(id_).append(",\"").append(member).append("\":");
-  body.append(json).append("}");
+  body.append(json);
+  if (is_stateless_ && member == "result") {  // an object that is never empty
+    body.pop_back();
+    body.append(R"(,"resultType":"complete","_meta":{"io.modelcontextprotocol/serverInfo":)");
+    body.append(json::dump(mcp_server_info(api_))).append("}}");
+  }
+  body += '}';
   record_response(api_, route_, status, trace_, "POST /mcp", started_);
   if (begun_) {
     end_piece(events, body);

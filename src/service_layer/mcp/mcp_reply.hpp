@@ -15,12 +15,22 @@ namespace p2p {
 
 class McpReply {
  public:
-  McpReply(ApiContext& api, const Request& request, HttpExchange& exchange, EnvelopeId id);
+  /// The results of a stateless request (mcp_revision.hpp) get the members that its revision requires.
+  McpReply(ApiContext& api, const Request& request, HttpExchange& exchange, EnvelopeId id,
+           bool is_stateless = false);
+
+  /// `listener` is notified once if the client disconnects or cancels the request; null removes it. The reply must not be
+  /// moved after this.
+  void set_listener(HttpExchangeListener* listener);
+  /// Handles notifications/cancelled, which reaches only requests of the same client.
+  static void cancel(ApiContext& api, const Request& request, const Value& id);
 
   /// Complete the response. `headers` are added unless the stream has begun.
   void send_result(const Value& result, std::string_view headers = {});
   /// The request itself was wrong: a JSON-RPC error. `status`: 200 when the message was a valid request.
   void send_protocol_error(const Error& error, int status = 200);
+  /// The same with an error that MCP defines, and the status 400.
+  void send_refusal(const Value& error_object);
   /// What a tool returned: the JSON of an object, which the client may also get as structured content, or any text.
   enum class Content { object, text };
   void send_tool_result(Content kind, std::string_view text, std::string_view headers = {},
@@ -44,8 +54,13 @@ class McpReply {
   const Route* route_;
   TraceId trace_;
   Instant started_;
-  bool gzip_, begun_ = false;
-  std::string id_;  // as JSON
+  bool gzip_, is_stateless_, begun_ = false;
+  std::string id_;          // as JSON
+  std::string cancel_key_;  // in ApiContext::mcp_requests, while there is a listener
+  HttpExchangeListener* listener_ = nullptr;
 };
+
+/// The name and version of this program, as MCP asks for them.
+[[nodiscard]] Value mcp_server_info(const ApiContext& api);
 
 }  // namespace p2p

@@ -1,26 +1,25 @@
-// POST /mcp: the Model Context Protocol for assistants, over streamable HTTP without sessions: each message is a
-// request of its own, and the node keeps nothing between them. There is no stream for messages that the node would
-// begin, so GET gets 405, as modelcontextprotocol.io/specification/2025-11-25/basic/transports allows.
-#include <algorithm>
-#include <array>
+// POST /mcp: the Model Context Protocol for assistants, over streamable HTTP: each message is a request of
+// its own, and the node keeps nothing between them. A session id only tells whose request is cancelled. There is
+// no stream for messages that the node would begin, so GET gets 405, as
+// modelcontextprotocol.io/specification/2025-11-25/basic/transports allows.
+#include <fmt/format.h>
 
+#include "base/random.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/mcp/mcp_call.hpp"
 #include "service_layer/mcp/mcp_reply.hpp"
+#include "service_layer/mcp/mcp_revision.hpp"
 #include "service_layer/mcp/mcp_tools.hpp"
 #include "service_layer/rpc/envelope.hpp"
 
 namespace p2p {
 namespace {
 
-/// The newest first. Older revisions have batches, which later ones have removed.
-constexpr std::array<std::string_view, 2> versions{"2025-11-25", "2025-06-18"};
+constexpr int list_lifetime_ms = 10'000;  // how long a client may reuse a list: services come and go
 
 constexpr std::string_view instructions =
     "Each tool runs a method of a service on a node (machine) of this cluster. The argument _node chooses "
     "the node; list_nodes returns the ids. broadcast runs a tool on many nodes at once.";
-
-bool is_supported(std::string_view version) { return std::ranges::find(versions, version) != versions.end(); }
 
 /// A page of another site must not use a node through its reader's browser. Pages of the node itself may, and those
 /// in http.allowed_origins.
@@ -34,18 +33,21 @@ Result<void> check_origin(const ApiContext& api, const Request& request) {
               Value{{"reason", "cross_site"}, {"hint", "add the origin to http.allowed_origins"}});
 }
 
-/// What the headers say: the revision, and nothing that would have to choose a node or a time for one call.
+/// The headers must not choose a node or a time for one call.
 Result<void> check_headers(const ApiContext& api, const Request& request) {
   if (auto allowed = check_origin(api, request); !allowed) return allowed;
-  const std::string_view version = request.http.header("mcp-protocol-version");
-  if (!version.empty() && !is_supported(version))
-    return fail(Errc::invalid_request, "MCP-Protocol-Version: " + std::string(version.substr(0, 32)) +
-                                           " is not supported; use 2025-11-25 or 2025-06-18");
   if (!request.headers.target.empty() || !request.headers.timeout.empty())
     return fail(Errc::invalid_request,
                 "/mcp does not accept the headers X-P2P-Target and X-P2P-Timeout; omit them, and choose the "
                 "node with the tool's argument _node");
   return {};
+}
+
+Result<void> check_negotiated_revision(const Request& request) {
+  const std::string_view revision = request.http.header("mcp-protocol-version");
+  if (revision.empty() || mcp::is_negotiated(revision)) return {};
+  return fail(Errc::invalid_request, "MCP-Protocol-Version: " + std::string(revision.substr(0, 32)) +
+                                         " is not supported; use 2026-07-28, 2025-11-25 or 2025-06-18");
 }
 
 /// One request or notification.
@@ -66,10 +68,10 @@ Result<Envelope> read_message(const Request& request, const json::Limits& limits
 
 Value initialize(const ApiContext& api, const Value& params) {
   const Value& wanted = params["protocolVersion"];
-  const bool known = wanted.is_string() && is_supported(wanted.as_string());
-  return Value{{"protocolVersion", known ? wanted : Value(versions.front())},
+  const bool known = wanted.is_string() && mcp::is_negotiated(wanted.as_string());
+  return Value{{"protocolVersion", known ? wanted : Value(mcp::negotiated_revisions.front())},
                {"capabilities", Value{{"tools", Value::object()}}},
-               {"serverInfo", Value{{"name", "p2p_admin"}, {"version", api.node.health()["version"]}}},
+               {"serverInfo", mcp_server_info(api)},
                {"instructions", instructions}};
 }
 
@@ -88,24 +90,55 @@ void respond_accepted(ApiContext& api, const Request& request, HttpExchange& exc
   exchange.respond({.status = 202, .content_type = {}, .headers = api.response_headers});
 }
 
+Error unknown_method(const std::string& method) {
+  return {Errc::method_not_found, "no method " + method.substr(0, 64) + ": this node supports only tools"};
+}
+
+void respond_negotiated(ApiContext& api, const Request& request, McpReply reply, const std::string& method,
+                        Value params) {
+  if (method == "tools/call") return call_tool(api, request, std::move(reply), std::move(params));
+  if (method == "initialize")
+    return reply.send_result(
+        initialize(api, params),
+        fmt::format("Mcp-Session-Id: {:016x}{:016x}\r\n", SystemRandom().next(), SystemRandom().next()));
+  if (method == "ping") return reply.send_result(Value::object());
+  if (method != "tools/list") return reply.send_protocol_error(unknown_method(method));
+  const Result<Value> page = list_tools(api, request, params);
+  page ? reply.send_result(*page) : reply.send_protocol_error(page.error());
+}
+
+void respond_stateless(ApiContext& api, const Request& request, McpReply reply, const std::string& method,
+                       Value params) {
+  if (const auto refusal = mcp::stateless_refusal(request.http, method, params))
+    return reply.send_refusal(*refusal);
+  if (method == "tools/call") return call_tool(api, request, std::move(reply), std::move(params));
+  if (method != "server/discover" && method != "tools/list")
+    return reply.send_protocol_error(unknown_method(method), 404);
+  Result<Value> result = method == "tools/list" ? list_tools(api, request, params)
+                                                : Value{{"supportedVersions", mcp::supported_revisions()},
+                                                        {"capabilities", Value{{"tools", Value::object()}}},
+                                                        {"instructions", instructions}};
+  if (!result) return reply.send_protocol_error(result.error());
+  reply.send_result(result->set("ttlMs", list_lifetime_ms).set("cacheScope", "private"));
+}
+
 void mcp_message(ApiContext& api, const Request& request, HttpExchange& exchange) {
   if (const auto valid = check_headers(api, request); !valid)
     return respond_error(api, request, exchange, valid.error());
   Result<Envelope> message = read_message(request, api.settings.json);
   if (!message) return McpReply(api, request, exchange, {}).send_protocol_error(message.error(), 400);
-  if (!message->id) return respond_accepted(api, request, exchange);
   const std::string& method = message->method->as_string();
   Value params = message->params ? *std::move(message->params) : Value::object();
-  EnvelopeId id = EnvelopeId::of(*message);
-  if (method == "tools/call") return call_tool(api, request, exchange, std::move(id), std::move(params));
-  McpReply reply(api, request, exchange, std::move(id));
-  if (method == "initialize") return reply.send_result(initialize(api, params));
-  if (method == "ping") return reply.send_result(Value::object());
-  if (method != "tools/list")
-    return reply.send_protocol_error(Error(
-        Errc::method_not_found, "no method " + method.substr(0, 64) + ": this node supports only tools"));
-  const Result<Value> page = list_tools(api, request, params);
-  page ? reply.send_result(*page) : reply.send_protocol_error(page.error());
+  const bool is_stateless = mcp::is_stateless(request.http, params);
+  if (const auto valid = check_negotiated_revision(request); !valid && !is_stateless)
+    return respond_error(api, request, exchange, valid.error());
+  if (!message->id) {
+    if (method == "notifications/cancelled") McpReply::cancel(api, request, params["requestId"]);
+    return respond_accepted(api, request, exchange);
+  }
+  McpReply reply(api, request, exchange, EnvelopeId::of(*message), is_stateless);
+  (is_stateless ? respond_stateless : respond_negotiated)(api, request, std::move(reply), method,
+                                                          std::move(params));
 }
 
 }  // namespace
@@ -115,7 +148,7 @@ std::vector<Route> mcp_routes() {
   return {
       {.verb = "POST", .pattern = "/mcp", .handler = &mcp_message, .policy = policies::call,
        .doc = {.id = "callMcp", .tag = "Calls", .summary = "Model Context Protocol",
-               .description = "Streamable HTTP without sessions. The tools are the methods that the token "
+               .description = "Streamable HTTP. The tools are the methods that the token "
                               "may call.",
                .body = R"({"type": "object"})",
                .example = R"({"jsonrpc": "2.0", "id": 1, "method": "tools/list"})",

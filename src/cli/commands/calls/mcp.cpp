@@ -11,6 +11,8 @@
 #include <memory>
 #include <mutex>
 
+#include <p2p/detail/base64.hpp>
+
 #include "base/json.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/node_session.hpp"
@@ -25,6 +27,25 @@ constexpr std::size_t max_waiting = 1000;  // each has its message in memory; fu
 constexpr std::chrono::milliseconds assistant_check_interval{300};
 constexpr std::string_view event_data = "data: ";
 
+/// The headers in which a request of a stateless revision (from 2026-07-28) repeats parts of its body.
+std::string stateless_headers(const Value& message) {
+  const Value& params = message["params"];
+  const Value& revision = params["_meta"]["io.modelcontextprotocol/protocolVersion"];
+  std::string lines;
+  const auto add = [&](std::string_view name, const Value& value) {
+    if (!revision.is_string() || !value.is_string()) return;
+    const std::string& text = value.as_string();
+    const bool is_plain =
+        !text.starts_with("=?") && std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
+    lines.append(name).append(": ").append(is_plain ? text : "=?base64?" + detail::to_base64(text) + "?=") +=
+        "\r\n";
+  };
+  add("MCP-Protocol-Version", revision);
+  add("Mcp-Method", message["method"]);
+  add("Mcp-Name", params["name"]);
+  return lines;
+}
+
 class AssistantBridge {
  public:
   AssistantBridge(NodeTarget target, CliContext& cli, std::string role, std::chrono::milliseconds limit)
@@ -34,7 +55,8 @@ class AssistantBridge {
     const Value message = json::parse(line).value_or(Value());
     if (message["method"] == Value("notifications/cancelled"))
       return cancel(json::dump(message["params"]["requestId"]));
-    auto request = std::make_shared<Request>(json::dump(message["id"]), std::move(line));
+    auto request =
+        std::make_shared<Request>(json::dump(message["id"]), stateless_headers(message), std::move(line));
     std::unique_lock lock(mutex_);
     if (running_.size() < max_running) {
       running_.push_back(request);
@@ -65,6 +87,7 @@ class AssistantBridge {
  private:
   struct Request {
     const std::string id;  ///< as JSON; null: a notification
+    const std::string headers;
     std::string message;
     P2PClient* client = nullptr;  ///< while it is connected
     bool is_cancelled = false;
@@ -108,7 +131,7 @@ class AssistantBridge {
       if (request.is_cancelled) return;
       request.client = client->get();
     }
-    const Result<ClientResponse> response = send(**client, std::move(request.message));
+    const Result<ClientResponse> response = send(**client, request.headers, std::move(request.message));
     {
       const std::lock_guard lock(mutex_);
       request.client = nullptr;
@@ -130,14 +153,14 @@ class AssistantBridge {
     return P2PClient::make(loop, *std::move(settings));
   }
 
-  Result<ClientResponse> send(P2PClient& client, std::string message) {
+  Result<ClientResponse> send(P2PClient& client, const std::string& headers, std::string message) {
     ClientRequest request{
         .method = "POST", .target = "/mcp", .body = std::move(message), .without_token = true};
     for (bool is_first = true;; is_first = false) {
       const Result<std::string> token = valid_token(client);
       if (!token) return fail(token.error());
       request.headers =
-          "Accept: application/json, text/event-stream\r\nAuthorization: Bearer " + *token + "\r\n";
+          headers + "Accept: application/json, text/event-stream\r\nAuthorization: Bearer " + *token + "\r\n";
       Result<ClientResponse> response =
           client.stream(request, "text/event-stream", [this](std::string_view line) {
             if (line.starts_with(event_data)) print(line.substr(event_data.size()));
