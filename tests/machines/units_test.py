@@ -42,6 +42,26 @@ class Units(MachinesTest):
     def test_a_worker_has_joined_with_an_encrypted_token(self):
         self.assertEqual(self.info("web-1")["node_id"], "web-1")
 
+    def test_a_node_waits_for_an_address_that_comes_late(self):
+        self.addCleanup(self.restore)
+        self.ctl.put(CONFIG, '[node]\naddress = "10.9.9.9"\n')
+        self.ctl.run(f"systemctl restart --no-block {UNIT}")
+        self.priority_of("not an address of this machine; waiting")
+        self.ctl.run("ip address add 10.9.9.9/32 dev lo")
+        wait_for("the node", lambda: self.show("ActiveState") == "active")
+        self.ctl.run("curl -fk https://10.9.9.9:8001/livez && ip address del 10.9.9.9/32 dev lo")
+
+    def test_an_upgrade_obeys_the_policy_and_fails_if_the_node_does_not_start(self):
+        self.addCleanup(self.restore)
+        install, pid = "dpkg --force-unsafe-io --install /var/cache/p2p-admin.deb 2>&1", self.show("MainPID")
+        self.ctl.put("/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755)
+        self.assertIn(f"policy-rc.d forbids restarting {UNIT}", self.ctl.run(f"{install} && rm /usr/sbin/policy-rc.d").out)
+        self.assertEqual(self.show("MainPID"), pid)
+        self.ctl.put(CONFIG, "[node]\nport = -1\n")
+        self.assertIn(f"{UNIT}.service did not start", self.ctl.run(install, code=1).out)
+        self.restore()
+        self.ctl.run("dpkg --configure p2p-admin")
+
     def test_the_secret_for_tokens_may_be_encrypted_or_plain(self):
         self.addCleanup(self.restore)
         settings = (f"systemctl restart {UNIT} && curl -fsSk https://127.0.0.1:8001/config "
