@@ -333,6 +333,13 @@ Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const R
   if (!is_node_id(node_id))
     return fail(Errc::invalid_params, "node_id: expected 1 to 63 characters of a-z, 0-9, '.', '_' and '-'");
   const JoinTerms terms = changed.find(token_id)->terms;
+  if (request["dial_out"] == Value(!from.is_relayed))
+    return fail(
+        Errc::conflict,
+        from.is_relayed ? "this is the address of a hub; the join token is still valid"
+                        : "this is a coordinator's main port, not a hub; the join token is still valid",
+        Value{{"hint", from.is_relayed ? "use --hub instead of --coord"
+                                       : "use --coord, or an address that 'p2p_admin hub ls' shows"}});
   if (from.is_relayed && !terms.is_dial_out)
     return fail(Errc::conflict, "this join token cannot be used through a hub, and is still valid",
                 Value{{"hint", "create one that can: p2p_admin token join --dial-out"}});

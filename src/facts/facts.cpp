@@ -203,11 +203,14 @@ void Facts::ask(Value question, NodeDone done) {
       question_route, std::move(message),
       [this, question = std::move(question), done = std::move(done)](Result<Value> response) mutable {
         if (response) return done(std::move(response));
-        answer_alone(question,
-                     response.error().code() == Errc::not_found
-                         ? "the coordinator runs an older release, which does not store facts; upgrade it"
-                         : "the coordinator did not answer: " + response.error().message(),
-                     std::move(done));
+        answer_alone(
+            question,
+            response.error().code() == Errc::not_found
+                ? "the coordinator runs an older release, which does not store facts; upgrade it"
+            : response.error().detail()["hint"].is_string() && response.error().code() == Errc::forbidden
+                ? response.error().message() + ": " + response.error().detail()["hint"].as_string()
+                : "the coordinator did not answer: " + response.error().message(),
+            std::move(done));
       });
 }
 

@@ -21,10 +21,12 @@ std::vector<HubTarget> hub_targets(const AccessTable& table, const ClusterView& 
       target.addresses.push_back(*outside);
     if (!target.addresses.empty()) targets.push_back(std::move(target));
   }
-  for (const std::string& address : configured)
-    if (const Result<HostPort> place = split_host_port(address, default_hub_port);
-        place && std::ranges::count(targets, std::vector{*place}, &HubTarget::addresses) == 0)
-      targets.push_back({{}, {*place}});
+  for (const std::string& address : configured) {
+    const Result<HostPort> place = split_host_port(address, default_hub_port);
+    if (!place) continue;
+    const auto known = std::ranges::find(targets, std::vector{*place}, &HubTarget::addresses);
+    (known != targets.end() ? *known : targets.emplace_back(HubTarget{{}, {*place}})).is_configured = true;
+  }
   return targets;
 }
 

@@ -94,9 +94,11 @@ class ReachabilityFeature final : public Feature {
     problem_ += "; if the address is wrong, start this node with --advertise ADDRESS";
     if (node_.facts.role != "worker") return warn_(problem_);
     const std::vector<AccessTable::Hub> hubs = access_.table()->hubs();
-    problem_ += "; " + dial_out_advice(hubs.empty() ? "" : hubs.front().address) +
-                "; until then the other nodes list this one as dead";
+    const std::string advice = dial_out_advice(hubs.empty() ? "" : hubs.front().address) +
+                               "; until then the other nodes list this one as dead";
     warn_(problem_);
+    warn_(advice);
+    problem_ += "; " + advice;
     withdraw_();
   }
 

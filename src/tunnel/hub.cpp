@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/json.hpp"
+
 namespace p2p {
 namespace {
 
@@ -19,6 +21,7 @@ Hub::~Hub() {
 
 void Hub::configure(HubSettings settings, TunnelTrust trust) {
   if (settings.listen != settings_.listen) port_.reset();
+  if (settings_.admits_users && !settings.admits_users) switchboard_.end_guests();
   settings_ = std::move(settings);
   trust_ = std::move(trust);
   retires_at_ = Instant::max();
@@ -55,13 +58,14 @@ void Hub::tick() {
   const Instant now = loop_.clock().now();
   for (auto& [number, client] : clients_) {
     client.tunnel->tick();
+    client.new_events = 0;
     if (client.state == Client::State::greeting && now - client.since >= hello_time)
       drop(client, "it has not said who it is");
     if (client.state == Client::State::claiming) settle_claim(client);
   }
   for (auto at = goodbyes_.begin(); at != goodbyes_.end();)
     at->second.until <= now ? announce(goodbyes_.extract(at++).key()) : static_cast<void>(++at);
-  new_guests_ = 0;
+  new_guests_.clear();
   if (const std::size_t lost = std::exchange(lost_events_, 0); lost > 0)
     log_.warn("Hub", "{} events of services were not passed on, because too many came at once", lost);
   if (const std::uint64_t all = resources_->budget->overflows; all > reported_overflows_)
@@ -90,11 +94,12 @@ HubStatus Hub::status() const {
 void Hub::on_tunnel(StreamSocket socket, const Endpoint& origin) {
   const TlsPeer certificate = *socket.tls_peer();
   const Result<CertificateIdentity> identity = CertificateIdentity::parse(certificate.uri);
-  const auto is_same_name = [&](const auto& entry) {
-    return entry.second.identity.node_id == identity->node_id;
+  // Not by name: a removed machine could then keep its replacement out.
+  const auto is_same = [&](const auto& entry) {
+    return entry.second.certificate.serial == certificate.serial;
   };
   if (!identity ||
-      std::cmp_greater_equal(std::ranges::count_if(clients_, is_same_name), max_tunnels_per_name)) {
+      std::cmp_greater_equal(std::ranges::count_if(clients_, is_same), max_tunnels_per_certificate)) {
     ++refusals_;
     return;
   }
@@ -120,7 +125,11 @@ void Hub::on_message(Client& client, const Value& message) {
   if (client.state != Client::State::attached || !client.row.dials_out()) return;
   if (type == Value("event")) {
     const Result<TunnelEvent> event = TunnelEvent::read(message);
-    return event ? add_event(*event, false) : refuse(client, "invalid", event.error().message());
+    if (!event) return refuse(client, "invalid", event.error().message());
+    if (json::parse(event->payload).value_or(Value())["node_id"] != Value(client.row.id))
+      return refuse(client, "invalid", "it has sent an event about another node");
+    if (++client.new_events > events_per_second) return static_cast<void>(++lost_events_);
+    return add_event(*event, false);
   }
   if (type != Value("leave")) return;
   client.row.status = MemberStatus::left;
@@ -200,13 +209,17 @@ const Hub::Client* Hub::coordinator() const {
 
 void Hub::on_guest(UniqueFd socket, const Endpoint& origin) {
   const Endpoint from = origin.unmapped();
-  const Client* const target = ++new_guests_ > guests_per_second ? nullptr : coordinator();
+  const bool is_within_rate =
+      new_guests_.size() < guests_per_second &&
+      std::cmp_less(std::ranges::count(new_guests_, from.address_text()), guests_per_second / 2);
+  const Client* const target = is_within_rate ? coordinator() : nullptr;
   const std::array places{switchboard_.take_place(from.address_text(), max_guests_per_address),
                           switchboard_.take_place("", max_guests)};
   if (target == nullptr || std::ranges::count(places, nullptr) > 0) {
     ++refusals_;
     return;
   }
+  new_guests_.push_back(from.address_text());
   switchboard_.connect({.socket = std::move(socket),
                         .origin = from,
                         .is_guest = true,

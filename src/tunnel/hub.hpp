@@ -27,9 +27,11 @@ class Hub {
  public:
   /// Every node gets the rows of all others, so the traffic grows with the square of this.
   static constexpr std::size_t max_dial_out_nodes = 2'000;
-  static constexpr std::size_t max_tunnels_per_name = 4;
-  /// From a node that dials out to one other node, whose tunnel it could otherwise fill.
+  static constexpr std::size_t max_tunnels_per_certificate = 4;
+  static constexpr std::size_t events_per_second = 32;  ///< of one tunnel
+  /// From a worker to one other node, whose tunnel it could otherwise fill.
   static constexpr std::size_t max_streams_per_pair = 128;
+  /// One address gets half of the rate.
   static constexpr std::size_t max_guests = 512, max_guests_per_address = 128, guests_per_second = 100;
   /// For the first message of a tunnel; for a guest of a hub that admits no users; for a tunnel whose name another one claims.
   static constexpr std::chrono::seconds hello_time{10}, guest_time{30}, challenge_time{3};
@@ -72,7 +74,8 @@ class Hub {
     State state = State::greeting;
     Instant since{};
     ClusterMember row{};
-    std::uint64_t version = 0;  ///< of its feed
+    std::uint64_t version = 0;   ///< of its feed
+    std::size_t new_events = 0;  ///< in this second
   };
   struct Goodbye {
     ClusterMember row;
@@ -113,7 +116,8 @@ class Hub {
   Executor::TimerId publish_timer_ = 0;
   Instant published_at_{}, retires_at_ = Instant::max();
   Number last_ = 0;
-  std::size_t new_guests_ = 0, lost_events_ = 0;  // in this second
+  std::vector<std::string> new_guests_;  // the addresses of those admitted in this second
+  std::size_t lost_events_ = 0;          // in this second
   std::uint64_t refusals_ = 0, reported_overflows_ = 0;
 };
 

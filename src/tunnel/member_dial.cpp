@@ -33,7 +33,8 @@ class MemberDial : public std::enable_shared_from_this<MemberDial> {
     if (!done_) return;
     if (next_ == routes_.size()) {
       if (pending_ == 0)
-        finish(fail(unreachable(id_, causes_ + (routes_.empty() ? "this node has no tunnel to a hub" : ""))));
+        finish(
+            fail(unreachable(id_, causes_ + (routes_.empty() ? "the caller has no tunnel to a hub" : ""))));
       return;
     }
     const HubRoute& route = routes_[next_++];

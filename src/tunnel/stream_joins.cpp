@@ -77,7 +77,13 @@ class SocketJoin : public std::enable_shared_from_this<SocketJoin> {
       is_write_due_ = true;
       return socket_.when_writable([self = shared_from_this()] { self->resume_writing(); });
     }
-    if (has_stream_ended_) socket_.socket().shut_down_output();
+    if (!has_stream_ended_ || std::exchange(has_output_ended_, true)) return;
+    socket_.socket().shut_down_output();
+    if (token_ == nullptr) return;
+    // A stranger that never closes its side must not keep its place.
+    loop_.post_at(loop_.clock().now() + last_bytes_time, [weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->stream_->reset();
+    });
   }
 
   /// What the socket has sent before it closed, such as a refusal, is still delivered.
@@ -106,7 +112,7 @@ class SocketJoin : public std::enable_shared_from_this<SocketJoin> {
   const std::shared_ptr<const void> token_;
   std::string backlog_;  // what is unwritten is at most the stream's window
   std::size_t written_ = 0, discarded_ = 0;
-  bool is_reading_ = false, has_input_ended_ = false;
+  bool is_reading_ = false, has_input_ended_ = false, has_output_ended_ = false;
   bool is_write_due_ = false, has_stream_ended_ = false, is_abandoned_ = false;
 };
 

@@ -45,6 +45,7 @@ void Switchboard::answer(const Tunnel& node, std::string_view ticket, const Stre
     return stream->refuse("nobody waits for this stream");
   Caller caller = std::move(waiting_.extract(found).mapped().caller);
   stream->accept();
+  if (caller.is_guest) guests_.push_back(stream);
   if (caller.lifetime.count() > 0)
     loop_.post_at(loop_.clock().now() + caller.lifetime, [weak = std::weak_ptr(stream)] {
       if (const StreamPtr overdue = weak.lock()) overdue->reset();
@@ -56,7 +57,13 @@ void Switchboard::answer(const Tunnel& node, std::string_view ticket, const Stre
       caller.stream, stream, [total = relayed_bytes_](std::size_t count) { *total += count; }, caller.place);
 }
 
+void Switchboard::end_guests() {
+  for (const auto& guest : std::exchange(guests_, {}))
+    if (const StreamPtr stream = guest.lock()) stream->reset();
+}
+
 void Switchboard::tick() {
+  std::erase_if(guests_, [](const auto& guest) { return guest.expired(); });
   std::vector<std::string> over;
   for (const auto& [ticket, waiting] : waiting_)
     if (!waiting.node->is_open() || waiting.deadline <= loop_.clock().now()) over.push_back(ticket);

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "tunnel/tunnel.hpp"
 
@@ -40,6 +41,8 @@ class Switchboard {
   void connect(Caller caller, const TunnelPtr& node);
   /// `node` has opened this stream with a ticket.
   void answer(const Tunnel& node, std::string_view ticket, const StreamPtr& stream);
+  /// Closes the connections of all guests.
+  void end_guests();
   /// Refuses the callers that have waited too long, or for a tunnel that has closed.
   void tick();
   [[nodiscard]] std::uint64_t relayed_bytes() const noexcept { return *relayed_bytes_; }
@@ -55,6 +58,7 @@ class Switchboard {
   Loop& loop_;
   std::map<std::string, Waiting, std::less<>> waiting_;
   std::map<std::string, std::weak_ptr<const void>> places_;
+  std::vector<std::weak_ptr<Multiplexer::Stream>> guests_;
   std::uint64_t tickets_ = 0;
   const std::shared_ptr<std::uint64_t> relayed_bytes_ =
       std::make_shared<std::uint64_t>();  // streams outlive this

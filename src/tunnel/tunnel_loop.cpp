@@ -92,7 +92,7 @@ void TunnelLoop::choose_uplinks() {
     const auto known =
         std::ranges::find_if(uplinks_, [&](const Uplink& uplink) { return is_for(uplink, target); });
     if (known != uplinks_.end())
-      known->set_addresses(target.addresses);
+      known->set_target(target);
     else if (is_named(target) || lacks_hub)
       uplinks_.emplace_back(parts_, target);
   }
@@ -126,7 +126,10 @@ void TunnelLoop::dial(const ClusterMember& member, DialCallback done) {
     if (TunnelPtr tunnel = uplink.tunnel()) routes.push_back({uplink.hub(), std::move(tunnel)});
   const bool is_neighbour =
       !member.site().empty() && member.site() == parts_.self.site() && !member.endpoint.is_loopback();
-  dial_member(loop_, member, std::move(routes), is_neighbour, std::move(done));
+  // In another network, the address of a machine that roams, or of its neighbours, may belong to someone else.
+  const bool may_be_away = member.is_roaming() || parts_.self.is_roaming();
+  const bool tries_address = is_neighbour && (!may_be_away || routes.empty());
+  dial_member(loop_, member, std::move(routes), tries_address, std::move(done));
 }
 
 void TunnelLoop::probe() {

@@ -15,8 +15,10 @@ namespace p2p {
 
 /// A hub to which this node keeps a tunnel.
 struct HubTarget {
-  std::string id;                   ///< empty: any node of the cluster, at an address from `--hub`
+  std::string id;                   ///< empty: the table has no hub at this address
   std::vector<HostPort> addresses;  ///< tried in turn
+  bool is_configured =
+      false;  ///< `--hub` names its address, where any hub is accepted: this one may have been replaced
   friend bool operator==(const HubTarget&, const HubTarget&) = default;
 };
 

@@ -12,7 +12,6 @@ namespace {
 /// A tunnel that has lasted so long was a success, and the next failure is the first again.
 constexpr std::chrono::seconds stable_time{10};
 constexpr std::chrono::seconds wake_up_probe{3};
-constexpr std::string_view hub_stops = "the hub is stopping";
 
 }  // namespace
 
@@ -48,7 +47,7 @@ void Uplink::dial() {
 Result<std::string> Uplink::identify(const TlsPeer& certificate) const {
   const Result<CertificateIdentity> identity = parts_.trust.identify(certificate);
   if (!identity) return fail(identity.error());
-  if ((!target_.id.empty() && identity->node_id != target_.id) || forbids_calls(certificate.serial))
+  if ((!target_.is_configured && identity->node_id != target_.id) || forbids_calls(certificate.serial))
     return fail(Errc::unauthenticated, "the node " + identity->node_id + " responds at " + address().text() +
                                            ", and it is not this hub");
   return identity->node_id;
@@ -85,7 +84,7 @@ void Uplink::on_closed(const std::string& why) {
 /// Each cause is logged once.
 void Uplink::on_failure(std::string step, std::string error) {
   const std::string name = hub_.empty() ? address().text() : hub_;
-  if (error.ends_with(hub_stops))
+  if (std::exchange(is_hub_stopping_, false))
     parts_.log.info("Tunnel", "hub {} is stopping; this node connects again when it returns", name);
   else if (error != error_ && failures_ % target_.addresses.size() == 0)
     parts_.log.warn("Tunnel", "hub {}: {}; this node keeps trying", name, error);
@@ -108,7 +107,10 @@ void Uplink::on_message(const Value& message) {
   const Value& type = message["type"];
   if (type == Value("members")) return on_members(message);
   if (type == Value("incoming")) return answer(message);
-  if (type == Value("go_away")) return tunnel_->close(std::string(hub_stops));
+  if (type == Value("go_away")) {
+    is_hub_stopping_ = true;
+    return tunnel_->close("the hub is stopping");
+  }
   if (type == Value("expired")) is_renewing_ = true;
   if (type != Value("refused")) return;
   const std::string reason = message_text(message["reason"]);
@@ -148,9 +150,9 @@ void Uplink::answer(const Value& notice) {
 
 // ---------------------------------------------------------------- changes
 
-void Uplink::set_addresses(std::vector<HostPort> addresses) {
-  if (addresses == target_.addresses) return;
-  target_.addresses = std::move(addresses);
+void Uplink::set_target(HubTarget target) {
+  if (target == target_) return;
+  target_ = std::move(target);
   address_ = 0;
   if (tunnel_ == nullptr) network_changed();
 }

@@ -62,8 +62,8 @@ class Uplink {
   ~Uplink();
 
   [[nodiscard]] const HubTarget& target() const noexcept { return target_; }
-  /// They are used when it dials next.
-  void set_addresses(std::vector<HostPort> addresses);
+  /// The same hub at other addresses, which are used when it dials next.
+  void set_target(HubTarget target);
   /// Call it when Parts::self has changed.
   void send_row();
   /// Call it when Parts::trust has changed.
@@ -112,7 +112,7 @@ class Uplink {
   std::uint64_t failures_ = 0;
   Instant since_{};
   std::string failed_step_, error_;
-  bool is_renewing_ = false;
+  bool is_renewing_ = false, is_hub_stopping_ = false;
   Executor::TimerId timer_ = 0;
   std::shared_ptr<const void> attempt_;  // the result of an earlier one is ignored
 };

@@ -6,7 +6,7 @@ import sys
 import unittest
 
 sys.dont_write_bytecode = True
-from dial_out import PROXY_PORT, ROUTER, TINYPROXY, HubCase, accepts, hub_cluster
+from dial_out import HUB_RULES, PROXY_PORT, ROUTER, TINYPROXY, HubCase, accepts, hub_cluster
 from wire import until
 
 SERVICE = """from collections.abc import AsyncIterator
@@ -58,7 +58,7 @@ class FullMember(HubCase):
         for caller in (self.ctl, self.net["web1"], self.net["dmz1"], *self.edges):
             for target in ("ctl", "web1", "dmz1", "edge1", "edge2"):
                 self.assertEqual(caller.json("call", "system.get_system_info", "--target", target)["hostname"], target)
-        self.assertIn("5 of 5 ok", self.edges[1].ran("broadcast", "system.ping").stderr)
+        self.assertEqual(self.edges[1].json("broadcast", "system.ping", "--node", "*")["success_count"], 5)
 
     def test_run_cp_and_shell_reach_the_machines(self):
         source = self.ctl.home / "data"
@@ -79,7 +79,7 @@ class FullMember(HubCase):
         for edge in self.edges:
             until(lambda e=edge: "one" in self.ctl.ran("call", "greeter.version", "--target", e.name).stdout, edge.text)
             self.assertEqual(self.ctl.json("call", "greeter.count", "to=5000", "--target", edge.name), list(range(5000)))
-        page = self.ctl.tool("curl", "-sk", "-H", f"Authorization: Bearer {token}", f"https://{self.ctl.at}/services/greeter/ui/")
+        page = self.ctl.tool("curl", "-sk", "-H", f"Authorization: Bearer {token}", f"https://{self.ctl.at}/ui/services/greeter/")
         self.assertIn("page one", page[1])
 
     def test_logs_and_facts_arrive(self):
@@ -171,6 +171,20 @@ class Administration(HubCase):
         net["edge1"].start("worker")  # it knows the new hub, although --hub named the old one
         net.wait_via("edge1", "web1")
         self.assertEqual(net.ctl.run("audit", "--action", "hub.remove").count("dmz1"), 2)
+
+    def test_a_machine_finds_the_hub_that_has_replaced_its_own_at_the_same_address(self):
+        net = self.enterContext(hub_cluster(edges=("edge1",), workers=("web1",)))
+        net.dial("edge1")
+        net["dmz1"].stop()
+        self.assertIn("this node is a hub", net["dmz1"].run("worker", "--hub", "10.78.0.2:443", code=2))
+        net.ctl.run("hub", "rm", "dmz1", "--force", code=7)
+        net.nft(net.router, "add chain ip nat pre { type nat hook prerouting priority -100; }; "
+                            f"add rule ip nat pre tcp dport 443 dnat to {net['web1'].address}")
+        net.nft(net["web1"].space, HUB_RULES)
+        net.ctl.ran("hub", "add", "web1", "--address", "10.78.0.2:443")
+        net.wait_via("edge1", "web1")
+        until(lambda: net["edge1"].run("hub", "ls", "-o", "name") == "web1\n", net["edge1"].text)
+        until(lambda: net.answers(net.ctl, "edge1"), net["edge1"].text)
 
     def test_a_hub_with_two_names_gets_one_tunnel(self):
         net = self.enterContext(hub_cluster(edges=("edge1",)))

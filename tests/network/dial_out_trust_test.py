@@ -5,6 +5,7 @@ import json
 import pathlib
 import re
 import shutil
+import subprocess
 import sys
 import unittest
 
@@ -69,6 +70,7 @@ class Strangers(HubCase):
         ordinary = net.ctl.run("token", "join", "-q").strip()
         self.assertIn("token join --dial-out", edge.run("worker", "--hub", hub, "--join-token", ordinary, code=1))
         self.assertEqual(net.ctl.json("token", "ls")["tokens"][-1]["uses_left"], 1)
+        self.assertIn("use --hub", edge.run("worker", "--coord", hub, "--join-token", net.token(), code=1))
         net.dial("edge1")
         self.assertNotIn("IP Address", done("openssl", "x509", "-noout", "-text", "-in", edge.state / "tls/node-edge1.pem"))
         claim = net.ctl.run("user", "add", "ann", "--role", "admin").split()[-1]
@@ -78,6 +80,14 @@ class Strangers(HubCase):
         laptop.run("login", hub, "--claim", claim)
         self.assertEqual(laptop.run("run", "--node", "edge1", "--", "hostname"), "edge1 | edge1\n")
         self.assertEqual(laptop.tool(laptop.program, "shell", "edge1", text="hostname\n"), (0, "edge1\n"))
+        shell = subprocess.Popen(laptop.words("shell", "edge1"), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                 stderr=subprocess.DEVNULL, env=laptop.env, text=True)
+        self.addCleanup(shell.communicate)
+        self.addCleanup(shell.kill)
+        print("hostname", file=shell.stdin, flush=True)
+        self.assertEqual(shell.stdout.readline(), "edge1\n")
+        net.ctl.run("hub", "add", "dmz1", "--address", hub)
+        self.assertNotEqual(shell.wait(60), 0, "open connections of users end with --users")
 
 
 class Members(HubCase):

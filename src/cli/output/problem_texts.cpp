@@ -1,6 +1,7 @@
 #include "cli/output/problem_texts.hpp"
 
 #include <algorithm>
+#include <map>
 #include <string_view>
 
 #include <fmt/format.h>
@@ -191,6 +192,7 @@ std::vector<Problem> ProblemTexts::of_cluster(const Value& response) const {
         problems.push_back(text_of(problem));
     }
   if (!response["nodes"].is_array()) return problems;
+  std::map<std::string, std::vector<std::string>> silent;  // by cause
   for (const Value& account : response["nodes"].as_array()) {
     const std::string outcome = cell_text(account["outcome"]), node = cell_text(account["node_id"]);
     const bool is_known = std::ranges::any_of(nodes.as_array(), [&](const Value& row) {
@@ -198,11 +200,15 @@ std::vector<Problem> ProblemTexts::of_cluster(const Value& response) const {
     });
     const bool is_silent = outcome == "timeout" || outcome == "unreachable" || outcome == "denied";
     if (is_silent && !is_known)
-      problems.push_back(
-          {fmt::format("node {} did not report its problems: {}", node,
-                       account["error"].is_null() ? outcome : cell_text(account["error"]["message"])),
-           "p2p_admin nodes " + node});
+      silent[account["error"].is_null() ? outcome : cell_text(account["error"]["message"])].push_back(node);
   }
+  for (const auto& [cause, ids] : silent)
+    problems.push_back(ids.size() == 1
+                           ? Problem{fmt::format("node {} did not report its problems: {}", ids[0], cause),
+                                     "p2p_admin nodes " + ids[0]}
+                           : Problem{fmt::format("nodes {} did not report their problems: {}",
+                                                 names_text(ids, max_names), cause),
+                                     "p2p_admin nodes"});
   return problems;
 }
 

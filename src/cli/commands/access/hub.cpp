@@ -72,7 +72,9 @@ Result<int> make_hub(const Invocation& args, CliContext& cli, NodeSession& sessi
   const std::string name = cell_text((*added)["node_id"]), listens = cell_text((*added)["port"]),
                     address = cell_text((*added)["address"]);
   const int status =
-      report_change(cli, *added, fmt::format("{} is a hub, and listens on port {}", name, listens));
+      report_change(cli, *added,
+                    fmt::format("{} is a hub for {}, and listens on port {}", name,
+                                args.has("users") ? "machines and users" : "machines only", listens));
   if (const Value& earlier = (*added)["earlier_release"]; earlier.size() > 0)
     cli.terminal.err(fmt::format(
         "warning: these nodes run an earlier release, and cannot reach machines that dial out: {}\n",

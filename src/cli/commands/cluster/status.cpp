@@ -25,10 +25,11 @@ double number(const Value& value) {
   return value.kind() == Value::Kind::integer || value.kind() == Value::Kind::real ? value.as_double() : 0;
 }
 
-std::string own_address(const Value& status) {
+std::string own_place(const Value& status) {
   for (const Value& node : status["nodes"].as_array())
-    if (node["self"] == Value(true)) return cell_text(Cell::address, node, {});
-  return "-";
+    if (node["self"] == Value(true))
+      return (node["dial_out"] == Value(true) ? "" : "on ") + cell_text(Cell::address, node, {});
+  return "on -";
 }
 
 std::string uptime_text(const Value& health) {
@@ -239,8 +240,12 @@ std::vector<Problem> problems_of(const Value& status, WallTime now, std::size_t 
     std::ranges::move(texts.of_cluster(of_all), std::back_inserter(problems));
   else
     add_service_problems(status, texts.services, problems);
+  const bool dials_out = std::ranges::any_of(status["nodes"].as_array(), [](const Value& node) {
+    return node["self"] == Value(true) && node["dial_out"] == Value(true);
+  });
   if (status["cluster"]["network_health"]["coordinator_available"] == Value(false))
-    problems.push_back({"no coordinator is reachable", coordinator_line(status)});
+    problems.push_back(dials_out ? Problem{"no coordinator is reachable through a hub", "p2p_admin doctor"}
+                                 : Problem{"no coordinator is reachable", coordinator_line(status)});
   if (status["cluster"]["network_health"]["detached"] == Value(true))
     problems.push_back(
         {"this node has lost contact with many nodes: they are off, or the network is partitioned",
@@ -254,8 +259,8 @@ std::string status_page(const Value& status, WallTime now, const Terminal& termi
   std::string text =
       problems_text(problems_of(status, now, is_on_screen ? names_on_screen : all_names), terminal);
   text +=
-      fmt::format("node      {} on {}: {}, {}, version {}, up {}\n", cell_text(health["node_id"]),
-                  own_address(status), cell_text(health["role"]),
+      fmt::format("node      {} {}: {}, {}, version {}, up {}\n", cell_text(health["node_id"]),
+                  own_place(status), cell_text(health["role"]),
                   terminal.paint_out(colour_of_state(cell_text(health["state"])), cell_text(health["state"])),
                   cell_text(health["version"]), uptime_text(health));
   text += fmt::format("nodes     {}: {}\n", status["nodes"].size(),

@@ -153,7 +153,8 @@ std::string rolled_back_text(const Value& deployment) {
   const bool is_one = returned.size() == 1;
   std::string text =
       fmt::format("rolled back on {}: {}\n", quantity(returned.size(), "node"),
-                  returned != on_package || deployment["package"].is_null()
+                  returned.empty() ? std::string("the rejected version is no longer wanted")
+                  : returned != on_package || deployment["package"].is_null()
                       ? std::string("the previous state is restored")
                       : (is_one ? "it runs " : "they run ") + short_hash(deployment["package"]) + " again");
   if (const auto behind = not_rolled_back(deployment); !behind.empty())

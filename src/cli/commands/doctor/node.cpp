@@ -27,8 +27,9 @@ std::string request_failure(const Error& error) {
 std::string repair_for(const std::string& check) {
   if (check == "services") return "p2p_admin services";
   if (check == "gossip")
-    return "start the coordinator, or restart this worker with the correct --coord address; see p2p_admin "
-           "logs --logger Gossip";
+    return "start the coordinator, or correct this worker's address for it (--coord, or --hub and --proxy); "
+           "see "
+           "p2p_admin logs --level warn";
   return "p2p_admin logs --level warn";
 }
 

@@ -67,8 +67,9 @@ TEST_F(DoctorTest, each_ready_check_that_fails_is_a_line) {
             "FAIL ready: services: some are starting -> p2p_admin services\n"
             "FAIL ready: cluster: alone -> p2p_admin logs --level warn\n"
             "FAIL ready: gossip: not joined: 127.0.0.1:9: connection refused (attempt 3) -> start the "
-            "coordinator, or restart this worker with the correct --coord address; see p2p_admin logs "
-            "--logger Gossip\n");
+            "coordinator, or correct this worker's address for it (--coord, or --hub and --proxy); see "
+            "p2p_admin logs "
+            "--level warn\n");
 }
 
 TEST_F(DoctorTest, a_node_that_is_ready_says_how_many_checks_pass) {

@@ -114,10 +114,14 @@ Result<JoinResponse> send_request(const Endpoint& to, const std::string& coordin
                                .tls = tls,
                                .through_hub = through_hub,
                                .timeout = request_timeout};
-  settings.check_server = [&coordinator](const TlsPeer& peer) -> Result<void> {
+  settings.check_server = [&coordinator, &through_hub](const TlsPeer& peer) -> Result<void> {
     const Result<CertificateIdentity> identity = CertificateIdentity::parse(peer.uri);
     if (identity && identity->role == "coordinator") return {};
-    return fail(Errc::invalid_params, coordinator + ": is a worker; join through the coordinator");
+    return fail(
+        Errc::invalid_params,
+        coordinator + (through_hub
+                           ? ": is a node's main port, not a hub; 'p2p_admin hub ls' shows the addresses"
+                           : ": is a worker; join through the coordinator"));
   };
   const auto client = P2PClient::make(loop, std::move(settings));
   if (!client) return fail(client.error());
@@ -282,7 +286,8 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
                 {"secret", std::string(token->secret.reveal())},
                 {"node_id", order.node_id},
                 {"hostname", host_name()},
-                {"certificate_request", *signing_request}};
+                {"certificate_request", *signing_request},
+                {"dial_out", order.through_hub.has_value()}};
   if (order.coordinator_port)
     request.set("role", "coordinator").set("port", *order.coordinator_port).set("etcd", order.has_etcd);
   const Result<JoinResponse> response =

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "access/access_store.hpp"
 #include "access/network_mode.hpp"
 #include "base/lower_case.hpp"
 #include "cli/commands/node/join_cluster.hpp"
@@ -89,6 +90,18 @@ Result<void> check_other_workers(const Config& config) {
                      "TOKEN --node-id NAME to this command"}});
 }
 
+/// By the access table that the worker has saved.
+bool is_hub(const Config& config) {
+  const Result<StateDir> state = StateDir::open(config.state_dir);
+  if (!state) return false;
+  const Result<CaFiles> ca = read_ca(*state);
+  const Result<Secret> document = state->read(access_file);
+  const std::optional<SavedStart> last = read_saved_start(*state, "worker").value_or(std::nullopt);
+  if (!ca || !document || !last) return false;
+  const Result<AccessTable> table = AccessStore::verify(document->reveal(), ca->certificate);
+  return table && table->find_hub(config.node_id.empty() ? last->node_id : config.node_id);
+}
+
 /// Whether it is a worker with a certificate from another machine. The coordinator may be restored anywhere.
 bool is_enrolled_worker(const StateDir& state, const Config& config) {
   const Result<CaFiles> ca = read_ca(state);
@@ -111,9 +124,10 @@ Result<std::string> copy_notice(const StateDir& state, const Config& config) {
   const std::string difference = *last ? (*last)->difference(own_traits(state, config)) : "";
   if (difference.empty()) return std::string();
   return fmt::format(
-      "the name {} belongs to another machine ({} at {}): this machine has a copy of its state directory "
+      "the name {} belongs to another machine ({}{}): this machine has a copy of its state directory "
       "(detected by: {})",
-      config.node_id, (*last)->hostname, (*last)->address, difference);
+      config.node_id, (*last)->hostname, (*last)->address.empty() ? "" : " at " + (*last)->address,
+      difference);
 }
 
 /// A failure only weakens the next comparison, so the node starts anyway.
@@ -264,6 +278,10 @@ Result<void> check_dial_out_options(const Config& config) {
   if (config.dials_out() && is_flag("join.coordinators"))
     return fail(Errc::invalid_params, "--coord: this worker dials out, because of " +
                                           config.origins.at("join.hubs") + "; use one of the two");
+  if (config.dials_out() && is_flag("join.hubs") && is_hub(config))
+    return fail(Errc::invalid_params,
+                "--hub: this node is a hub, which other nodes must reach; nothing was changed",
+                Value{{"hint", "first run `p2p_admin hub rm NODE` while this node is running"}});
   for (const auto& [key, flag] :
        {std::pair{"join.roaming", "--roaming"}, {"join.site", "--site"}, {"join.proxy", "--proxy"}})
     if (!config.dials_out() && is_flag(key))
