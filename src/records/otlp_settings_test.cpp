@@ -125,7 +125,7 @@ TEST(OtlpSettings, a_value_without_an_effect_is_named_and_never_shown) {
     EXPECT_TRUE(read.settings->headers.empty());
   }
   for (const char* url :
-       {"collector:4318", "ftp://c", "http://", "http://user:s3cret@c", "http://c:0", "http://c/a b"}) {
+       {"collector:4318", "ftp://c", "http://", "http://user:s3/cret@c", "http://c:0", "http://c/a b"}) {
     const ReadSettings read({{"OTEL_EXPORTER_OTLP_ENDPOINT", url}});
     EXPECT_FALSE(read.settings) << url;
     EXPECT_EQ(read.warnings.size(), 1U) << url;

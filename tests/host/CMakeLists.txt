@@ -22,8 +22,14 @@ target_link_libraries(p2p_conformance PRIVATE p2psdk)
 conforms(cpp $<TARGET_FILE:p2p_service_host> $<TARGET_FILE:p2p_conformance>)
 conforms(python ${Python3_EXECUTABLE} -s -m service_framework)
 host_test(python_sdk ${Python3_EXECUTABLE} -m unittest discover -s sdk/python/tests)
+function(can_run result program)   # a version manager has a placeholder for every version that it knows
+  execute_process(COMMAND ${program} -c "" RESULT_VARIABLE status OUTPUT_QUIET ERROR_QUIET)
+  if(NOT status EQUAL 0)
+    set(${result} FALSE PARENT_SCOPE)
+  endif()
+endfunction()
 foreach(minor 9 10 12 13 14)   # the other supported versions, where they are installed
-  find_program(PYTHON_3_${minor} python3.${minor})
+  find_program(PYTHON_3_${minor} python3.${minor} VALIDATOR can_run NO_CACHE)
   if(PYTHON_3_${minor})
     host_test(python_3_${minor} ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/conformance.py
               --service ${CMAKE_CURRENT_SOURCE_DIR}/services/python -- ${PYTHON_3_${minor}} -s -m service_framework)

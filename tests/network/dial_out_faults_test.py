@@ -15,7 +15,11 @@ from machines import IP, done
 from wire import until
 
 IS_LONG = bool(os.environ.get("P2P_LONG_TESTS"))
-long_test = unittest.skipUnless(IS_LONG, "set P2P_LONG_TESTS=1")
+
+
+def long_test(test):
+    """Leaves the test out instead of skipping it: ctest reports the whole file as skipped if one test is."""
+    return test if IS_LONG else None
 
 
 def seconds_until(condition, what, seconds):

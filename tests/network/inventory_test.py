@@ -141,7 +141,7 @@ class Names(NetworkCase):
 
     def test_forget_frees_the_name_of_a_machine_that_never_came_online(self):
         self.other.name = "new"
-        self.assertNotEqual(self.other.ran(*join_words(self.hub), "--listen", "192.0.2.1").returncode, 0)
+        self.assertNotEqual(self.other.ran(*join_words(self.hub), "--port", "1").returncode, 0)
         self.db.forget_state()
         self.db.name = "new"
         self.assertIn("p2p_admin forget new", self.db.run(*join_words(self.hub), code=CONFLICT))

@@ -169,11 +169,11 @@ class LoggingIn(unittest.TestCase):
         jar, url = str(self.desk.home / "jar"), f"https://{self.coordinator}"
 
         def browse(*words, path="/auth/session"):
-            return self.desk.tool("curl", "-sikN", "-m", "30", "-b", jar, "-c", jar, *words, url + path)[1]
+            return self.desk.tool("curl", "-sikN", "-m", "30", "-b", jar, *words, url + path)[1]
 
         json_type = ("-H", "Content-Type: application/json")
         self.assertIn(" 401 ", browse(*json_type, "-d", "{}"), "another machine has no local trust")
-        answer = browse(*json_type, "-d", f'{{"token": "{token}"}}')
+        answer = browse("-c", jar, *json_type, "-d", f'{{"token": "{token}"}}')
         self.assertIn('"subject":"tom"', answer)
         self.assertRegex(answer, r"(?i)set-cookie: p2p_session_8001=.*; HttpOnly; SameSite=Strict; .*; Secure")
         self.assertIn(" 200 ", browse())

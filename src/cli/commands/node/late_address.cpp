@@ -6,12 +6,19 @@
 #include "net/host_port.hpp"
 #include "net/loop.hpp"
 #include "net/udp_socket.hpp"
+#include "state/network_files.hpp"
 
 namespace p2p {
 namespace {
 
 constexpr std::chrono::milliseconds check_interval{250};
 constexpr std::chrono::seconds longest_wait{30};
+
+/// Such a worker is refused whatever its address.
+bool lacks_cluster(const Config& config) {
+  const Result<StateDir> state = StateDir::open(config.state_dir);
+  return config.role == "worker" && !(state && in_network_mode(*state).value_or(false));
+}
 
 /// Other faults of these settings are permanent, and are reported when the node starts.
 Result<void> check_own_address(const Config& config) {
@@ -26,8 +33,9 @@ Result<void> check_own_address(const Config& config) {
 
 }  // namespace
 
-Result<void> await_own_address(const Config& config, const Clock& clock, Terminal& terminal) {
+Result<void> await_own_address(const Config& config, bool will_join, const Clock& clock, Terminal& terminal) {
   Result<void> checked = check_own_address(config);
+  if (!checked && !will_join && lacks_cluster(config)) return {};
   if (checked || config.notify_socket.empty()) return checked;
   terminal.err(checked.error().message() + "; waiting for it\n");
   const auto end = clock.now() + longest_wait;

@@ -12,6 +12,7 @@ class Terminal;
 
 /// Waits for both, for 30 s at most: long enough that systemd's limit on the rate of restarts is never reached. Only a
 /// node that systemd has started waits; elsewhere the cause is more often a typing error.
-[[nodiscard]] Result<void> await_own_address(const Config& config, const Clock& clock, Terminal& terminal);
+[[nodiscard]] Result<void> await_own_address(const Config& config, bool will_join, const Clock& clock,
+                                             Terminal& terminal);
 
 }  // namespace p2p

@@ -97,7 +97,7 @@ Result<int> run_node(const Invocation& args, CliContext& cli) {
     return fail(
         Errc::invalid_params, "--coord: a coordinator needs --join-token to join an existing cluster",
         Value{{"hint", "create the token on the first coordinator: p2p_admin token join --coordinator"}});
-  if (auto there = await_own_address(*config, cli.clock, cli.terminal); !there) {
+  if (auto there = await_own_address(*config, !join_token->empty(), cli.clock, cli.terminal); !there) {
     print_error(cli.terminal, cli.output, there.error());
     return exit_try_again;
   }
