@@ -5,6 +5,7 @@ set(system COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES ${packaging}/p2p-admin@.service ${packaging}/p2p-admin-root.socket ${packaging}/p2p-admin-root@.service
   ${packaging}/p2p-admin-disks.socket ${packaging}/p2p-admin-disks@.service DESTINATION lib/systemd/system ${system})
 install(PROGRAMS ${packaging}/reload DESTINATION ${private} ${system})
+install(DIRECTORY ${packaging}/upgrade DESTINATION ${private} ${system} PATTERN __pycache__ EXCLUDE)
 install(FILES ${packaging}/config.toml DESTINATION /etc/p2p_admin ${system})
 install(DIRECTORY DESTINATION /etc/p2p_admin/services ${system})
 foreach(package p2p-admin p2p-admin-dev)

@@ -105,12 +105,12 @@ class DeployFeature final : public Feature {
  public:
   DeployFeature(NodeContext& node, const PackageStore& store)
       : node_(node),
-        packages_(node.loop, store,
+        versions_(node.loop, node.log, ServiceFolders(node.config.services_dir), store, package_sources(node),
+                  version_hooks()),
+        packages_(node.loop, store, versions_.fetches(),
                   [this](std::string_view to, std::string_view hash) {
                     return deployments_.is_deployed(to, hash);
                   }),
-        versions_(node.loop, node.log, ServiceFolders(node.config.services_dir), store, package_sources(node),
-                  version_hooks()),
         keeper_(node.loop, node.log, versions_,
                 {.loaded = std::bind_front(&loaded_service, std::ref(node)),
                  .reload = std::bind_front(&reload_deployed, std::ref(node)),
@@ -144,8 +144,8 @@ class DeployFeature final : public Feature {
   }
 
   NodeContext& node_;
-  PackageAccess packages_;
   PackageVersions versions_;
+  PackageAccess packages_;
   ServiceKeeper keeper_;
   PackageCopies copies_;
   Deployments deployments_;

@@ -51,14 +51,33 @@ void PackageAccess::add(std::string_view hash, std::uint64_t offset, std::uint64
       });
 }
 
+void PackageAccess::share(std::string_view hash, std::chrono::seconds time, Done done) {
+  if (!is_package_hash(hash)) return describe(hash, std::move(done));
+  const std::string name(hash);
+  fetches_.get(name, [this, name, time, done = std::move(done)](const Result<void>& fetched) mutable {
+    if (!fetched) return done(fail(fetched.error()));
+    run_on_pool(
+        loop_, alive_,
+        [store = store_, name, until = loop_.clock().wall() + time]() -> Result<Value> {
+          if (auto shared = store.share(name, until); !shared) return fail(shared.error());
+          return description_of(name, store.progress(name));
+        },
+        std::move(done));
+  });
+}
+
 void PackageAccess::read(std::string_view node, std::string_view hash, std::uint64_t offset,
                          std::move_only_function<void(Result<std::string>)> done) {
-  // This node's table may be the older one. After not_found the other node asks the next, whatever its release.
-  if (!is_deployed_(node, hash))
-    return done(fail(Errc::not_found, "no package of this name is deployed to " + std::string(node)));
   if (auto begun = begin_piece(); !begun) return done(fail(begun.error()));
   run_on_pool(
-      loop_, alive_, [store = store_, name = std::string(hash), offset] { return store.read(name, offset); },
+      loop_, alive_,
+      [store = store_, name = std::string(hash), offset, reader = std::string(node),
+       is_deployed = is_deployed_(node, hash), now = loop_.clock().wall()]() -> Result<std::string> {
+        // This node's table may be the older one. After not_found the other node asks the next, whatever its release.
+        if (!is_deployed && !store.is_shared(name, now))
+          return fail(Errc::not_found, "no package of this name is deployed to " + reader);
+        return store.read(name, offset);
+      },
       [this, done = std::move(done)](Result<std::string> piece) mutable {
         --pieces_;
         done(std::move(piece));

@@ -12,6 +12,7 @@
 
 #include "base/executor.hpp"
 #include "base/result.hpp"
+#include "deploy/package_fetches.hpp"
 #include "deploy/package_store.hpp"
 
 namespace p2p {
@@ -24,14 +25,16 @@ class PackageAccess final {
   using Done = std::move_only_function<void(Result<Value>)>;
   using IsDeployed = std::function<bool(std::string_view node, std::string_view hash)>;
 
-  PackageAccess(Executor& loop, PackageStore store, IsDeployed is_deployed)
-      : loop_(loop), store_(std::move(store)), is_deployed_(std::move(is_deployed)) {}
+  PackageAccess(Executor& loop, PackageStore store, PackageFetches& fetches, IsDeployed is_deployed)
+      : loop_(loop), store_(std::move(store)), fetches_(fetches), is_deployed_(std::move(is_deployed)) {}
 
   /// How much of a package is here: {"package","size","received","complete"}; `size` is null while it is unknown.
   void describe(std::string_view hash, Done done);
   /// Adds a piece that begins at `offset`. `size`: of the whole package, or 0. Responds as `describe`.
   void add(std::string_view hash, std::uint64_t offset, std::uint64_t size, std::string piece, Done done);
-  /// Reads a piece for another node; not_found unless the package is deployed to that node.
+  /// Fetches the package from other nodes if it is missing, and offers it to all nodes for so long. Responds as `describe`.
+  void share(std::string_view hash, std::chrono::seconds time, Done done);
+  /// Reads a piece for another node; not_found unless the package is shared, or deployed to that node.
   void read(std::string_view node, std::string_view hash, std::uint64_t offset,
             std::move_only_function<void(Result<std::string>)> done);
 
@@ -40,6 +43,7 @@ class PackageAccess final {
 
   Executor& loop_;
   PackageStore store_;
+  PackageFetches& fetches_;
   IsDeployed is_deployed_;
   std::size_t pieces_ = 0;
   std::shared_ptr<const void> alive_ = std::make_shared<int>();

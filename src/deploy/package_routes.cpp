@@ -1,5 +1,5 @@
 // PUT /packages/{hash}: takes in a package, piece by piece; GET says how much of it is here. A complete upload is recorded
-// in the audit log.
+// in the audit log. POST /packages/{hash}/share offers it to all nodes, which is how `upgrade` delivers its files.
 //
 // GET /peer/packages/{hash}/{offset}: a piece for another node to which the package is deployed.
 #include <array>
@@ -48,6 +48,23 @@ void add_to_package(PackageAccess& packages, ApiContext& api, const Request& req
       });
 }
 
+void share_package(PackageAccess& packages, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  constexpr std::uint64_t max_seconds = 91 * 24 * 3600;
+  const std::optional<Query> query = parse_query(api, request, exchange);
+  if (!query) return;
+  const std::uint64_t seconds = read_number(query->get("seconds")).value_or(0);
+  if (seconds == 0 || seconds > max_seconds)
+    return respond_error(api, request, exchange,
+                         {Errc::invalid_request, "seconds: expected a time of up to 91 days"});
+  if (!api.node.audit().writable())
+    return respond_error(api, request, exchange, api.node.audit().cannot_record("nothing was shared"));
+  packages.share(
+      request.path_params[0], std::chrono::seconds(seconds),
+      [&api, respond = responder(api, request, exchange),
+       event = make_audit_event(request, "package.share", std::string(request.path_params[0].substr(0, 64)))](
+          Result<Value> shared) { api.node.audit().record_outcome(event, std::move(shared), respond); });
+}
+
 void send_piece(PackageAccess& packages, const PeerCall& call, NodeDone reply) {
   const auto offset = read_number(call.path_params[1]);
   if (!offset) return reply(fail(no_number("offset")));
@@ -77,6 +94,13 @@ void add_package_routes(NodeContext& node, PackageAccess& packages) {
                .body_media = "application/octet-stream", .response = "Package",
                .errors = {Errc::conflict, Errc::too_large, Errc::overloaded, Errc::unavailable,
                           Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/packages/{hash}/share", .handler = bound(&share_package, packages),
+       .policy = policies::manage_nodes, .query = {"seconds"},
+       .doc = {.id = "sharePackage", .tag = "Administration",
+               .summary = "Keep a package for some seconds, and let all nodes fetch it",
+               .description = "A node that lacks the package first fetches it from one that shares it.",
+               .response = "Package",
+               .errors = {Errc::not_found, Errc::unavailable, Errc::audit_unavailable}}},
   });
   // clang-format on
 }

@@ -151,6 +151,19 @@ void PackageStore::discard(std::string_view hash) const {
   if (is_package_hash(hash)) ::unlink(complete_file(hash).c_str());
 }
 
+Result<void> PackageStore::share(std::string_view hash, WallTime until) const {
+  if (is_package_hash(hash) && !is_shared(hash, until))
+    set_time(complete_file(hash), until + std::chrono::seconds(1));
+  if (is_shared(hash, until)) return {};
+  return fail(Errc::unavailable, "the package " + std::string(short_hash(hash)) + " could not be kept");
+}
+
+bool PackageStore::is_shared(std::string_view hash, WallTime at) const {
+  struct stat facts{};
+  return is_package_hash(hash) && ::lstat(complete_file(hash).c_str(), &facts) == 0 &&
+         WallTime(std::chrono::seconds(facts.st_mtim.tv_sec)) > at;
+}
+
 void PackageStore::keep(const std::vector<std::string>& needed, WallTime now) const {
   for (const std::string& hash : needed)
     if (is_package_hash(hash)) set_time(complete_file(hash), now);

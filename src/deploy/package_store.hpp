@@ -2,7 +2,7 @@
 // package is complete once its content has been checked against its hash; until then its pieces are added one after the
 // other, by whoever has the next one.
 //
-//   HASH.tar    a complete package. Its time says when it was needed last
+//   HASH.tar    a complete package. Its time says when it was needed last, or until when it is shared
 //   HASH.part   the beginning of one
 //
 // Threads: any, also in several processes; reads and writes the disk.
@@ -50,6 +50,9 @@ class PackageStore {
   [[nodiscard]] Result<std::string> load(std::string_view hash) const;
 
   void discard(std::string_view hash) const;
+  /// Keeps a complete package at least until then. Meanwhile any node of the cluster may read it.
+  [[nodiscard]] Result<void> share(std::string_view hash, WallTime until) const;
+  [[nodiscard]] bool is_shared(std::string_view hash, WallTime at) const;
   /// Keeps these packages for another `unneeded_time`, and removes what nobody has needed for so long.
   void keep(const std::vector<std::string>& needed, WallTime now) const;
 

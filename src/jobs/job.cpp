@@ -245,6 +245,16 @@ void JobRecord::give_up(JobNode& node, std::string_view why) {
   node.error = std::string("outcome unknown: ").append(why).append("; check the machine before you retry");
 }
 
+std::optional<std::size_t> JobRecord::next_of_first() const {
+  const Value& first = request.body["first"];
+  for (std::size_t i = 0; i < first.size(); ++i) {
+    const auto node = std::ranges::find(nodes, text_in(first[i]), &JobNode::id);
+    if (node != nodes.end() && !node->has_ended() && !node->is_awaited())
+      return static_cast<std::size_t>(node - nodes.begin());
+  }
+  return std::nullopt;
+}
+
 std::vector<std::size_t> JobRecord::due() const {
   std::vector<std::size_t> all;
   if (!stopped_by.empty()) return all;
@@ -252,6 +262,10 @@ std::vector<std::size_t> JobRecord::due() const {
       static_cast<std::size_t>(std::ranges::count(nodes, JobNodeStatus::running, &JobNode::status));
   // A machine that is still down may be lost, which must stop the job before further machines go down.
   if (request.is_reboot() && running > 0) return all;
+  if (const std::optional<std::size_t> alone = next_of_first()) {
+    if (running == 0) all.push_back(*alone);
+    return all;
+  }
   const std::size_t at_once = batch_size();
   for (std::size_t i = 0; i < nodes.size() && running < at_once; ++i) {
     if (nodes[i].status != JobNodeStatus::waiting || nodes[i].is_awaited()) continue;

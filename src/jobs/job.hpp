@@ -112,6 +112,8 @@ struct JobRecord {
   /// the job waits for them.
   [[nodiscard]] std::size_t reachable_count() const;
   [[nodiscard]] std::size_t batch_size() const;
+  /// The first node of the request's `first` that is running or could start. While there is one, no other node starts.
+  [[nodiscard]] std::optional<std::size_t> next_of_first() const;
   /// The job's own machine is rebooted last and alone, because the job stands still meanwhile.
   [[nodiscard]] bool goes_last(const JobNode& node) const {
     return request.is_reboot() && (node.id == node_id || node.is_beside_job);

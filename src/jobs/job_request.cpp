@@ -12,10 +12,25 @@
 namespace p2p {
 namespace {
 
-constexpr std::array<std::string_view, 17> request_members{
-    "command",       "script",       "script_base64", "arguments",   "select",         "batch",
-    "batch_wait_ms", "max_failures", "timeout_ms",    "working_dir", "dry_run",        "retry_of",
-    "env",           "as",           "stdin",         "reboot",      "wait_offline_ms"};
+constexpr std::array<std::string_view, 19> request_members{"command",
+                                                           "script",
+                                                           "script_base64",
+                                                           "arguments",
+                                                           "select",
+                                                           "batch",
+                                                           "batch_wait_ms",
+                                                           "max_failures",
+                                                           "timeout_ms",
+                                                           "working_dir",
+                                                           "dry_run",
+                                                           "retry_of",
+                                                           "env",
+                                                           "as",
+                                                           "stdin",
+                                                           "reboot",
+                                                           "wait_offline_ms",
+                                                           "first",
+                                                           "time_to_return_ms"};
 constexpr std::size_t max_command = std::size_t{96} << 10;  // bytes: what the kernel takes as one argument
 constexpr std::size_t max_shown_command = 4096;
 constexpr std::int64_t max_timeout_ms = std::int64_t{366} * 24 * 3600 * 1000;
@@ -118,6 +133,18 @@ Result<void> check_wait_offline(const Value& body) {
   return {};
 }
 
+Result<void> check_rollout(const Value& body) {
+  constexpr std::size_t max_first = 64;
+  const Value &first = body["first"], &time = body["time_to_return_ms"];
+  if (!first.is_null() && (!first.is_array() || first.size() > max_first ||
+                           !std::ranges::all_of(first.as_array(), &Value::is_string)))
+    return invalid("first: expected a list of up to 64 node ids");
+  if (!time.is_null() &&
+      (time.kind() != Value::Kind::integer || time.as_int() < 1 || time.as_int() > max_timeout_ms))
+    return invalid("time_to_return_ms: expected a time of at most a year, in whole milliseconds");
+  return {};
+}
+
 /// Leaves only the names in `body`. Null when it has no value.
 Value take_env_values(Value& body) {
   Value values, names = Value::object();
@@ -141,6 +168,7 @@ Result<JobRequest> JobRequest::read(Value body) {
   if (std::string error = system_service::environment_error(body["env"]); !error.empty())
     return invalid(std::move(error));
   if (auto checked = check_wait_offline(body); !checked) return fail(checked.error());
+  if (auto checked = check_rollout(body); !checked) return fail(checked.error());
   Value env_values = take_env_values(body);
   if (!body["reboot"].is_null()) add_reboot_defaults(body);
   if (const Value& first = body["retry_of"];
@@ -167,6 +195,7 @@ std::string JobRequest::user() const { return text_in(body["as"]); }
 void JobRequest::add_mode(Value& document) const {
   if (!user().empty()) document.set("as", user());
   if (has_input()) document.set("stdin", true);
+  if (body["first"].size() > 0) document.set("first", body["first"]);
   if (is_reboot()) document.set("reboot", body["reboot"]);
   if (wait_offline().count() > 0) document.set("wait_offline_ms", wait_offline().count());
 }

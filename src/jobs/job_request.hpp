@@ -24,7 +24,7 @@ struct JobRequest {
   [[nodiscard]] bool is_reboot() const { return !body["reboot"].is_null(); }
   /// How long the job waits for machines that are off; zero: not at all.
   [[nodiscard]] std::chrono::milliseconds wait_offline() const;
-  /// The members `as`, `stdin`, `reboot` and `wait_offline_ms`, as far as they are set.
+  /// The members `as`, `stdin`, `first`, `reboot` and `wait_offline_ms`, as far as they are set.
   void add_mode(Value& document) const;
   /// The command, or the whole script.
   [[nodiscard]] std::string source() const;

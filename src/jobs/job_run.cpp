@@ -24,6 +24,8 @@ constexpr std::chrono::seconds time_for_first_follower{10}, write_retry_interval
 constexpr std::chrono::milliseconds room_check_interval{10};
 
 std::chrono::milliseconds time_to_return_for(const JobRequest& request) {
+  if (const std::uint64_t given = unsigned_in(request.body["time_to_return_ms"]); given > 0)
+    return std::chrono::milliseconds(given);
   if (request.is_reboot()) return request.timeout();
   return request.user().empty() ? std::chrono::seconds(0) : RemoteCommand::grace_for_detached;
 }

@@ -50,6 +50,23 @@ TEST(Job, begins_on_the_next_node_when_one_of_the_batch_has_ended) {
   EXPECT_EQ(job.due(), std::vector<std::size_t>{2});
 }
 
+TEST(Job, runs_the_nodes_of_first_alone_and_in_their_order) {
+  JobRecord job = job_on(5, {{"first", Value::array({"web-4", "elsewhere", "web-1", "web-2"})}});
+  job.nodes[0].absence = Absence::off;
+  for (const std::size_t expected : {3U, 1U}) {
+    EXPECT_EQ(job.due(), std::vector{expected});
+    begin(job);
+    EXPECT_TRUE(job.due().empty());
+    job.nodes[expected].status = JobNodeStatus::done;
+  }
+  EXPECT_EQ(job.due(), (std::vector<std::size_t>{2, 4}));
+  begin(job);
+  job.nodes[0].absence = Absence::returned;
+  EXPECT_TRUE(job.due().empty());
+  job.nodes[2].status = job.nodes[4].status = JobNodeStatus::done;
+  EXPECT_EQ(job.due(), std::vector<std::size_t>{0});
+}
+
 TEST(Job, skips_the_nodes_that_wait_when_more_have_failed_than_allowed) {
   JobRecord job = job_on(3, {{"batch", 1}, {"max_failures", 0}});
   begin(job);

@@ -198,6 +198,7 @@ constexpr RoleRow role_table[] = {
     {"DELETE", "/jobs/{id}", "----y-", "run reboot"},
     {"GET", "/packages/{hash}", "---yy-", "deploy"},
     {"PUT", "/packages/{hash}", "----y-", "deploy"},
+    {"POST", "/packages/{hash}/share", "----y-"},
     {"GET", "/peer/packages/{hash}/{offset}", "-----y"},
     {"GET", "/deployments", "---yy-", "deploy"},
     {"POST", "/deployments", "----y-", "deploy"},

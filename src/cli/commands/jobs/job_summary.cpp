@@ -123,6 +123,9 @@ std::string job_plan_text(const Value& plan) {
     if (node["beside_job"] == Value(true) && std::erase(reachable, cell_text(node["node_id"])) > 0)
       beside_job.push_back(cell_text(node["node_id"]));
   const bool has_last = plan["last"].is_string() && std::erase(reachable, cell_text(plan["last"])) > 0;
+  for (std::size_t i = 0; i < plan["first"].size(); ++i)
+    if (const std::string node = cell_text(plan["first"][i]); std::erase(reachable, node) > 0)
+      text += "alone    " + node + '\n';
   text += batch_lines(reachable, std::max<std::size_t>(1, plan["batch_size"].get<std::size_t>()));
   for (const std::string& node : beside_job)
     text += fmt::format(

@@ -1,0 +1,107 @@
+"""The packaged nodes of this machine, as systemd and their Unix sockets show them.
+
+This code also judges nodes of later releases, so it uses only the documented API.
+"""
+
+import http.client
+import json
+import os
+import socket
+import struct
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from system import Failure, run
+
+STATE = Path("/var/lib/p2p_admin")
+
+
+@dataclass(frozen=True)
+class Health:
+    services: list[str]
+    sees_coordinator: bool
+    sees_others: bool
+
+    def lack(self, before: "Health") -> str:
+        """What worked before and does not now; empty when there is nothing."""
+        if (before.sees_coordinator and not self.sees_coordinator) or (before.sees_others and not self.sees_others):
+            return "it has not rejoined the cluster"
+        missing = sorted(set(before.services) - set(self.services))
+        return f"these services do not run: {', '.join(missing)}" if missing else ""
+
+
+class Node:
+    def __init__(self, unit: str) -> None:
+        self.unit = unit
+        self._token = ""
+
+    def show(self, name: str) -> str:
+        return run("systemctl", "show", "--value", "--property", name, self.unit).strip()
+
+    def runs_installed_program(self) -> bool:
+        try:
+            return os.path.samefile(f"/proc/{self.show('MainPID')}/exe", "/usr/bin/p2p_admin")
+        except OSError:
+            return False
+
+    def health(self) -> Health:
+        status = self._request("GET", "/cluster/status")
+        try:
+            own = self._request("GET", f"/cluster/nodes?node={status['self_node_id']}")["nodes"][0]
+            return Health(own["services"], status["network_health"]["coordinator_available"], status["live_nodes"] > 1)
+        except (LookupError, TypeError):
+            raise Failure("its status is incomplete") from None
+
+    def fetch(self, digest: str, keep_seconds: int) -> Path:
+        self._request("POST", f"/packages/{digest}/share?seconds={keep_seconds}", seconds=3600)
+        return STATE / "packages" / f"{digest}.tar"
+
+    def _connect(self, seconds: float) -> socket.socket:
+        pid = int(self.show("MainPID"))
+        for path in STATE.glob("nodes/*/run/api.sock"):
+            connection = socket.socket(socket.AF_UNIX)
+            connection.settimeout(seconds)
+            if connection.connect_ex(str(path)) == 0:
+                if struct.unpack("3i", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0] == pid:
+                    return connection
+            connection.close()
+        raise Failure("it is not running" if pid == 0 else f"it has no socket in {STATE}")
+
+    def _request(self, method: str, path: str, seconds: float = 10) -> Any:
+        if not self._token:
+            self._token = self._send("POST", "/auth/token", seconds, '{"node_id": "upgrade"}')["access_token"]
+        try:
+            return self._send(method, path, seconds)
+        except Failure:
+            self._token = ""  # it may have expired
+            raise
+
+    def _send(self, method: str, path: str, seconds: float, body: str | None = None) -> Any:
+        connection = http.client.HTTPConnection("localhost")
+        connection.sock = self._connect(seconds)
+        headers = {"Authorization": f"Bearer {self._token}"} if self._token else {"Content-Type": "application/json"}
+        try:
+            connection.request(method, path, body, headers)
+            response = connection.getresponse()
+            document = json.load(response)
+        except (OSError, ValueError, http.client.HTTPException) as error:
+            raise Failure(f"it does not respond: {error}") from error
+        finally:
+            connection.close()
+        if response.status != 200:
+            raise Failure(document.get("detail", f"status {response.status}"))
+        return document
+
+
+def running() -> list[Node]:
+    lines = run("systemctl", "list-units", "--plain", "--no-legend", "--state=active", "p2p-admin@*.service").splitlines()
+    if not lines:
+        raise Failure("no node runs in a unit p2p-admin@ here")
+    return [Node(line.split()[0]) for line in lines]
+
+
+def check_running_version() -> None:
+    for node in running():
+        if not node.runs_installed_program():
+            raise Failure(f"the version is installed, but {node.unit} still runs another one; restart it")

@@ -1,0 +1,12 @@
+// Uploads a package to a node in pieces, and resumes an interrupted upload. Shows the progress on a terminal.
+#pragma once
+
+#include "cli/cli_context.hpp"
+#include "client/p2p_client.hpp"
+#include "deploy/package.hpp"
+
+namespace p2p {
+
+[[nodiscard]] Result<void> upload_package(CliContext& cli, P2PClient& client, const Package& package);
+
+}  // namespace p2p

@@ -1,0 +1,64 @@
+#include "cli/commands/upgrade/upgrade_plan.hpp"
+
+#include <algorithm>
+#include <ranges>
+
+#include <fmt/format.h>
+
+#include "cli/output/cells.hpp"
+#include "deploy/package.hpp"
+#include "fleet/broadcast.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::string_view upgrade_program = "python3 -IB /usr/lib/p2p_admin/upgrade ";
+
+}  // namespace
+
+std::string UpgradeCall::command() const {
+  std::string line = std::string(upgrade_program) + action;
+  for (const std::string& hash : hashes) line += ' ' + hash;
+  if (hashes.empty()) return line;
+  return line + fmt::format(" --healthy-for {} --timeout {} --keep {}", healthy_for.count(), timeout.count(),
+                            keep.count());
+}
+
+UpgradeCall UpgradeCall::of_command(std::string_view command) {
+  UpgradeCall call;
+  if (!command.starts_with(upgrade_program)) return call;
+  for (const auto word : std::views::split(command.substr(upgrade_program.size()), ' ')) {
+    const std::string_view text(word.begin(), word.end());
+    if (call.action.empty()) call.action = text;
+    if (is_package_hash(text)) call.hashes.emplace_back(text);
+  }
+  return call;
+}
+
+Value nodes_to_go_first(const Array& nodes, const std::vector<std::string>& hubs,
+                        const std::vector<std::string>& canaries) {
+  const auto is_in = [](const std::vector<std::string>& ids, const Value& node) {
+    return std::ranges::count(ids, cell_text(node["node_id"])) > 0;
+  };
+  const auto is_coordinator = [](const Value& node) { return node["role"] == Value("coordinator"); };
+  // The package replaces all nodes of a machine. One that roams may leave, and one that dials out is hard to repair.
+  const auto rank_as_canary = [&](const Value& node) {
+    const bool is_beside_coordinator = std::ranges::any_of(nodes, [&](const Value& other) {
+      return is_coordinator(other) && other["hostname"] == node["hostname"];
+    });
+    if (is_beside_coordinator || is_in(hubs, node) || is_off(node) || !is_in(canaries, node)) return 0;
+    return node["roaming"] == Value(true) ? 1 : node["dial_out"] == Value(true) ? 2 : 3;
+  };
+  Value first = Value::array();
+  if (const auto canary = std::ranges::max_element(nodes, {}, rank_as_canary);
+      canary != nodes.end() && rank_as_canary(*canary) > 0)
+    first.push_back((*canary)["node_id"]);
+  for (const bool is_self : {false, true})  // the job stands still while its own node restarts
+    for (const Value& node : nodes)
+      if (is_coordinator(node) && (node["self"] == Value(true)) == is_self) first.push_back(node["node_id"]);
+  for (const Value& node : nodes)
+    if (is_in(hubs, node) && !is_coordinator(node)) first.push_back(node["node_id"]);
+  return first;
+}
+
+}  // namespace p2p

@@ -1,0 +1,140 @@
+"""`p2p_admin upgrade` with real packages: the one of the build tree under other version numbers, and broken ones."""
+
+import re
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+import images
+from machines import MachinesTest, wait_for
+
+QUICK = "--yes --healthy-for 2s --timeout 15s"
+DROP_IN = "lib/systemd/system/p2p-admin@.service.d/broken.conf"
+SERVICE = """
+from service_framework import BaseService, service_method
+
+class Run(BaseService):
+    @service_method(public=True, role="viewer")
+    async def get(self) -> str:
+        return "hello"
+"""
+
+
+def package(version, files=None, architecture=None):
+    """`files` replaces or adds files. The settings differ from those that are installed, about which dpkg would ask."""
+    with tempfile.TemporaryDirectory() as folder:
+        root = Path(folder, "root")
+        subprocess.run(["dpkg-deb", "--raw-extract", images.package(), root], check=True)
+        control = [line for line in (root / "DEBIAN/control").read_text().splitlines()
+                   if line and not line.startswith(("Version:", "Architecture:" if architecture else "Version:"))]
+        control += [f"Version: {version}", *([f"Architecture: {architecture}"] if architecture else []), ""]
+        changed = {"DEBIAN/control": "\n".join(control), "etc/p2p_admin/config.toml": f"# {version}\n", **(files or {})}
+        for name, text in changed.items():
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            (root / name).write_text(text)
+        subprocess.run(["dpkg-deb", "-Zgzip", "-z1", "--build", root, f"{folder}/new.deb"], check=True, stdout=subprocess.DEVNULL)
+        return Path(folder, "new.deb").read_bytes()
+
+
+def version_of(machine):
+    return machine.run("dpkg-query --show --showformat '${Version}' p2p-admin").out
+
+
+class UpgradeCase(MachinesTest):
+    def upgrade(self, words, code=0):
+        ran = self.ctl.run(f"p2p_admin upgrade {words} 2>&1", code=code, seconds=300)
+        print(f"\nctl# p2p_admin upgrade {words}\n{ran.out}", end="", flush=True)
+        return re.sub(r" +\|", " |", ran.out)
+
+    def assert_works(self, machine, version):
+        self.assertEqual(version_of(machine), version)
+        machine.run("test -z \"$(dpkg --audit)\" && test ! -e /etc/systemd/system/p2p-admin-upgrade.service")
+        self.ctl.run(f"p2p_admin run --node {'coordinator-8001' if machine is self.ctl else machine.name} -- true")
+
+
+class Rollout(UpgradeCase):
+    def test_a_fleet_is_upgraded_under_load_and_rolled_back(self):
+        self.ctl, *workers = self.cluster(workers=3)
+        ctl, late, first = self.ctl, workers[2], version_of(self.ctl)
+        settings = workers[0].read("/etc/p2p_admin/config.toml")
+        ctl.put("/root/greeter/main.py", SERVICE)
+        ctl.run("p2p_admin deploy /root/greeter --role worker --batch 100% --healthy-for 1s")
+        ctl.put("/root/new.deb", package("9.1"))
+        late.run("systemctl stop p2p-admin@worker")
+        late.power_off()
+        self.assertRegex(self.upgrade("/root/new.deb --dry-run"), "alone +web-1\nalone +coordinator-8001\nbatch 1 +web-2\n")
+
+        load = ctl.start("T=$(p2p_admin token issue -q); until [ -e /run/stop ]; do "
+                         "curl -sk -m 20 -H \"Authorization: Bearer $T\" "
+                         "--json {} https://127.0.0.1:8001/rpc/greeter/get; echo; sleep 0.02; done >/root/calls")
+        self.assertIn("2 of 3 ok", self.upgrade(f"/root/new.deb --role worker {QUICK}", code=7))
+        ctl.run("touch /run/stop")
+        load.wait(30)
+        calls = ctl.read("/root/calls").splitlines()
+        print(len(calls), "calls meanwhile")
+        self.assertEqual([line for line in calls if "hello" not in line], [])
+        self.assertGreater(len(calls), 20)
+
+        self.assertIn("3 of 3 ok", self.upgrade(f"/root/new.deb --node '!web-3' {QUICK}"))
+        late.boot()
+        wait_for("web-3 to catch up", lambda: "running" not in ctl.run("p2p_admin jobs").out, 120)
+        for machine in (ctl, *workers):
+            self.assert_works(machine, "9.1")
+        self.assertIn("web-2 | 9.1 is already installed", self.upgrade("watch"))
+
+        self.assertIn("4 of 4 ok", self.upgrade(f"rollback --batch 100% {QUICK}"))
+        for machine in (ctl, *workers):
+            self.assert_works(machine, first)
+        self.upgrade(f"/root/new.deb --node web-1 {QUICK}")
+        self.assertEqual(workers[0].read("/etc/p2p_admin/config.toml"), settings)
+        self.assertIn(f"web-1 | deleted {first}", self.upgrade("finish --node web-1 --yes"))
+        self.assertIn("deleted by `upgrade finish`", self.upgrade(f"rollback --node web-1 {QUICK}", code=7))
+
+
+class Faults(UpgradeCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.ctl, cls.web, cls.other = cls.shared().cluster(workers=2)
+        cls.first = version_of(cls.ctl)
+
+    def tearDown(self):
+        for machine in (self.ctl, self.web, self.other):
+            self.assert_works(machine, self.first)
+
+    def test_a_broken_version_is_rolled_back_on_the_first_machine(self):
+        for files, cause in (({"usr/bin/p2p_admin": "#!/bin/sh\nexit 78\n"}, "did not start"),
+                             ({DROP_IN: "[Service]\nRuntimeMaxSec=6\n"}, "has crashed or was restarted"),
+                             ({DROP_IN: "[Service]\nPrivateNetwork=yes\n"}, "has not rejoined the cluster")):
+            with self.subTest(cause=cause):
+                self.ctl.put("/root/broken.deb", package("9.2", files))
+                text = self.upgrade("/root/broken.deb --yes --healthy-for 20s --timeout 10s", code=7)
+                self.assertIn(cause, text)
+                self.assertIn(f"web-1 | rolled back to {self.first}, because", text)
+                self.assertIn("0 of 3 ok, 1 failed, 2 not started", text)
+
+    def test_a_power_cut_during_dpkg_is_repaired_at_the_boot(self):
+        self.ctl.put("/root/slow.deb", package("9.3", {"DEBIAN/postinst": "#!/bin/sh\ntouch /run/busy; sleep 100\n",
+                                                       "usr/bin/p2p_admin": "#!/bin/sh\nexit 78\n"}))
+        self.upgrade(f"/root/slow.deb --detach {QUICK}")
+        wait_for("dpkg", lambda: self.web.succeeds("test -e /run/busy"))
+        self.web.power_off()
+        self.web.boot()
+        self.assertIn("1 unknown, 2 not started", self.upgrade("watch", code=7))
+        wait_for("the repair", lambda: self.web.succeeds("test ! -e /etc/systemd/system/p2p-admin-upgrade.service"))
+        self.assertIn("because the upgrade was interrupted", self.web.read("/var/lib/p2p_admin-upgrade/attempt/log"))
+
+    def test_what_cannot_work_is_refused_before_any_machine_changes(self):
+        for name, content in (("new", package("9.4")), ("old", package("0.9")), ("arm", package("9.4", architecture="s390x"))):
+            self.ctl.put(f"/root/{name}.deb", content)
+        self.assertIn("not a Debian package", self.upgrade(f"/etc/passwd {QUICK}", code=2))
+        self.assertIn("--sha256 does not name", self.upgrade(f"/root/new.deb --sha256 {'0' * 64} {QUICK}", code=2))
+        self.assertIn("got p2p-admin for s390x", self.upgrade(f"/root/arm.deb {QUICK}", code=1))
+        self.assertIn("is newer than 0.9", self.upgrade(f"/root/old.deb {QUICK}", code=1))
+        self.other.small_disk("/var/lib/p2p_admin-upgrade", 45)
+        self.addCleanup(self.other.run, "umount /var/lib/p2p_admin-upgrade")
+        self.assertRegex(self.upgrade(f"/root/arm.deb /root/new.deb {QUICK}", code=1), "web-2.* MiB free, and the upgrade needs")
+
+
+if __name__ == "__main__":
+    unittest.main()
