@@ -17,12 +17,21 @@ find_program(CCACHE ccache)
 if(CCACHE)   # it caches what uses a precompiled header only when told that __TIME__ and the like do not matter there
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
 endif()
+if(P2P_PORTABLE)
+  include(packaging/portable/libraries.cmake)
+endif()
 find_package(Threads REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
 find_package(fmt REQUIRED)
 find_package(simdjson REQUIRED)   # with a version, its package would accept only that minor version
 if(simdjson_VERSION VERSION_LESS 3)
   message(FATAL_ERROR "simdjson ${simdjson_VERSION} is too old; install version 3 or later")
+endif()
+# In these versions (Ubuntu 24.04 has 3.6.4), a class template for printing JSON calls three members that it does not have,
+# which clang 19 rejects. Nothing here uses that template, so the calls are redirected to members that exist.
+if(simdjson_VERSION VERSION_GREATER_EQUAL 3.2 AND simdjson_VERSION VERSION_LESS 3.10)
+  target_compile_definitions(simdjson::simdjson INTERFACE
+    print_newline=call_print_newline print_indents=call_print_indents print_space=call_print_space)
 endif()
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
 if(BUILD_TESTING)
@@ -63,12 +72,15 @@ foreach(i RANGE ${last})
   endif()
 endforeach()
 add_subdirectory(services/system)
+if(P2P_PORTABLE)   # only the programs; packaging/portable/build takes the other files from the release tree
+  return()
+endif()
 if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # a sanitizer would be what is measured
   add_subdirectory(bench)
 endif()
 foreach(part tests/api tests/host tests/cli tests/guide tests/compile_fail tests/sdk_budget tests/instructions
     tests/allocations tests/scenarios tests/simulation tests/gossip tests/interop tests/load tests/namespaces tests/network
-    tests/openapi tests/package tests/browser tests/mcp tests/releases tests/machines)
+    tests/openapi tests/package tests/browser tests/mcp tests/releases tests/machines tests/portable)
   add_subdirectory(${part})
 endforeach()
 include(cmake/Install.cmake)

@@ -4,8 +4,9 @@
 set(system COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES ${packaging}/p2p-admin@.service ${packaging}/p2p-admin-root.socket ${packaging}/p2p-admin-root@.service
   ${packaging}/p2p-admin-disks.socket ${packaging}/p2p-admin-disks@.service DESTINATION lib/systemd/system ${system})
-install(PROGRAMS ${packaging}/reload DESTINATION ${private} ${system})
-install(DIRECTORY ${packaging}/upgrade DESTINATION ${private} ${system} PATTERN __pycache__ EXCLUDE)
+install(PROGRAMS ${packaging}/reload ${packaging}/activate DESTINATION ${private} ${system})
+install(DIRECTORY ${packaging}/upgrade DESTINATION ${private} ${system} PATTERN __pycache__ EXCLUDE
+  PATTERN start PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 install(FILES ${packaging}/config.toml DESTINATION /etc/p2p_admin ${system})
 install(DIRECTORY DESTINATION /etc/p2p_admin/services ${system})
 foreach(package p2p-admin p2p-admin-dev)

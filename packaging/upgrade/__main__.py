@@ -19,64 +19,75 @@ import tempfile
 from pathlib import Path
 
 import attempt
-import debs
 import nodes
-from system import Failure, say
+from installed import FORMAT
+from packages import Package
+from system import HOME, Failure, say
 
 
-def refuse_without_room(new: list[debs.Deb]) -> None:
-    """dpkg keeps both versions while it unpacks, and the old one is packed as well."""
-    needed = 2 * sum(deb.installed_bytes for deb in new) + 32 * 2**20
-    for folder in ("/usr", "/var/lib/dpkg", str(attempt.HOME)):
+def refuse_without_room(new: list[Package]) -> None:
+    """Both versions exist while the new one is unpacked, and the old one is packed as well."""
+    needed = 2 * sum(package.installed_bytes for package in new) + 32 * 2**20
+    for folder in (*FORMAT.folders, str(HOME)):
         if (free := shutil.disk_usage(folder).free) < needed:
             raise Failure(f"{folder} has {free >> 20} MiB free, and the upgrade needs {needed >> 20} MiB")
 
 
-def prepare(options: argparse.Namespace, folder: Path) -> list[debs.Deb]:
+def fetch(hashes: list[str], keep_seconds: int, folder: Path) -> list[Package]:
+    node = nodes.running()[0]
+    return [package for digest in hashes for package in FORMAT.take(node.fetch(digest, keep_seconds), digest, folder)]
+
+
+def make_ready(new: list[Package], folder: Path, previous: list[Package]) -> None:
+    """Checks that `new` can be installed, and puts the way back into `folder`/old."""
+    refuse_without_room(new)
+    FORMAT.simulate(new)
+    (folder / "old").mkdir()
+    for package in new:
+        FORMAT.pack_installed(package.name, folder / "old", previous)
+
+
+def prepare(options: argparse.Namespace, folder: Path) -> list[Package]:
     """Fetches the packages into `folder`, and returns those that this machine has to install."""
     refuse_without_room([])
-    node = nodes.running()[0]
-    offered = [debs.Deb.copy(node.fetch(digest, options.keep), digest, folder) for digest in options.hashes]
-    new = debs.choose(offered)
+    new = FORMAT.choose(fetch(options.hashes, options.keep, folder))
     if new:
-        refuse_without_room(new)
-        debs.simulate(new)
+        make_ready(new, folder, fetch(options.previous, options.keep, folder))
     return new
 
 
 def check(options: argparse.Namespace, folder: Path) -> bool:
     if new := prepare(options, folder):
-        say(f"can be upgraded from {debs.installed_version()} to {new[0].version}")
+        say(f"can be upgraded from {FORMAT.installed_version()} to {new[0].version}")
     return True
 
 
 def install(options: argparse.Namespace, folder: Path) -> bool:
     if new := prepare(options, folder):
-        return attempt.run(new, options.healthy_for, options.timeout, keeps_old=True)
+        return attempt.run(new, folder / "old", options.healthy_for, options.timeout, keeps_old=True)
     nodes.check_running_version()
-    say(f"{debs.installed_version()} is already installed")
+    say(f"{FORMAT.installed_version()} is already installed")
     return True
 
 
-def rollback(options: argparse.Namespace, _folder: Path) -> bool:
+def rollback(options: argparse.Namespace, folder: Path) -> bool:
     latest = attempt.latest_upgrade()
     if latest is None or not set(latest.hashes) & set(options.hashes):
-        say(f"these packages were not installed here, or were rolled back before; it stays at {debs.installed_version()}")
+        say(f"these packages were not installed here, or were rolled back before; it stays at {FORMAT.installed_version()}")
         return True
-    if latest.version != debs.installed_version():
-        raise Failure(f"{debs.installed_version()} was installed after that upgrade, in another way")
-    old = debs.in_folder(attempt.PREVIOUS)
+    if latest.version != FORMAT.installed_version():
+        raise Failure(f"{FORMAT.installed_version()} was installed after that upgrade, in another way")
+    old = FORMAT.in_folder(attempt.PREVIOUS)
     if not old:
         raise Failure("the earlier version was deleted by `upgrade finish`")
-    refuse_without_room(old)
-    debs.simulate(old)
-    return attempt.run(old, options.healthy_for, options.timeout, keeps_old=False)
+    make_ready(old, folder, [])
+    return attempt.run(old, folder / "old", options.healthy_for, options.timeout, keeps_old=False)
 
 
 def finish(_options: argparse.Namespace, _folder: Path) -> bool:
-    old = debs.in_folder(attempt.PREVIOUS)
-    for deb in old:
-        deb.path.unlink()
+    old = FORMAT.in_folder(attempt.PREVIOUS)
+    for package in old:
+        package.path.unlink()
     say(f"deleted {old[0].version}" if old else "no earlier version was kept")
     return True
 
@@ -86,6 +97,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="upgrade", description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("action", choices=[*actions, "work"])
     parser.add_argument("hashes", nargs="*", metavar="HASH")
+    parser.add_argument("--previous", action="append", default=[], metavar="HASH")
     for name, seconds in (("--healthy-for", 60), ("--timeout", 300), ("--keep", 3600)):
         parser.add_argument(name, type=int, default=seconds, metavar="SECONDS")
     options = parser.parse_args()
@@ -94,11 +106,11 @@ def main() -> int:
         return attempt.work()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("cancelled"))
     try:
-        attempt.HOME.mkdir(exist_ok=True)
-        with open(attempt.HOME / "lock", "w", encoding="utf-8") as lock:
+        HOME.mkdir(exist_ok=True)
+        with open(HOME / "lock", "w", encoding="utf-8") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)  # a machine may have several nodes, and several jobs may wait for it
             attempt.await_earlier()
-            with tempfile.TemporaryDirectory(dir=attempt.HOME) as folder:
+            with tempfile.TemporaryDirectory(dir=HOME) as folder:
                 os.chmod(folder, 0o755)
                 return 0 if actions[options.action](options, Path(folder)) else 1
     except (Failure, OSError) as failure:

@@ -5,18 +5,21 @@ neither the job nor the new version. The unit also starts at boot, and then undo
     HOME/previous/    the packages that the last upgrade has replaced, and upgrade.json
 """
 
+from __future__ import annotations
+
 import json
 import shutil
+import sys
 import time
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-import debs
 import system
+from installed import FORMAT
 from nodes import Health, Node, running
-from system import Failure, say, try_run, write_durably
+from packages import Package
+from system import HOME, Failure, say, try_run, write_durably
 
-HOME = Path("/var/lib/p2p_admin-upgrade")
 ATTEMPT, PREVIOUS = HOME / "attempt", HOME / "previous"
 PLAN, LOG, BEGUN, SUCCEEDED = (ATTEMPT / name for name in ("plan.json", "log", "begun", "succeeded"))
 UNIT = Path("/etc/systemd/system/p2p-admin-upgrade.service")
@@ -28,7 +31,7 @@ StartLimitBurst=5
 
 [Service]
 Type=exec
-ExecStart=/usr/bin/python3 -I -B {ATTEMPT}/program work
+ExecStart={sys.executable} -I -B {ATTEMPT}/program work
 Restart=on-abnormal
 RestartSec=5
 
@@ -55,7 +58,7 @@ class Plan:
     keeps_old: bool
 
     @staticmethod
-    def read() -> "Plan":
+    def read() -> Plan:
         saved = json.loads(PLAN.read_text(encoding="utf-8"))
         before = {unit: Health(**health) for unit, health in saved["before"].items()}
         return Plan(**saved | {"upgrade": Upgrade(**saved["upgrade"]), "before": before})
@@ -81,19 +84,18 @@ def await_earlier() -> None:
         raise Failure(f"an earlier upgrade could not be undone; see {LOG}, and try again with: systemctl start {UNIT.name}")
 
 
-def run(new: list[debs.Deb], healthy_for: int, timeout: int, keeps_old: bool) -> bool:
-    """Raises only before anything has changed."""
+def run(new: list[Package], old: Path, healthy_for: int, timeout: int, keeps_old: bool) -> bool:
+    """Moves away the folder `old`, which has the installed version. Raises only before anything has changed."""
     before = {node.unit: node.health() for node in running()}
     shutil.rmtree(ATTEMPT, ignore_errors=True)
     shutil.copytree(Path(__file__).parent, ATTEMPT / "program")
-    for folder in ("new", "old"):
-        (ATTEMPT / folder).mkdir()
-    for deb in new:
-        shutil.copy(deb.path, ATTEMPT / "new")
-        debs.repack(deb.name, ATTEMPT / "old")
+    old.rename(ATTEMPT / "old")
+    (ATTEMPT / "new").mkdir()
+    for package in new:
+        shutil.copy(package.path, ATTEMPT / "new")
     LOG.touch()
-    upgrade = Upgrade(new[0].version, [deb.path.stem for deb in new])
-    write_durably(PLAN, json.dumps(asdict(Plan(debs.installed_version(), upgrade, before, healthy_for, timeout, keeps_old))))
+    upgrade = Upgrade(new[0].version, [package.path.stem for package in new])
+    write_durably(PLAN, json.dumps(asdict(Plan(FORMAT.installed_version(), upgrade, before, healthy_for, timeout, keeps_old))))
     write_durably(UNIT, UNIT_TEXT)
     try:
         system.run("systemctl", "enable", UNIT.name)
@@ -163,7 +165,7 @@ def _watch(plan: Plan, healthy_for: int | None) -> None:
 def _install(plan: Plan) -> None:
     write_durably(BEGUN, "")
     _report(f"installing {plan.upgrade.version} in place of {plan.old_version}")
-    debs.install(debs.in_folder(ATTEMPT / "new"))
+    FORMAT.install(FORMAT.in_folder(ATTEMPT / "new"))
     for unit in plan.before:
         if not Node(unit).runs_installed_program():  # policy-rc.d has kept the package from restarting it
             system.run("systemctl", "restart", unit, seconds=3600)
@@ -187,7 +189,7 @@ def _restore(plan: Plan, cause: str) -> bool:
     try:
         shutil.rmtree(ATTEMPT / "new", ignore_errors=True)  # the disk may be full
         try_run("systemctl", "stop", *plan.before, seconds=3600)
-        debs.restore(debs.in_folder(ATTEMPT / "old"))
+        FORMAT.restore(FORMAT.in_folder(ATTEMPT / "old"))
     except (Failure, OSError) as failure:
         _report(f"{plan.old_version} could not be restored: {failure}; try again with: systemctl start {UNIT.name}")
         return False

@@ -3,6 +3,8 @@
 This code also judges nodes of later releases, so it uses only the documented API.
 """
 
+from __future__ import annotations
+
 import http.client
 import json
 import os
@@ -12,6 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from installed import FORMAT
 from system import Failure, run
 
 STATE = Path("/var/lib/p2p_admin")
@@ -23,7 +26,7 @@ class Health:
     sees_coordinator: bool
     sees_others: bool
 
-    def lack(self, before: "Health") -> str:
+    def lack(self, before: Health) -> str:
         """What worked before and does not now; empty when there is nothing."""
         if (before.sees_coordinator and not self.sees_coordinator) or (before.sees_others and not self.sees_others):
             return "it has not rejoined the cluster"
@@ -41,7 +44,7 @@ class Node:
 
     def runs_installed_program(self) -> bool:
         try:
-            return os.path.samefile(f"/proc/{self.show('MainPID')}/exe", "/usr/bin/p2p_admin")
+            return os.path.samefile(f"/proc/{self.show('MainPID')}/exe", FORMAT.program)
         except OSError:
             return False
 

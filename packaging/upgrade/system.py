@@ -1,9 +1,12 @@
 """Runs programs and writes files that survive a power cut."""
 
+from __future__ import annotations
+
 import os
 import subprocess
 from pathlib import Path
 
+HOME = Path("/var/lib/p2p_admin-upgrade")
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive",
                "NEEDRESTART_SUSPEND": "1"}
 
@@ -20,7 +23,7 @@ def say(text: str) -> None:
     print(text, flush=True)
 
 
-def try_run(*words: str | Path, seconds: float = 120) -> "subprocess.CompletedProcess[str]":
+def try_run(*words: str | Path, seconds: float = 120) -> subprocess.CompletedProcess[str]:
     try:
         return subprocess.run(words, env=ENVIRONMENT, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8",
                               errors="replace", timeout=seconds, check=False)

@@ -1,7 +1,11 @@
 # libp2psdk.so: what the node and every service share. It refers to no symbol of the node. It needs nothing else of the
 # repository: a project that fetches it with FetchContent gets this folder alone.
 include(${CMAKE_CURRENT_SOURCE_DIR}/cmake/P2PService.cmake)
-add_library(p2psdk SHARED
+set(kind SHARED)
+if(P2P_PORTABLE)   # it loads no services in C++
+  set(kind STATIC)
+endif()
+add_library(p2psdk ${kind}
   src/base64.cpp src/blocking.cpp src/broadcast.cpp src/context.cpp src/convert.cpp src/error.cpp src/frames.cpp src/logger.cpp src/map.cpp
   src/method.cpp src/nearest.cpp src/service.cpp src/value.cpp src/waiting.cpp)
 add_library(p2p::sdk ALIAS p2psdk)
@@ -10,8 +14,11 @@ target_include_directories(p2psdk PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/include)
 # library, but its services run with the node's.
 if(PROJECT_IS_TOP_LEVEL)
   set(base ${PROJECT_SOURCE_DIR}/src/base)
-  target_sources(p2psdk PRIVATE src/json.cpp ${base}/json.cpp ${base}/json_assembler.cpp ${base}/json_builder.cpp ${base}/json_index.cpp
-    ${base}/json_reader.cpp ${base}/json_repeated_keys.cpp ${base}/json_write.cpp ${base}/returned_memory.cpp ${base}/utf8.cpp)
+  target_sources(p2psdk PRIVATE src/json.cpp)
+  if(kind STREQUAL SHARED)   # otherwise the program brings them
+    target_sources(p2psdk PRIVATE ${base}/json.cpp ${base}/json_assembler.cpp ${base}/json_builder.cpp ${base}/json_index.cpp
+      ${base}/json_reader.cpp ${base}/json_repeated_keys.cpp ${base}/json_write.cpp ${base}/returned_memory.cpp ${base}/utf8.cpp)
+  endif()
   target_include_directories(p2psdk PRIVATE ${PROJECT_SOURCE_DIR}/src)
   target_link_libraries(p2psdk PRIVATE Boost::json fmt::fmt simdjson::simdjson)
 endif()

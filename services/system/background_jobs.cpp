@@ -102,8 +102,9 @@ bool may_leave_soon(const Job& job) {
 
 /// The pidfd makes sure that the signal reaches the process that was checked.
 void signal_job(pid_t pid, pid_t group, int signal) {
-  const Descriptor process(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
-  if (process && ::getpgid(pid) == group) ::syscall(SYS_pidfd_send_signal, process.get(), signal, nullptr, 0);
+  const Descriptor process(static_cast<int>(::syscall(__NR_pidfd_open, pid, 0)));
+  if (process && ::getpgid(pid) == group)
+    ::syscall(__NR_pidfd_send_signal, process.get(), signal, nullptr, 0);
 }
 
 std::string input_path(const Job& job) { return "/proc/" + std::to_string(job.stat.pid) + "/fd/0"; }

@@ -232,9 +232,8 @@ void Command::end_group() {
   discard_further_output(std::move(err_pipe_), environment_);
   guard_.forget(pid_);
   siginfo_t info{};
-  const auto process = static_cast<id_t>(process_.get());
   // A process that SIGKILL has not ended yet hangs in the kernel. It is not waited for.
-  if (::waitid(P_PIDFD, process, &info, WEXITED | WNOHANG) != 0 || info.si_pid == 0) return;
+  if (::waitid(P_PID, static_cast<id_t>(pid_), &info, WEXITED | WNOHANG) != 0 || info.si_pid == 0) return;
   outcome_.return_code = info.si_code == CLD_EXITED ? info.si_status : -info.si_status;
 }
 

@@ -77,7 +77,7 @@ void CommandGuard::end() {
   pollfd watched{process_.get(), POLLIN, 0};
   if (::poll(&watched, 1, exit_wait_ms) <= 0) ::kill(pid_, SIGKILL);
   siginfo_t info{};
-  (void)::waitid(P_PIDFD, static_cast<id_t>(process_.get()), &info, WEXITED);
+  (void)::waitid(P_PID, static_cast<id_t>(pid_), &info, WEXITED);
   process_.reset();
   pid_ = -1;
 }

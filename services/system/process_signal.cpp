@@ -27,7 +27,7 @@ Error failed(const std::string& what, std::int64_t pid, int number) {
 }  // namespace
 
 bool ProcessHandle::signal(int number) const {
-  if (::syscall(SYS_pidfd_send_signal, process_.get(), number, nullptr, 0) == 0) return false;
+  if (::syscall(__NR_pidfd_send_signal, process_.get(), number, nullptr, 0) == 0) return false;
   if (errno == ESRCH) return true;
   if (errno == EPERM)
     throw Error(Errc::forbidden, "the node's user may not signal process " + std::to_string(pid_) + " (" +
@@ -44,7 +44,7 @@ bool ProcessHandle::has_ended() const {
 /// to the process behind the pidfd.
 ProcessHandle open_process(const Processes& processes, const Machine& machine, std::int64_t pid,
                            const KillRules& rules, std::optional<double> expected_create_time) {
-  Descriptor fd(static_cast<int>(::syscall(SYS_pidfd_open, static_cast<pid_t>(pid), 0)));
+  Descriptor fd(static_cast<int>(::syscall(__NR_pidfd_open, static_cast<pid_t>(pid), 0)));
   if (!fd && (errno == ESRCH || errno == EINVAL)) throw no_process(pid);  // EINVAL: the id of a thread
   if (!fd) throw failed("cannot open", pid, errno);
   const auto stat = processes.stat(pid);

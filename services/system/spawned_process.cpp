@@ -108,7 +108,7 @@ std::expected<SpawnedProcess, int> spawn(const std::vector<std::string>& argumen
   if (failed == 0) failed = plan.spawn(spawned.pid, arguments, environment);
   if (failed != 0) return std::unexpected(failed);
   spawned.process = Descriptor(
-      static_cast<int>(::syscall(SYS_pidfd_open, spawned.pid, 0)));  // glibc 2.36 declares it for C only
+      static_cast<int>(::syscall(__NR_pidfd_open, spawned.pid, 0)));  // glibc 2.36 declares it for C only
   if (spawned.process) return spawned;
   failed = errno;
   ::kill(-spawned.pid, SIGKILL);

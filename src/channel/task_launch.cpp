@@ -79,7 +79,7 @@ Result<pid_t> spawn_with_input(std::vector<std::string> words, int input) {
 Result<int> run_first_process(std::vector<std::string> words, int input) {
   const Result<pid_t> pid = spawn_with_input(std::move(words), input);
   if (!pid) return fail(pid.error());
-  const UniqueFd process(static_cast<int>(::syscall(SYS_pidfd_open, *pid, 0)));
+  const UniqueFd process(static_cast<int>(::syscall(__NR_pidfd_open, *pid, 0)));
   pollfd ended{process.get(), POLLIN, 0};
   const bool is_late = process && ::poll(&ended, 1, static_cast<int>(launch_step_time.count())) == 0;
   if (is_late) ::kill(*pid, SIGKILL);

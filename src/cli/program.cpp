@@ -11,6 +11,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/command_line/parser.hpp"
 #include "cli/commands/services/develop.hpp"
+#include "cli/commands/upgrade/upgrade_machine.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/tasks.hpp"
 
@@ -88,6 +89,8 @@ int run_program(const std::vector<std::string>& words, CliContext& cli) {
   if (!words.empty() && words.front() == describe_verb) return describe_library(words);
   if (!words.empty() && words.front() == task_verb)
     return run_task(std::span(words).subspan(1), task_kinds(), cli.clock);
+  if (!words.empty() && words.front() == upgrade_machine_verb)
+    return print_error(cli.terminal, cli.output, upgrade_machine(std::span(words).subspan(1)));
   if (!words.empty() && words.front() == "__complete") return run_completion(words, cli);
   ParsedCommandLine result = parse_command_line(words);
   if (auto prepared = apply_common_options(result.invocation, cli); !prepared && !result.error)

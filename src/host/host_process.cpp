@@ -9,6 +9,7 @@
 #include <sys/resource.h>
 
 #include "base/process_limits.hpp"
+#include "base/signal_text.hpp"
 
 namespace p2p {
 namespace {
@@ -37,8 +38,7 @@ bool is_for_clients(int descriptor) {
 std::string exit_text(const ChildResult& result) {
   if (result.not_started) return "cannot be started: " + result.not_started->message();
   if (result.signal == 0) return fmt::format("exited with status {}", result.exit_code);
-  const char* name = ::sigabbrev_np(result.signal);
-  return fmt::format("was killed by signal {} (SIG{})", result.signal, name == nullptr ? "?" : name);
+  return "was killed by " + signal_text(result.signal);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include "base/json.hpp"
 #include "base/read_text.hpp"
+#include "base/signal_text.hpp"
 #include "framework/service_runtime.hpp"
 #include "hosting/host_launch.hpp"
 #include "hosting/service_description.hpp"
@@ -74,10 +75,9 @@ HostingResult<Value> DescribingChild::parse_result(const ChildResult& end, const
             "the service took longer than {} s{}; move slow work from the constructor to initialize(){}",
             limit_.count() / 1000, when, last_lines));
   if (end.signal != 0)
-    return failed_step(
-        "load",
-        fmt::format("the service crashed with signal {} (SIG{}){}; it would crash a node in the same way{}",
-                    end.signal, ::sigabbrev_np(end.signal), when, last_lines));
+    return failed_step("load",
+                       fmt::format("the service crashed with {}{}; it would crash a node in the same way{}",
+                                   signal_text(end.signal), when, last_lines));
   Result<Value> description = json::parse(output);
   if (end.exit_code != 0 || !description || !description->is_object())
     return failed_step("load",

@@ -5,6 +5,7 @@
 #include <map>
 #include <system_error>
 
+#include "base/portable_build.hpp"
 #include "base/read_text.hpp"
 #include "base/transient_error.hpp"
 #include "hosting/compile_error.hpp"
@@ -305,6 +306,14 @@ ExaminationResult examine_all(const ExaminationRequest& request) {
          0,
          0,
          {}});
+  if (is_portable_build)
+    return failed({"load",
+                   "this is the portable build of p2p_admin, which has its own C++ library linked in and so "
+                   "cannot load services in C++; use the Debian package, or build p2p_admin on this system",
+                   listing.name,
+                   0,
+                   0,
+                   {}});
   if (source->kind == ServiceSource::Kind::library)
     return examine_library(request, source->files.front(), std::move(settings), std::move(files_so_far));
   return examine_sources(request, source->files, std::move(settings), std::move(files_so_far));

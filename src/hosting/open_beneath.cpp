@@ -40,7 +40,7 @@ UniqueFd open_beneath(const UniqueFd& folder, const std::string& relative, int f
   open_how how{};
   how.flags = static_cast<std::uint64_t>(static_cast<unsigned>(flags | O_CLOEXEC));
   how.resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS;
-  const long fd = ::syscall(SYS_openat2, folder.get(), relative.c_str(), &how, sizeof how);
+  const long fd = ::syscall(__NR_openat2, folder.get(), relative.c_str(), &how, sizeof how);
   if (fd < 0 && (errno == ENOSYS || errno == EPERM)) return open_by_parts(folder.get(), relative, flags);
   return UniqueFd(static_cast<int>(fd));
 }

@@ -1,11 +1,15 @@
 #include "net/tls_context.hpp"
 
+#include <cstdlib>
+
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
+#include <unistd.h>
 
 #include "base/digest.hpp"
 #include "base/endpoint.hpp"
+#include "base/portable_build.hpp"
 #include "net/impl/tls_session.hpp"
 
 namespace p2p {
@@ -133,6 +137,18 @@ int verify_by_ca_key(X509_STORE_CTX* chain, void* key_hash) {
   return result;
 }
 
+/// The OpenSSL in the portable build is Debian's, and does not know where other distributions keep their CA certificates.
+bool trust_this_machine(SSL_CTX& context) {
+  const bool is_configured = std::getenv(X509_get_default_cert_file_env()) != nullptr ||
+                             std::getenv(X509_get_default_cert_dir_env()) != nullptr ||
+                             ::access(X509_get_default_cert_dir(), F_OK) == 0;
+  if (is_portable_build && !is_configured)
+    for (const char* bundle :
+         {"/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/certs/ca-certificates.crt"})
+      if (::access(bundle, R_OK) == 0) return SSL_CTX_load_verify_file(&context, bundle) == 1;
+  return SSL_CTX_set_default_verify_paths(&context) == 1;
+}
+
 }  // namespace
 
 // ---------------------------------------------------------------- server
@@ -223,7 +239,7 @@ Result<TlsClientPtr> TlsClient::make(const Settings& settings) {
     SSL_CTX_set_cert_verify_callback(context, &verify_by_ca_key, &impl->ca_key_hash);
   } else if (!settings.ca.empty()) {
     if (auto trusted = trust(*context, settings.ca); !trusted) return fail(trusted.error());
-  } else if (SSL_CTX_set_default_verify_paths(context) != 1) {
+  } else if (!trust_this_machine(*context)) {
     return tls_error("cannot read this machine's trusted CA certificates");
   }
   if (settings.certificate != nullptr)

@@ -107,6 +107,14 @@ std::size_t open_descriptors(std::size_t limit) {
   return count - std::min<std::size_t>(count, 1);  // without the one that reads the directory
 }
 
+std::uint64_t allocated_but_unused() {
+#if __GLIBC_PREREQ(2, 33)
+  return ::mallinfo2().fordblks;
+#else
+  return static_cast<unsigned>(::mallinfo().fordblks);  // too low above 4 GiB, which errs on the safe side
+#endif
+}
+
 }  // namespace
 
 std::optional<double> memory_free_of(std::string_view meminfo) {
@@ -140,7 +148,7 @@ Headroom Headroom::read() {
   if (group.free && (!now.memory_free || *group.free < *now.memory_free)) now.memory_free = group.free;
   std::optional<std::uint64_t> limited = memory_of_limits();
   if (group.bytes) limited = lower(limited, *group.bytes);
-  if (limited && *limited < plenty) *limited += ::mallinfo2().fordblks;  // allocated, but not in use
+  if (limited && *limited < plenty) *limited += allocated_but_unused();
   if (limited) now.memory_bytes = lower(now.memory_bytes, *limited);
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) {

@@ -122,7 +122,7 @@ std::optional<int> wait_for_command(const RunningCommand& command, int connectio
 
 /// The command is not reaped, so its pid cannot name another process group in the meantime.
 void stop_command(const RunningCommand& command) {
-  const UniqueFd process(static_cast<int>(::syscall(SYS_pidfd_open, command.pid, 0)));
+  const UniqueFd process(static_cast<int>(::syscall(__NR_pidfd_open, command.pid, 0)));
   pollfd ended{process.get(), POLLIN, 0};
   (void)::killpg(command.pid, SIGTERM);
   (void)::poll(&ended, 1, grace_ms);

@@ -177,6 +177,7 @@ DONE = {  # status for allowed callers, where it is not 200
     "/docs": 302,
     "/admin/broadcast/bc-0": 404,
     "/channels/nobody/shell": 426,
+    "/packages/" + 64 * "0" + "/share": 400,
     "/jobs/nothing": 404,
     "/jobs/nothing/output": 404,
     "/deployments/nothing": 404,
@@ -188,6 +189,7 @@ DONE |= dict.fromkeys(("/auth/join", "/auth/claim", "/admin/join-tokens/0", "/ad
                        "/admin/tokens/revoke", "/admin/keys/rotate", "/admin/nodes/nobody/remove",
                        "/cluster/coordinators", "/admin/coordinators/recover", "/admin/coordinators/handover",
                        "/admin/ca", "/admin/ca/rotate", "/admin/ca/finish", "/auth/ca",
+                       "/admin/hubs/nobody", "/admin/hubs/nobody/remove",
                        "/admin/labels", "/admin/rules", "/admin/rules/0", "/auth/can"), 503)
 RANK = {"open": 0, "viewer": 1, "operator": 2, "admin": 3}
 

@@ -46,7 +46,7 @@ def one_test_at_a_time() -> Iterator[Path]:
 @functools.cache
 def package() -> Path:
     """The package p2p-admin, built again if a program or a file of packaging/ is newer."""
-    inputs = [*(ROOT / "packaging").iterdir(), *TREE.glob("p2p_*"), TREE / "CPackConfig.cmake"]
+    inputs = [*(ROOT / "packaging").rglob("*"), *TREE.glob("p2p_*"), TREE / "CPackConfig.cmake"]
     with one_test_at_a_time():
         built = next(TREE.glob("packages/p2p-admin_*.deb"), None)
         if not built or built.stat().st_mtime < max(path.stat().st_mtime for path in inputs):
@@ -62,21 +62,25 @@ def base() -> Path:
     if named := os.environ.get("P2P_MACHINES_BASE"):
         return Path(named).resolve()
     depends = subprocess.check_output(["dpkg-deb", "--field", package(), "Depends"], text=True)
-    names = ",".join(TOOLS + re.findall(r"(?:^|, )([a-z0-9.+-]+)", depends))
+    suite = platform.freedesktop_os_release()["VERSION_CODENAME"]   # the package is linked with this system's libraries
+    return debian(suite, TOOLS + re.findall(r"(?:^|, )([a-z0-9.+-]+)", depends))
+
+
+def debian(suite: str, packages: list[str]) -> Path:
+    names = ",".join(packages)
     with one_test_at_a_time() as folder:
-        system = folder / f"base-{zlib.crc32(names.encode()):08x}"
+        system = folder / f"{suite}-{zlib.crc32(names.encode()):08x}"
         if not system.exists():
-            bootstrap(names, system)
+            bootstrap(suite, names, system)
         return system
 
 
-def bootstrap(names: str, system: Path) -> None:
+def bootstrap(suite: str, names: str, system: Path) -> None:
     part = system.with_name("unfinished")
     shutil.rmtree(part, ignore_errors=True)
-    suite = platform.freedesktop_os_release()["VERSION_CODENAME"]   # the package is linked with this system's libraries
     # In namespaces of its own, no mount and no process of an interrupted run is left behind.
     subprocess.run(["unshare", "--mount-proc", "--pid", "--kill-child", "mmdebstrap", "--quiet", "--variant=apt",
-                    "--dpkgopt=force-unsafe-io", '--customize-hook=chroot "$1" systemctl disable etcd',
+                    "--dpkgopt=force-unsafe-io", '--customize-hook=rm -f "$1"/etc/systemd/system/*.wants/etcd.service',
                     f"--include={names}", suite, part], check=True)
     part.rename(system)
 

@@ -33,7 +33,8 @@ from janitor import remove_cgroup
 T = TypeVar("T")
 HERE = Path(__file__).resolve().parent
 NETWORK = "10.77.0"
-ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LANG": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"}
+ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/bin", "HOME": "/root", "LANG": "C.UTF-8",
+               "DEBIAN_FRONTEND": "noninteractive"}
 # What would reach the host's clock, kernel or devices.
 CAPABILITIES = "-sys_time,-sys_module,-sys_rawio,-mac_admin,-mac_override,-syslog,-wake_alarm,-audit_control,-audit_read"
 MASKED = """systemd-sysctl.service systemd-binfmt.service systemd-modules-load.service systemd-timesyncd.service
@@ -89,8 +90,8 @@ class NetworkNamespace:
 
 
 class Machine:
-    def __init__(self, name: str, address: str, folder: Path, cgroup: Path) -> None:
-        self.name, self.address = name, address
+    def __init__(self, name: str, address: str, folder: Path, cgroup: Path, system: Path) -> None:
+        self.name, self.address, self._system = name, address, system
         self.returns = True   # set it to False, and the machine stays off after its next reboot
         self.network = NetworkNamespace(cgroup / "network")
         self._folder, self._cgroup = folder, cgroup / "system"
@@ -212,7 +213,7 @@ class Machine:
 
     def _power_on(self) -> None:
         words = in_cgroup(self._cgroup, *self.network.enter, "unshare", "--mount", "--uts", "--ipc", "--pid", "--fork",
-                          HERE / "boot.sh", images.base(), self._folder, CAPABILITIES)
+                          HERE / "boot.sh", self._system, self._folder, CAPABILITIES)
         with open(self._folder / "console.log", "ab") as console:
             self._power = subprocess.Popen(words, env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=console, stderr=console,
                                            start_new_session=True, umask=0o022)
@@ -262,7 +263,7 @@ class Machines:
         self._bridge = NetworkNamespace(self.cgroup / "bridge.network")
         self._bridge.ip("link add name br0 type bridge", f"address add {NETWORK}.254/24 dev br0", "link set br0 up")
 
-    def add(self, *names: str, install: bool = True) -> list[Machine]:
+    def add(self, *names: str, install: bool = True, system: Path | None = None) -> list[Machine]:
         """Boots a machine for each name, at 10.77.0.1, 10.77.0.2 and so on, and installs the package."""
         def prepare(machine: Machine) -> Machine:
             machine.boot()
@@ -270,7 +271,7 @@ class Machines:
                 machine.install()
             return machine
         with ThreadPoolExecutor() as pool:
-            return list(pool.map(prepare, [self._plug_in(name) for name in names]))
+            return list(pool.map(prepare, [self._plug_in(name, system or images.base()) for name in names]))
 
     def cluster(self, workers: int, allow_root: bool = True) -> list[Machine]:
         """The coordinator `ctl` (node coordinator-8001) and the workers web-1, web-2 and so on, all alive.
@@ -293,9 +294,9 @@ class Machines:
             network.holder.wait(10)
         assert not self.folder.exists(), f"{self.folder} could not be removed"
 
-    def _plug_in(self, name: str) -> Machine:
+    def _plug_in(self, name: str, system: Path) -> Machine:
         number = len(self._machines) + 1
-        machine = Machine(name, f"{NETWORK}.{number}", self.folder / name, self.cgroup / name)
+        machine = Machine(name, f"{NETWORK}.{number}", self.folder / name, self.cgroup / name, system)
         self._machines.append(machine)
         self._bridge.ip(f"link add name port{number} type veth peer name eth0 netns {machine.network.holder.pid}",
                         f"link set port{number} master br0 up")

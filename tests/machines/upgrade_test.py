@@ -1,56 +1,12 @@
 """`p2p_admin upgrade` with real packages: the one of the build tree under other version numbers, and broken ones."""
 
 import re
-import subprocess
-import tempfile
 import unittest
-from pathlib import Path
 
-import images
-from machines import MachinesTest, wait_for
+from machines import wait_for
+from upgrades import QUICK, SERVICE, UpgradeCase, package, version_of
 
-QUICK = "--yes --healthy-for 2s --timeout 15s"
 DROP_IN = "lib/systemd/system/p2p-admin@.service.d/broken.conf"
-SERVICE = """
-from service_framework import BaseService, service_method
-
-class Run(BaseService):
-    @service_method(public=True, role="viewer")
-    async def get(self) -> str:
-        return "hello"
-"""
-
-
-def package(version, files=None, architecture=None):
-    """`files` replaces or adds files. The settings differ from those that are installed, about which dpkg would ask."""
-    with tempfile.TemporaryDirectory() as folder:
-        root = Path(folder, "root")
-        subprocess.run(["dpkg-deb", "--raw-extract", images.package(), root], check=True)
-        control = [line for line in (root / "DEBIAN/control").read_text().splitlines()
-                   if line and not line.startswith(("Version:", "Architecture:" if architecture else "Version:"))]
-        control += [f"Version: {version}", *([f"Architecture: {architecture}"] if architecture else []), ""]
-        changed = {"DEBIAN/control": "\n".join(control), "etc/p2p_admin/config.toml": f"# {version}\n", **(files or {})}
-        for name, text in changed.items():
-            (root / name).parent.mkdir(parents=True, exist_ok=True)
-            (root / name).write_text(text)
-        subprocess.run(["dpkg-deb", "-Zgzip", "-z1", "--build", root, f"{folder}/new.deb"], check=True, stdout=subprocess.DEVNULL)
-        return Path(folder, "new.deb").read_bytes()
-
-
-def version_of(machine):
-    return machine.run("dpkg-query --show --showformat '${Version}' p2p-admin").out
-
-
-class UpgradeCase(MachinesTest):
-    def upgrade(self, words, code=0):
-        ran = self.ctl.run(f"p2p_admin upgrade {words} 2>&1", code=code, seconds=300)
-        print(f"\nctl# p2p_admin upgrade {words}\n{ran.out}", end="", flush=True)
-        return re.sub(r" +\|", " |", ran.out)
-
-    def assert_works(self, machine, version):
-        self.assertEqual(version_of(machine), version)
-        machine.run("test -z \"$(dpkg --audit)\" && test ! -e /etc/systemd/system/p2p-admin-upgrade.service")
-        self.ctl.run(f"p2p_admin run --node {'coordinator-8001' if machine is self.ctl else machine.name} -- true")
 
 
 class Rollout(UpgradeCase):
@@ -68,7 +24,8 @@ class Rollout(UpgradeCase):
         load = ctl.start("T=$(p2p_admin token issue -q); until [ -e /run/stop ]; do "
                          "curl -sk -m 20 -H \"Authorization: Bearer $T\" "
                          "--json {} https://127.0.0.1:8001/rpc/greeter/get; echo; sleep 0.02; done >/root/calls")
-        self.assertIn("2 of 3 ok", self.upgrade(f"/root/new.deb --role worker {QUICK}", code=7))
+        text = self.upgrade(f"/root/new.deb --role worker {QUICK}", code=7)
+        self.assertIn("2 of 3 ok", text)
         ctl.run("touch /run/stop")
         load.wait(30)
         calls = ctl.read("/root/calls").splitlines()
@@ -78,7 +35,9 @@ class Rollout(UpgradeCase):
 
         self.assertIn("3 of 3 ok", self.upgrade(f"/root/new.deb --node '!web-3' {QUICK}"))
         late.boot()
-        wait_for("web-3 to catch up", lambda: "running" not in ctl.run("p2p_admin jobs").out, 120)
+        attach = f"p2p_admin {re.search('jobs attach [a-z0-9-]+', text)[0]} 2>&1"
+        wait_for("the job to end", lambda: "the job continues" not in ctl.run(attach, code=None, seconds=120).out, 120)
+        self.assertIn("3 of 3 ok", ctl.run(attach).out)
         for machine in (ctl, *workers):
             self.assert_works(machine, "9.1")
         self.assertIn("web-2 | 9.1 is already installed", self.upgrade("watch"))

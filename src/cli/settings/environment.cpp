@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/portable_build.hpp"
 #include "config/written_path.hpp"
 
 namespace p2p {
@@ -88,7 +89,7 @@ void find_sdk(Config& config) {
        program / "../lib/p2p_admin/python", program / "../lib/p2p_admin/p2p_service_host"},
   };
   for (const auto& [include, library, python, host] : places) {
-    if (!std::filesystem::exists(library, error)) continue;
+    if (!std::filesystem::exists(is_portable_build ? python : library, error)) continue;
     if (std::filesystem::exists(include / "p2p/service.hpp", error))
       config.sdk_include = std::filesystem::weakly_canonical(include, error).string();
     config.sdk_library = std::filesystem::weakly_canonical(library, error).string();

@@ -9,13 +9,13 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <linux/close_range.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include "base/close_on_exec.hpp"
 #include "base/process_limits.hpp"
 
 namespace p2p {
@@ -115,9 +115,7 @@ void apply_limits(const ChildPlan& plan) {
 void apply_descriptors(const ChildPlan& plan) {
   const bool done = ::dup2(plan.null.get(), 0) == 0 && ::dup2(plan.output.get(), 1) == 1 &&
                     ::dup2(plan.errors.get(), 2) == 2;
-  // All other descriptors are closed by exec.
-  if (!done || ::close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) != 0)
-    report_and_exit(plan, ChildFailure::Step::descriptors);
+  if (!done || !close_on_exec_from(STDERR_FILENO + 1)) report_and_exit(plan, ChildFailure::Step::descriptors);
 }
 
 [[noreturn]] void run_child(const ChildPlan& plan) {
@@ -229,7 +227,7 @@ Result<void> open_output_file(ChildPlan& plan) {
 }  // namespace
 
 bool StartedChild::open_pidfd() {
-  pidfd_ = UniqueFd(static_cast<int>(::syscall(SYS_pidfd_open, pid_, 0)));
+  pidfd_ = UniqueFd(static_cast<int>(::syscall(__NR_pidfd_open, pid_, 0)));
   return static_cast<bool>(pidfd_);
 }
 

@@ -2,6 +2,7 @@
 #include <filesystem>
 #include <span>
 
+#include "base/portable_build.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/doctor/cluster.hpp"
 #include "cli/commands/doctor/machine.hpp"
@@ -24,6 +25,8 @@ constexpr std::uint16_t default_ports[] = {8001, 8002, 8003};
 
 void check_program(const Config& config, DoctorReport& report) {
   const std::string text = "p2p_admin " + std::string(product_version);
+  if (is_portable_build)
+    return report.ok("program", text + ", the portable build, which runs no services in C++");
   if (config.sdk_include.empty())
     return report.warn("program", text + ", without the SDK for C++: C++ services cannot be compiled",
                        "install the package p2p-admin-dev in the same version as p2p_admin");

@@ -12,6 +12,7 @@
 
 #include "base/file_io.hpp"
 #include "cli/commands/doctor/programs.hpp"
+#include "cli/settings/installation.hpp"
 
 namespace p2p {
 namespace {
@@ -50,10 +51,7 @@ std::optional<PackagedUser> packaged_user() {
   return PackagedUser{user.pw_uid, user.pw_gid};
 }
 
-bool is_packaged_program() {
-  std::error_code ignored;
-  return std::filesystem::read_symlink("/proc/self/exe", ignored) == "/usr/bin/p2p_admin" && packaged_user();
-}
+bool is_packaged_program() { return is_installed_program() && packaged_user(); }
 
 Result<std::string> systemctl(std::vector<std::string> arguments) {
   const SystemClock clock;

@@ -1,4 +1,4 @@
-// The nodes of the Debian package, as commands outside their units see them: their user, their systemd units, and their
+// The nodes of the package, as commands outside their units see them: their user, their systemd units, and their
 // settings.
 //
 //   const PackagedUnit unit = PackagedUnit::read("worker");

@@ -1,4 +1,4 @@
-// setup coordinator | worker: makes a machine with the Debian package a node of a cluster.
+// setup coordinator | worker: makes a machine with the package or the archive a node of a cluster.
 #include <algorithm>
 #include <array>
 #include <iterator>
@@ -10,24 +10,40 @@
 #include "base/file_io.hpp"
 #include "base/unique_fd.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/commands/doctor/programs.hpp"
 #include "cli/commands/node/network_start.hpp"
 #include "cli/commands/setup/enrol.hpp"
 #include "cli/commands/setup/node_start.hpp"
+#include "cli/settings/installation.hpp"
 
 namespace p2p {
 namespace {
 
 constexpr std::chrono::seconds default_setup_timeout{60};
+constexpr std::string_view archive_installer = "install";
 
 Result<void> check_can_set_up(const std::string& role) {
-  if (!is_packaged_program())
-    return fail(Errc::invalid_params, "setup: works only with the program from the Debian package p2p-admin",
-                Value{{"hint", "install the package, or start the node by hand: p2p_admin " + role}});
+  if (!is_packaged_program() && packaged_file(archive_installer).empty())
+    return fail(
+        Errc::invalid_params,
+        "setup: works only with the program from the Debian package p2p-admin, the rpm or the archive",
+        Value{{"hint", "install the package, or start the node by hand: p2p_admin " + role}});
   if (::geteuid() != 0)
     return fail(Errc::forbidden, "setup: needs root", Value{{"hint", "run the same command with sudo"}});
   if (::access("/run/systemd/system", F_OK) != 0)
     return fail(Errc::unavailable, "setup: systemd is not running on this machine",
                 Value{{"hint", "start the node by hand: p2p_admin " + role}});
+  return {};
+}
+
+/// Does nothing unless this program is in an archive.
+Result<void> install_archive(CliContext& cli) {
+  const std::string installer = packaged_file(archive_installer).string();
+  if (installer.empty()) return {};
+  Loop loop(cli.clock, nullptr);
+  const Result<std::string> output = output_of(loop, {installer}, std::chrono::hours(1));
+  if (!output) return fail(output.error());
+  cli.terminal.note(*output);
   return {};
 }
 
@@ -98,6 +114,7 @@ Result<int> set_up_node(const Invocation& args, CliContext& cli) {
   if (auto possible = check_can_set_up(role); !possible) return fail(possible.error());
   Result<EnrolOrder> order = read_enrol_order(args);
   if (!order) return fail(order.error());
+  if (auto installed = install_archive(cli); !installed) return fail(installed.error());
   const std::chrono::milliseconds timeout = order->timeout;
   const PackagedUnit unit = PackagedUnit::read(role);
   const Result<EnrolResult> enrolled = enrol_packaged_node(unit, *std::move(order), cli);
@@ -179,7 +196,7 @@ Command setup_command() {
           "/etc/p2p_admin/config.toml are kept, and it is safe to run the command again."};
   std::ranges::move(dial_out_options(), std::back_inserter(worker.options));
   return {.name = "setup",
-          .purpose = "run a coordinator or worker under systemd (needs the Debian package)",
+          .purpose = "run a coordinator or worker under systemd (needs a package or the archive)",
           .examples = {"sudo p2p_admin setup coordinator",
                        "sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token p2pj1..."},
           .subcommands = {coordinator, worker}};

@@ -23,17 +23,21 @@ namespace {
 
 constexpr std::int64_t upgrade_level = 8;  // the protocol level from which a package has the upgrade program
 constexpr std::chrono::hours longest_check{1};
-constexpr std::chrono::minutes time_to_restore{
-    15};  // besides --timeout: for apt, the restarts and the way back
+// Besides --timeout: for the installation, the restarts and the way back.
+constexpr std::chrono::minutes time_to_restore{15};
 
-Result<std::vector<Package>> read_debian_packages(const Invocation& args) {
+/// `key`: the argument or option with the files.
+Result<std::vector<Package>> read_packages(const Invocation& args, std::string_view key) {
+  constexpr std::string_view deb = "!<arch>\ndebian-binary", rpm = "\xed\xab\xee\xdb", gzip = "\x1f\x8b";
+  const bool is_new = key == "FILE";
   std::vector<Package> packages;
-  for (const std::string& path : args.all("FILE")) {
+  for (const std::string& path : is_new ? args.all(key) : args.values_of(key)) {
     Result<std::string> bytes = read_file_or_stdin(path, max_package_bytes);
     if (!bytes) return fail(bytes.error());
-    if (!bytes->starts_with("!<arch>\ndebian-binary"))
-      return fail(Errc::invalid_params,
-                  path + ": is not a Debian package, and `upgrade` installs no other kind");
+    if (!is_new && !bytes->starts_with(rpm))
+      return fail(Errc::invalid_params, path + ": is not an rpm, and other packages need no --previous");
+    if (!bytes->starts_with(deb) && !bytes->starts_with(rpm) && !bytes->starts_with(gzip))
+      return fail(Errc::invalid_params, path + ": is not a Debian package, an rpm or a .tar.gz archive");
     std::string hash = hex(as_text(sha256(*bytes)));
     const auto is_it = [&](const std::string& given) { return lower_case(given) == hash; };
     if (!args.values_of("sha256").empty() && std::ranges::none_of(args.values_of("sha256"), is_it))
@@ -79,23 +83,27 @@ class FleetUpgrade {
       : args_(args), cli_(cli), session_(session), client_(session.client()) {}
 
   Result<int> install() {
-    const Result<std::vector<Package>> packages = read_debian_packages(args_);
+    const Result<std::vector<Package>> packages = read_packages(args_, "FILE");
     if (!packages) return fail(packages.error());
+    const Result<std::vector<Package>> previous = read_packages(args_, "previous");
+    if (!previous) return fail(previous.error());
     if (auto read = read_times(); !read) return fail(read.error());
     if (auto chosen = choose_machines(); !chosen) return fail(chosen.error());
     if (nodes_.empty()) return report_no_match(args_, cli_);
     if (auto idle = refuse_during_rollout(); !idle) return fail(idle.error());
     if (auto agreed = ask("upgrade"); !agreed) return fail(agreed.error());
     call_.hashes = hashes_of(*packages);
-    for (const Package& package : *packages)
-      if (auto shared = share(package); !shared) return fail(shared.error());
+    call_.previous = hashes_of(*previous);
+    for (const std::vector<Package>* files : {&*packages, &*previous})
+      for (const Package& package : *files)
+        if (auto shared = share(package); !shared) return fail(shared.error());
     const Result<std::vector<std::string>> outdated = check_machines();
     if (!outdated) return fail(outdated.error());
     return roll_out("install", *outdated);
   }
 
   Result<int> roll_back() {
-    const Result<std::vector<Package>> packages = read_debian_packages(args_);
+    const Result<std::vector<Package>> packages = read_packages(args_, "FILE");
     if (!packages) return fail(packages.error());
     if (auto read = read_times(); !read) return fail(read.error());
     if (auto chosen = choose_machines(); !chosen) return fail(chosen.error());
@@ -175,7 +183,7 @@ class FleetUpgrade {
         Errc::conflict,
         names_text(ids_in(older), all_names) + ": the release there has no `upgrade`; nothing was changed",
         Value{{"hint",
-               "install the package there with apt once, or leave those nodes out with --node '!NAME'"}});
+               "install the package there by hand once, or leave those nodes out with --node '!NAME'"}});
   }
 
   /// A restart must not cost the coordinators their majority.
@@ -305,6 +313,11 @@ Command upgrade_command() {
                      .value = "HASH",
                      .purpose = "refuse a file that has another hash; repeatable",
                      .repeatable = true});
+  options.push_back({.names = "--previous",
+                     .value = "FILE",
+                     .purpose = "the rpm that is installed now, for the way back; needed once; repeatable",
+                     .value_kind = ValueKind::file,
+                     .repeatable = true});
   const Command watch{.name = "watch",
                       .purpose = "show the latest upgrade or rollback until it ends",
                       .run = &connected<watch_upgrade, false>,
@@ -328,30 +341,31 @@ Command upgrade_command() {
                        .run = &connected<run_upgrade<&FleetUpgrade::finish>, false>,
                        .option_sets = fleet_change_options,
                        .examples = {"p2p_admin upgrade finish"}};
-  return {.name = "upgrade",
-          .purpose = "upgrade p2p_admin on many machines (also: watch, rollback, finish)",
-          .run = &connected<run_upgrade<&FleetUpgrade::install>, false>,
-          .arguments = {{.name = "FILE",
-                         .purpose = "Debian packages; each machine takes those that fit it",
-                         .required = true,
-                         .takes_rest = true,
-                         .value_kind = ValueKind::file}},
-          .options = std::move(options),
-          .option_sets = fleet_change_options,
-          .examples = {"p2p_admin upgrade p2p-admin_1.3.0_amd64.deb --batch 10%",
-                       "p2p_admin upgrade p2p-admin*.deb --role worker --dry-run"},
-          .subcommands = {watch, rollback, finish},
-          .description =
-              "Checks all machines first. Then upgrades one worker, each coordinator, each hub, and the "
-              "others in batches. "
-              "A machine on which the new version does not work returns to the old one by itself, and the "
-              "rollout stops. "
-              "The machines need the root socket.\n"
-              "The rollout continues if you lose this terminal. Ctrl-C stops it; machines that have begun "
-              "finish by "
-              "themselves. Exits with status 0 if all selected machines run the new version, and with status "
-              "7 if one "
-              "has failed or is still off."};
+  return {
+      .name = "upgrade",
+      .purpose = "upgrade p2p_admin on many machines (also: watch, rollback, finish)",
+      .run = &connected<run_upgrade<&FleetUpgrade::install>, false>,
+      .arguments = {{.name = "FILE",
+                     .purpose = "Debian packages, rpms and archives; each machine takes those that fit it",
+                     .required = true,
+                     .takes_rest = true,
+                     .value_kind = ValueKind::file}},
+      .options = std::move(options),
+      .option_sets = fleet_change_options,
+      .examples = {"p2p_admin upgrade p2p-admin_1.3.0_amd64.deb --batch 10%",
+                   "p2p_admin upgrade p2p-admin*.deb --role worker --dry-run"},
+      .subcommands = {watch, rollback, finish},
+      .description =
+          "Checks all machines first. Then upgrades one worker, each coordinator, each hub, and the "
+          "others in batches. "
+          "A machine on which the new version does not work returns to the old one by itself, and the "
+          "rollout stops. "
+          "The machines need the root socket.\n"
+          "The rollout continues if you lose this terminal. Ctrl-C stops it; machines that have begun "
+          "finish by "
+          "themselves. Exits with status 0 if all selected machines run the new version, and with status "
+          "7 if one "
+          "has failed or is still off."};
 }
 
 }  // namespace p2p

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/commands/upgrade/upgrade_machine.hpp"
 #include "cli/output/cells.hpp"
 #include "deploy/package.hpp"
 #include "fleet/broadcast.hpp"
@@ -12,22 +13,23 @@
 namespace p2p {
 namespace {
 
-constexpr std::string_view upgrade_program = "python3 -IB /usr/lib/p2p_admin/upgrade ";
+std::string upgrade_program() { return fmt::format("p2p_admin {} ", upgrade_machine_verb); }
 
 }  // namespace
 
 std::string UpgradeCall::command() const {
-  std::string line = std::string(upgrade_program) + action;
+  std::string line = upgrade_program() + action;
   for (const std::string& hash : hashes) line += ' ' + hash;
   if (hashes.empty()) return line;
+  for (const std::string& hash : previous) line += " --previous=" + hash;
   return line + fmt::format(" --healthy-for {} --timeout {} --keep {}", healthy_for.count(), timeout.count(),
                             keep.count());
 }
 
 UpgradeCall UpgradeCall::of_command(std::string_view command) {
   UpgradeCall call;
-  if (!command.starts_with(upgrade_program)) return call;
-  for (const auto word : std::views::split(command.substr(upgrade_program.size()), ' ')) {
+  if (!command.starts_with(upgrade_program())) return call;
+  for (const auto word : std::views::split(command.substr(upgrade_program().size()), ' ')) {
     const std::string_view text(word.begin(), word.end());
     if (call.action.empty()) call.action = text;
     if (is_package_hash(text)) call.hashes.emplace_back(text);

@@ -14,6 +14,7 @@ namespace p2p {
 struct UpgradeCall {
   std::string action;  ///< "check", "install", "rollback" or "finish"
   std::vector<std::string> hashes{};
+  std::vector<std::string> previous{};  ///< the hashes of rpms that are installed now
   std::chrono::seconds healthy_for{}, timeout{};
   std::chrono::seconds keep{};  ///< how long the machine offers the packages to others
 

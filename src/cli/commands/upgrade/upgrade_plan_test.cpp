@@ -23,7 +23,7 @@ TEST(UpgradePlan, an_ordinary_worker_goes_first_and_then_the_coordinators_and_th
 }
 
 TEST(UpgradePlan, a_call_is_recognised_in_the_command_of_its_job) {
-  const UpgradeCall call{"install", {std::string(64, 'a'), std::string(64, 'b')}};
+  const UpgradeCall call{"install", {std::string(64, 'a'), std::string(64, 'b')}, {std::string(64, 'c')}};
   const UpgradeCall read = UpgradeCall::of_command(call.command());
   EXPECT_EQ(read.action, call.action);
   EXPECT_EQ(read.hashes, call.hashes);

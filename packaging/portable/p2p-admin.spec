@@ -1,0 +1,46 @@
+# packaging/portable/build defines p2p_version, p2p_root and p2p_check_state. The files are complete, so nothing is built.
+%global __os_install_post %{nil}
+%global _build_id_links none
+%global _binary_payload w9.gzdio
+
+Name: p2p-admin
+Version: %{p2p_version}
+Release: 1
+Summary: Commands and remote calls on a fleet of machines
+License: Apache-2.0 AND MIT AND BSD-2-Clause AND BSD-3-Clause AND BSL-1.0 AND Zlib AND GPL-3.0-or-later WITH GCC-exception-3.1
+AutoReqProv: no
+Requires: glibc >= 2.28
+Requires: /usr/sbin/useradd
+Recommends: python3
+
+%description
+One program runs on every machine. It finds the others, runs the services that
+are dropped into a folder, and makes their methods callable from everywhere.
+Services in Python and the command `upgrade` need Python 3.9 or later.
+
+%install
+cp -a %{p2p_root}/. %{buildroot}
+find %{buildroot}/usr -type f ! -path '*/p2p_admin/*' ! -path '*/p2p_client/*' ! -path '*/p2p-admin/*' -printf '/usr/%%P\n' >files
+
+%pre
+set -- install
+%include %{p2p_check_state}
+
+%posttrans
+/usr/lib/p2p_admin/activate
+
+%preun
+if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
+  systemctl stop p2p-admin-root.socket p2p-admin-disks.socket 'p2p-admin@*.service'
+  rm -f /etc/systemd/system/*.wants/p2p-admin[-@]*
+fi
+
+%files -f files
+/usr/lib/p2p_admin
+/usr/lib/python3/dist-packages/p2p_client
+/usr/share/ansible/collections/ansible_collections/p2p_admin
+/usr/share/p2p_admin
+%license /usr/share/licenses/p2p-admin
+%dir /etc/p2p_admin
+%dir %verify(not user group) /etc/p2p_admin/services
+%config(noreplace) /etc/p2p_admin/config.toml

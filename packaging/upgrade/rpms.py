@@ -1,0 +1,45 @@
+"""The rpm. It cannot be made again from the installed files, so each machine keeps the file that it has installed."""
+
+import platform
+import shutil
+from pathlib import Path
+
+from packages import INSTALL_SECONDS, MAIN, Format, Package
+from system import HOME, Failure, run, try_run
+
+KEPT = HOME / "installed"
+UPGRADE = ("rpm", "--upgrade", "--oldpackage", "--replacepkgs")
+
+
+class Rpms(Format):
+    title, suffix, magic, folders = "rpm", ".rpm", b"\xed\xab\xee\xdb", ("/usr", "/var/lib")
+
+    def read(self, path: Path) -> Package:
+        fields = run("rpm", "--query", "--package", "--queryformat=%{NAME} %{VERSION}-%{RELEASE} %{ARCH} %{SIZE}", path)
+        name, version, architecture, size = fields.split()
+        return Package(path, name, version, architecture, int(size))
+
+    def architectures(self) -> tuple[str, ...]:
+        return (platform.machine(),)
+
+    def installed_version(self, name: str = MAIN) -> str:
+        ran = try_run("rpm", "--query", "--queryformat=%{VERSION}-%{RELEASE} ", name)
+        return ran.stdout.strip() if ran.returncode == 0 else ""
+
+    def simulate(self, new: list[Package]) -> None:
+        run(*UPGRADE, "--test", new[0].path)
+
+    def install(self, new: list[Package]) -> None:
+        run(*UPGRADE, "--replacefiles", new[0].path, seconds=INSTALL_SECONDS)
+        shutil.rmtree(KEPT, ignore_errors=True)
+        KEPT.mkdir()
+        (KEPT / "partial").write_bytes(new[0].path.read_bytes())
+        (KEPT / "partial").rename(KEPT / f"{MAIN}.rpm")
+
+    def pack_installed(self, name: str, folder: Path, previous: list[Package]) -> None:
+        version = self.installed_version()
+        for package in previous + self.in_folder(KEPT):
+            if package.version == version and package.architecture in self.architectures():
+                shutil.copy(package.path, folder / f"{name}.rpm")
+                return
+        raise Failure(f"the way back needs the installed rpm; add --previous {MAIN}-{version}.{platform.machine()}.rpm")
