@@ -82,7 +82,8 @@ class Started:
         self.process.stdout.close()
 
     def run(self, *words, code=0):
-        return run(self.program, *words, "--coord", self.coord, code=code)
+        end = words.index("--") if "--" in words else len(words)
+        return run(self.program, *words[:end], "--coord", self.coord, *words[end:], code=code)
 
     def call(self, method, *parameters, seconds=120):
         """The result, once the service is there."""
