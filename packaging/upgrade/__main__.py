@@ -30,7 +30,7 @@ def refuse_without_room(new: list[Package]) -> None:
     needed = 2 * sum(package.installed_bytes for package in new) + 32 * 2**20
     for folder in (*FORMAT.folders, str(HOME)):
         if (free := shutil.disk_usage(folder).free) < needed:
-            raise Failure(f"{folder} has {free >> 20} MiB free, and the upgrade needs {needed >> 20} MiB")
+            raise Failure(f"{folder} has {free >> 20} MiB free, and the upgrade needs {needed >> 20} MiB; free some space")
 
 
 def fetch(hashes: list[str], keep_seconds: int, folder: Path) -> list[Package]:
@@ -39,7 +39,7 @@ def fetch(hashes: list[str], keep_seconds: int, folder: Path) -> list[Package]:
 
 
 def make_ready(new: list[Package], folder: Path, previous: list[Package]) -> None:
-    """Checks that `new` can be installed, and puts the way back into `folder`/old."""
+    """Checks that `new` can be installed, and packs the installed version into `folder`/old."""
     refuse_without_room(new)
     FORMAT.simulate(new)
     (folder / "old").mkdir()
@@ -76,7 +76,7 @@ def rollback(options: argparse.Namespace, folder: Path) -> bool:
         say(f"these packages were not installed here, or were rolled back before; it stays at {FORMAT.installed_version()}")
         return True
     if latest.version != FORMAT.installed_version():
-        raise Failure(f"{FORMAT.installed_version()} was installed after that upgrade, in another way")
+        raise Failure(f"{FORMAT.installed_version()} was installed by hand after that upgrade; go back by hand too")
     old = FORMAT.in_folder(attempt.PREVIOUS)
     if not old:
         raise Failure("the earlier version was deleted by `upgrade finish`")

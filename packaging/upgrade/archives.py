@@ -37,13 +37,16 @@ class Archives(Format):
     def installed_version(self, name: str = MAIN) -> str:
         return (INSTALLED / VERSION).read_text(encoding="utf-8").partition(" ")[0]
 
+    def is_complete(self) -> bool:
+        return (INSTALLED / "lib/p2p_admin/activated").exists()
+
     def simulate(self, new: list[Package]) -> None:
         run("tar", "--list", "--gzip", "--file", new[0].path)
 
     def install(self, new: list[Package]) -> None:
         with tempfile.TemporaryDirectory(dir=HOME) as folder:
             run("tar", "--extract", "--gzip", "--strip-components=1", "--no-same-owner", "--file", new[0].path, "-C", folder)
-            run("sh", f"{folder}/lib/p2p_admin/install", seconds=INSTALL_SECONDS)  # HOME may be mounted noexec
+            run("sh", f"{folder}/lib/p2p_admin/install", "--allow-older", seconds=INSTALL_SECONDS)  # HOME may be noexec
 
     def pack_installed(self, name: str, folder: Path, previous: list[Package]) -> None:
         run("tar", "--create", "--gzip", "--exclude=activated", "--file", folder / f"{name}{self.suffix}", "-C", INSTALLED, ".",

@@ -8,6 +8,7 @@ neither the job nor the new version. The unit also starts at boot, and then undo
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import sys
 import time
@@ -16,7 +17,7 @@ from pathlib import Path
 
 import system
 from installed import FORMAT
-from nodes import Health, Node, running
+from nodes import Health, Node, check_next_upgrade, running
 from packages import Package
 from system import HOME, Failure, say, try_run, write_durably
 
@@ -165,12 +166,19 @@ def _watch(plan: Plan, healthy_for: int | None) -> None:
 def _install(plan: Plan) -> None:
     write_durably(BEGUN, "")
     _report(f"installing {plan.upgrade.version} in place of {plan.old_version}")
-    FORMAT.install(FORMAT.in_folder(ATTEMPT / "new"))
+    program = os.stat(FORMAT.program)
+    try:
+        FORMAT.install(FORMAT.in_folder(ATTEMPT / "new"))
+    except Failure:
+        if FORMAT.is_complete() and os.path.samestat(program, os.stat(FORMAT.program)):
+            BEGUN.unlink()  # it was refused, or got no lock, so the nodes need not be stopped
+        raise
     for unit in plan.before:
         if not Node(unit).runs_installed_program():  # policy-rc.d has kept the package from restarting it
             system.run("systemctl", "restart", unit, seconds=3600)
     _report(f"installed; it must now run for {plan.healthy_for} s")
     _watch(plan, plan.healthy_for)
+    check_next_upgrade()
     write_durably(SUCCEEDED, "")
 
 
@@ -228,6 +236,8 @@ def work() -> int:
             _report(f"runs {plan.upgrade.version}")
         elif not BEGUN.exists():
             _report(f"{cause}; nothing was changed")
+        elif FORMAT.is_complete() and FORMAT.installed_version() not in (plan.old_version, plan.upgrade.version):
+            _report(f"{FORMAT.installed_version()} was installed by hand since then, and is kept")
         elif not _restore(plan, cause):
             return 1
     _end()

@@ -34,6 +34,9 @@ class Debs(Format):
         state, _, version = shown.partition(" ")
         return "" if state in ("not-installed", "config-files") else version
 
+    def is_complete(self) -> bool:
+        return try_run("dpkg-query", "--show", "--showformat=${db:Status-Status}", MAIN).stdout == "installed"
+
     def simulate(self, new: list[Package]) -> None:
         if problems := try_run("dpkg", "--audit").stdout.strip():
             raise Failure(f"dpkg has unfinished work; run dpkg --configure -a ({problems.splitlines()[-1].strip()})")

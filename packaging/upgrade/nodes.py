@@ -10,6 +10,7 @@ import json
 import os
 import socket
 import struct
+import time
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -18,6 +19,7 @@ from installed import FORMAT
 from system import Failure, run
 
 STATE = Path("/var/lib/p2p_admin")
+START_SECONDS = 120
 
 
 @dataclass(frozen=True)
@@ -25,11 +27,14 @@ class Health:
     services: list[str]
     sees_coordinator: bool
     sees_others: bool
+    works_with_coordinators: bool
 
     def lack(self, before: Health) -> str:
         """What worked before and does not now; empty when there is nothing."""
         if (before.sees_coordinator and not self.sees_coordinator) or (before.sees_others and not self.sees_others):
             return "it has not rejoined the cluster"
+        if before.works_with_coordinators and not self.works_with_coordinators:
+            return "it has not rejoined the other coordinators"
         missing = sorted(set(before.services) - set(self.services))
         return f"these services do not run: {', '.join(missing)}" if missing else ""
 
@@ -52,9 +57,21 @@ class Node:
         status = self._request("GET", "/cluster/status")
         try:
             own = self._request("GET", f"/cluster/nodes?node={status['self_node_id']}")["nodes"][0]
-            return Health(own["services"], status["network_health"]["coordinator_available"], status["live_nodes"] > 1)
+            return Health(own["services"], status["network_health"]["coordinator_available"], status["live_nodes"] > 1,
+                          own["role"] == "coordinator" and self._works_with_coordinators(own["node_id"]))
         except (LookupError, TypeError):
             raise Failure("its status is incomplete") from None
+
+    def _works_with_coordinators(self, node_id: str) -> bool:
+        """The next coordinator may restart only when this one votes again, or has contact with its partner."""
+        try:
+            report = self._request("GET", "/cluster/coordinators")
+        except Failure:  # as in local mode
+            return False
+        rows = report["coordinators"]
+        if not report.get("quorum"):
+            return all(row["status"] == "running" for row in rows)
+        return report["quorum"]["state"] == "ok" and any(row["node_id"] == node_id and row.get("votes") for row in rows)
 
     def fetch(self, digest: str, keep_seconds: int) -> Path:
         self._request("POST", f"/packages/{digest}/share?seconds={keep_seconds}", seconds=3600)
@@ -97,14 +114,32 @@ class Node:
         return document
 
 
+def _units(state: str) -> list[str]:
+    listed = run("systemctl", "list-units", "--plain", "--no-legend", f"--state={state}", "p2p-admin@*.service")
+    return [line.split()[0] for line in listed.splitlines()]
+
+
 def running() -> list[Node]:
-    lines = run("systemctl", "list-units", "--plain", "--no-legend", "--state=active", "p2p-admin@*.service").splitlines()
-    if not lines:
-        raise Failure("no node runs in a unit p2p-admin@ here")
-    return [Node(line.split()[0]) for line in lines]
+    deadline = time.monotonic() + START_SECONDS  # a job that has waited for this machine arrives while its node starts
+    while _units("activating") and time.monotonic() < deadline:
+        time.sleep(1)
+    if not (units := _units("active")):
+        raise Failure("no node runs in a unit p2p-admin@ here; start it with `p2p_admin setup`, or upgrade it by hand")
+    return [Node(unit) for unit in units]
+
+
+def check_next_upgrade() -> None:
+    """A version must be able to roll itself back, which needs its root socket and its copy of this program."""
+    program = Path(FORMAT.program)
+    try:
+        run("runuser", "--user=p2p_admin", "--", program.with_name("p2p_as_root"), program, "__upgrade", "--help")
+    except Failure as failure:
+        raise Failure(f"it could not be upgraded or rolled back later: {failure}") from None
 
 
 def check_running_version() -> None:
+    if not FORMAT.is_complete():
+        raise Failure(f"the installation of {FORMAT.installed_version()} was not completed; repeat it on the machine")
     for node in running():
         if not node.runs_installed_program():
             raise Failure(f"the version is installed, but {node.unit} still runs another one; restart it")

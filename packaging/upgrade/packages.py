@@ -42,6 +42,10 @@ class Format(ABC):
         """Empty when the package is not installed."""
 
     @abstractmethod
+    def is_complete(self) -> bool:
+        """False after an installation that was interrupted or has failed halfway."""
+
+    @abstractmethod
     def simulate(self, new: list[Package]) -> None:
         """Raises if the installation cannot work."""
 

@@ -26,6 +26,9 @@ class Rpms(Format):
         ran = try_run("rpm", "--query", "--queryformat=%{VERSION}-%{RELEASE} ", name)
         return ran.stdout.strip() if ran.returncode == 0 else ""
 
+    def is_complete(self) -> bool:
+        return len(self.installed_version().split()) == 1
+
     def simulate(self, new: list[Package]) -> None:
         run(*UPGRADE, "--test", new[0].path)
 
@@ -42,4 +45,4 @@ class Rpms(Format):
             if package.version == version and package.architecture in self.architectures():
                 shutil.copy(package.path, folder / f"{name}.rpm")
                 return
-        raise Failure(f"the way back needs the installed rpm; add --previous {MAIN}-{version}.{platform.machine()}.rpm")
+        raise Failure(f"a rollback needs the installed rpm; add --previous {MAIN}-{version}.{platform.machine()}.rpm")

@@ -64,7 +64,8 @@ class Faults(UpgradeCase):
     def test_a_broken_version_is_rolled_back_on_the_first_machine(self):
         for files, cause in (({"usr/bin/p2p_admin": "#!/bin/sh\nexit 78\n"}, "did not start"),
                              ({DROP_IN: "[Service]\nRuntimeMaxSec=6\n"}, "has crashed or was restarted"),
-                             ({DROP_IN: "[Service]\nPrivateNetwork=yes\n"}, "has not rejoined the cluster")):
+                             ({DROP_IN: "[Service]\nPrivateNetwork=yes\n"}, "has not rejoined the cluster"),
+                             ({"usr/lib/p2p_admin/upgrade/debs.py": "broken"}, "could not be upgraded or rolled back later")):
             with self.subTest(cause=cause):
                 self.ctl.put("/root/broken.deb", package("9.2", files))
                 text = self.upgrade("/root/broken.deb --yes --healthy-for 20s --timeout 10s", code=7)
@@ -90,6 +91,11 @@ class Faults(UpgradeCase):
         self.assertIn("--sha256 does not name", self.upgrade(f"/root/new.deb --sha256 {'0' * 64} {QUICK}", code=2))
         self.assertIn("got p2p-admin for s390x", self.upgrade(f"/root/arm.deb {QUICK}", code=1))
         self.assertIn("is newer than 0.9", self.upgrade(f"/root/old.deb {QUICK}", code=1))
+        self.assertIn("nothing was rolled back", self.upgrade(f"rollback /root/old.deb {QUICK}", code=1))
+        pid = self.web.run("systemctl show --property MainPID p2p-admin@worker").out
+        self.ctl.put("/root/refusing.deb", package("9.4", {"DEBIAN/preinst": "#!/bin/sh\nexit 1\n"}))
+        self.assertIn("nothing was changed", self.upgrade(f"/root/refusing.deb {QUICK}", code=7))
+        self.assertEqual(self.web.run("systemctl show --property MainPID p2p-admin@worker").out, pid)
         self.other.small_disk("/var/lib/p2p_admin-upgrade", 45)
         self.addCleanup(self.other.run, "umount /var/lib/p2p_admin-upgrade")
         self.assertRegex(self.upgrade(f"/root/arm.deb /root/new.deb {QUICK}", code=1), "web-2.* MiB free, and the upgrade needs")

@@ -95,6 +95,9 @@ class MixedFleet(UpgradeCase):
         self.assertIn("add --previous p2p-admin-8.0-1.x86_64.rpm", self.upgrade(f"/root/new.* {QUICK}", code=1))
         self.assertIn("5 of 5 ok", self.upgrade(f"/root/new.* --previous /root/first.rpm --batch 100% {QUICK}"))
         self.assert_versions("9.1")
+        older = self.archives[0].run("cd /root && tar xz && p2p-admin-*/bin/p2p_admin setup worker",
+                                     self.first["tar.gz"], code=None)
+        self.assertIn("the newer version 9.1 is installed", older.err)
         for name in ("deb11", "rpm13"):
             self.assertIn("rolled back to 9.1", self.upgrade(f"/root/broken.* --node {name} {QUICK}", code=7))
         self.assert_versions("9.1")

@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::int64_t upgrade_level = 8;  // the protocol level from which a package has the upgrade program
 constexpr std::chrono::hours longest_check{1};
-// Besides --timeout: for the installation, the restarts and the way back.
+// Besides --timeout: for the installation, the restarts and a rollback.
 constexpr std::chrono::minutes time_to_restore{15};
 
 /// `key`: the argument or option with the files.
@@ -90,9 +90,9 @@ class FleetUpgrade {
     if (auto read = read_times(); !read) return fail(read.error());
     if (auto chosen = choose_machines(); !chosen) return fail(chosen.error());
     if (nodes_.empty()) return report_no_match(args_, cli_);
+    call_.hashes = hashes_of(*packages);
     if (auto idle = refuse_during_rollout(); !idle) return fail(idle.error());
     if (auto agreed = ask("upgrade"); !agreed) return fail(agreed.error());
-    call_.hashes = hashes_of(*packages);
     call_.previous = hashes_of(*previous);
     for (const std::vector<Package>* files : {&*packages, &*previous})
       for (const Package& package : *files)
@@ -122,7 +122,7 @@ class FleetUpgrade {
     }
     if (call_.hashes.empty())
       return fail(Errc::not_found, "no upgrade is among the stored jobs",
-                  Value{{"hint", "name the package to take back: p2p_admin upgrade rollback FILE"}});
+                  Value{{"hint", "name the new package to undo: p2p_admin upgrade rollback FILE"}});
     if (auto agreed = ask("upgrade rollback"); !agreed) return fail(agreed.error());
     for (const std::string& job : args_.has("dry-run") ? std::vector<std::string>() : unfinished) {
       client_.set_timeout(time_for_request);
@@ -130,7 +130,9 @@ class FleetUpgrade {
         return fail(cancelled.error());
       cli_.terminal.err("cancelled the job " + job + ", so that it upgrades no further machine\n");
     }
-    return roll_out("rollback", {});
+    const Result<int> status = roll_out("rollback", {});
+    if (status != 0 || args_.has("dry-run") || args_.has("detach")) return status;
+    return check_something_was_rolled_back();
   }
 
   Result<int> finish() {
@@ -142,6 +144,20 @@ class FleetUpgrade {
   }
 
  private:
+  Result<int> check_something_was_rolled_back() {
+    const Result<Array> jobs = upgrade_jobs(client_);
+    if (!jobs) return fail(jobs.error());
+    if (jobs->empty()) return 0;
+    const Result<Value> job = client_.get(job_path(cell_text(jobs->front()["job_id"])));
+    if (!job) return fail(job.error());
+    for (const Value& node : (*job)["nodes"].as_array())
+      if (string_or_empty(node["last_line"]).starts_with("runs "))
+        return 0;  // see packaging/upgrade/attempt.py
+    return fail(Errc::conflict,
+                "nothing was rolled back, because no selected machine has these packages from an upgrade",
+                Value{{"hint", "FILE is the new package that you want to undo, not the old one"}});
+  }
+
   Result<void> read_times() {
     using namespace std::chrono;
     const auto healthy_for = args_.duration("healthy-for", minutes(1)),
@@ -189,28 +205,43 @@ class FleetUpgrade {
   /// A restart must not cost the coordinators their majority.
   Result<void> choose_machines() {
     if (auto chosen = select_nodes_of_args(); !chosen) return chosen;
-    const auto is_coordinator = [](const Value& row) { return row["role"] == Value("coordinator"); };
-    if (std::ranges::none_of(nodes_, is_coordinator)) return {};
     const Result<Array> all = fetch_nodes(QueryBuilder("/cluster/nodes"));
     if (!all) return fail(all.error());
-    const auto off =
-        std::ranges::find_if(*all, [&](const Value& row) { return is_coordinator(row) && is_off(row); });
-    if (off == all->end()) return {};
-    return fail(Errc::conflict,
-                "the coordinator " + cell_text((*off)["node_id"]) +
-                    " is off, so no other one may restart; nothing was changed",
-                Value{{"hint", "start or remove it, or select only workers with --role worker"}});
+    const Result<Value> hubs = client_.get("/cluster/hubs");
+    if (!hubs) return fail(hubs.error());
+    const std::vector<std::string> hub_ids = ids_in((*hubs)["hubs"].as_array());
+    Array living, off;  // coordinators
+    for (const Value& row : *all) {
+      const bool is_coordinator = row["role"] == Value("coordinator");
+      if (is_coordinator) (is_off(row) ? off : living).push_back(row);
+      if (is_coordinator || std::ranges::count(hub_ids, cell_text(row["node_id"])) > 0)
+        central_.push_back(row);
+    }
+    const auto restarts_one = [&](const Value& row) { return shares_machine(row, living); };
+    if (off.empty() || std::ranges::none_of(nodes_, restarts_one)) return {};
+    return fail(
+        Errc::conflict,
+        "the coordinator " + cell_text(off.front()["node_id"]) +
+            " is off, so no other one may restart; nothing was changed",
+        Value{{"hint", "start or remove it, or select only nodes on machines without a coordinator"}});
   }
 
   Result<void> refuse_during_rollout() {
     const Result<Array> jobs = upgrade_jobs(client_);
     if (!jobs) return fail(jobs.error());
     for (const Value& job : *jobs) {
+      const std::string id = cell_text(job["job_id"]);
+      const UpgradeCall call = UpgradeCall::of_command(string_or_empty(job["command"]));
+      if (job["status"] == Value("running") && call.action == "rollback" &&
+          std::ranges::find_first_of(call.hashes, call_.hashes) != call.hashes.end())
+        return fail(Errc::conflict,
+                    "the job " + id + " is still rolling these packages back, and would undo this upgrade",
+                    Value{{"hint", "p2p_admin jobs cancel " + id}});
       std::int64_t left = job["total_count"].get<std::int64_t>();
       for (const char* count : {"success_count", "failed_count", "offline_count"})
         left -= job[count].get<std::int64_t>(0);
       if (job["status"] == Value("running") && left > 0)
-        return fail(Errc::conflict, "the job " + cell_text(job["job_id"]) + " is still upgrading machines",
+        return fail(Errc::conflict, "the job " + id + " is still upgrading machines",
                     Value{{"hint", "p2p_admin upgrade watch"}});
     }
     return {};
@@ -258,11 +289,9 @@ class FleetUpgrade {
 
   Result<int> roll_out(std::string action, const std::vector<std::string>& canaries) {
     client_.set_timeout(time_for_request);
-    const Result<Value> hubs = client_.get("/cluster/hubs");
-    if (!hubs) return fail(hubs.error());
     const std::chrono::milliseconds time_to_return = 2 * call_.timeout + time_to_restore;
     Value body = job_for(std::move(action), nodes_);
-    body.set("first", nodes_to_go_first(nodes_, ids_in((*hubs)["hubs"].as_array()), canaries))
+    body.set("first", nodes_to_go_first(nodes_, central_, canaries))
         .set("batch", parse_amount(args_.text("batch", "10%")))
         .set("max_failures", 0)
         .set("time_to_return_ms", time_to_return.count());
@@ -276,7 +305,8 @@ class FleetUpgrade {
   P2PClient& client_;
   UpgradeCall call_;
   std::chrono::seconds wait_offline_{};
-  Array nodes_;  // the rows of the selected ones
+  Array nodes_;    // the rows of the selected ones
+  Array central_;  // the rows of all coordinators and hubs
 };
 
 template <Result<int> (FleetUpgrade::*Action)()>
@@ -315,7 +345,7 @@ Command upgrade_command() {
                      .repeatable = true});
   options.push_back({.names = "--previous",
                      .value = "FILE",
-                     .purpose = "the rpm that is installed now, for the way back; needed once; repeatable",
+                     .purpose = "the rpm that is installed now, for a rollback; needed once; repeatable",
                      .value_kind = ValueKind::file,
                      .repeatable = true});
   const Command watch{.name = "watch",
@@ -328,7 +358,7 @@ Command upgrade_command() {
       .purpose = "return to the version that the latest upgrade has replaced",
       .run = &connected<run_upgrade<&FleetUpgrade::roll_back>, false>,
       .arguments = {{.name = "FILE",
-                     .purpose = "the package to take back, if its job is no longer stored",
+                     .purpose = "the new package to undo, if its job is no longer stored",
                      .takes_rest = true,
                      .value_kind = ValueKind::file}},
       .options = rollout_options,
@@ -339,6 +369,7 @@ Command upgrade_command() {
   const Command finish{.name = "finish",
                        .purpose = "delete the earlier version that each machine keeps for a rollback",
                        .run = &connected<run_upgrade<&FleetUpgrade::finish>, false>,
+                       .options = {plan_job_option, detach_job_option},
                        .option_sets = fleet_change_options,
                        .examples = {"p2p_admin upgrade finish"}};
   return {

@@ -37,18 +37,20 @@ UpgradeCall UpgradeCall::of_command(std::string_view command) {
   return call;
 }
 
-Value nodes_to_go_first(const Array& nodes, const std::vector<std::string>& hubs,
-                        const std::vector<std::string>& canaries) {
-  const auto is_in = [](const std::vector<std::string>& ids, const Value& node) {
-    return std::ranges::count(ids, cell_text(node["node_id"])) > 0;
+bool shares_machine(const Value& node, const Array& others) {
+  return std::ranges::any_of(others,
+                             [&](const Value& other) { return other["hostname"] == node["hostname"]; });
+}
+
+Value nodes_to_go_first(const Array& nodes, const Array& central, const std::vector<std::string>& canaries) {
+  const auto is_in = [](const Array& rows, const Value& node) {
+    return std::ranges::any_of(rows, [&](const Value& row) { return row["node_id"] == node["node_id"]; });
   };
   const auto is_coordinator = [](const Value& node) { return node["role"] == Value("coordinator"); };
-  // The package replaces all nodes of a machine. One that roams may leave, and one that dials out is hard to repair.
+  // A node that roams may leave, and one that dials out is hard to repair.
   const auto rank_as_canary = [&](const Value& node) {
-    const bool is_beside_coordinator = std::ranges::any_of(nodes, [&](const Value& other) {
-      return is_coordinator(other) && other["hostname"] == node["hostname"];
-    });
-    if (is_beside_coordinator || is_in(hubs, node) || is_off(node) || !is_in(canaries, node)) return 0;
+    const bool has_work = std::ranges::count(canaries, cell_text(node["node_id"])) > 0;
+    if (shares_machine(node, central) || is_off(node) || !has_work) return 0;
     return node["roaming"] == Value(true) ? 1 : node["dial_out"] == Value(true) ? 2 : 3;
   };
   Value first = Value::array();
@@ -59,7 +61,11 @@ Value nodes_to_go_first(const Array& nodes, const std::vector<std::string>& hubs
     for (const Value& node : nodes)
       if (is_coordinator(node) && (node["self"] == Value(true)) == is_self) first.push_back(node["node_id"]);
   for (const Value& node : nodes)
-    if (is_in(hubs, node) && !is_coordinator(node)) first.push_back(node["node_id"]);
+    if (is_in(central, node) && !is_coordinator(node)) first.push_back(node["node_id"]);
+  Array unselected = central;
+  std::erase_if(unselected, [&](const Value& row) { return is_in(nodes, row); });
+  for (const Value& node : nodes)
+    if (!is_in(central, node) && shares_machine(node, unselected)) first.push_back(node["node_id"]);
   return first;
 }
 

@@ -23,9 +23,12 @@ struct UpgradeCall {
   [[nodiscard]] static UpgradeCall of_command(std::string_view command);
 };
 
-/// The nodes that go one at a time: a worker, the coordinators, the hubs. `nodes`: the rows of the selected ones.
-/// `canaries`: those that have work to do.
-[[nodiscard]] Value nodes_to_go_first(const Array& nodes, const std::vector<std::string>& hubs,
+/// Whether `node` is one of `others`, or on a machine with one. An installation restarts all nodes of a machine.
+[[nodiscard]] bool shares_machine(const Value& node, const Array& others);
+
+/// The nodes that go one at a time: a worker, the coordinators, the hubs. `nodes`: the rows of the selected ones. `central`: those of
+/// all coordinators and hubs; a worker stands in for one that is not selected. `canaries`: the nodes that have work to do.
+[[nodiscard]] Value nodes_to_go_first(const Array& nodes, const Array& central,
                                       const std::vector<std::string>& canaries);
 
 }  // namespace p2p

@@ -17,9 +17,17 @@ TEST(UpgradePlan, an_ordinary_worker_goes_first_and_then_the_coordinators_and_th
                     machine_row("laptop").set("roaming", true),
                     machine_row("done"),
                     machine_row("web")};
-  EXPECT_EQ(nodes_to_go_first(nodes, {"dmz", "ctl2"}, {"beside", "dmz", "laptop", "web"}),
+  const Array central{nodes[0], nodes[2], nodes[3]};
+  EXPECT_EQ(nodes_to_go_first(nodes, central, {"beside", "dmz", "laptop", "web"}),
             Value::array({"web", "ctl2", "ctl1", "dmz"}));
-  EXPECT_EQ(nodes_to_go_first(nodes, {"dmz"}, {"beside", "dmz"}), Value::array({"ctl2", "ctl1", "dmz"}));
+  EXPECT_EQ(nodes_to_go_first(nodes, central, {"beside", "dmz"}), Value::array({"ctl2", "ctl1", "dmz"}));
+}
+
+TEST(UpgradePlan, workers_beside_coordinators_that_are_not_selected_go_one_at_a_time) {
+  const Array central{machine_row("ctl1", "coordinator"), machine_row("ctl2", "coordinator")};
+  const Array nodes{machine_row("a").set("hostname", "ctl1"), machine_row("b").set("hostname", "ctl2"),
+                    machine_row("web"), machine_row("db")};
+  EXPECT_EQ(nodes_to_go_first(nodes, central, {"a", "b", "web", "db"}), Value::array({"web", "a", "b"}));
 }
 
 TEST(UpgradePlan, a_call_is_recognised_in_the_command_of_its_job) {
