@@ -34,6 +34,7 @@ class Rollout(UpgradeCase):
         self.assertGreater(len(calls), 20)
 
         self.assertIn("3 of 3 ok", self.upgrade(f"/root/new.deb --node '!web-3' {QUICK}"))
+        self.assertIn("the jobs stored on web-3", self.upgrade("watch"))
         late.boot()
         attach = f"p2p_admin {re.search('jobs attach [a-z0-9-]+', text)[0]} 2>&1"
         wait_for("the job to end", lambda: "the job continues" not in ctl.run(attach, code=None, seconds=120).out, 120)

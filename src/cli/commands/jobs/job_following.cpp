@@ -321,4 +321,16 @@ Result<int> print_job_log(const Invocation& args, CliContext& cli, NodeSession& 
   return cli.terminal.reader_has_gone() || reader.output().finish(job) ? 0 : exit_partial;
 }
 
+void warn_of_incomplete_job_list(CliContext& cli, const Value& document) {
+  std::vector<std::string> silent;
+  for (const Value& node : document["nodes"].as_array())
+    if (node["outcome"] != Value("ok"))
+      silent.push_back(fmt::format("{} ({})", cell_text(node["node_id"]), cell_text(node["outcome"])));
+  if (!silent.empty())
+    cli.terminal.err(
+        fmt::format("the list is incomplete: the jobs stored on {} could not be fetched; check those nodes "
+                    "with p2p_admin nodes\n",
+                    names_text(silent, all_names)));
+}
+
 }  // namespace p2p

@@ -32,4 +32,7 @@ enum class OnInterrupt { cancel_job, leave_job };
 
 [[nodiscard]] std::string job_path(std::string_view job);
 
+/// Names the nodes whose jobs are missing from `document`, a response of GET /jobs.
+void warn_of_incomplete_job_list(CliContext& cli, const Value& document);
+
 }  // namespace p2p

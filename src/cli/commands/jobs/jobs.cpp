@@ -174,15 +174,7 @@ Result<Value> cancel_and_wait(const OpenJob& job) {
 }
 
 void note_missing_jobs(CliContext& cli, const Value& document) {
-  std::vector<std::string> silent;
-  for (const Value& node : document["nodes"].as_array())
-    if (node["outcome"] != Value("ok"))
-      silent.push_back(fmt::format("{} ({})", cell_text(node["node_id"]), cell_text(node["outcome"])));
-  if (!silent.empty())
-    cli.terminal.err(
-        fmt::format("the list is incomplete: the jobs stored on {} could not be fetched; check those nodes "
-                    "with p2p_admin nodes\n",
-                    names_text(silent, all_names)));
+  warn_of_incomplete_job_list(cli, document);
   const std::size_t shown = document["jobs"].size(), total = document["total"].get<std::size_t>();
   if (total > shown)
     cli.terminal.err(fmt::format("not shown: {}; use --limit {}\n", quantity(total - shown, "older job"),

@@ -62,10 +62,11 @@ std::vector<std::string> ids_in(const Array& nodes) {
 }
 
 /// The jobs of `upgrade` and `upgrade rollback`, the newest first.
-Result<Array> upgrade_jobs(P2PClient& client) {
+Result<Array> upgrade_jobs(CliContext& cli, P2PClient& client) {
   client.set_timeout(time_for_request);
   const Result<Value> document = client.get("/jobs?limit=1000");
   if (!document) return fail(document.error());
+  warn_of_incomplete_job_list(cli, *document);
   Array jobs = (*document)["jobs"].as_array();
   std::erase_if(jobs, [](const Value& job) {
     const std::string action = UpgradeCall::of_command(string_or_empty(job["command"])).action;
@@ -108,7 +109,7 @@ class FleetUpgrade {
     if (auto read = read_times(); !read) return fail(read.error());
     if (auto chosen = choose_machines(); !chosen) return fail(chosen.error());
     if (nodes_.empty()) return report_no_match(args_, cli_);
-    const Result<Array> jobs = upgrade_jobs(client_);
+    const Result<Array> jobs = upgrade_jobs(cli_, client_);
     if (!jobs) return fail(jobs.error());
     call_.hashes = hashes_of(*packages);
     std::vector<std::string> unfinished;  // they would install the packages again
@@ -121,7 +122,7 @@ class FleetUpgrade {
         unfinished.push_back(cell_text(job["job_id"]));
     }
     if (call_.hashes.empty())
-      return fail(Errc::not_found, "no upgrade is among the stored jobs",
+      return fail(Errc::not_found, "no upgrade is among the jobs of the reachable nodes",
                   Value{{"hint", "name the new package to undo: p2p_admin upgrade rollback FILE"}});
     if (auto agreed = ask("upgrade rollback"); !agreed) return fail(agreed.error());
     for (const std::string& job : args_.has("dry-run") ? std::vector<std::string>() : unfinished) {
@@ -145,7 +146,7 @@ class FleetUpgrade {
 
  private:
   Result<int> check_something_was_rolled_back() {
-    const Result<Array> jobs = upgrade_jobs(client_);
+    const Result<Array> jobs = upgrade_jobs(cli_, client_);
     if (!jobs) return fail(jobs.error());
     if (jobs->empty()) return 0;
     const Result<Value> job = client_.get(job_path(cell_text(jobs->front()["job_id"])));
@@ -210,24 +211,27 @@ class FleetUpgrade {
     const Result<Value> hubs = client_.get("/cluster/hubs");
     if (!hubs) return fail(hubs.error());
     const std::vector<std::string> hub_ids = ids_in((*hubs)["hubs"].as_array());
-    Array living, off;  // coordinators
+    Array running_coordinators, stopped_coordinators;
     for (const Value& row : *all) {
       const bool is_coordinator = row["role"] == Value("coordinator");
-      if (is_coordinator) (is_off(row) ? off : living).push_back(row);
+      if (is_coordinator && is_off(row)) stopped_coordinators.push_back(row);
+      if (is_coordinator && !is_off(row)) running_coordinators.push_back(row);
       if (is_coordinator || std::ranges::count(hub_ids, cell_text(row["node_id"])) > 0)
         central_.push_back(row);
     }
-    const auto restarts_one = [&](const Value& row) { return shares_machine(row, living); };
-    if (off.empty() || std::ranges::none_of(nodes_, restarts_one)) return {};
+    const auto restarts_coordinator = [&](const Value& row) {
+      return shares_machine(row, running_coordinators);
+    };
+    if (stopped_coordinators.empty() || std::ranges::none_of(nodes_, restarts_coordinator)) return {};
     return fail(
         Errc::conflict,
-        "the coordinator " + cell_text(off.front()["node_id"]) +
+        "the coordinator " + cell_text(stopped_coordinators.front()["node_id"]) +
             " is off, so no other one may restart; nothing was changed",
         Value{{"hint", "start or remove it, or select only nodes on machines without a coordinator"}});
   }
 
   Result<void> refuse_during_rollout() {
-    const Result<Array> jobs = upgrade_jobs(client_);
+    const Result<Array> jobs = upgrade_jobs(cli_, client_);
     if (!jobs) return fail(jobs.error());
     for (const Value& job : *jobs) {
       const std::string id = cell_text(job["job_id"]);
@@ -315,9 +319,9 @@ Result<int> run_upgrade(const Invocation& args, CliContext& cli, NodeSession& se
 }
 
 Result<int> watch_upgrade(const Invocation& args, CliContext& cli, NodeSession& session) {
-  const Result<Array> jobs = upgrade_jobs(session.client());
+  const Result<Array> jobs = upgrade_jobs(cli, session.client());
   if (!jobs) return fail(jobs.error());
-  if (jobs->empty()) return fail(Errc::not_found, "no upgrade is among the stored jobs");
+  if (jobs->empty()) return fail(Errc::not_found, "no upgrade is among the jobs of the reachable nodes");
   const Result<Value> job = session.client().get(job_path(cell_text(jobs->front()["job_id"])));
   if (!job) return fail(job.error());
   cli.terminal.note(awaited_machines_text(*job));
