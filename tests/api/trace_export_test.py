@@ -89,7 +89,7 @@ class Context(TraceCase):
         self.assertEqual((own["traceparent"][-3:], own["tracestate"]), ("-01", ""))
 
         # The calls of a trace that is not sampled are not exported; the others form a tree.
-        spans = {span["spanId"]: span for span in self.wait_spans(collector, "spot/ask", 6)}
+        spans = {span["spanId"]: span for span in self.wait_spans(collector, "spot/ask", 12)}
         self.assertEqual({(span["traceId"], span["parentSpanId"]) for span in spans.values()}, {(TRACE, PARENT)})
         inner = [span for span in self.wait_spans(collector, "snake/inner") if span["traceId"] == TRACE]
         until(lambda: [one for one in collector.spans if one["name"] == "spot/inner" and one["traceId"] == TRACE],
@@ -98,7 +98,7 @@ class Context(TraceCase):
             self.assertEqual(span["resource"]["service.instance.id"], other.id)
             self.assertEqual(span["attributes"]["p2p.from_node"], first.id)
             self.assertEqual(span["traceState"], STATE)
-        self.assertEqual(len([span for span in collector.spans if span["name"] == "spot/ask"]), 6)
+        self.assertEqual(len([span for span in collector.spans if span["name"] == "spot/ask"]), 12)
 
 
 class Export(TraceCase):
