@@ -51,6 +51,7 @@ Result<std::vector<Package>> read_packages(const Invocation& args, std::string_v
 
 std::vector<std::string> hashes_of(const std::vector<Package>& packages) {
   std::vector<std::string> hashes;
+  hashes.reserve(packages.size());
   for (const Package& package : packages) hashes.push_back(package.hash);
   return hashes;
 }
@@ -154,9 +155,12 @@ class FleetUpgrade {
     for (const Value& node : (*job)["nodes"].as_array())
       if (string_or_empty(node["last_line"]).starts_with("runs "))
         return 0;  // see packaging/upgrade/attempt.py
+    const char* const hint =
+        args_.has("FILE") ? "FILE is the new package that you want to undo, not the old one"
+                          : "they may have been rolled back already; p2p_admin nodes shows their versions";
     return fail(Errc::conflict,
                 "nothing was rolled back, because no selected machine has these packages from an upgrade",
-                Value{{"hint", "FILE is the new package that you want to undo, not the old one"}});
+                Value{{"hint", hint}});
   }
 
   Result<void> read_times() {
@@ -283,9 +287,10 @@ class FleetUpgrade {
     if (job) job = await_job(client_, cell_text((*job)["job_id"]), longest_check);
     if (!job) return fail(job.error());
     if ((*job)["status"] != Value("done"))
-      return fail(Errc::conflict,
-                  "no machine was changed, because the check has failed: " + job_summary_text(*job),
-                  Value{{"hint", "fix those machines, or leave them out with --node '!NAME'"}});
+      return fail(
+          Errc::conflict, "no machine was changed, because the check has failed: " + job_summary_text(*job),
+          Value{{"hint",
+                 "check the package files, fix those machines, or leave them out with --node '!NAME'"}});
     for (const Value& node : (*job)["nodes"].as_array())
       if (!string_or_empty(node["last_line"]).empty()) outdated.push_back(cell_text(node["node_id"]));
     return outdated;
@@ -398,9 +403,9 @@ Command upgrade_command() {
           "The machines need the root socket.\n"
           "The rollout continues if you lose this terminal. Ctrl-C stops it; machines that have begun "
           "finish by "
-          "themselves. Exits with status 0 if all selected machines run the new version, and with status "
-          "7 if one "
-          "has failed or is still off."};
+          "themselves. Exits with status 0 if all selected machines run the new version, with status 7 if "
+          "one "
+          "has failed or is still off, and with status 1 if the check has refused the upgrade."};
 }
 
 }  // namespace p2p
