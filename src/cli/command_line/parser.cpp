@@ -79,6 +79,7 @@ void add_arguments(CommandApp& level) {
 class CommandLineParser {
  public:
   CommandLineParser();
+  /// Call it only once.
   ParsedCommandLine parse(std::vector<std::string> words);
 
  private:
@@ -101,7 +102,6 @@ CommandLineParser::CommandLineParser() {
   for (const SharedOption& entry : shared_options()) shared.push_back(&entry.option);
   define_options(*root_, shared);
   app_.add_flag("--version");
-  for (const Command& command : commands()) add(app_, command);
 }
 
 void CommandLineParser::add(CLI::App& parent, const Command& command) {
@@ -259,6 +259,10 @@ std::optional<Error> misplaced_option(const CommandApp& root, const CommandApp& 
 }
 
 ParsedCommandLine CommandLineParser::parse(std::vector<std::string> words) {
+  // Defining all commands would take longer than running most of them. CLI11 also accepts "--command.option".
+  for (const Command& command : commands())
+    if (std::ranges::any_of(words, [&](const std::string& word) { return word.contains(command.name); }))
+      add(app_, command);
   ParsedCommandLine result;
   std::ranges::reverse(words);  // CLI11 expects them reversed
   std::optional<std::string> syntax_error;
