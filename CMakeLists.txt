@@ -72,6 +72,7 @@ foreach(i RANGE ${last})
   endif()
 endforeach()
 add_subdirectory(services/system)
+add_subdirectory(sdk/python/native)
 if(P2P_PORTABLE)   # only the programs; packaging/portable/build takes the other files from the release tree
   return()
 endif()

@@ -6,11 +6,12 @@ import contextlib
 import json
 import os
 
-from harness import CORES, HERE, Node, builds, children, compare, cpu_ns, goal, load, wait_until
+from harness import CORES, HERE, Node, Server, builds, children, compare, cpu_ns, goal, wait_until
 from http_tables import Contenders, row
 
 SERVICES = [HERE / "services/echo", HERE / "services/echo_py"]
 CPP, PYTHON, REMOTE = "C++, passes it on", "Python", "C++ on another node"
+PYTHON_IN_ALL = "Python, node and service"
 
 
 def rows(count):
@@ -53,25 +54,32 @@ def servers_of(contenders, pairs, calls_of):
     return [server for same in zip(*each) for server in same]
 
 
-def python_time(pair, server):
-    before = sum(map(cpu_ns, pair.hosts))
-    requests = load(server.port, 64, 1, 1, server.request)["requests"]
-    return (sum(map(cpu_ns, pair.hosts)) - before) / requests / 1000
+class NodeAndServices(Server):
+    """Also counts the CPU time of the node's service processes."""
+
+    def __init__(self, server, hosts):
+        super().__init__(server.name.replace(PYTHON, PYTHON_IN_ALL), server.port, server.pid, server.request)
+        self.hosts = hosts
+
+    def cpu_ns(self):
+        return sum(map(cpu_ns, [self.pid, *self.hosts]))
 
 
 def usual_document(contenders, pairs, full):
     document = rows(120)
     servers = servers_of(contenders, pairs, lambda pair: pair.calls(document) | {
         "C++, reads it into structs": call("echo/rows", document), "Python, audited": call("echo_py/audited", document)})
+    servers += [NodeAndServices(contenders.node(pair.node, call("echo_py/echo", document), PYTHON), pair.hosts) for pair in pairs]
     raw, _ = contenders.raw_epoll(servers[0])
     echo = call("echo/echo", document, method="echo")
     others = [contenders.node_http(echo), contenders.fastapi(echo)]
     title = f"HTTP RPC, a document of {len(echo[1]) / 1000:.1f} KB there and back, 64 connections"
     table = compare(title, [raw, *servers, *others], 64, 1, *((7, 3) if full else (3, 1)))
-    table["python_us"] = python_time(pairs[0], next(server for server in servers if server.name == PYTHON))
-    print(f"  the process of the service in Python takes {table['python_us']:.0f} us more")
+    cpu_us = lambda name: row(table, name)["cpu_ratio"] * row(table, raw.name)["cpu_us"]
     table["goals"] = [goal(f"{name}: CPU of raw epoll", row(table, name)["cpu_ratio"], most, "x")
                       for name, most in ((CPP, 4), (PYTHON, 3))]
+    table["goals"] += [goal(f"{PYTHON_IN_ALL}: CPU of {others[0].name}", cpu_us(PYTHON_IN_ALL) / cpu_us(others[0].name), 1, "x"),
+                       goal("CPU of an audit record, Python", cpu_us("Python, audited") - cpu_us(PYTHON), 15, " us")]
     return table
 
 

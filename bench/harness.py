@@ -171,10 +171,13 @@ class Server:
     def __init__(self, name, port, pid, request):
         self.name, self.port, self.pid, self.request = name, port, pid, request
 
+    def cpu_ns(self):
+        return cpu_ns(self.pid)
+
     def measure(self, connections, pipeline, seconds):
-        before = cpu_ns(self.pid)
+        before = self.cpu_ns()
         figures = load(self.port, connections, pipeline, seconds, self.request)
-        figures["cpu_us"] = (cpu_ns(self.pid) - before) / figures["requests"] / 1000
+        figures["cpu_us"] = (self.cpu_ns() - before) / figures["requests"] / 1000
         figures["per_s"] = figures["requests"] / figures["seconds"]
         return figures
 

@@ -58,4 +58,5 @@ def host_tables(place, full):
           f"to asyncio {ratio('Python service', 'asyncio frames'):.2f}x")
     goals = [goal(f"{name}, p50", rows[name]["p50_us"], most, " us")
              for name, most in (("isolated C++ service", 25), ("Python service", 150))]
+    goals.append(goal("Python service beside asyncio frames, p50", ratio("Python service", "asyncio frames"), 1.5, "x"))
     return [{"case": "service hosts", "rows": rows, "goals": goals}]

@@ -34,6 +34,7 @@ install(CODE "set(CMAKE_INSTALL_DO_STRIP ON)")
 install(CODE "set(CMAKE_INSTALL_DO_STRIP ON)" COMPONENT p2p-admin-dev)
 install(TARGETS p2p_admin p2p_as_root DESTINATION bin)
 install(TARGETS p2p_service_host p2psdk DESTINATION ${private})
+install(TARGETS p2p_codec DESTINATION ${private}/python)
 install(DIRECTORY ${sdk}/python/service_framework DESTINATION ${private}/python PATTERN __pycache__ EXCLUDE)
 install(DIRECTORY ${sdk}/ansible/plugins/plugin_utils/p2p_client DESTINATION lib/python3/dist-packages PATTERN __pycache__ EXCLUDE)
 install(DIRECTORY ${sdk}/ansible/ DESTINATION share/ansible/collections/ansible_collections/p2p_admin/cluster

@@ -11,7 +11,7 @@ from __future__ import annotations
 import asyncio
 from typing import Any, Callable
 
-from .sendable import to_send
+from .codec import to_send
 
 
 class CachedResults:

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 import asyncio
 import collections
-import json
 import re
 import socket
-from typing import Any, Callable, cast
+from typing import Any, Callable
 
+from .codec import decode, encode_message
 from .room import Room
 from .rpc_error import Errc, RpcError
 
@@ -24,7 +24,6 @@ MOST_UNREAD = 4 * LIMIT  # above it large results are refused: of methods that h
 HEAD = 4
 BEGIN = 128  # bytes of a message; they tell which call it belongs to
 BEGIN_OF_MESSAGE = re.compile(rb'{"jsonrpc": ?"2.0", ?"id": ?(\d+), ?"(method|result)"')  # as the node writes it
-HALVES = re.compile("[\ud800-\udfff]")  # of characters: Python has them for bytes that are not UTF-8
 
 
 class Connection(asyncio.BufferedProtocol):
@@ -36,6 +35,7 @@ class Connection(asyncio.BufferedProtocol):
         self._buffer = bytearray(BUFFER)
         self._filled = 0
         self._to_skip = 0  # bytes of a message for which there is no memory
+        self._is_receiving = False  # then _frames are written at the end of buffer_updated
         self._frames: list[bytes] = []  # to be sent
         self._waiting = 0  # bytes in _frames
         self._unread: collections.deque[bytes | memoryview] = collections.deque()  # waits until the node reads
@@ -72,17 +72,13 @@ class Connection(asyncio.BufferedProtocol):
         if self.writable:
             self.drained()
 
-    def send(self, text: str) -> None:
-        """Raises RpcError when `text` is too large for a frame."""
-        try:
-            frame = text.encode()
-        except UnicodeEncodeError:  # a file name in a log line or an error
-            frame = HALVES.sub("\ufffd", text).encode()  # as the node writes what is not UTF-8
+    def send(self, frame: bytes) -> None:
+        """Raises RpcError when the frame is too large."""
         if len(frame) > LIMIT:
             raise RpcError(Errc.too_large, f"cannot send {len(frame):,} bytes; the limit is {LIMIT:,}")
         if len(frame) > BUFFER and self._unread_size > MOST_UNREAD:
             raise MemoryError("the node has not read the previous messages")
-        if not self._frames:
+        if not self._frames and not self._is_receiving:
             self._loop.call_soon(self._flush)
         self._frames += (len(frame).to_bytes(HEAD, "big"), frame)
         self._waiting += HEAD + len(frame)
@@ -147,16 +143,21 @@ class Connection(asyncio.BufferedProtocol):
         self._filled += nbytes
         begin = min(self._to_skip, self._filled)
         self._to_skip -= begin
-        while (end := self._end_of_frame(begin)) <= self._filled:
-            message = self._read(begin + HEAD, end)
-            begin = end
-            self._receive(message)
+        self._is_receiving = True
+        try:
+            while (end := self._end_of_frame(begin)) <= self._filled:
+                message = self._read(begin + HEAD, end)
+                begin = end
+                self._receive(message)
+        finally:
+            self._is_receiving = False
+            self._flush()
         self._keep(begin, end - begin)
 
     def _read(self, begin: int, end: int) -> dict[str, Any]:
         try:
-            text = str(memoryview(self._buffer)[begin:end], "utf-8")
-            return cast("dict[str, Any]", json.loads(text))
+            message: dict[str, Any] = decode(memoryview(self._buffer)[begin:end])
+            return message
         except MemoryError:
             return self._without_memory(begin)
 
@@ -171,7 +172,7 @@ class Connection(asyncio.BufferedProtocol):
         if found[2] == b"result":
             error["data"]["sent"] = True
             return answer
-        self.send(json.dumps(answer))
+        self.send(encode_message(answer))
         return {"method": "$/lost"}
 
     def _end_of_frame(self, begin: int) -> int:

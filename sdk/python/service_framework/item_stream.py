@@ -7,8 +7,8 @@ import collections
 import time
 from typing import Any, AsyncGenerator, Generator
 
+from .codec import to_send
 from .node import ITEMS, Node
-from .sendable import to_send
 from .threads import Threads
 
 TURN = 0.005  # seconds after which a generator leaves its thread to others, as soon as it yields

@@ -7,13 +7,13 @@ import time
 from typing import Any, Callable
 
 from .base_service import BaseService
+from .codec import to_send
 from .declaration import MARK
 from .facts import facts_of, info_of
 from .hints import signature
 from .method import Method, bound
 from .node import Node, Params
 from .runtime import Runtime
-from .sendable import to_send
 from .serving import Serving
 from .status import ServiceStatus
 

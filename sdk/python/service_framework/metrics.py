@@ -9,7 +9,7 @@ import asyncio
 import threading
 from typing import Any, Callable
 
-from .sendable import to_send
+from .codec import to_send
 
 INTERVAL = 1.0
 

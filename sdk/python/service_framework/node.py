@@ -8,15 +8,14 @@ from __future__ import annotations
 
 import asyncio
 import itertools
-import json
 from typing import Any, AsyncIterator, Callable
 
+from .codec import encode, encode_message
 from .connection import Connection
 from .misfit import Misfit
 from .rpc_error import Errc, RpcError
 from .sendable import sendable
 
-_encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
 Params = dict[str, Any]
 ITEMS = 64  # of a stream that may be sent before the reader grants more
 MORE = ITEMS // 2  # after so many items read, the reader grants as many more
@@ -36,7 +35,7 @@ class Node:
 
     def notify(self, method: str, params: Params | None = None) -> None:
         message = {"jsonrpc": "2.0", "method": method}
-        self.connection.send(_encode({**message, "params": params} if params else message))
+        self.connection.send(encode_message({**message, "params": params} if params else message))
 
     async def request(self, method: str, params: Params) -> Any:
         id, response = self._send_request(method, params)
@@ -67,7 +66,7 @@ class Node:
         if asyncio.get_running_loop() is not self._loop:  # asyncio.run() in a thread: it would never be woken
             raise RuntimeError("a thread cannot call other services: make the call from an async method")
         id = next(self._ids)
-        self.connection.send(_encode({"jsonrpc": "2.0", "id": id, "method": method, "params": params}))
+        self.connection.send(encode_message({"jsonrpc": "2.0", "id": id, "method": method, "params": params}))
         response = self._responses[id] = asyncio.get_running_loop().create_future()
         return id, response
 
@@ -80,9 +79,10 @@ class Node:
             response.exception()  # marks it as retrieved, so that asyncio does not log it
 
     def respond(self, id: int, result: Any) -> None:
-        """Sends a result, which must be `sendable`. Raises RpcError when it is too large."""
+        """Raises Unsendable, or RpcError when the result is too large."""
+        frame = b'{"jsonrpc":"2.0","id":%d,"result":%b}' % (id, encode(result, "result"))
         try:
-            self.connection.send(f'{{"jsonrpc":"2.0","id":{id},"result":{_encode(result)}}}')
+            self.connection.send(frame)
         except RpcError as error:  # its caller must not take it for the parameters
             raise RpcError(error.code, f"the result is too large: {error.message}") from None
 
@@ -94,7 +94,7 @@ class Node:
             self._send_error(id, {**document, "message": error.message[:1000]})
 
     def _send_error(self, id: int, error: dict[str, Any]) -> None:
-        self.connection.send(_encode({"jsonrpc": "2.0", "id": id, "error": error}))
+        self.connection.send(encode_message({"jsonrpc": "2.0", "id": id, "error": error}))
 
     def _receive(self, message: dict[str, Any]) -> None:
         method, id = message.get("method"), message.get("id")

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
+from .codec import to_send
 from .node import Node, Params
-from .sendable import to_send
 
 
 class Progress:

@@ -26,11 +26,11 @@ from __future__ import annotations
 from typing import Any, AsyncIterator, NamedTuple, NoReturn, TypeVar
 
 from .call_context import current
+from .codec import to_send
 from .mapping import ItemAnswer, Mapping
 from .node import Node, Params
 from .outgoing_call import OutgoingCall
 from .rpc_error import RpcError
-from .sendable import to_send
 
 N = TypeVar("N", bound="_Names")
 

@@ -55,7 +55,7 @@ class Unsendable(TypeError):
     """A value of the service that cannot be sent: an error in the service, while a Misfit is one of its caller."""
 
 
-def to_send(value: Any, what: str = "") -> Any:
+def checked(value: Any, what: str = "") -> Any:
     """Like `sendable`, but raises Unsendable, whose message calls the value `what`."""
     try:
         return sendable(value)

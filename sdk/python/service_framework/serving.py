@@ -15,6 +15,7 @@ import traceback
 from typing import Any
 
 from .call_context import Context, current
+from .eager_task import start_eagerly
 from .facts import Facts
 from .failure import rpc_error
 from .item_stream import ItemStream
@@ -22,7 +23,6 @@ from .method import Method
 from .nearest import did_you_mean
 from .node import Node, Params
 from .rpc_error import Errc, RpcError
-from .sendable import to_send
 from .threads import Threads
 
 LARGE = 64 * 1024  # bytes of a result, without what it refers to
@@ -73,10 +73,12 @@ class Serving:
             self._node.respond_error(id, rpc_error(error))
             return
         self._running[id] = call
+        if call.work.done():
+            self._end(id, call.work)
+            return
         call.work.add_done_callback(functools.partial(self._end, id))
-        if "deadline_ms" in params:
-            seconds = params["deadline_ms"] / 1000
-            call.timer = self._loop.call_later(seconds, call.stop, Errc.timeout, "the deadline has passed")
+        if call.context.deadline is not None:
+            call.timer = self._loop.call_at(call.context.deadline, call.stop, Errc.timeout, "the deadline has passed")
 
     def _method(self, name: str) -> Method:
         if name not in self._methods:
@@ -91,7 +93,7 @@ class Serving:
                 return self._loop.create_task(call.items.send(items))
             return self._loop.create_task(call.items.send_from_thread(items, self._threads))
         if method.is_async:
-            return self._loop.create_task(self._run(id, call, method, arguments))
+            return start_eagerly(self._loop, self._run(id, call, method, arguments))
         return self._threads.run(self._run_in_thread, id, call, method, arguments)
 
     def _run_in_thread(self, id: int, call: Call, method: Method, arguments: dict[str, Any]) -> Any:
@@ -116,7 +118,7 @@ class Serving:
         if call.responded:  # by finish()
             return
         try:
-            self._node.respond(id, to_send(result, "result"))
+            self._node.respond(id, result)
             call.responded = True
             return
         except MemoryError:

@@ -18,6 +18,7 @@ from typing import Any
 
 from . import layers
 from .base_service import BaseService
+from .codec import to_send
 from .declaration import BadDeclaration
 from .facts import Facts, info_of, name_of
 from .hints import signature
@@ -25,7 +26,6 @@ from .legacy import is_legacy, set_legacy
 from .method import Method
 from .nearest import did_you_mean
 from .proxy import SimpleLocalProxy
-from .sendable import to_send
 
 
 IMPORTS_FRAMEWORK = re.compile(rb"^\s*(from\s+service_framework\b|import\s([\w., ]*[, ])?service_framework\b)", re.M)

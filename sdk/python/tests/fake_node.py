@@ -56,7 +56,7 @@ class FakeNode:
         return subprocess.Popen(
             [sys.executable, "-s", "-m", "service_framework", *arguments],
             cwd=self.service,
-            env={"PATH": os.environ["PATH"], "PYTHONPATH": str(SDK), "P2P_TOKEN": TOKEN, "LANG": "C.UTF-8"},
+            env={"PATH": os.environ["PATH"], "PYTHONPATH": os.environ.get("PYTHONPATH", str(SDK)), "P2P_TOKEN": TOKEN, "LANG": "C.UTF-8"},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,

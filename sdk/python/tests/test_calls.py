@@ -157,7 +157,7 @@ class Cancelling(HostCase):
 
     def begin(self, method, **params):
         id = self.node.ask("invoke", method=method, args={}, **params)
-        self.assertEqual(self.node.expect("$/progress")["params"]["id"], id)
+        self.node.wait_for(lambda message: message.get("method") == "$/progress" and message["params"]["id"] == id)
         return id
 
     def test_a_cancelled_call_gets_a_response(self):
@@ -165,7 +165,7 @@ class Cancelling(HostCase):
         self.node.tell("$/cancel", id=id, reason="caller")
         self.node.fails(id, Errc.cancelled)
 
-    def test_a_call_cancelled_before_its_first_step_gets_a_response(self):
+    def test_a_call_cancelled_together_with_its_request_gets_a_response(self):
         frames = [
             {"id": 900, "method": "invoke", "params": {"method": "wait", "args": {}}},
             {"method": "$/cancel", "params": {"id": 900}},

@@ -7,6 +7,7 @@ import unittest.mock
 
 import fake_node  # noqa: F401
 from service_framework import Errc, RpcError
+from service_framework.codec import encode_message
 from service_framework.connection import BUFFER, LIMIT, MOST_UNREAD, Connection
 
 
@@ -58,8 +59,8 @@ class Frames(unittest.IsolatedAsyncioTestCase):
     async def test_data_sent_within_one_turn_leaves_together(self):
         transport = Written()
         self.connection.connection_made(transport)
-        self.connection.send('{"n":1}')
-        self.connection.send('{"n":2}')
+        self.connection.send(b'{"n":1}')
+        self.connection.send(b'{"n":2}')
         self.assertEqual(transport.pieces, [])
         await asyncio.sleep(0)
         self.assertEqual(transport.pieces, [b'\0\0\0\x07{"n":1}\0\0\0\x07{"n":2}'])
@@ -67,9 +68,9 @@ class Frames(unittest.IsolatedAsyncioTestCase):
     async def test_a_file_name_that_is_not_utf_8_is_marked_in_logs_and_errors(self):
         transport = Written()
         self.connection.connection_made(transport)
-        self.connection.send(os.fsdecode(b'"caf\xe9"'))
+        self.connection.send(encode_message({"file": os.fsdecode(b"caf\xe9")}))
         await asyncio.sleep(0)
-        self.assertEqual(transport.pieces[0][4:].decode(), '"caf\ufffd"')
+        self.assertEqual(transport.pieces[0][4:].decode(), '{"file":"caf\ufffd"}')
 
     async def test_large_frames_arrive_whole_and_are_refused_while_too_many_are_unread(self):
         ours, theirs = socket.socketpair()
@@ -78,10 +79,10 @@ class Frames(unittest.IsolatedAsyncioTestCase):
         loop = asyncio.get_running_loop()
         await loop.create_unix_connection(lambda: self.connection, sock=ours)
         messages = ["small"]
-        self.connection.send('"small"')
+        self.connection.send(b'"small"')
         with self.assertRaises(MemoryError):
             for letter in "abcdefghij":
-                self.connection.send(json.dumps(letter * (MOST_UNREAD // 6)))
+                self.connection.send(json.dumps(letter * (MOST_UNREAD // 6)).encode())
                 messages.append(letter * (MOST_UNREAD // 6))
         self.assertFalse(self.connection.writable)
         self.connection.drained = self.connection.close
@@ -92,7 +93,7 @@ class Frames(unittest.IsolatedAsyncioTestCase):
 
     def test_a_message_over_the_limit_is_refused(self):
         with self.assertRaises(RpcError) as caught:
-            self.connection.send("x" * (LIMIT + 1))
+            self.connection.send(b"x" * (LIMIT + 1))
         self.assertEqual(caught.exception.code, Errc.too_large)
 
 
