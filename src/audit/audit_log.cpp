@@ -118,7 +118,12 @@ std::uint64_t AuditLog::last_urgent() const {
 void AuditLog::append(AuditRecord record, Durability durability, OnDone on_done) {
   Item item = make_item(record, durability, std::move(on_done));
   const std::unique_lock held(mutex_);
-  if (enqueue(item)) return wake_.notify_one();
+  if (enqueue(item)) {
+    // While other calls are starting, the writer wakes after start_delay anyway, and writes their records together.
+    if (durability == Durability::soon && !starts_.empty()) return;
+    is_queue_due_ = true;
+    return wake_.notify_one();
+  }
   failed_.fetch_add(1, std::memory_order_relaxed);
   if (item.on_done) executor_.post([done = std::move(item.on_done)]() mutable { done(false); });
 }
@@ -195,6 +200,7 @@ void AuditLog::run() {
     auto folded = last ? denials_.flush() : denials_.due(clock_.now());
     std::vector<Item> batch = std::exchange(queue_, {});
     queued_bytes_ = 0;
+    is_queue_due_ = false;
     const std::vector<Start> starts = take_starts(last);
     if (watches_starts_ && batch.empty() && starts.empty() && folded.empty() && !looks && !last) continue;
     held.unlock();
@@ -221,7 +227,7 @@ void AuditLog::wait(std::unique_lock<std::mutex>& held) {
   };
   watches_starts_ = std::exchange(has_new_start_, false) || !starts_.empty();
   if (watches_starts_) {
-    wake_.wait_for(held, start_delay, [this] { return stopping_ || reopening_ || !queue_.empty(); });
+    wake_.wait_for(held, start_delay, [this] { return stopping_ || reopening_ || is_queue_due_; });
   } else if (!unsynced_.empty()) {
     // The rest of the interval by our own clock; the actual wait is never longer than the whole interval.
     const auto left = settings_.sync_interval - (clock_.now() - unsynced_since_);

@@ -36,7 +36,7 @@
 namespace p2p {
 
 enum class Durability {
-  soon,  ///< written at once, fsync within `AuditSettings::sync_interval`
+  soon,  ///< written within a millisecond, fsync within `AuditSettings::sync_interval`
   now,   ///< fsync as soon as possible, before the response to an admin
 };
 
@@ -157,6 +157,7 @@ class AuditLog {
   std::vector<Item> queue_;
   std::map<std::uint64_t, Start> starts_;  // by their call
   bool has_new_start_ = false;
+  bool is_queue_due_ = false;    // a record in queue_ must not wait for start_delay
   bool watches_starts_ = false;  // the writer looks at them soon, and need not be woken
   AuditLink head_;
   std::uint64_t routine_records_ = 0;  // at the end of the log
