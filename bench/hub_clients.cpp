@@ -151,7 +151,7 @@ void run_light_nodes(const std::string& state_dir, const std::string& hub, int c
   nodes.emplace_back(cluster, "light-0000", tags, [&](const Value& message) {
     for (const Value& row : message["rows"].as_array()) {
       if (tags.contains("ver") || row["tags"]["role"] != Value("coordinator")) continue;
-      tags.merge(checked(read_member_row(row)).tags);
+      tags.merge(gossip::Tags(checked(read_member_row(row)).tags.all()));
       nodes.front().use_tags(tags);
       add_next(add_next);
     }

@@ -48,7 +48,7 @@ std::optional<ClusterMember> Coordinators::locate(const std::string& id) const {
   ClusterMember member;
   member.id = id;
   member.endpoint = *endpoint;
-  member.tags["role"] = "coordinator";
+  member.tags.set("role", "coordinator");
   return member;
 }
 

@@ -60,7 +60,7 @@ void add_known_facts(ClusterMember& member, const Machine& machine) {
   member.is_dropped = machine.is_dropped() && !has_returned(machine, member);
   // Gossip may have only the beginning of the list.
   if (const auto services = machine.tags.find("svc"); !member.is_living() && services != machine.tags.end())
-    member.tags["svc"] = services->second;
+    member.tags.set("svc", services->second);
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ ClusterMember node_with(const Secret& secret, const Secret* previous = nullptr) 
   KeyRing keys = std::move(*KeyRing::from_secret(secret));
   if (previous != nullptr) EXPECT_TRUE(keys.add_previous_secret(*previous));
   ClusterMember member;
-  member.tags[std::string(token_keys_tag)] = token_key_marks(keys, cluster_key);
+  member.tags.set(token_keys_tag, token_key_marks(keys, cluster_key));
   return member;
 }
 

@@ -16,7 +16,7 @@ class CatalogueFetcherTest : public testing::Test {
   void see(const std::string& id, const std::string& hash) {
     std::vector<ClusterMember> members(1);
     members[0].id = id;
-    members[0].tags["cat_index"] = hash;
+    members[0].tags.set("cat_index", hash);
     fetcher_.cluster_changed(std::make_shared<const ClusterView>(std::move(members)));
   }
   void respond(Result<std::string> text) {

@@ -60,8 +60,8 @@ class CatalogueTrackerTest : public testing::Test {
       ClusterMember& member = members.emplace_back();
       member.id = other.id;
       member.status = other.status;
-      member.tags["inst"] = other.instance;
-      if (!other.hash.empty()) member.tags[other.tag] = other.hash;
+      member.tags.set("inst", other.instance);
+      if (!other.hash.empty()) member.tags.set(other.tag, other.hash);
     }
     catalog_.cluster_changed(std::make_shared<const ClusterView>(std::move(members)), now_);
   }
@@ -396,7 +396,7 @@ double cost_of_a_request(int count) {
   std::vector<ClusterMember> members(static_cast<std::size_t>(count));
   for (int i = 0; i < count; ++i) {
     members[static_cast<std::size_t>(i)].id = fmt::format("{}", i);
-    members[static_cast<std::size_t>(i)].tags["cat_index"] = fmt::format("{:016x}", i);
+    members[static_cast<std::size_t>(i)].tags.set("cat_index", fmt::format("{:016x}", i));
   }
   catalog.cluster_changed(std::make_shared<const ClusterView>(std::move(members)), now);
   constexpr int rounds = 5;
@@ -429,7 +429,7 @@ TEST(CatalogueSpread, requests_in_a_large_cluster_are_spread_over_a_second) {
   const Instant now{1h};
   std::vector<ClusterMember> members(1000);
   for (std::size_t i = 0; i < members.size(); ++i) members[i].id = std::to_string(i);
-  members[5].tags["cat_index"] = "9f2c41d07be3a816";
+  members[5].tags.set("cat_index", "9f2c41d07be3a816");
   const auto view = std::make_shared<const ClusterView>(std::move(members));
   std::vector<Instant> times;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {

@@ -59,13 +59,15 @@ bool ClusterMember::knows_hubs() const {
 }
 
 gossip::Tags ClusterMember::operator_tags() const {
-  gossip::Tags user_tags = tags;
-  std::erase_if(user_tags, [](const auto& tag) { return is_reserved_tag(tag.first); });
+  gossip::Tags user_tags;
+  for (const auto& tag : tags)
+    if (!is_reserved_tag(tag.first)) user_tags.insert(tag);
   return user_tags;
 }
 
 ClusterView::ClusterView(std::vector<ClusterMember> members) : members_(std::move(members)) {
-  std::ranges::sort(members_, {}, &ClusterMember::id);
+  if (!std::ranges::is_sorted(members_, {}, &ClusterMember::id))
+    std::ranges::sort(members_, {}, &ClusterMember::id);
 }
 
 ClusterView ClusterView::with_members(std::vector<ClusterMember> members) const {

@@ -13,6 +13,7 @@
 
 #include "base/clock.hpp"
 #include "base/endpoint.hpp"
+#include "cluster/member_tags.hpp"
 #include "gossip/tags.hpp"
 #include "model/labels.hpp"
 
@@ -28,7 +29,7 @@ inline constexpr std::string_view dial_out_tag = "@dial_out", roaming_tag = "@ro
 struct ClusterMember {
   std::string id;
   Endpoint endpoint;
-  gossip::Tags tags;  ///< set by the node (is_reserved_tag) and by the operator
+  MemberTags tags;  ///< set by the node (is_reserved_tag) and by the operator
   MemberStatus status = MemberStatus::alive;
   std::uint32_t incarnation = 0;
   Instant status_since;  ///< when `status` changed

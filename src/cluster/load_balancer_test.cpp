@@ -22,7 +22,7 @@ class LoadBalancerTest : public testing::Test {
     member.endpoint = *Endpoint::parse("127.0.0.1", 8001);
     member.status = status;
     member.tags = std::move(tags);
-    if (member.tags.find("role") == member.tags.end()) member.tags["role"] = "worker";
+    if (member.tags.find("role") == member.tags.end()) member.tags.set("role", "worker");
     members_.push_back(std::move(member));
     return members_.back();
   }
@@ -240,7 +240,7 @@ TEST_F(LoadBalancerTest, a_suspected_node_is_used_only_if_there_is_no_other) {
   see();
   EXPECT_EQ(chosen(), Names{"web-1"});
   EXPECT_EQ(choose("", "web-1"), "shy");
-  members_[1].tags["drain"] = "1";
+  members_[1].tags.set("drain", "1");
   see();
   EXPECT_EQ(choose(), "shy");
   EXPECT_EQ(balancer_.explain(Target{}, path_, false).chosen, "shy");
@@ -273,7 +273,7 @@ TEST_F(LoadBalancerTest, the_error_says_why_no_node_is_available) {
   see();
   EXPECT_EQ(choose(), "method_not_found");
   without_ = "";
-  members_[0].tags["drain"] = "1";
+  members_[0].tags.set("drain", "1");
   see();
   EXPECT_EQ(choose(), "draining");
   members_[0].tags = {{"role", "worker"}, {"deg", "loop"}};

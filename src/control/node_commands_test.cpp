@@ -39,7 +39,7 @@ class NodeCommandsTest : public testing::Test {
     std::vector<ClusterMember> members;
     for (const std::string& id : ids) {
       members.emplace_back().id = id;
-      if (id == draining) members.back().tags["drain"] = "1";
+      if (id == draining) members.back().tags.set("drain", "1");
     }
     view_ = next_view_ = std::make_shared<const ClusterView>(std::move(members));
     commands_.cluster_changed(view_);

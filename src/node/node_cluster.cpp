@@ -170,9 +170,9 @@ Result<void> NodeCluster::make_tunnels(const Config& config) {
   self.tags = {{"inst", base_tags_["inst"]}};
   if (config.dials_out()) {
     self.tags = announced_tags_;
-    self.tags[std::string(dial_out_tag)] = "1";
-    if (config.dial_out.is_roaming) self.tags[std::string(roaming_tag)] = "1";
-    if (!config.dial_out.site.empty()) self.tags[std::string(site_tag)] = config.dial_out.site;
+    self.tags.set(dial_out_tag, "1");
+    if (config.dial_out.is_roaming) self.tags.set(roaming_tag, "1");
+    if (!config.dial_out.site.empty()) self.tags.set(site_tag, config.dial_out.site);
   }
   const auto changed = [this](const ClusterViewPtr& relayed, const std::vector<gossip::MemberEvent>& events) {
     on_members_changed(driver_ ? view() : relayed, events);

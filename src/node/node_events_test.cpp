@@ -17,8 +17,8 @@ class NodeEventsTest : public testing::Test {
     ClusterMember result;
     result.id = id;
     result.status = status;
+    tags.try_emplace("inst", "1-aaaa");
     result.tags = std::move(tags);
-    result.tags.try_emplace("inst", "1-aaaa");
     result.is_self = id == "self";
     return result;
   }

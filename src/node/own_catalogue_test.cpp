@@ -202,7 +202,7 @@ TEST_F(OwnCatalogueTest, reaches_another_node_soon_after_a_change) {
     on_change_ = [&other, count = members](const std::string& hash) {
       std::vector<ClusterMember> view(count);
       for (std::size_t i = 0; i < count; ++i) view[i].id = "node-" + std::to_string(i);
-      view[0].tags["cat_index"] = hash;
+      view[0].tags.set("cat_index", hash);
       other.cluster_changed(std::make_shared<const ClusterView>(std::move(view)));
     };
     const auto known = [&] { return other.view()->services().contains("news"); };

@@ -12,7 +12,7 @@ ClusterMember member(std::string id, MemberStatus status = MemberStatus::alive) 
   one.id = std::move(id);
   one.endpoint = *Endpoint::parse("10.0.0.6", 8001);
   one.status = status;
-  one.tags["inst"] = "x";
+  one.tags.set("inst", "x");
   one.is_self = one.id == "self";
   return one;
 }

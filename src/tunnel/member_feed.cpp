@@ -67,7 +67,7 @@ Result<ClusterMember> read_member_row(const Value& row) {
   if (!tags) return fail(std::move(tags.error()));
   member.tags = *std::move(tags);
   if (!member.is_node()) return invalid_row("tags");
-  if (member.dials_out()) member.tags["role"] = "worker";
+  if (member.dials_out()) member.tags.set("role", "worker");
   return member;
 }
 

@@ -88,7 +88,7 @@ TEST_F(RelayedMembersTest, without_hubs_the_own_site_stays_callable_and_gets_a_m
 
 TEST_F(RelayedMembersTest, a_hub_cannot_announce_a_coordinator_that_dials_out_or_replace_a_live_member) {
   ClusterMember forged = dialling("ctl"), direct;
-  forged.tags["role"] = "coordinator";
+  forged.tags.set("role", "coordinator");
   announce("a", {forged});
   EXPECT_EQ(after({}, "ctl"), "alive a");
   const ClusterView relayed({members.members().at("ctl")});

@@ -103,7 +103,7 @@ bool TunnelLoop::is_connected(const std::string& hub) const {
 }
 
 void TunnelLoop::set_row(const gossip::Tags& tags, const Endpoint& address) {
-  if (tags == parts_.self.tags && address == parts_.self.endpoint) return;
+  if (tags == parts_.self.tags.all() && address == parts_.self.endpoint) return;
   parts_.self.tags = tags;
   parts_.self.endpoint = address;
   for (Uplink& uplink : uplinks_) uplink.send_row();

@@ -32,7 +32,7 @@ Tunnels::Tunnels(Executor& main, Log& log, Random& random, ClusterMember self, P
       self_(std::move(self)),
       proxy_(std::move(proxy)),
       outputs_{main, std::move(listener)},
-      row_{self_.tags, self_.endpoint} {
+      row_{self_.tags.all(), self_.endpoint} {
   if (!self_.dials_out()) return;
   auto alone = std::make_shared<ClusterView>(std::vector{self_});
   alone->is_joining = true;

@@ -79,7 +79,7 @@ struct Teller final : GossipListener {
       members.push_back({one.id, Value{{"at", one.endpoint.text()},
                                        {"status", std::string(status_name(one.status))},
                                        {"incarnation", std::int64_t{one.incarnation}},
-                                       {"tags", as_object(one.tags)}}});
+                                       {"tags", as_object(one.tags.all())}}});
     Array happened;
     for (const gossip::MemberEvent& one : events)
       happened.push_back(Value{{"kind", std::string(kind_name(one.kind))},

@@ -439,12 +439,17 @@ void GossipLoop::publish_soon() {
 }
 
 std::vector<ClusterMember> GossipLoop::view_members() {
+  std::vector<gossip::Member> all = core_.members(now());
+  // Here, because these are cheaper to move than the members of a view.
+  std::ranges::sort(all, {},
+                    [](const gossip::Member& known) -> std::string_view { return known.info->name; });
   std::vector<ClusterMember> members;
-  for (const gossip::Member& known : core_.members(now())) {
+  members.reserve(all.size());
+  for (const gossip::Member& known : all) {
     ClusterMember& member = members.emplace_back();
     member.id = known.info->name;
     member.endpoint = known.info->endpoint;
-    member.tags = *known.tags;
+    member.tags = MemberTags(known.tags);
     member.status = view_status_of(known);
     member.incarnation = known.incarnation;
     member.status_since = instant(known.changed);
