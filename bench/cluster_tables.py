@@ -41,6 +41,10 @@ class Ours:
     def joining(self, port):
         return Node("worker", folders=self.folders, port=port, verbose=False, args=["--coord", f"127.0.0.1:{self.ports[0]}"])
 
+    def add(self):
+        self.ports += free_ports(1)
+        self.members.append(self.joining(self.ports[-1]))
+
     def sees(self, member):
         return member.request("GET", "/health").json["active_nodes"]
 
@@ -62,10 +66,14 @@ class Agents:
     def __init__(self, place, count):
         self.place = place / f"agents{count}"
         self.place.mkdir()
-        key = os.urandom(32)
+        self.key = key = os.urandom(32)
         self.members = [Agent(self.place, "a0", key)]
         self.members += [Agent(self.place, f"a{i}", key, [self.members[0].at], wait=False) for i in range(1, count)]
         self.ports = [member.port for member in self.members]
+
+    def add(self):
+        self.members.append(Agent(self.place, f"a{len(self.members)}", self.key, [self.members[0].at]))
+        self.ports.append(self.members[-1].port)
 
     def sees(self, member):
         return len(member.seeing())
