@@ -44,7 +44,8 @@ class Fleet:
     def seconds(self, argv, has_worked):
         """`has_worked` gets the command's output."""
         output = self.place / "output"
-        began, ended = self.network.client.run("env", "LC_NUMERIC=C", "bash", "-c", STOPWATCH, output, *argv, input="").stdout.split()
+        ran = self.network.client.run("env", "LC_NUMERIC=C", "bash", "-c", STOPWATCH, output, *argv, input="")
+        began, ended = ran.stdout.split()
         if not has_worked(output.read_text()):
             raise SystemExit(f"{argv}: the work was not done:\n{output.read_text()[-2000:]}")
         return float(ended) - float(began)

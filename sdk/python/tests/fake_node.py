@@ -27,6 +27,7 @@ sys.path.insert(0, str(SDK))
 
 from service_framework import Errc, RpcError  # noqa: F401
 
+PYTHONPATH = os.environ.get("PYTHONPATH", str(SDK))  # that of a build tree also has the native codec
 TIMEOUT = 20
 TOKEN = "0123456789abcdef"
 
@@ -56,7 +57,7 @@ class FakeNode:
         return subprocess.Popen(
             [sys.executable, "-s", "-m", "service_framework", *arguments],
             cwd=self.service,
-            env={"PATH": os.environ["PATH"], "PYTHONPATH": os.environ.get("PYTHONPATH", str(SDK)), "P2P_TOKEN": TOKEN, "LANG": "C.UTF-8"},
+            env={"PATH": os.environ["PATH"], "PYTHONPATH": PYTHONPATH, "P2P_TOKEN": TOKEN, "LANG": "C.UTF-8"},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
