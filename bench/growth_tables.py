@@ -39,7 +39,8 @@ def join_cost(cluster):
 def run_seconds(cluster):
     first, began = cluster.members[0], time.monotonic()
     words = ["--coord", f"127.0.0.1:{first.port}", "run", "--node", "*", "--yes", "--", "echo", "hi"]
-    ran = subprocess.run([BUILD / "p2p_admin", *words], env=environment(cluster.folders), capture_output=True, text=True, check=False)
+    ran = subprocess.run([BUILD / "p2p_admin", *words], env=environment(cluster.folders), capture_output=True, text=True,
+                         check=False)
     if ran.returncode or ran.stdout.count("| hi\n") != len(cluster.members):
         raise SystemExit(f"run on {len(cluster.members)} nodes failed: {ran.stderr[-2000:]}")
     return time.monotonic() - began
