@@ -51,7 +51,8 @@ class InventorySync {
       .verb = "POST",
       .pattern = "/peer/inventory",
       .max_response = StateDir::max_file_bytes,
-      .response_limits = {.depth = 8, .values = 2'000'000, .string = Inventory::max_text}};
+      .response_limits = {.depth = 8, .values = 2'000'000, .string = Inventory::max_text},
+      .keeps_connection = true};
 
   struct Parts {
     const StateDir& state;

@@ -157,18 +157,25 @@ void PeerHttpClient::start(PeerHttpRequest request, ResponseCallback done) {
   pending.to = member->endpoint;
   pending.token = *token;
   pending.done = std::move(done);
-  pending.http = http_fetch(loop_, server,
-                            {.target = std::move(request.target),
-                             .bearer = *std::move(token),
-                             .json = std::move(request.json),
-                             .upgrade = std::move(request.upgrade),
-                             .body_limit = request.body_limit,
-                             .timeout = request.timeout},
-                            [this, key, server](Result<HttpFetchResponse> response) {
-                              if (!response && is_date_error(response.error()))
-                                return compare_clocks(key, server, std::move(response.error()));
-                              on_response(key, std::move(response));
-                            });
+  auto finish = [this, key, server, instance = pending.instance](Result<HttpFetchResponse> response) {
+    if (!response && is_date_error(response.error()))
+      return compare_clocks(key, server, std::move(response.error()));
+    // After a refusal the next request makes a new connection, on which both certificates are checked again.
+    if (response && response->status == 200)
+      kept_.keep(key.first, instance, server, std::move(response->socket));
+    on_response(key, std::move(response));
+  };
+  pending.http =
+      http_fetch(loop_, server,
+                 {.target = std::move(request.target),
+                  .bearer = *std::move(token),
+                  .json = std::move(request.json),
+                  .upgrade = std::move(request.upgrade),
+                  .body_limit = request.body_limit,
+                  .timeout = request.timeout,
+                  .keeps_connection = request.keeps_connection && server.tls != nullptr},
+                 std::move(finish),
+                 request.keeps_connection ? kept_.take(key.first, pending.instance, server) : StreamSocket());
 }
 
 void PeerHttpClient::compare_clocks(const Key& key, const ServerAddress& server, Error error) {
@@ -201,6 +208,7 @@ void PeerHttpClient::cluster_changed(const ClusterViewPtr& view) {
 }
 
 void PeerHttpClient::own_address_changed() {
+  kept_.clear();
   end_lost([](const std::string&, const PendingRequest&) { return true; },
            " cannot respond: the address of this node has changed");
 }
@@ -222,6 +230,7 @@ void PeerHttpClient::stop() {
   *alive_ = false;
   for (auto& [key, pending] : pending_) pending.http.cancel();
   pending_.clear();
+  kept_.clear();
 }
 
 }  // namespace p2p

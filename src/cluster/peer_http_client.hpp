@@ -10,7 +10,7 @@
 //
 // Threads:  the loop's.
 // Lifetime: the loop outlives it. After stop(), or its destruction, no callback runs.
-// Does not: follow redirects, retry or cache.
+// Does not: follow redirects or cache. It repeats a request only if a kept connection turns out to be closed.
 #pragma once
 
 #include <chrono>
@@ -23,6 +23,7 @@
 #include <utility>
 
 #include "cluster/cluster_view.hpp"
+#include "cluster/kept_connections.hpp"
 #include "net/http_fetch.hpp"
 #include "net/loop.hpp"
 
@@ -36,6 +37,7 @@ struct PeerHttpRequest {
   std::string upgrade{};  ///< protocol of the Upgrade header, for `connect`
   std::size_t body_limit = 1024 * 1024;
   std::chrono::milliseconds timeout{5000};
+  bool keeps_connection = false;  ///< as in PeerRoute
 };
 
 /// `loopback`: this node listens on loopback only, and sends no requests beyond it, whatever addresses gossip
@@ -126,6 +128,7 @@ class PeerHttpClient {
   PeerReach reach_;
   ClusterViewPtr view_ = std::make_shared<const ClusterView>();
   std::map<Key, PendingRequest> pending_;
+  KeptConnections kept_{loop_};
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // false: posted callbacks are discarded
 };
 

@@ -50,7 +50,8 @@ void Peers::request_text(const PeerRoute& route, PeerMessage message, TextDone d
        .target = std::move(http.target),
        .json = std::move(http.json),
        .body_limit = http.body_limit,
-       .timeout = http.timeout},
+       .timeout = http.timeout,
+       .keeps_connection = route.keeps_connection},
       std::move(done));
 }
 

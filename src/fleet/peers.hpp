@@ -46,6 +46,8 @@ struct PeerRoute {
   std::size_t max_response = std::size_t{1024} * 1024;
   json::Limits response_limits{};
   std::chrono::milliseconds timeout{5000};
+  /// For frequent requests that may safely arrive twice: their connection stays open for the next one.
+  bool keeps_connection = false;
 };
 
 /// A request as its sender describes it.

@@ -27,6 +27,9 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
       : loop_(loop),
         server_(std::move(server)),
         is_connect_(request.method == "CONNECT"),
+        keeps_connection_(request.keeps_connection),
+        timeout_(request.timeout),
+        connect_timeout_(request.connect_timeout),
         done_(std::move(done)) {
     const std::string host = is_connect_                   ? request.target
                              : server_.socket_path.empty() ? server_.text()
@@ -39,9 +42,11 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
           fmt::format("Content-Type: application/json\r\nContent-Length: {}\r\n", request.json.size());
     if (!request.bearer.empty()) request_ += "Authorization: Bearer " + request.bearer + "\r\n";
     request_ += request.headers;
-    request_ += is_connect_               ? "\r\n"
-                : request.upgrade.empty() ? "Connection: close\r\n\r\n"
-                                          : "Connection: Upgrade\r\nUpgrade: " + request.upgrade + "\r\n\r\n";
+    if (!request.upgrade.empty())
+      request_ += "Connection: Upgrade\r\nUpgrade: " + request.upgrade + "\r\n";
+    else if (!is_connect_ && !keeps_connection_)
+      request_ += "Connection: close\r\n";
+    request_ += "\r\n";
     request_ += request.json;
     parser_.header_limit(max_head);
     parser_.body_limit(request.body_limit);
@@ -49,20 +54,13 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
     parser_.skip(is_connect_);
   }
 
-  void start(std::chrono::milliseconds timeout, std::chrono::milliseconds connect_timeout) {
-    timer_ = loop_.post_at(loop_.clock().now() + timeout, [self = shared_from_this(), timeout] {
+  void start(StreamSocket kept) {
+    timer_ = loop_.post_at(loop_.clock().now() + timeout_, [self = shared_from_this()] {
       self->finish(fail(Errc::timeout, fmt::format("{} did not answer within {} ms", self->server_.text(),
-                                                   timeout.count())));
+                                                   self->timeout_.count())));
     });
-    const bool tells_if_sent = connect_timeout.count() > 0;
-    connect_to(loop_, server_, tells_if_sent ? connect_timeout : timeout,
-               [self = shared_from_this(), tells_if_sent](Result<StreamSocket> connected) {
-                 if (!self->done_) return;
-                 if (!connected && tells_if_sent) connected.error().with("sent", false);
-                 if (!connected) return self->finish(fail(connected.error()));
-                 self->socket_ = std::make_shared<AsyncSocket>(self->loop_, *std::move(connected));
-                 self->socket_->write_all(self->request_, [self] { self->read(); });
-               });
+    is_reused_ = static_cast<bool>(kept);
+    is_reused_ ? send(std::move(kept)) : connect();
   }
 
   void finish(Result<HttpFetchResponse> response) {
@@ -80,6 +78,22 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
   }
 
  private:
+  void connect() {
+    const bool tells_if_sent = connect_timeout_.count() > 0;
+    connect_to(loop_, server_, tells_if_sent ? connect_timeout_ : timeout_,
+               [self = shared_from_this(), tells_if_sent](Result<StreamSocket> connected) {
+                 if (!self->done_) return;
+                 if (!connected && tells_if_sent) connected.error().with("sent", false);
+                 if (!connected) return self->finish(fail(connected.error()));
+                 self->send(*std::move(connected));
+               });
+  }
+
+  void send(StreamSocket socket) {
+    socket_ = std::make_shared<AsyncSocket>(loop_, std::move(socket));
+    socket_->write_all(request_, [self = shared_from_this()] { self->read(); });
+  }
+
   void read() {
     socket_->read_some(buffer_, 4096,
                        [self = shared_from_this()](std::ptrdiff_t count) { self->on_read(count); });
@@ -87,6 +101,12 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
 
   void on_read(std::ptrdiff_t count) {
     if (!done_) return;
+    if (count <= 0 && is_reused_) {  // the server has closed it as idle
+      is_reused_ = false;
+      socket_->close();
+      return connect();
+    }
+    is_reused_ = false;
     const std::string cause = count < 0 ? socket_->socket().error_text() : "the connection was closed";
     Code failed;
     if (count == 0 && parser_.got_some()) {
@@ -101,11 +121,14 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
     if (failed == http::error::need_more) failed = {};
     if (failed) return fail_unreadable(failed);
     if (!parser_.is_done()) return count > 0 ? read() : finish(fail(unreachable(server_.text(), cause)));
+    const bool stays_open = keeps_connection_ && parser_.keep_alive() && buffer_.empty();
     auto message = parser_.release();
     HttpFetchResponse response{static_cast<int>(message.result_int()), std::move(message.body())};
     for (const auto& field : message) response.fields += field_line(field.name_string(), field.value());
     if (is_connect_ ? response.status / 100 == 2 : response.status == 101) {
       response.body = buffer_.view();
+      response.socket = socket_->release();
+    } else if (stays_open) {
       response.socket = socket_->release();
     }
     finish(std::move(response));
@@ -122,7 +145,9 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
 
   Loop& loop_;
   const ServerAddress server_;
-  const bool is_connect_;
+  const bool is_connect_, keeps_connection_;
+  const std::chrono::milliseconds timeout_, connect_timeout_;
+  bool is_reused_ = false;  // the connection is that of an earlier request, and nothing has arrived on it yet
   std::shared_ptr<AsyncSocket> socket_;  // null until connected
   HttpFetchCallback done_;
   std::string request_;
@@ -136,9 +161,9 @@ void HttpFetch::cancel() {
 }
 
 HttpFetch http_fetch(Loop& loop, const ServerAddress& server, HttpFetchRequest request,
-                     HttpFetchCallback done) {
+                     HttpFetchCallback done, StreamSocket kept) {
   const auto get = std::make_shared<HttpFetch::Operation>(loop, server, request, std::move(done));
-  get->start(request.timeout, request.connect_timeout);
+  get->start(std::move(kept));
   return HttpFetch(get);
 }
 

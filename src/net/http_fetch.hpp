@@ -1,5 +1,5 @@
 // http_fetch: sends one HTTP request from an event loop on a connection of its own, as nodes do among each
-// other (cluster/PeerHttpClient). No keep-alive or redirects; for several requests to one server use
+// other (cluster/PeerHttpClient). No redirects; for a series of requests to one server use
 // HttpClientConnection. With `upgrade` the connection changes to another protocol.
 //
 // Threads: the loop's own.
@@ -20,7 +20,7 @@ struct HttpFetchResponse {
   int status = 0;
   std::string body;       ///< of a 101: bytes received after the response head
   std::string fields{};   ///< the headers, in the format of HttpResponseHead::fields
-  StreamSocket socket{};  ///< of a 101, and of a successful CONNECT: the connection
+  StreamSocket socket{};  ///< the connection: of a 101, of a successful CONNECT, and if it may be used again
 };
 
 using HttpFetchCallback = std::move_only_function<void(Result<HttpFetchResponse>)>;
@@ -36,6 +36,7 @@ struct HttpFetchRequest {
   std::string method{};  ///< empty: GET, or POST with a body
   /// If set, connecting may take only so long, and its errors have the detail `sent`, which is false.
   std::chrono::milliseconds connect_timeout{0};
+  bool keeps_connection = false;  ///< asks the server to leave the connection open for another request
 };
 
 /// Handle of a running request. Copies refer to the same request; once it has ended, cancel() does nothing.
@@ -55,7 +56,10 @@ class HttpFetch {
 /// whatever its status; node_unreachable with the cause ("connection refused"); `timeout` when the response
 /// is not complete in time; too_large when the body exceeds its limit; or parse_error when the response is
 /// not valid HTTP.
+///
+/// `kept`: the connection of an earlier response. If it ends without a response, the request is sent once more on a new
+/// connection, so pass it only with requests that may safely arrive twice.
 HttpFetch http_fetch(Loop& loop, const ServerAddress& server, HttpFetchRequest request,
-                     HttpFetchCallback done);
+                     HttpFetchCallback done, StreamSocket kept = {});
 
 }  // namespace p2p
