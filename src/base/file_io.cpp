@@ -1,5 +1,6 @@
 #include "base/file_io.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <system_error>
 
@@ -57,12 +58,14 @@ Result<void> sync_file(int fd, std::string_view path) {
   return {};
 }
 
-bool lock_file(int fd, std::chrono::milliseconds timeout) {
-  constexpr std::chrono::milliseconds step{10};
-  for (;; timeout -= step) {
-    if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return true;
-    if ((errno != EWOULDBLOCK && errno != EINTR) || timeout <= step) return false;
-    ::poll(nullptr, 0, static_cast<int>(step.count()));
+bool lock_file(int fd, std::chrono::milliseconds timeout, LockKind kind) {
+  // Most holders need a millisecond. The pauses grow, so that many waiting processes leave the CPU to the holder.
+  constexpr std::chrono::milliseconds first_pause{1}, longest_pause{32};
+  for (auto pause = first_pause;; pause = std::min(2 * pause, longest_pause)) {
+    if (::flock(fd, (kind == LockKind::shared ? LOCK_SH : LOCK_EX) | LOCK_NB) == 0) return true;
+    if ((errno != EWOULDBLOCK && errno != EINTR) || timeout < pause) return false;
+    ::poll(nullptr, 0, static_cast<int>(pause.count()));
+    timeout -= pause;
   }
 }
 

@@ -22,9 +22,11 @@ namespace p2p {
                                           std::string_view path);
 [[nodiscard]] Result<void> sync_file(int fd, std::string_view path);
 
-/// Locks the file exclusively (flock). False, with errno: EWOULDBLOCK or EINTR when another process holds the
+enum class LockKind { exclusive, shared };
+
+/// Locks the file (flock). False, with errno: EWOULDBLOCK or EINTR when another process holds the
 /// lock for longer than `timeout`. That may also be a child process between fork and exec, which still holds
 /// its parent's descriptors.
-[[nodiscard]] bool lock_file(int fd, std::chrono::milliseconds timeout);
+[[nodiscard]] bool lock_file(int fd, std::chrono::milliseconds timeout, LockKind kind = LockKind::exclusive);
 
 }  // namespace p2p

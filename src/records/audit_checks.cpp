@@ -60,16 +60,28 @@ Result<Value> AuditChecks::verify() {
 void AuditChecks::witness(const std::string& node, const Value& report, const Done& done) {
   Result<AuditReport> read = AuditReport::read(report);
   if (!read) return done(fail(std::move(read.error())));
+  if (reports_.size() >= max_waiting_reports) return done(fail(audit_pool_is_busy()));
+  reports_.push_back({node, *std::move(read), done});
+  if (reports_.size() == 1) store_next_report();
+}
+
+void AuditChecks::store_next_report() {
+  const WaitingReport& next = reports_.front();
   const bool is_accepted = parts_.executor.run_blocking(
-      [this, node, read = *std::move(read), fleet = parts_.peers.machines(), done] {
-        auto heads = remember_audit_head(parts_.state, parts_.folder, node, read,
+      [this, node = next.node, report = next.report, fleet = parts_.peers.machines()] {
+        auto heads = remember_audit_head(parts_.state, parts_.folder, node, report,
                                          [&](std::string_view id) { return fleet->find(id) != nullptr; });
-        parts_.executor.post([heads = std::move(heads), done] {
-          if (!heads) return done(fail(heads.error()));
-          done(Value{{"heads", audit_heads_document(*heads)}});
-        });
+        parts_.executor.post([this, heads = std::move(heads)] { finish_report(heads); });
       });
-  if (!is_accepted) done(fail(audit_pool_is_busy()));
+  if (!is_accepted) parts_.executor.post([this] { finish_report(fail(audit_pool_is_busy())); });
+}
+
+void AuditChecks::finish_report(const Result<AuditHeads>& heads) {
+  const Done done = std::move(reports_.front().done);
+  reports_.pop_front();
+  if (!reports_.empty()) store_next_report();
+  if (!heads) return done(fail(heads.error()));
+  done(Value{{"heads", audit_heads_document(*heads)}});
 }
 
 void AuditChecks::acknowledge(AuditEvent event, std::string reason, Done done) {

@@ -5,6 +5,7 @@
 // Lifetime: everything that `Parts` refers to outlives it, and it outlives the pool.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <string>
 
@@ -42,10 +43,22 @@ class AuditChecks {
   void acknowledge(AuditEvent event, std::string reason, Done done);
 
  private:
+  /// Each node has one report under way, unless it has given up waiting for the response.
+  static constexpr std::size_t max_waiting_reports = 4096;
+  struct WaitingReport {
+    std::string node;
+    AuditReport report;
+    Done done;
+  };
+
+  void store_next_report();
+  void finish_report(const Result<AuditHeads>& heads);
   void record_acknowledgement(AuditEvent event, const std::string& reason, const AuditTestimony& testimony,
                               const Result<AuditVerdict>& verdict, Done done);
 
   Parts parts_;
+  /// The first is being stored. After a command on the whole fleet, they would otherwise occupy all threads of the pool.
+  std::deque<WaitingReport> reports_;
 };
 
 }  // namespace p2p

@@ -76,6 +76,13 @@ Result<UniqueFd> open_part(int folder, const fs::path& part, const fs::path& so_
   return next;
 }
 
+std::unexpected<Error> lock_timed_out(const std::string& path) {
+  return fail(Errc::unavailable,
+              path + ": locked by another process for more than " +
+                  std::to_string(StateDir::lock_timeout.count()) + " s; run: fuser -v " + shell_quote(path),
+              {{"hint", "fuser -v " + shell_quote(path)}});
+}
+
 }  // namespace
 
 Result<StateDir> StateDir::open(const fs::path& path) {
@@ -94,16 +101,20 @@ Result<StateDir> StateDir::open(const fs::path& path) {
   return state;
 }
 
-Result<UniqueFd> StateDir::lock() const {
+Result<UniqueFd> StateDir::lock(LockKind kind) const {
   const std::string path = path_ / ".lock";
   UniqueFd file(::openat(folder_.get(), ".lock", O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!file) return system_failure(path, "open");
-  if (lock_file(file.get(), lock_timeout)) return file;
+  if (lock_file(file.get(), lock_timeout, kind)) return file;
   if (errno != EWOULDBLOCK && errno != EINTR) return system_failure(path, "flock");
-  return fail(Errc::unavailable,
-              path + ": locked by another process for more than " + std::to_string(lock_timeout.count()) +
-                  " s; run: fuser -v " + shell_quote(path),
-              {{"hint", "fuser -v " + shell_quote(path)}});
+  return lock_timed_out(path);
+}
+
+/// A write waits for the disk twice, and must not hold up writes in other directories meanwhile.
+Result<UniqueFd> StateDir::lock_for_one_file(const Location& at) const {
+  if (lock_file(at.folder.get(), lock_timeout)) return lock(LockKind::shared);
+  if (errno != EWOULDBLOCK && errno != EINTR) return lock();  // NFS cannot lock a directory
+  return lock_timed_out(at.path.parent_path());
 }
 
 Result<UniqueFd> StateDir::folder_of(const fs::path& relative, bool make) const {
@@ -154,10 +165,10 @@ Result<Secret> StateDir::read(std::string_view name) const {
 }
 
 Result<void> StateDir::write(std::string_view name, std::string_view bytes) const {
-  const auto held = lock();
-  if (!held) return fail(held.error());
   const auto at = locate(name, true);
   if (!at) return fail(at.error());
+  const auto held = lock_for_one_file(*at);
+  if (!held) return fail(held.error());
   return replace(*at, bytes);
 }
 
@@ -175,14 +186,14 @@ Result<Secret> StateDir::read_or_create(std::string_view name, const std::functi
 
 Result<void> StateDir::update(std::string_view name,
                               const std::function<Result<Secret>(std::string_view)>& change) const {
-  const auto held = lock();
+  const auto at = locate(name, true);
+  if (!at) return fail(at.error());
+  const auto held = lock_for_one_file(*at);
   if (!held) return fail(held.error());
   const auto found = read(name);
   if (!found && found.error().code() != Errc::not_found) return fail(found.error());
   const auto changed = change(found ? found->reveal() : std::string_view());
   if (!changed) return fail(changed.error());
-  const auto at = locate(name, true);
-  if (!at) return fail(at.error());
   return replace(*at, changed->reveal());
 }
 

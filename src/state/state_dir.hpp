@@ -8,7 +8,8 @@
 //
 // Names are relative: parts of letters, digits, `.`, `_`, `-`, joined by `/`, none starting with a dot.
 //
-// Threads: any, also in several processes. Writers wait for each other, at most `lock_timeout`.
+// Threads: any, also in several processes. Writers in one directory wait for each other, and all wait for `open`,
+// `write_together` and a backup, at most `lock_timeout` for each lock.
 #pragma once
 
 #include <chrono>
@@ -22,6 +23,7 @@
 
 #include <sys/stat.h>
 
+#include "base/file_io.hpp"
 #include "base/result.hpp"
 #include "base/secret.hpp"
 #include "base/unique_fd.hpp"
@@ -82,7 +84,9 @@ class StateDir {
     std::string name;
   };
 
-  [[nodiscard]] Result<UniqueFd> lock() const;
+  [[nodiscard]] Result<UniqueFd> lock(LockKind kind = LockKind::exclusive) const;
+  /// Excludes other writers of that file until the result and `at` are closed.
+  [[nodiscard]] Result<UniqueFd> lock_for_one_file(const Location& at) const;
   [[nodiscard]] Result<UniqueFd> folder_of(const std::filesystem::path& relative, bool make) const;
   [[nodiscard]] Result<Location> locate(std::string_view name, bool make) const;
   [[nodiscard]] Result<void> replace(const Location& at, std::string_view bytes) const;
