@@ -42,7 +42,7 @@ std::vector<const OfferedService*> CatalogueDocument::all_services() const {
 }
 
 CatalogueView::CatalogueView(std::vector<Node> nodes) : nodes_(std::move(nodes)) {
-  std::ranges::sort(nodes_, {}, &Node::id);
+  if (!std::ranges::is_sorted(nodes_, {}, &Node::id)) std::ranges::sort(nodes_, {}, &Node::id);
   // Most nodes have most documents, so each is found by its address, which is faster than by its hash.
   std::unordered_map<const CatalogueDocument*, Nodes*> known;
   std::map<std::string_view, const CatalogueDocument*> documents;

@@ -86,16 +86,19 @@ void InvalidationSender::on_sent(const std::string& node, const Result<Value>& r
 }
 
 void InvalidationSender::cluster_changed(const std::vector<Node>& others) {
-  std::erase_if(peers_, [&](const auto& entry) {
-    if (std::ranges::find(others, entry.first, &Node::id) != others.end()) return false;
-    loop_.cancel(entry.second.timer);
-    return true;
-  });
+  auto at = peers_.begin();
+  const auto forget = [&] {
+    loop_.cancel(at->second.timer);
+    at = peers_.erase(at);
+  };
   for (const Node& node : others) {
-    Peer& peer = peers_[node.id];
+    while (at != peers_.end() && at->first < node.id) forget();
+    if (at == peers_.end() || at->first != node.id) at = peers_.try_emplace(at, node.id);
+    Peer& peer = at++->second;
     peer.living = node.living;
     if (peer.timer == 0 && !peer.sending) send(node.id, peer);
   }
+  while (at != peers_.end()) forget();
 }
 
 }  // namespace p2p

@@ -45,6 +45,7 @@ class InvalidationSender {
   /// Sends one invalidation or an array of them, in the form of Runtime::invalidate_results.
   void send_to_all(const Value& results);
   /// Sets the other nodes of the cluster.
+  /// `others` must be sorted by id.
   void cluster_changed(const std::vector<Node>& others);
 
  private:

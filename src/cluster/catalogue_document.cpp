@@ -284,7 +284,8 @@ std::string canonical_json(Value value) {
 std::string catalogue_hash(std::string_view text) { return hex(as_text(sha256(text))).substr(0, 16); }
 
 bool is_catalogue_hash(std::string_view word) noexcept {
-  return word.size() == 16 && word.find_first_not_of("0123456789abcdef") == word.npos;
+  return word.size() == 16 &&
+         std::ranges::all_of(word, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
 }
 
 std::string write_catalogue(const std::vector<OfferedService>& services, const Value& failed_services) {

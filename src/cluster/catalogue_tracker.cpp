@@ -49,8 +49,10 @@ void CatalogueTracker::cluster_changed(const ClusterViewPtr& view, Instant now) 
   Announced announced;
   for (const ClusterMember& member : view->members())
     if (!member.is_self && member.is_living())
-      if (const std::string_view hash = announced_hash(member); !hash.empty())
-        announced[std::string(hash)].push_back(member.id);
+      if (const std::string_view hash = announced_hash(member); !hash.empty()) {
+        const auto known = announced.find(hash);
+        (known != announced.end() ? known->second : announced[std::string(hash)]).push_back(member.id);
+      }
   // First the new ones: what both have stays in use.
   for (const auto& [hash, nodes] : announced) {
     const auto before = announced_.find(hash);
@@ -197,6 +199,7 @@ void CatalogueTracker::on_not_received(const FetchRequest& request, const std::s
 void CatalogueTracker::publish(Instant now) {
   const CatalogueViewPtr before = view_.get();
   std::vector<CatalogueView::Node> nodes;
+  nodes.reserve(members_->members().size());
   for (const ClusterMember& member : members_->members()) {
     if (!member.is_living()) continue;
     CatalogueView::Node node{

@@ -82,7 +82,7 @@ class CatalogueTracker {
     std::uint32_t failures = 0;
     std::uint64_t request = 0;  // the last one that named it
   };
-  using Announced = std::map<std::string, std::vector<std::string>>;  // ids of nodes, by hash
+  using Announced = std::map<std::string, std::vector<std::string>, std::less<>>;  // ids of nodes, by hash
 
   void schedule_changes(Instant now, Instant first_fetch);
   void schedule(const std::string& hash, Missing& missing, Instant when);

@@ -1,19 +1,10 @@
 #include "cluster/cluster_view.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <utility>
 
 namespace p2p {
-namespace {
-
-constexpr std::array<std::string_view, 13> reserved{
-    "access_version", "cat",  "cat_index", "deg",         "deploy_version",
-    "drain",          "inst", "jwt_keys",  "proto_level", "role",
-    "scheme",         "svc",  "ver"};
-
-}  // namespace
 
 std::string_view status_name(MemberStatus status) noexcept {
   switch (status) {
@@ -26,7 +17,7 @@ std::string_view status_name(MemberStatus status) noexcept {
 }
 
 bool is_reserved_tag(std::string_view key) noexcept {
-  return key.starts_with('@') || std::ranges::binary_search(reserved, key);
+  return key.starts_with('@') || std::ranges::find(node_tag_keys, key) != node_tag_keys.end();
 }
 
 bool started_before(std::string_view instance, std::string_view other) {
@@ -43,11 +34,6 @@ gossip::Tags with_node_tags(gossip::Tags tags, std::string_view degraded_reasons
     tags["deg"] = degraded_reasons.substr(0, degraded_reasons.find(','));  // the worst
   if (!gossip::encode_tags(tags)) tags.erase("ver");
   return tags;
-}
-
-std::string_view ClusterMember::tag(std::string_view key) const {
-  const auto found = tags.find(key);
-  return found == tags.end() ? std::string_view{} : found->second;
 }
 
 bool ClusterMember::knows_hubs() const {
@@ -85,6 +71,15 @@ const ClusterMember* ClusterView::find(std::string_view id) const {
   const auto found = std::ranges::lower_bound(
       members_, id, {}, [](const ClusterMember& member) -> std::string_view { return member.id; });
   return found == members_.end() || found->id != id ? nullptr : &*found;
+}
+
+void ClusterView::compare_with(const ClusterView& before, const MemberVisitor& visit) const {
+  auto old = before.members_.begin();
+  for (const ClusterMember& member : members_) {
+    while (old != before.members_.end() && old->id < member.id) ++old;
+    const bool was_there = old != before.members_.end() && old->id == member.id;
+    visit(was_there ? &*old++ : nullptr, member);
+  }
 }
 
 std::size_t ClusterView::count(MemberStatus status) const noexcept {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -51,7 +52,7 @@ struct ClusterMember {
   /// Whether commands for the fleet have to account for it.
   [[nodiscard]] bool in_inventory() const { return is_node() && !is_ephemeral && !is_dropped; }
   [[nodiscard]] bool is_missing() const { return !is_living() && in_inventory(); }
-  [[nodiscard]] std::string_view tag(std::string_view key) const;
+  [[nodiscard]] std::string_view tag(std::string_view key) const { return tags.value(key); }
   [[nodiscard]] std::string_view role() const { return tag("role"); }
   /// Whether it is reached through hubs, and takes no part in gossip.
   [[nodiscard]] bool dials_out() const { return tags.contains(dial_out_tag); }
@@ -81,6 +82,9 @@ class ClusterView {
   /// Sorted by id.
   [[nodiscard]] const std::vector<ClusterMember>& members() const noexcept { return members_; }
   [[nodiscard]] const ClusterMember* find(std::string_view id) const;
+  using MemberVisitor = std::function<void(const ClusterMember* before, const ClusterMember& now)>;
+  /// Visits each member together with its entry in an earlier view, which is null for a new member.
+  void compare_with(const ClusterView& before, const MemberVisitor& visit) const;
   [[nodiscard]] std::size_t count(MemberStatus status) const noexcept;
   /// The same state of this node with other members.
   [[nodiscard]] ClusterView with_members(std::vector<ClusterMember> members) const;

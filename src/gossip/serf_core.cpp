@@ -203,11 +203,11 @@ void SerfCore::on_user_event(TimePoint now, const UserEvent& event, LamportTime 
   if (source == Source::gossip) (void)broadcast(now, BroadcastPriority::events, event);
 }
 
-Member SerfCore::view(TimePoint now, const Record& record) {
+Member SerfCore::view(TimePoint now, const Record& record, WithTags with_tags) {
   const auto now_ms = static_cast<std::uint32_t>((now - started_at_) / milliseconds_us);
   const std::uint32_t ago_ms = now_ms - record.changed_ms;
   return {.info = record.info,
-          .tags = tags_of(record.info),
+          .tags = with_tags == WithTags::yes ? tags_of(record.info) : nullptr,
           .state = record.state,
           .status = status_of(record),
           .incarnation = record.incarnation,
@@ -224,10 +224,10 @@ std::shared_ptr<const Tags> SerfCore::tags_of(const NodeInfoPtr& info) {
   return decoded.tags;
 }
 
-std::vector<Member> SerfCore::members(TimePoint now) {
+std::vector<Member> SerfCore::members(TimePoint now, WithTags with_tags) {
   std::vector<Member> all;
   all.reserve(swim_.members().size());
-  for (const Record& record : swim_.members().records()) all.push_back(view(now, record));
+  for (const Record& record : swim_.members().records()) all.push_back(view(now, record, with_tags));
   return all;
 }
 

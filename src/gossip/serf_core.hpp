@@ -35,13 +35,15 @@ namespace p2p::gossip {
 /// What a node knows about another one. A copy that stays valid.
 struct Member {
   NodeInfoPtr info;                   ///< name, address, versions; never null
-  std::shared_ptr<const Tags> tags;   ///< never null; empty when the meta has no valid tags
+  std::shared_ptr<const Tags> tags;   ///< empty when the meta has no valid tags; null only with WithTags::no
   NodeState state = NodeState::dead;  ///< SWIM's state: whether it responds
   /// Serf's status, which also knows intents to leave; never `none`.
   MemberStatus status = MemberStatus::none;
   std::uint32_t incarnation = 0;
   TimePoint changed = 0;  ///< when `state` changed
 };
+
+enum class WithTags { no, yes };
 
 /// Lets other members change the cluster's keys by queries (`serf keys`).
 class KeyringControl {
@@ -91,7 +93,7 @@ class SerfCore final : private SwimDelegate {
   [[nodiscard]] Result<LamportTime> user_event(TimePoint now, std::string name, Bytes payload, bool coalesce);
 
   // The known members. Not const: tags are decoded on first use and cached.
-  [[nodiscard]] std::vector<Member> members(TimePoint now);
+  [[nodiscard]] std::vector<Member> members(TimePoint now, WithTags with_tags = WithTags::yes);
   [[nodiscard]] std::optional<Member> member(TimePoint now, std::string_view name);
   [[nodiscard]] const NodeInfoPtr& me() const noexcept { return swim_.me(); }
 
@@ -144,7 +146,7 @@ class SerfCore final : private SwimDelegate {
   void send(const Endpoint& to, Bytes serf_message);
 
   void reconnect(TimePoint now);
-  [[nodiscard]] Member view(TimePoint now, const Record& record);
+  [[nodiscard]] Member view(TimePoint now, const Record& record, WithTags with_tags = WithTags::yes);
   [[nodiscard]] std::shared_ptr<const Tags> tags_of(const NodeInfoPtr& info);
 
   struct DecodedTags {

@@ -86,8 +86,11 @@ void NodeEvents::cluster_changed(const ClusterViewPtr& view, const std::vector<g
     if (change == "joined") joined.insert(event.node->name);
     publish_node_event(*member, change, status.empty() ? status_name(member->status) : status);
   }
-  for (const ClusterMember& member : view->members())
-    compare(last_->find(member.id), member, joined.contains(member.id));
+  view->compare_with(*last_, [&](const ClusterMember* before, const ClusterMember& member) {
+    const bool has_joined = joined.contains(member.id);
+    if (has_joined || before == nullptr || before->status != member.status || before->tags != member.tags)
+      compare(before, member, has_joined);
+  });
   last_ = view;
 }
 

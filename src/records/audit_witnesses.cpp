@@ -18,13 +18,16 @@ constexpr std::chrono::seconds routine_spacing{60};
 bool is_coordinator_member(const ClusterMember& member) { return member.role() == "coordinator"; }
 
 /// Nodes of earlier releases come last, since they will refuse.
-std::vector<const ClusterMember*> rank_witnesses(const ClusterView& view, const std::string& node_id) {
+std::vector<const ClusterMember*> rank_witnesses(const ClusterView& view, const std::vector<Digest>& hashes,
+                                                 const std::string& node_id) {
   std::vector<std::tuple<bool, Digest, const ClusterMember*>> order;
-  for (const ClusterMember& member : view.members()) {
+  order.reserve(hashes.size());
+  for (std::size_t i = 0; i < hashes.size(); ++i) {
+    const ClusterMember& member = view.members()[i];
     if (member.id == node_id || !member.is_node() || member.is_dropped) continue;
     const std::string_view level = member.tag("proto_level");
-    order.emplace_back(member.is_ephemeral || member.dials_out() || level.empty() || level == "2",
-                       sha256(node_id + ' ' + member.id), &member);
+    order.emplace_back(member.is_ephemeral || member.dials_out() || level.empty() || level == "2", hashes[i],
+                       &member);
   }
   std::ranges::sort(order);
   std::vector<const ClusterMember*> ranked(order.size());
@@ -34,14 +37,26 @@ std::vector<const ClusterMember*> rank_witnesses(const ClusterView& view, const 
 
 }  // namespace
 
+void AuditWitnesses::follow_cluster() {
+  ClusterViewPtr view = parts_.peers.machines();
+  if (view == ranked_view_) return;
+  std::vector<Digest> hashes;
+  hashes.reserve(view->members().size());
+  view->compare_with(*ranked_view_, [&](const ClusterMember* before, const ClusterMember& member) {
+    hashes.push_back(before != nullptr
+                         ? hashes_[static_cast<std::size_t>(before - ranked_view_->members().data())]
+                         : sha256(parts_.peers.self() + ' ' + member.id));
+  });
+  hashes_ = std::move(hashes);
+  ranked_ = rank_witnesses(*view, hashes_, parts_.peers.self());
+  ranked_view_ = std::move(view);
+  std::erase_if(witnesses_, [&](const auto& entry) {
+    return !entry.second.is_requesting && ranked_view_->find(entry.first) == nullptr;
+  });
+}
+
 std::vector<std::string> AuditWitnesses::choose(std::size_t wanted, bool with_missing) {
-  if (ClusterViewPtr view = parts_.peers.machines(); view != ranked_view_) {
-    ranked_ = rank_witnesses(*view, parts_.peers.self());
-    ranked_view_ = std::move(view);
-    std::erase_if(witnesses_, [&](const auto& entry) {
-      return !entry.second.is_requesting && ranked_view_->find(entry.first) == nullptr;
-    });
-  }
+  follow_cluster();
   std::vector<std::string> ids;
   for (const ClusterMember* member : ranked_) {
     if (!member->is_living() && !(with_missing && member->is_missing())) continue;

@@ -16,6 +16,7 @@
 
 #include "audit/audit_chain.hpp"
 #include "audit/audit_heads.hpp"
+#include "base/digest.hpp"
 #include "base/executor.hpp"
 #include "base/log.hpp"
 #include "fleet/peers.hpp"
@@ -40,7 +41,8 @@ class AuditWitnesses {
   static constexpr std::chrono::milliseconds spacing{900};
   static constexpr std::chrono::seconds retry_pause{5}, timeout{3};
   static constexpr std::chrono::milliseconds stop_timeout{300};
-  static constexpr PeerRoute route{.verb = "POST", .pattern = "/peer/audit", .timeout = timeout};
+  static constexpr PeerRoute route{
+      .verb = "POST", .pattern = "/peer/audit", .timeout = timeout, .keeps_connection = true};
 
   struct Parts {
     Executor& executor;
@@ -77,6 +79,7 @@ class AuditWitnesses {
     std::vector<std::function<void()>> waiting;  // for the response
   };
 
+  void follow_cluster();
   /// The coordinator and the first `wanted` of the others; `with_missing`: also of the machines that are off.
   [[nodiscard]] std::vector<std::string> choose(std::size_t wanted, bool with_missing);
   [[nodiscard]] bool has_news(const Witness& witness) const;
@@ -90,8 +93,9 @@ class AuditWitnesses {
 
   Parts parts_;
   std::map<std::string, Witness, std::less<>> witnesses_;
-  AuditHeads missing_;          // heads that a witness remembers and the log lacks
-  ClusterViewPtr ranked_view_;  // the view that `ranked_` points into
+  AuditHeads missing_;  // heads that a witness remembers and the log lacks
+  ClusterViewPtr ranked_view_ = std::make_shared<const ClusterView>();  // the view that `ranked_` points into
+  std::vector<Digest> hashes_;  // they decide the rank; one for each member of that view
   std::vector<const ClusterMember*> ranked_;
 };
 

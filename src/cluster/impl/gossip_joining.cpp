@@ -138,7 +138,7 @@ void GossipLoop::save_members_when_due() {
   const bool is_due = now() - remembered_at_ >= save_members_interval;
   if (!settings_.save_members || (!is_due && remembered_.size() == max_saved_members)) return;
   std::vector<std::string> living;
-  for (const gossip::Member& member : core_.members(now()))
+  for (const gossip::Member& member : core_.members(now(), gossip::WithTags::no))
     if (member.state == gossip::NodeState::alive && member.info->name != settings_.node_id &&
         living.size() < max_saved_members)
       living.push_back(member.info->endpoint.text());

@@ -28,9 +28,8 @@ using gossip::milliseconds_us;
 using gossip::seconds_us;
 using gossip::TimePoint;
 
-constexpr TimePoint min_publish_interval = 50 * milliseconds_us;  // when there are many changes
-constexpr TimePoint min_tags_interval = 1 * seconds_us;           // each change is sent to every node
-constexpr TimePoint late_timer = 50 * milliseconds_us;  // from here on a timer reads the socket first
+constexpr TimePoint min_tags_interval = 1 * seconds_us;  // each change is sent to every node
+constexpr TimePoint late_timer = 50 * milliseconds_us;   // from here on a timer reads the socket first
 constexpr std::string_view undecryptable_stream =
     "a TCP message not encrypted with a key of this cluster (the file gossip.keys in the state directory)";
 
@@ -359,7 +358,7 @@ void GossipLoop::update_detached() {
   const TimePoint at = now();
   const std::uint32_t failed = core_.swim().probes_failed_of_last_ten();
   const PartitionDetector::Observation observation =
-      PartitionDetector::observe(core_.members(at), failed, at);
+      PartitionDetector::observe(core_.members(at, gossip::WithTags::no), failed, at);
   switch (partition_detector_.update(observation)) {
     case PartitionDetector::Change::none: return;
     case PartitionDetector::Change::began:
@@ -434,7 +433,7 @@ TimePoint GossipLoop::last_seen(const gossip::Member& member) const {
 /// Publishes a view soon, but not for each of many changes.
 void GossipLoop::publish_soon() {
   if (std::exchange(publish_planned_, true)) return;
-  const TimePoint due = std::max(now(), published_at_ + min_publish_interval);
+  const TimePoint due = std::max(now(), pace_.earliest());
   loop_.post_at(instant(due), [this] { publish(); });
 }
 
@@ -445,11 +444,14 @@ std::vector<ClusterMember> GossipLoop::view_members() {
                     [](const gossip::Member& known) -> std::string_view { return known.info->name; });
   std::vector<ClusterMember> members;
   members.reserve(all.size());
+  auto old = published_->members().begin();
+  const auto old_end = published_->members().end();
   for (const gossip::Member& known : all) {
+    while (old != old_end && old->id < known.info->name) ++old;
     ClusterMember& member = members.emplace_back();
     member.id = known.info->name;
     member.endpoint = known.info->endpoint;
-    member.tags = MemberTags(known.tags);
+    member.tags = old != old_end && &old->tags.all() == known.tags.get() ? old->tags : MemberTags(known.tags);
     member.status = view_status_of(known);
     member.incarnation = known.incarnation;
     member.status_since = instant(known.changed);
@@ -481,10 +483,11 @@ void GossipLoop::publish() {
   view->detached = partition_detector_.detached();
   view->is_withdrawn = is_withdrawn_;
   view->health_score = core_.swim().health_score();
-  const ClusterViewPtr published_view = std::move(view);
-  dependencies_.view.set(published_view);
+  pace_.published(published_at_, view->members().size());
+  published_ = std::move(view);
+  dependencies_.view.set(published_);
   dependencies_.main.post(
-      [&listener = dependencies_.listener, published_view, events = std::exchange(events_, {})] {
+      [&listener = dependencies_.listener, published_view = published_, events = std::exchange(events_, {})] {
         listener.on_cluster_changed(published_view, events);
       });
 }

@@ -17,6 +17,7 @@
 #include "cluster/joiner.hpp"
 #include "cluster/partition_detector.hpp"
 #include "cluster/persistent_keyring.hpp"
+#include "cluster/publish_pace.hpp"
 #include "cluster/stream_transport.hpp"
 #include "gossip/keyring.hpp"
 #include "gossip/serf_core.hpp"
@@ -146,6 +147,8 @@ class GossipLoop final : private StreamListener {
   std::vector<gossip::MemberEvent> events_;  ///< since the last view
   /// When each was first suspected, unless it is alive again.
   std::map<std::string, gossip::TimePoint> suspected_;
+  ClusterViewPtr published_ = std::make_shared<const ClusterView>();
+  PublishPace pace_;
   bool publish_planned_ = false;
   gossip::TimePoint published_at_ = 0, remembered_at_ = 0;
   std::vector<std::string> remembered_;  // the members that were saved last, sorted
