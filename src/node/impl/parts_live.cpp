@@ -191,15 +191,21 @@ void P2PAdminSystem::Parts::write_ready_line(int fd) const {
 /// Once a minute, in local mode: a proxy of the node's user that adds no header of its own looks like that user.
 void P2PAdminSystem::Parts::look_for_proxy() {
   if (is_networked || !live.current().local_trust) return;
+  const auto look_again = [this] {
+    loop.post_at(clock.now() + std::chrono::minutes(1), [this] { look_for_proxy(); });
+  };
+  // The search reads the descriptors of all processes, which takes long on a busy machine.
+  const auto has_client = [](const auto& side) { return side->server().counters().connections > 0; };
+  if (server.counters().connections == 0 && std::ranges::none_of(sides, has_client)) return look_again();
   run_on_pool(
       loop, alive, [at = listen] { return public_client_of(at); },
-      [this](const std::optional<PortHolder>& proxy) {
+      [this, look_again](const std::optional<PortHolder>& proxy) {
         const std::string warning = proxy ? proxy_warning(*proxy) : std::string();
         if (std::exchange(known_proxy, warning) != warning && proxy)
           log.warn("Auth",
                    "{}; configure that program to send X-Forwarded-For, or set auth.local_trust = false",
                    warning);
-        loop.post_at(clock.now() + std::chrono::minutes(1), [this] { look_for_proxy(); });
+        look_again();
       });
 }
 
