@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/backoff.hpp"
 #include "base/digest.hpp"
 
 namespace p2p {
@@ -12,8 +13,10 @@ namespace {
 
 // Every node reports to the coordinator, which thus gets at most ten reports per second; the others get far fewer.
 constexpr std::chrono::milliseconds coordinator_spacing_per_node{100}, spacing_per_node{10};
-// Each report costs a TLS handshake, which would be most of what a node spends on the short commands of a playbook.
+// Each report makes a witness write a file, which would be most of the cost of the short commands of a playbook.
 constexpr std::chrono::seconds routine_spacing{60};
+// Only timeouts lengthen the pause: such a witness may be overloaded, and still store the reports that were given up.
+constexpr Backoff<std::chrono::seconds> retries{std::chrono::seconds(5), std::chrono::seconds(60)};
 
 bool is_coordinator_member(const ClusterMember& member) { return member.role() == "coordinator"; }
 
@@ -66,6 +69,7 @@ std::vector<std::string> AuditWitnesses::choose(std::size_t wanted, bool with_mi
       witness.instance = member->tag("inst");
       witness.is_of_older_release = false;
       witness.not_before = {};
+      witness.is_planned = false;
       witness.settled.push_back({parts_.installation, std::exchange(witness.told, {})});
     }
     if (witness.is_of_older_release) continue;
@@ -82,14 +86,31 @@ bool AuditWitnesses::has_news(const Witness& witness) const {
           }));
 }
 
+std::chrono::milliseconds AuditWitnesses::spacing_for(const ClusterMember& witness) const {
+  const auto per_node = is_coordinator_member(witness) ? coordinator_spacing_per_node : spacing_per_node;
+  return std::max(spacing, per_node * static_cast<int>(ranked_.size()));
+}
+
+/// Zero in a small cluster. It uses the end of the hash, because chosen witnesses have hashes that begin alike.
+std::chrono::milliseconds AuditWitnesses::delay_for(const ClusterMember& witness) const {
+  const Digest& hash = hashes_[static_cast<std::size_t>(&witness - ranked_view_->members().data())];
+  return (spacing_for(witness) - spacing) * hash.back() / 256;
+}
+
 void AuditWitnesses::tick() {
+  const Instant now = parts_.executor.clock().now();
+  bool has_prompt_witness = false;
   for (const std::string& id : choose(count, false)) {
-    const Witness& witness = witnesses_[id];
-    const Instant now = parts_.executor.clock().now();
+    Witness& witness = witnesses_[id];
+    const ClusterMember& member = *ranked_view_->find(id);
+    const bool is_prompt = !is_coordinator_member(member) && !std::exchange(has_prompt_witness, true);
     const bool may_wait = parts_.last_urgent && witness.told.seq >= parts_.last_urgent() &&
                           witness.settled.empty() && missing_.empty() &&
                           now < witness.told_at + routine_spacing;
-    if (now >= witness.not_before && !may_wait && has_news(witness)) report(id);
+    if (may_wait || !has_news(witness)) continue;
+    if (!std::exchange(witness.is_planned, true) && !is_prompt)
+      witness.not_before = std::max(witness.not_before, now + delay_for(member));
+    if (now >= witness.not_before) report(id);
   }
 }
 
@@ -180,7 +201,8 @@ void AuditWitnesses::take_response(const std::string& id, const AuditLink& told,
   witness.has_responded = heads.has_value();
   if (!heads) {
     witness.is_of_older_release = heads.error().code() == Errc::not_found;
-    witness.not_before = now + retry_pause;
+    witness.not_before = now + retries.pause(witness.timeouts);
+    witness.timeouts = heads.error().code() == Errc::timeout ? witness.timeouts + 1 : 0;
     if (heads.error().code() == Errc::unavailable)  // it responds, but cannot store the head
       return parts_.log.warn(
           "Audit",
@@ -191,6 +213,7 @@ void AuditWitnesses::take_response(const std::string& id, const AuditLink& told,
         "cannot store the hash of this node's latest audit record on node {}: {}; this node will retry", id,
         heads.error().message());
   }
+  witness.timeouts = 0;
   witness.heads = *std::move(heads);
   const auto is_gone = [&](const AuditHead& head) {
     return head.link == told || std::ranges::count(witness.heads, head) == 0;
@@ -199,11 +222,10 @@ void AuditWitnesses::take_response(const std::string& id, const AuditLink& told,
   std::erase_if(witness.searched, is_gone);
   if (told.seq > 0) {
     const ClusterMember* const member = ranked_view_->find(id);
-    const auto per_node =
-        member != nullptr && is_coordinator_member(*member) ? coordinator_spacing_per_node : spacing_per_node;
     witness.told = told;
     witness.told_at = now;
-    witness.not_before = now + std::max(spacing, per_node * static_cast<int>(ranked_.size()));
+    witness.not_before = now + (member != nullptr ? spacing_for(*member) : spacing);
+    witness.is_planned = false;
   }
   search_log(id);
 }

@@ -2,7 +2,8 @@
 // (POST /peer/audit, audit/audit_heads.hpp).
 //
 // The witnesses are the coordinator and three live nodes, chosen by a hash of both names, so that each node has about three
-// to remember. A node that records nothing sends nothing.
+// to remember. A node that records nothing sends nothing. The first of the three gets a new head at once. In a large cluster the
+// others get it at different times within their spacing, because after a command on the whole fleet all nodes have a new head.
 //
 // Threads:  the main loop. The log is searched on the pool.
 // Lifetime: everything that `Parts` refers to outlives it, and it outlives the pool.
@@ -39,7 +40,7 @@ class AuditWitnesses {
   static constexpr std::size_t asked = 8;
   /// Between two reports to a witness; longer in a large cluster. The newest records of this time are not protected.
   static constexpr std::chrono::milliseconds spacing{900};
-  static constexpr std::chrono::seconds retry_pause{5}, timeout{3};
+  static constexpr std::chrono::seconds timeout{3};
   static constexpr std::chrono::milliseconds stop_timeout{300};
   static constexpr PeerRoute route{
       .verb = "POST", .pattern = "/peer/audit", .timeout = timeout, .keeps_connection = true};
@@ -75,6 +76,8 @@ class AuditWitnesses {
     AuditHeads settled, searched;
     AuditLink told;
     Instant not_before{}, told_at{};
+    std::uint64_t timeouts = 0;  // in a row
+    bool is_planned = false;     // `not_before` includes the delay for the head that it lacks
     bool is_requesting = false, has_responded = false, is_of_older_release = false;
     std::vector<std::function<void()>> waiting;  // for the response
   };
@@ -83,6 +86,8 @@ class AuditWitnesses {
   /// The coordinator and the first `wanted` of the others; `with_missing`: also of the machines that are off.
   [[nodiscard]] std::vector<std::string> choose(std::size_t wanted, bool with_missing);
   [[nodiscard]] bool has_news(const Witness& witness) const;
+  [[nodiscard]] std::chrono::milliseconds spacing_for(const ClusterMember& witness) const;
+  [[nodiscard]] std::chrono::milliseconds delay_for(const ClusterMember& witness) const;
   void report(const std::string& id);
   void send(const std::string& id, const AuditReport& report);
   void take_response(const std::string& id, const AuditLink& told, const Result<Value>& body);

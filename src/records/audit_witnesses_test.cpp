@@ -48,8 +48,9 @@ class AuditWitnessesTest : public testing::Test {
   void write(int count, char chain) {
     for (int i = 0; i < count; ++i) chain_.push_back({chain_.size() + 1, std::string(64, chain)});
   }
-  void pass_a_minute() {
-    for (int second = 0; second < 60; ++second) {
+  void pass_a_minute() { pass_seconds(60); }
+  void pass_seconds(int count) {
+    for (int second = 0; second < count; ++second) {
       witnesses_->tick();
       loop_.advance(std::chrono::seconds(1));
       loop_.run_pool();
@@ -159,6 +160,37 @@ TEST_F(AuditWitnessesTest, witnesses_that_do_not_respond_are_named_but_older_rel
   requests_ = 0;
   pass_a_minute();
   EXPECT_EQ(requests_, 0);
+}
+
+TEST_F(AuditWitnessesTest, among_500_one_witness_gets_a_head_at_once_and_the_others_within_their_spacing) {
+  set_workers(0, 500);
+  write(1, 'a');
+  restart();
+  for (int round = 0; round < 2; ++round) {
+    pass_seconds(1);
+    EXPECT_EQ(holders_of(chain_.back()), 1U);
+    pass_seconds(5);
+    EXPECT_GE(holders_of(chain_.back()), 3U);
+    pass_seconds(45);
+    EXPECT_EQ(holders_of(chain_.back()), 4U);
+    pass_a_minute();
+    write(1, 'a');
+  }
+}
+
+TEST_F(AuditWitnessesTest, a_witness_that_times_out_is_asked_less_often_than_one_that_refuses) {
+  set_workers(0, 0);
+  write(1, 'a');
+  restart();
+  is_refusing_ = true;
+  pass_a_minute();
+  EXPECT_GE(std::exchange(requests_, 0), 10);
+  refusal_ = Errc::timeout;
+  pass_seconds(120);
+  EXPECT_LE(requests_, 5);
+  is_refusing_ = false;
+  pass_seconds(62);
+  EXPECT_EQ(holders_of(chain_.back()), 1U);
 }
 
 }  // namespace
