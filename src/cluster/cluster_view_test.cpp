@@ -42,5 +42,29 @@ TEST(ClusterView, tags_that_the_node_sets_are_reserved) {
   for (const std::string_view key : {"zone", "disk", "", "roles"}) EXPECT_FALSE(is_reserved_tag(key)) << key;
 }
 
+TEST(ClusterView, each_member_is_compared_with_its_earlier_entry) {
+  const auto alive = [](const char* id) { return member(id, MemberStatus::alive); };
+  const ClusterView before({alive("a"), alive("c"), alive("d"), alive("f")});
+  std::string pairs;
+  ClusterView({alive("b"), alive("d"), alive("f"), alive("g")})
+      .compare_with(before, [&](const ClusterMember* old, const ClusterMember& now) {
+        pairs += (old != nullptr ? old->id : "-") + now.id + ' ';
+      });
+  EXPECT_EQ(pairs, "-b dd ff -g ");
+}
+
+TEST(ClusterView, changing_a_tag_leaves_copies_unchanged) {
+  const MemberTags original{{"role", "worker"}, {"zone", "x"}};
+  MemberTags copy = original;
+  copy.set("role", "coordinator");
+  copy.set("@hub", "1");
+  EXPECT_EQ(original.value("role"), "worker");
+  EXPECT_FALSE(original.contains("@hub"));
+  EXPECT_EQ(copy.value("role"), "coordinator");
+  EXPECT_EQ(copy.value("zone"), "x");
+  EXPECT_TRUE(copy.contains("@hub"));
+  EXPECT_NE(copy, original);
+}
+
 }  // namespace
 }  // namespace p2p

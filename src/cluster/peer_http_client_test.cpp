@@ -333,5 +333,79 @@ TEST_F(PeerHttpClientTest, a_refused_upgrade_is_an_error) {
   EXPECT_EQ(connect("/403"), "forbidden");
 }
 
+class KeptConnectionsTest : public PeerHttpClientTest {
+ protected:
+  KeptConnectionsTest() {
+    const TlsCertificate certificate = ca_.issue("URI:p2p://c/worker/web-1");
+    server_.require_tls(*TlsServer::make(
+        {.internal_name = "node", .internal_certificate = certificate, .client_ca = ca_.certificate()}));
+    see_instance("1-aaaa");
+  }
+
+  [[nodiscard]] TlsClientPtr new_tls() const {
+    return *TlsClient::make({.server_name = "node", .ca = ca_.certificate(), .checks_name = false});
+  }
+  void see_instance(const std::string& instance) {
+    keeping_.cluster_changed(
+        std::make_shared<const ClusterView>(std::vector{member("web-1", MemberStatus::alive, instance)}));
+  }
+  /// How many connections the request opened, or -1 if it failed.
+  int connections_for(std::string target = "/200") {
+    const std::uint64_t before = server_.counters().accepted;
+    Response response;
+    keeping_.send({.node = "web-1", .purpose = "test", .target = std::move(target), .keeps_connection = true},
+                  [&response](Result<std::string> result) { response = std::move(result); });
+    EXPECT_TRUE(until([&] { return response.has_value(); }));
+    return response && *response ? static_cast<int>(server_.counters().accepted - before) : -1;
+  }
+
+  test::TestCa ca_;
+  TlsClientPtr tls_ = new_tls();
+  Result<void> verdict_;
+  PeerHttpClient keeping_{loop_, {}, PeerReach::everywhere, {}, [this](const ClusterMember& node) {
+                            ServerAddress address(node.endpoint, tls_);
+                            address.check_server = [this](const TlsPeer&) { return verdict_; };
+                            return address;
+                          }};
+};
+
+TEST_F(KeptConnectionsTest, a_connection_is_used_again_until_it_has_been_idle_too_long) {
+  EXPECT_EQ(connections_for(), 1);
+  EXPECT_EQ(connections_for(), 0);
+  EXPECT_EQ(connections_for(), 0);
+  clock_.advance(KeptConnections::idle_limit + seconds(1));
+  EXPECT_TRUE(until([&] { return server_.counters().connections == 0; }));
+  EXPECT_EQ(connections_for(), 1);
+}
+
+TEST_F(KeptConnectionsTest, a_request_succeeds_after_the_other_node_has_closed_the_connection) {
+  EXPECT_EQ(connections_for(), 1);
+  HttpLimits limits;
+  limits.idle_timeout = seconds(1);
+  server_.set_limits(limits);
+  EXPECT_EQ(connections_for(), 0);
+  clock_.advance(seconds(10));
+  EXPECT_TRUE(until([&] { return server_.counters().connections == 0; }));
+  EXPECT_EQ(connections_for(), 1);
+  EXPECT_EQ(peer_.requests, 3);
+}
+
+TEST_F(KeptConnectionsTest, a_restart_a_new_certificate_and_a_refusal_each_need_a_new_connection) {
+  EXPECT_EQ(connections_for(), 1);
+  see_instance("2-bbbb");
+  EXPECT_EQ(connections_for(), 1);
+  tls_ = new_tls();
+  EXPECT_EQ(connections_for(), 1);
+  EXPECT_EQ(connections_for("/403"), -1);
+  EXPECT_EQ(connections_for(), 1);
+}
+
+TEST_F(KeptConnectionsTest, a_node_that_is_no_longer_accepted_gets_no_request) {
+  EXPECT_EQ(connections_for(), 1);
+  verdict_ = fail(Errc::unauthenticated, "it was removed");
+  EXPECT_EQ(connections_for(), -1);
+  EXPECT_EQ(peer_.requests, 1);
+}
+
 }  // namespace
 }  // namespace p2p

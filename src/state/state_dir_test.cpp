@@ -5,8 +5,10 @@
 #include <thread>
 #include <vector>
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -278,6 +280,36 @@ TEST(StateDir, a_huge_file_is_not_read) {
   ASSERT_TRUE(state && state->write("key", "x"));
   ASSERT_EQ(::truncate((folder / "state/key").c_str(), 1LL << 40), 0);
   EXPECT_EQ(state->read("key").error().code(), Errc::too_large);
+}
+
+TEST(StateDir, a_write_holds_up_a_backup_but_not_writes_in_other_directories) {
+  const TempFolder folder;
+  const auto state = StateDir::open(folder / "state");
+  EXPECT_TRUE(state->update("a/file", [&](std::string_view) -> Result<Secret> {
+    EXPECT_TRUE(state->write("b/file", "other"));
+    const UniqueFd lock(::open((folder / "state/.lock").c_str(), O_RDWR | O_CLOEXEC));
+    EXPECT_EQ(::flock(lock.get(), LOCK_EX | LOCK_NB), -1);
+    EXPECT_EQ(errno, EWOULDBLOCK);
+    return text("first");
+  }));
+  EXPECT_EQ(content(folder / "state/a/file") + content(folder / "state/b/file"), "firstother");
+}
+
+TEST(StateDir, concurrent_updates_of_a_file_lose_nothing) {
+  const TempFolder folder;
+  const auto state = StateDir::open(folder / "state");
+  for (const char* name : {"file", "a/file"}) {
+    std::vector<std::jthread> threads;
+    threads.reserve(4);
+    for (int thread = 0; thread < 4; ++thread)
+      threads.emplace_back([&] {
+        for (int i = 0; i < 5; ++i)
+          EXPECT_TRUE(
+              state->update(name, [](std::string_view old) { return Secret(std::string(old) + 'x'); }));
+      });
+    threads.clear();
+    EXPECT_EQ(state->read(name)->reveal(), std::string(20, 'x'));
+  }
 }
 
 }  // namespace
