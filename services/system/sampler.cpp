@@ -60,8 +60,13 @@ void Sampler::run() {
 /// Everything is read and computed before the lock is taken, so a call waits only for a copy of a few hundred
 /// bytes.
 void Sampler::take_sample() {
-  if (ticks_++ % settings_.ticks_a_process_count == 0)
-    calculator_.set_process_count(reader_.count_processes());
+  if (--ticks_until_count_ <= 0) {
+    constexpr std::int64_t processes_per_tick = 25, max_ticks = 60;
+    const std::int64_t count = reader_.count_processes();
+    calculator_.set_process_count(count);
+    ticks_until_count_ =
+        std::max(settings_.ticks_a_process_count, std::min(count / processes_per_tick, max_ticks));
+  }
   if (!calculator_.update(reader_.read(), steady_ns())) return;
   {
     const std::lock_guard lock(mutex_);

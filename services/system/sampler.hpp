@@ -27,7 +27,7 @@ struct SamplerSettings {
   /// 60 s.
   std::int64_t interval_ms = 1000;
   /// Listing all processes costs more than everything else, so they are counted only once in this many
-  /// readings.
+  /// readings. On a machine with many processes the pause is longer, up to 60 readings.
   std::int64_t ticks_a_process_count = 5;
   std::string proc = "/proc";
 };
@@ -59,7 +59,7 @@ class Sampler {
   ProcReader reader_;
   MetricsCalculator calculator_;
   std::function<void(const Sample&)> on_sample_;
-  std::int64_t ticks_ = 0;
+  std::int64_t ticks_until_count_ = 0;
   std::atomic<std::int64_t> interval_ms_;
 
   mutable std::mutex mutex_;  // protects the members below

@@ -20,21 +20,22 @@ constexpr Backoff<std::chrono::seconds> retries{std::chrono::seconds(5), std::ch
 
 bool is_coordinator_member(const ClusterMember& member) { return member.role() == "coordinator"; }
 
-/// Nodes of earlier releases come last, since they will refuse.
+/// Coordinators come first. Nodes of earlier releases come last, since they will refuse.
 std::vector<const ClusterMember*> rank_witnesses(const ClusterView& view, const std::vector<Digest>& hashes,
                                                  const std::string& node_id) {
-  std::vector<std::tuple<bool, Digest, const ClusterMember*>> order;
+  std::vector<std::tuple<bool, bool, Digest, const ClusterMember*>> order;
   order.reserve(hashes.size());
   for (std::size_t i = 0; i < hashes.size(); ++i) {
     const ClusterMember& member = view.members()[i];
     if (member.id == node_id || !member.is_node() || member.is_dropped) continue;
     const std::string_view level = member.tag("proto_level");
-    order.emplace_back(member.is_ephemeral || member.dials_out() || level.empty() || level == "2", hashes[i],
+    order.emplace_back(!is_coordinator_member(member),
+                       member.is_ephemeral || member.dials_out() || level.empty() || level == "2", hashes[i],
                        &member);
   }
   std::ranges::sort(order);
   std::vector<const ClusterMember*> ranked(order.size());
-  std::ranges::transform(order, ranked.begin(), [](const auto& entry) { return std::get<2>(entry); });
+  std::ranges::transform(order, ranked.begin(), [](const auto& entry) { return std::get<3>(entry); });
   return ranked;
 }
 
@@ -62,8 +63,8 @@ std::vector<std::string> AuditWitnesses::choose(std::size_t wanted, bool with_mi
   follow_cluster();
   std::vector<std::string> ids;
   for (const ClusterMember* member : ranked_) {
+    if (wanted == 0 && !is_coordinator_member(*member)) break;
     if (!member->is_living() && !(with_missing && member->is_missing())) continue;
-    if (wanted == 0 && !is_coordinator_member(*member)) continue;
     Witness& witness = witnesses_[member->id];
     if (member->is_living() && witness.instance != member->tag("inst")) {  // it may have lost its files
       witness.instance = member->tag("inst");

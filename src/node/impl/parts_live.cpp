@@ -191,10 +191,12 @@ void P2PAdminSystem::Parts::write_ready_line(int fd) const {
 /// Once a minute, in local mode: a proxy of the node's user that adds no header of its own looks like that user.
 void P2PAdminSystem::Parts::look_for_proxy() {
   if (is_networked || !live.current().local_trust) return;
-  const auto look_again = [this] {
-    loop.post_at(clock.now() + std::chrono::minutes(1), [this] { look_for_proxy(); });
+  // The search reads the descriptors of all processes. On a busy machine that takes long, and is repeated less often.
+  const auto look_again = [this, began = clock.now()] {
+    const auto pause = std::clamp<Instant::duration>(1000 * (clock.now() - began), std::chrono::minutes(1),
+                                                     std::chrono::hours(1));
+    loop.post_at(clock.now() + pause, [this] { look_for_proxy(); });
   };
-  // The search reads the descriptors of all processes, which takes long on a busy machine.
   const auto has_client = [](const auto& side) { return side->server().counters().connections > 0; };
   if (server.counters().connections == 0 && std::ranges::none_of(sides, has_client)) return look_again();
   run_on_pool(
