@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 
 #include "gossip/action.hpp"
 
@@ -18,8 +19,10 @@ class PublishPace {
 
   [[nodiscard]] gossip::TimePoint earliest() const noexcept { return published_at_ + pause_; }
 
-  void published(gossip::TimePoint now, std::size_t members) noexcept {
+  /// `slowdown` multiplies the limit.
+  void published(gossip::TimePoint now, std::size_t members, std::int64_t slowdown = 1) noexcept {
     const gossip::TimePoint limit =
+        slowdown *
         std::clamp(static_cast<gossip::TimePoint>(members) * pause_per_member, shortest_pause, longest_pause);
     const bool was_quiet = now - earliest() > limit;
     pause_ = was_quiet ? shortest_pause : std::min(2 * pause_, limit);

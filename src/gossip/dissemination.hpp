@@ -25,6 +25,7 @@ class Dissemination {
   BroadcastQueue::Ticket broadcast(BroadcastPriority priority, Bytes serf_message);
 
   [[nodiscard]] bool empty() const noexcept;
+  [[nodiscard]] std::size_t queued_updates() const noexcept { return member_updates_.size(); }
   [[nodiscard]] bool has_message_about(std::string_view node) const {
     return member_updates_.has_message_about(node);
   }

@@ -14,7 +14,8 @@ TimePoint random_part_of(Prng& random, std::int64_t interval_ms) {
 
 SwimCore::SwimCore(SwimConfig config, NodeInfoPtr me, std::uint64_t seed, TimePoint now,
                    SwimDelegate* delegate)
-    : config_(config),
+    : normal_config_(config),
+      config_(config),
       delegate_(delegate != nullptr ? *delegate : no_delegate_),
       random_(seed),
       awareness_(config_.max_health_score),
@@ -148,6 +149,15 @@ void SwimCore::set_address(TimePoint now, const Endpoint& at) {
 void SwimCore::probe_soon(TimePoint now, const std::string& node) {
   prober_.probe_soon(now, node);
   finish_call(now);
+}
+
+void SwimCore::set_slowdown(std::int64_t factor) noexcept {
+  // A refutation must still reach healthy nodes before their shortest suspicion ends.
+  constexpr std::int64_t max_gossip_factor = 4;
+  config_.gossip_interval_ms = normal_config_.gossip_interval_ms * std::min(factor, max_gossip_factor);
+  for (const auto time : {&SwimConfig::probe_interval_ms, &SwimConfig::probe_timeout_ms,
+                          &SwimConfig::suspicion_max_ms, &SwimConfig::push_pull_interval_ms})
+    config_.*time = normal_config_.*time * factor;
 }
 
 void SwimCore::forget(TimePoint now, std::string_view node) {

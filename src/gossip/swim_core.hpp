@@ -71,6 +71,8 @@ class SwimCore final : private MembershipListener, private ProbeListener {
   void set_address(TimePoint now, const Endpoint& at);
   /// Probes a node soon, since a connection to it broke.
   void probe_soon(TimePoint now, const std::string& node);
+  /// Multiplies the intervals and timeouts that begin from now on, for a machine that is short of CPU time. 1: normal.
+  void set_slowdown(std::int64_t factor) noexcept;
   /// Ends with LeaveDone.
   void leave(TimePoint now);
   /// Removes a record at once.
@@ -96,6 +98,8 @@ class SwimCore final : private MembershipListener, private ProbeListener {
   }
   [[nodiscard]] std::uint64_t rejected_addresses() const noexcept { return membership_.rejected_addresses(); }
   [[nodiscard]] std::uint32_t health_score() const noexcept { return awareness_.score(); }
+  /// The number of members about which this node still has an update to spread.
+  [[nodiscard]] std::size_t queued_updates() const noexcept { return dissemination_.queued_updates(); }
   [[nodiscard]] LeavePhase leave_phase() const noexcept { return leave_phase_; }
   [[nodiscard]] Prng& random() noexcept { return random_; }
   /// Six or more: this node is probably cut off from the others.
@@ -144,7 +148,8 @@ class SwimCore final : private MembershipListener, private ProbeListener {
   void push_pull_when_due(TimePoint now);
   void continue_leaving(TimePoint now);
 
-  const SwimConfig config_;
+  const SwimConfig normal_config_;
+  SwimConfig config_;  // with the slowdown
   SwimDelegate no_delegate_;
   SwimDelegate& delegate_;
   Prng random_;

@@ -93,5 +93,21 @@ TEST_F(SwimCoreTest, the_number_of_members_is_limited) {
   EXPECT_EQ(core().members().size(), 1'000u);
 }
 
+TEST_F(SwimCoreTest, a_slowed_node_waits_longer_before_it_suspects_a_silent_member_and_declares_it_dead) {
+  core().set_slowdown(8);
+  know("b", 2);
+  pass(8 * seconds_us);
+  EXPECT_EQ(state("b"), NodeState::alive);
+  pass(30 * seconds_us);
+  EXPECT_EQ(state("b"), NodeState::suspect);
+  pass(5 * seconds_us);
+  EXPECT_EQ(state("b"), NodeState::dead);
+
+  core().set_slowdown(1);
+  know("c", 3);
+  pass(20 * seconds_us);
+  EXPECT_EQ(state("c"), NodeState::dead);
+}
+
 }  // namespace
 }  // namespace p2p::gossip

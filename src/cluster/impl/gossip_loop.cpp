@@ -30,6 +30,8 @@ using gossip::TimePoint;
 
 constexpr TimePoint min_tags_interval = 1 * seconds_us;  // each change is sent to every node
 constexpr TimePoint late_timer = 50 * milliseconds_us;   // from here on a timer reads the socket first
+constexpr std::size_t max_queued_for_degraded = 16, max_members_for_pause = 600;
+constexpr std::uint64_t degraded_pause_per_member = 100 * milliseconds_us;
 constexpr std::string_view undecryptable_stream =
     "a TCP message not encrypted with a key of this cluster (the file gossip.keys in the state directory)";
 
@@ -263,10 +265,24 @@ void GossipLoop::arm() {
 
 void GossipLoop::on_timer() {
   timer_ = 0;
+  adapt_speed(armed_for_);
   if (now() - armed_for_ > late_timer) udp_->read_now();
   try_seeds_when_due();
   core_.on_timer(now());
   act();
+}
+
+void GossipLoop::adapt_speed(TimePoint timer_due) {
+  slowdown_.on_timer(timer_due, now());
+  core_.swim().set_slowdown(slowdown_.factor());
+  if (slowdown_.factor() == Slowdown::max_factor && !std::exchange(has_logged_slowdown_, true))
+    dependencies_.log.warn("Gossip",
+                           "this machine is short of CPU time, so this node takes up to {} times as long to "
+                           "notice that another node has failed; check the machine's load",
+                           Slowdown::max_factor);
+  if (slowdown_.factor() == 1 && std::exchange(has_logged_slowdown_, false))
+    dependencies_.log.info("Gossip",
+                           "this node has enough CPU time again, and notices failures at normal speed");
 }
 
 // ---------------------------------------------------------------- calls from the main loop
@@ -289,7 +305,8 @@ void GossipLoop::set_advertised(const Endpoint& at) {
 }
 
 void GossipLoop::set_degraded_reasons(std::string reasons) {
-  if (std::exchange(degraded_reasons_, std::move(reasons)) != degraded_reasons_) broadcast_tags();
+  newest_degraded_reasons_ = std::move(reasons);
+  broadcast_degraded_when_due();
 }
 
 void GossipLoop::set_withdrawn(bool is_withdrawn) {
@@ -351,12 +368,19 @@ void GossipLoop::each_second() {
   warn_of_forged_incarnations();
   log_rejected_streams();
   log_.summarise(now());
-  loop_.post_at(dependencies_.clock.now() + std::chrono::seconds(1), [this] { each_second(); });
+  broadcast_degraded_when_due();
+  const TimePoint due = now() + seconds_us;
+  loop_.post_at(instant(due), [this, due] {
+    adapt_speed(due);
+    each_second();
+  });
 }
 
 void GossipLoop::update_detached() {
   const TimePoint at = now();
   const std::uint32_t failed = core_.swim().probes_failed_of_last_ten();
+  const bool has_dead = core_.swim().members().count(gossip::NodeState::dead) > 0;
+  if (failed == 0 && !has_dead && !partition_detector_.detached()) return;  // saves reading all members
   const PartitionDetector::Observation observation =
       PartitionDetector::observe(core_.members(at, gossip::WithTags::no), failed, at);
   switch (partition_detector_.update(observation)) {
@@ -393,6 +417,23 @@ void GossipLoop::record_round_trip() {
   if (probe.number == last_recorded_probe_) return;
   last_recorded_probe_ = probe.number;
   dependencies_.counters.round_trips.record(probe.node->name, std::chrono::microseconds(probe.round_trip));
+}
+
+/// An overload makes many nodes degraded at once, and every announcement costs all nodes CPU time. In a large cluster, a
+/// change therefore waits for a random time after the previous one, and after gossip was busy with other updates.
+void GossipLoop::broadcast_degraded_when_due() {
+  if (newest_degraded_reasons_ == degraded_reasons_) return;
+  const std::size_t members = core_.swim().members().living_count();
+  const bool is_busy = core_.swim().queued_updates() > max_queued_for_degraded;
+  if (now() < degraded_not_before_) return;
+  if (members > max_queued_for_degraded)
+    degraded_not_before_ =
+        now() +
+        static_cast<TimePoint>(dependencies_.random.next() %
+                               (std::min(members, max_members_for_pause) * degraded_pause_per_member));
+  if (is_busy) return;
+  degraded_reasons_ = newest_degraded_reasons_;
+  broadcast_tags();
 }
 
 void GossipLoop::broadcast_tags() {
@@ -483,7 +524,7 @@ void GossipLoop::publish() {
   view->detached = partition_detector_.detached();
   view->is_withdrawn = is_withdrawn_;
   view->health_score = core_.swim().health_score();
-  pace_.published(published_at_, view->members().size());
+  pace_.published(published_at_, view->members().size(), slowdown_.factor());
   published_ = std::move(view);
   dependencies_.view.set(published_);
   dependencies_.main.post(

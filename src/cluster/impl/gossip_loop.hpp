@@ -18,6 +18,7 @@
 #include "cluster/partition_detector.hpp"
 #include "cluster/persistent_keyring.hpp"
 #include "cluster/publish_pace.hpp"
+#include "cluster/slowdown.hpp"
 #include "cluster/stream_transport.hpp"
 #include "gossip/keyring.hpp"
 #include "gossip/serf_core.hpp"
@@ -83,6 +84,7 @@ class GossipLoop final : private StreamListener {
   void act(const gossip::LeaveDone& done);
   void arm();
   void on_timer();
+  void adapt_speed(gossip::TimePoint timer_due);
 
   // joining and name conflicts: gossip_joining.cpp
   void try_seeds_when_due();
@@ -104,6 +106,7 @@ class GossipLoop final : private StreamListener {
   void update_detached();
   void warn_of_forged_incarnations();
   void record_round_trip();
+  void broadcast_degraded_when_due();
   void broadcast_tags();
   void note_suspicion(const gossip::MemberEvent& event);
   [[nodiscard]] gossip::TimePoint last_seen(const gossip::Member& member) const;
@@ -135,6 +138,8 @@ class GossipLoop final : private StreamListener {
   Executor::TimerId timer_ = 0;
   gossip::TimePoint armed_for_ = 0;
   bool acting_ = false;
+  Slowdown slowdown_;
+  bool has_logged_slowdown_ = false;
 
   /// The addresses of a seed, as last resolved, and how many of them have not responded yet.
   struct SeedEndpoints {
@@ -160,6 +165,8 @@ class GossipLoop final : private StreamListener {
   std::uint64_t last_recorded_probe_ = 0;
 
   std::string degraded_reasons_;  ///< the value of the tag `deg`
+  std::string newest_degraded_reasons_;
+  gossip::TimePoint degraded_not_before_ = 0;
   enum class Phase { not_started, joining, joined, leaving } phase_ = Phase::not_started;
   bool is_withdrawn_ = false;
   bool draining_ = false;
