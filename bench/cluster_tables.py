@@ -60,6 +60,11 @@ class Ours:
         self.folders.close()
 
 
+class QuietAgent(Agent):
+    """Logs no more than our nodes do here."""
+    log_level = "info"
+
+
 class Agents:
     kind = "serf agent"
 
@@ -67,12 +72,12 @@ class Agents:
         self.place = place / f"agents{count}"
         self.place.mkdir()
         self.key = key = os.urandom(32)
-        self.members = [Agent(self.place, "a0", key)]
-        self.members += [Agent(self.place, f"a{i}", key, [self.members[0].at], wait=False) for i in range(1, count)]
+        self.members = [QuietAgent(self.place, "a0", key)]
+        self.members += [QuietAgent(self.place, f"a{i}", key, [self.members[0].at], wait=False) for i in range(1, count)]
         self.ports = [member.port for member in self.members]
 
     def add(self):
-        self.members.append(Agent(self.place, f"a{len(self.members)}", self.key, [self.members[0].at]))
+        self.members.append(QuietAgent(self.place, f"a{len(self.members)}", self.key, [self.members[0].at]))
         self.ports.append(self.members[-1].port)
 
     def sees(self, member):

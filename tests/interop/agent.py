@@ -25,6 +25,8 @@ echo "$SERF_USER_EVENT $payload" >> "$EVENTS"
 class Agent:
     """`key`: 32 bytes, or none for an agent in clear, which then must be no seed of anything that sends it datagrams."""
 
+    log_level = "debug"
+
     def __init__(self, folder, name, key, seeds=(), tags=("role=agent",), wait=True):
         self.folder, self.id, self.key, self.seeds, self.tags = pathlib.Path(folder), name, key, list(seeds), list(tags)
         self.port, self.rpc = free_ports(2)
@@ -41,7 +43,7 @@ class Agent:
             handler.write_text(HANDLER)
             handler.chmod(0o755)
         words = [SERF, "agent", "-node", self.id, "-bind", f"{LOOP}:{self.port}", "-rpc-addr", f"{LOOP}:{self.rpc}"]
-        words += ["-log-level", "debug", "-event-handler", f"user={handler}", "-retry-interval", "1s"]
+        words += ["-log-level", self.log_level, "-event-handler", f"user={handler}", "-retry-interval", "1s"]
         words += ["-encrypt", base64.b64encode(self.key).decode()] if self.key else []
         words += [word for seed in self.seeds for word in ("-retry-join", seed)]
         words += [word for tag in self.tags for word in ("-tag", tag)]
