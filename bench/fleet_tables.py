@@ -6,6 +6,7 @@ opens a new TLS connection for each command. Every run's output or files are che
 import contextlib
 import filecmp
 import os
+import signal
 import statistics
 
 from ansible_tables import PYTHON, SSH_OPTIONS
@@ -24,6 +25,8 @@ class Fleet:
     def __init__(self, stack, place, machines):
         self.network, self.place = Network(stack, place), place
         self.workers = self.network.workers(machines)
+        for host in self.network.nodes:   # a clean stop takes seconds for each node
+            stack.callback(os.kill, host.node_pid, signal.SIGKILL)
         options = f"{self.network.ssh} {SSH_OPTIONS} -oControlPath={place}/%h.ssh"
         self.ssh = ["ssh", *options.split()]
         for host in self.workers:
