@@ -111,10 +111,15 @@ Result<UniqueFd> StateDir::lock(LockKind kind) const {
 }
 
 /// A write waits for the disk twice, and must not hold up writes in other directories meanwhile.
-Result<UniqueFd> StateDir::lock_for_one_file(const Location& at) const {
-  if (lock_file(at.folder.get(), lock_timeout)) return lock(LockKind::shared);
-  if (errno != EWOULDBLOCK && errno != EINTR) return lock();  // NFS cannot lock a directory
-  return lock_timed_out(at.path.parent_path());
+Result<StateDir::FileLock> StateDir::lock_for_one_file(std::string_view name) const {
+  auto at = locate(name, true);
+  if (!at) return fail(at.error());
+  const bool has_folder =
+      lock_file(at->folder.get(), lock_timeout);  // not every file system can lock a directory
+  if (!has_folder && (errno == EWOULDBLOCK || errno == EINTR)) return lock_timed_out(at->path.parent_path());
+  auto whole = lock(has_folder ? LockKind::shared : LockKind::exclusive);
+  if (!whole) return fail(whole.error());
+  return FileLock{std::move(at->folder), *std::move(whole)};
 }
 
 Result<UniqueFd> StateDir::folder_of(const fs::path& relative, bool make) const {
@@ -165,10 +170,10 @@ Result<Secret> StateDir::read(std::string_view name) const {
 }
 
 Result<void> StateDir::write(std::string_view name, std::string_view bytes) const {
+  const auto held = lock_for_one_file(name);
+  if (!held) return fail(held.error());
   const auto at = locate(name, true);
   if (!at) return fail(at.error());
-  const auto held = lock_for_one_file(*at);
-  if (!held) return fail(held.error());
   return replace(*at, bytes);
 }
 
@@ -186,14 +191,14 @@ Result<Secret> StateDir::read_or_create(std::string_view name, const std::functi
 
 Result<void> StateDir::update(std::string_view name,
                               const std::function<Result<Secret>(std::string_view)>& change) const {
-  const auto at = locate(name, true);
-  if (!at) return fail(at.error());
-  const auto held = lock_for_one_file(*at);
+  const auto held = lock_for_one_file(name);
   if (!held) return fail(held.error());
   const auto found = read(name);
   if (!found && found.error().code() != Errc::not_found) return fail(found.error());
   const auto changed = change(found ? found->reveal() : std::string_view());
   if (!changed) return fail(changed.error());
+  const auto at = locate(name, true);
+  if (!at) return fail(at.error());
   return replace(*at, changed->reveal());
 }
 

@@ -83,10 +83,13 @@ class StateDir {
     std::filesystem::path path;
     std::string name;
   };
+  struct FileLock {
+    UniqueFd folder, whole;
+  };
 
   [[nodiscard]] Result<UniqueFd> lock(LockKind kind = LockKind::exclusive) const;
-  /// Excludes other writers of that file until the result and `at` are closed.
-  [[nodiscard]] Result<UniqueFd> lock_for_one_file(const Location& at) const;
+  /// Excludes other writers of that file. Locate the file afterwards, since a restore may replace its directory meanwhile.
+  [[nodiscard]] Result<FileLock> lock_for_one_file(std::string_view name) const;
   [[nodiscard]] Result<UniqueFd> folder_of(const std::filesystem::path& relative, bool make) const;
   [[nodiscard]] Result<Location> locate(std::string_view name, bool make) const;
   [[nodiscard]] Result<void> replace(const Location& at, std::string_view bytes) const;

@@ -295,6 +295,20 @@ TEST(StateDir, a_write_holds_up_a_backup_but_not_writes_in_other_directories) {
   EXPECT_EQ(content(folder / "state/a/file") + content(folder / "state/b/file"), "firstother");
 }
 
+TEST(StateDir, a_write_that_waited_for_a_restore_goes_into_the_restored_directory) {
+  const TempFolder folder;
+  const auto state = StateDir::open(folder / "state");
+  ASSERT_TRUE(state->write("a/file", "old"));
+  UniqueFd restore(::open((folder / "state/.lock").c_str(), O_RDWR | O_CLOEXEC));
+  ASSERT_EQ(::flock(restore.get(), LOCK_EX), 0);
+  std::jthread writer([&] { EXPECT_TRUE(state->write("a/file", "new")); });
+  std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  std::filesystem::rename(folder / "state/a", folder / "replaced");
+  restore.reset();
+  writer.join();
+  EXPECT_EQ(content(folder / "state/a/file") + content(folder / "replaced/file"), "newold");
+}
+
 TEST(StateDir, concurrent_updates_of_a_file_lose_nothing) {
   const TempFolder folder;
   const auto state = StateDir::open(folder / "state");
