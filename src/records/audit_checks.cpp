@@ -1,5 +1,6 @@
 #include "records/audit_checks.hpp"
 
+#include <algorithm>
 #include <future>
 #include <memory>
 
@@ -60,7 +61,9 @@ Result<Value> AuditChecks::verify() {
 void AuditChecks::witness(const std::string& node, const Value& report, const Done& done) {
   Result<AuditReport> read = AuditReport::read(report);
   if (!read) return done(fail(std::move(read.error())));
-  if (reports_.size() >= max_waiting_reports) return done(fail(audit_pool_is_busy()));
+  const auto of_node = std::ranges::count(reports_, node, &WaitingReport::node);
+  if (reports_.size() >= max_waiting_reports || of_node >= max_waiting_per_node)
+    return done(fail(audit_pool_is_busy()));
   reports_.push_back({node, *std::move(read), done});
   if (reports_.size() == 1) store_next_report();
 }

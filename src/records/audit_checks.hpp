@@ -45,6 +45,7 @@ class AuditChecks {
  private:
   /// Each node has one report under way, unless it has given up waiting for the response.
   static constexpr std::size_t max_waiting_reports = 4096;
+  static constexpr int max_waiting_per_node = 2;
   struct WaitingReport {
     std::string node;
     AuditReport report;

@@ -104,7 +104,8 @@ void AuditWitnesses::tick() {
   for (const std::string& id : choose(count, false)) {
     Witness& witness = witnesses_[id];
     const ClusterMember& member = *ranked_view_->find(id);
-    const bool is_prompt = !is_coordinator_member(member) && !std::exchange(has_prompt_witness, true);
+    const bool is_prompt =
+        !is_coordinator_member(member) && !witness.has_failed && !std::exchange(has_prompt_witness, true);
     const bool may_wait = parts_.last_urgent && witness.told.seq >= parts_.last_urgent() &&
                           witness.settled.empty() && missing_.empty() &&
                           now < witness.told_at + routine_spacing;
@@ -200,6 +201,7 @@ void AuditWitnesses::take_response(const std::string& id, const AuditLink& told,
   Result<AuditHeads> heads = body ? read_audit_heads((*body)["heads"]) : fail(body.error());
   witness.is_requesting = false;
   witness.has_responded = heads.has_value();
+  witness.has_failed = !heads;
   if (!heads) {
     witness.is_of_older_release = heads.error().code() == Errc::not_found;
     witness.not_before = now + retries.pause(witness.timeouts);

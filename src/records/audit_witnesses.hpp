@@ -2,8 +2,8 @@
 // (POST /peer/audit, audit/audit_heads.hpp).
 //
 // The witnesses are the coordinator and three live nodes, chosen by a hash of both names, so that each node has about three
-// to remember. A node that records nothing sends nothing. The first of the three gets a new head at once. In a large cluster the
-// others get it at different times within their spacing, because after a command on the whole fleet all nodes have a new head.
+// to remember. A node that records nothing sends nothing. The first of the three that works gets a new head at once. In a large
+// cluster the others get it at different times within their spacing, because after a command on the whole fleet all nodes have one.
 //
 // Threads:  the main loop. The log is searched on the pool.
 // Lifetime: everything that `Parts` refers to outlives it, and it outlives the pool.
@@ -77,6 +77,7 @@ class AuditWitnesses {
     AuditLink told;
     Instant not_before{}, told_at{};
     std::uint64_t timeouts = 0;  // in a row
+    bool has_failed = false;     // the last request
     bool is_planned = false;     // `not_before` includes the delay for the head that it lacks
     bool is_requesting = false, has_responded = false, is_of_older_release = false;
     std::vector<std::function<void()>> waiting;  // for the response

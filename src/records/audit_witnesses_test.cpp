@@ -37,7 +37,7 @@ class AuditWitnessesTest : public testing::Test {
   void respond(const PeerHttpRequest& request, PeerHttpClient::Done done) {
     ++requests_;
     Result<std::string> response = fail(refusal_, "refused");
-    if (!is_refusing_) {
+    if (!is_refusing_ && request.node != broken_) {
       AuditHeads& heads = remembered_[request.node];
       const AuditReport report = *AuditReport::read(*json::parse(request.json));
       if (report.head.link.seq > 0) heads = with_report(heads, report);
@@ -82,6 +82,7 @@ class AuditWitnessesTest : public testing::Test {
                 .send = [this](const PeerHttpRequest& request,
                                PeerHttpClient::Done done) { respond(request, std::move(done)); }}};
   std::unique_ptr<AuditWitnesses> witnesses_;
+  std::string broken_;
   int requests_ = 0;
   Errc refusal_ = Errc::node_unreachable;
   bool has_coordinator_ = true, is_refusing_ = false;
@@ -176,6 +177,22 @@ TEST_F(AuditWitnessesTest, among_500_one_witness_gets_a_head_at_once_and_the_oth
     pass_a_minute();
     write(1, 'a');
   }
+}
+
+TEST_F(AuditWitnessesTest, another_witness_gets_a_head_at_once_while_the_first_one_fails) {
+  set_workers(0, 500);
+  write(1, 'a');
+  restart();
+  pass_seconds(1);
+  ASSERT_EQ(remembered_.size(), 1U);
+  broken_ = remembered_.begin()->first;
+  write(1, 'a');
+  pass_a_minute();
+  pass_a_minute();
+
+  write(1, 'a');
+  pass_seconds(1);
+  EXPECT_EQ(holders_of(chain_.back()), 1U);
 }
 
 TEST_F(AuditWitnessesTest, a_witness_that_times_out_is_asked_less_often_than_one_that_refuses) {
