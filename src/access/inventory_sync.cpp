@@ -403,9 +403,12 @@ void InventorySync::request_when_due() {
                 {"lost", std::move(lost)}};
   if (!issuer_.empty()) request.set("issuer", issuer_);
   is_requesting_ = true;
+  // Changes come in series. The regular polls are further apart than a connection is kept.
+  PeerRoute this_request = route;
+  this_request.keeps_connection = poll_at_ == Instant{};
   poll_at_ = now + poll_interval + spacing();
   parts_.peers.request(
-      route, {.node = coordinator->id, .body = request},
+      this_request, {.node = coordinator->id, .body = request},
       [this, instance = std::move(instance), returned](Result<Value> response) {
         const auto kept = std::make_shared<const Result<Value>>(std::move(response));
         verify_labels(*kept, [this, kept, instance, returned] { finish_request(*kept, instance, returned); });

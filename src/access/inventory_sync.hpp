@@ -51,8 +51,7 @@ class InventorySync {
       .verb = "POST",
       .pattern = "/peer/inventory",
       .max_response = StateDir::max_file_bytes,
-      .response_limits = {.depth = 8, .values = 2'000'000, .string = Inventory::max_text},
-      .keeps_connection = true};
+      .response_limits = {.depth = 8, .values = 2'000'000, .string = Inventory::max_text}};
 
   struct Parts {
     const StateDir& state;
