@@ -133,6 +133,8 @@ class InDebian(unittest.TestCase):
         self.assertIn("p2p-admin-dev", node.failure_of("native"))
         self.assertEqual(self.inside("/usr/bin/python3", "-c", "import p2p_client; print(p2p_client.Cluster('db-1'))"),
                          "Cluster('db-1:8001')\n")
+        self.assertEqual(self.inside("env", "PYTHONPATH=/usr/lib/p2p_admin/python", "/usr/bin/python3", "-c",
+                                     "import _p2p_codec; print(_p2p_codec.decode(b'[1]'))"), "[1]\n")
 
         self.install(self.earlier("p2p-admin-dev"))
         before = self.version()

@@ -3,6 +3,7 @@
 import collections
 import dataclasses
 import enum
+import importlib.util
 import json
 import math
 import random
@@ -15,10 +16,9 @@ import fake_node  # noqa: F401
 from service_framework import codec
 from service_framework.sendable import MOST_LEVELS
 
-try:
-    import _p2p_codec as native
-except ImportError:
-    native = None
+# A module that is there must load. It needs Python 3.10.
+IS_BUILT = sys.version_info >= (3, 10) and importlib.util.find_spec("_p2p_codec")
+native = importlib.import_module("_p2p_codec") if IS_BUILT else None
 
 
 class Colour(str, enum.Enum):
