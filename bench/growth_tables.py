@@ -90,16 +90,18 @@ def starve(members):
 
 def recovery(cluster):
     def count_deaths():
-        return sum(member.log().count(DEATH[cluster.kind]) for member in cluster.members)
+        return [member.log().count(DEATH[cluster.kind]) for member in cluster.members]
 
     size, deaths_before = len(cluster.members), count_deaths()
     starve(size)
     began = time.monotonic()
     recovered = has_become_whole(cluster, RECOVERY_LIMIT)
-    row = {"recovered": recovered, "recovery_s": time.monotonic() - began, "false_deaths": count_deaths() - deaths_before}
+    row = {"recovered": recovered, "recovery_s": time.monotonic() - began}
+    # Members, and not deaths, because our nodes limit the number of such log lines.
+    row["misled"] = sum(after > before for after, before in zip(count_deaths(), deaths_before))
     row["run_after_s"] = run_seconds(cluster) if recovered and cluster.kind == Ours.kind else None
     print(f"       after {BUSY_SECONDS} s beside {BUSY_PER_MEMBER * size} busy processes: {'' if recovered else 'NOT '}recovered"
-          f" after {row['recovery_s']:.0f} s; {row['false_deaths']} deaths logged"
+          f" after {row['recovery_s']:.0f} s; {row['misled']} members took another one for dead"
           + (f"; then `run` takes {row['run_after_s']:.2f} s" if row["run_after_s"] else ""), flush=True)
     return row
 
