@@ -186,7 +186,8 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                 "time between exchanges of the full cluster state with another node; a shorter time recovers "
                 "sooner from a network partition but causes more traffic"),
     with_effect(duration<AT(gossip.failure_timeout)>("gossip.failure_timeout", 32s, 600s),
-                "the longest time until all nodes consider a node dead after it stops responding; a shorter "
+                "the longest time until all nodes consider a node dead after it stops responding, unless "
+                "they are short of CPU time; a shorter "
                 "time causes false alarms on busy machines"),
     with_effect(duration<AT(gossip.probe_interval)>("gossip.probe_interval", 100ms, 25s),
                 "time between the probes that check whether another node is alive; a shorter interval "

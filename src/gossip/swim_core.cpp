@@ -151,13 +151,17 @@ void SwimCore::probe_soon(TimePoint now, const std::string& node) {
   finish_call(now);
 }
 
-void SwimCore::set_slowdown(std::int64_t factor) noexcept {
+void SwimCore::set_slowdown(TimePoint now, std::int64_t factor) {
+  const bool has_recovered =
+      factor == 1 && config_.push_pull_interval_ms != normal_config_.push_pull_interval_ms;
   // A refutation must still reach healthy nodes before their shortest suspicion ends.
   constexpr std::int64_t max_gossip_factor = 4;
   config_.gossip_interval_ms = normal_config_.gossip_interval_ms * std::min(factor, max_gossip_factor);
   for (const auto time : {&SwimConfig::probe_interval_ms, &SwimConfig::probe_timeout_ms,
                           &SwimConfig::suspicion_max_ms, &SwimConfig::push_pull_interval_ms})
     config_.*time = normal_config_.*time * factor;
+  // The next push/pull repairs what was lost during the overload, and may have been planned for minutes later.
+  if (has_recovered && leave_phase_ == LeavePhase::none) schedule_push_pull(now, random_.fraction());
 }
 
 void SwimCore::forget(TimePoint now, std::string_view node) {

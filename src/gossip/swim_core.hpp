@@ -72,7 +72,7 @@ class SwimCore final : private MembershipListener, private ProbeListener {
   /// Probes a node soon, since a connection to it broke.
   void probe_soon(TimePoint now, const std::string& node);
   /// Multiplies the intervals and timeouts that begin from now on, for a machine that is short of CPU time. 1: normal.
-  void set_slowdown(std::int64_t factor) noexcept;
+  void set_slowdown(TimePoint now, std::int64_t factor);
   /// Ends with LeaveDone.
   void leave(TimePoint now);
   /// Removes a record at once.

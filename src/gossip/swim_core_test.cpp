@@ -94,7 +94,7 @@ TEST_F(SwimCoreTest, the_number_of_members_is_limited) {
 }
 
 TEST_F(SwimCoreTest, a_slowed_node_waits_longer_before_it_suspects_a_silent_member_and_declares_it_dead) {
-  core().set_slowdown(8);
+  core().set_slowdown(now, 8);
   know("b", 2);
   pass(8 * seconds_us);
   EXPECT_EQ(state("b"), NodeState::alive);
@@ -103,7 +103,7 @@ TEST_F(SwimCoreTest, a_slowed_node_waits_longer_before_it_suspects_a_silent_memb
   pass(5 * seconds_us);
   EXPECT_EQ(state("b"), NodeState::dead);
 
-  core().set_slowdown(1);
+  core().set_slowdown(now, 1);
   know("c", 3);
   pass(20 * seconds_us);
   EXPECT_EQ(state("c"), NodeState::dead);

@@ -132,6 +132,23 @@ TEST_F(SwimExchangeTest, a_push_pull_with_a_random_live_member_follows_every_15_
   }
 }
 
+TEST_F(SwimExchangeTest, the_end_of_a_slowdown_brings_the_next_push_pull_forward) {
+  const auto answer_probes_for = [this](int seconds) {
+    for (int i = 0; i < 10 * seconds; ++i) {
+      pass(100 * milliseconds_us);
+      for (const auto& [to, ping] : sent<Ping>()) receive({Ack{ping.seq, std::nullopt}});
+      packets.clear();
+    }
+  };
+  know("n2", 2);
+  core().set_slowdown(now, 8);
+  answer_probes_for(60);
+  ASSERT_EQ(exchanges().size(), 1u);
+  core().set_slowdown(now, 1);
+  answer_probes_for(15);
+  EXPECT_EQ(exchanges().size(), 2u);
+}
+
 TEST_F(SwimExchangeTest, larger_clusters_exchange_less_often) {
   const auto in_ten_minutes = [&](std::size_t n) {
     swim.reset();

@@ -274,7 +274,7 @@ void GossipLoop::on_timer() {
 
 void GossipLoop::adapt_speed(TimePoint timer_due) {
   slowdown_.on_timer(timer_due, now());
-  core_.swim().set_slowdown(slowdown_.factor());
+  core_.swim().set_slowdown(now(), slowdown_.factor());
   if (slowdown_.factor() == Slowdown::max_factor && !std::exchange(has_logged_slowdown_, true))
     dependencies_.log.warn("Gossip",
                            "this machine is short of CPU time, so this node takes up to {} times as long to "

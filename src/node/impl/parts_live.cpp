@@ -188,13 +188,13 @@ void P2PAdminSystem::Parts::write_ready_line(int fd) const {
   ::close(fd);
 }
 
-/// Once a minute, in local mode: a proxy of the node's user that adds no header of its own looks like that user.
+/// Regularly, in local mode: a proxy of the node's user that adds no header of its own looks like that user.
 void P2PAdminSystem::Parts::look_for_proxy() {
   if (is_networked || !live.current().local_trust) return;
   // The search reads the descriptors of all processes. On a busy machine that takes long, and is repeated less often.
   const auto look_again = [this, began = clock.now()] {
     const auto pause = std::clamp<Instant::duration>(1000 * (clock.now() - began), std::chrono::minutes(1),
-                                                     std::chrono::hours(1));
+                                                     std::chrono::minutes(10));
     loop.post_at(clock.now() + pause, [this] { look_for_proxy(); });
   };
   const auto has_client = [](const auto& side) { return side->server().counters().connections > 0; };
