@@ -107,7 +107,7 @@ def ping(contenders, nodes, full):
                 goal("p50 of raw epoll", mine["p50_ratio"], 1.10, "x")]
             if connections == 64:
                 table["goals"] += [
-                    goal("CPU of nginx return 200", mine["cpu_ratio"] / row(table, "nginx return 200")["cpu_ratio"], 1.0, "x"),
+                    goal("CPU of nginx return 200", mine["cpu_ratio"] / row(table, "nginx return 200")["cpu_ratio"], 0.95, "x"),
                     goal("CPU of node http to ours", row(table, "node http")["cpu_ratio"] / mine["cpu_ratio"], 4, "x", ">="),
                     goal("CPU of FastAPI to ours", row(table, "FastAPI + uvicorn")["cpu_ratio"] / mine["cpu_ratio"], 10, "x",
                          ">=")]
