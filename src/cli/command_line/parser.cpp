@@ -186,6 +186,9 @@ Error CommandLineParser::unknown_option(const CommandApp& at, const std::string&
   std::vector<std::string> known;
   for (const auto& [option, made] : at.options)
     for (const std::string& each : made->get_lnames()) known.push_back("--" + each);
+  if (at.command != nullptr && std::ranges::count(known, name) > 0)
+    return Error(Errc::invalid_params, name + " is in the wrong place",
+                 Value{{"hint", "put " + name + " directly after " + full_name(*at.command)}});
   std::string hint = suggest(name, known, help_hint(at));
   const bool takes_parameters = at.command != nullptr && !at.command->arguments.empty() &&
                                 at.command->arguments.back().value_kind == ValueKind::parameter;

@@ -102,6 +102,11 @@ TEST(Parser, an_unknown_command_is_refused_with_the_nearest_ones) {
   EXPECT_EQ(refused({"fly"}), "unknown command fly | p2p_admin help");
 }
 
+TEST(Parser, an_option_before_its_command_is_not_called_unknown) {
+  EXPECT_EQ(refused({"--port", "8002", "worker"}),
+            "--port is in the wrong place | put --port directly after worker");
+}
+
 TEST(Parser, a_mistyped_option_gets_the_nearest_ones_of_its_command) {
   EXPECT_EQ(refused({"coordinator", "--verbos"}),
             "unknown option --verbos | did you mean --verbose?   (p2p_admin help coordinator)");
