@@ -40,6 +40,8 @@ def summary(error: BaseException) -> str:
     text = error.msg if isinstance(error, SyntaxError) else str(error)  # the place is reported separately
     if isinstance(error, MemoryError) and not text:
         text = "the process exceeded its memory limit; raise limits.memory_mib in service.toml"
+    if sys.version_info >= (3, 11) and isinstance(error, BaseExceptionGroup):  # noqa: F821 (unknown before 3.11)
+        text += f"; the first is {summary(error.exceptions[0])}"
     return f"{type(error).__name__}: {text}" if text else type(error).__name__
 
 
