@@ -140,6 +140,7 @@ class InDebian(unittest.TestCase):
         before = self.version()
         put(self.root / "usr/bin/systemctl", FAKE_SYSTEMCTL, 0o755)
         (self.root / "run/systemd/system").mkdir(parents=True)
+        (self.root / "usr/sbin/policy-rc.d").unlink()   # it forbids the restart
         self.install(package("p2p-admin"), package("p2p-admin-dev"))
         self.assertNotEqual(self.version(), before)
         self.assertEqual(node.call("hello.greet"), '"hello world"', "nothing has stopped it before systemd restarts it")
@@ -160,10 +161,10 @@ class InDebian(unittest.TestCase):
     def refuses_to_go_back(self):
         state = self.root / "var/lib/p2p_admin/cluster.json"
         known = state.read_text()
-        state.write_text(known.replace('"format":1', '"format":3'))
+        state.write_text(known.replace('"format":1', '"format":4'))
         before = self.version()
         text = self.install(self.with_version(package("p2p-admin"), "0.9"), options=["--allow-downgrades"], code=100)
-        self.assertIn("was written by a newer version (format 3; this one reads up to 2)", text)
+        self.assertIn("was written by a newer version (format 4; this one reads up to 3)", text)
         self.assertEqual(self.version(), before)
         state.write_text(known)
 
