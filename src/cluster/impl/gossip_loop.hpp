@@ -101,7 +101,7 @@ class GossipLoop final : private StreamListener {
   void keys_changed(std::string_view what);
   void save_keys();
 
-  // published state
+  // published state: gossip_publishing.cpp
   void each_second();
   void update_detached();
   void warn_of_forged_incarnations();
