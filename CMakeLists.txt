@@ -51,6 +51,9 @@ endif()
 
 if(P2P_RELEASE)   # assertions and debug information name files as src/..., wherever they were compiled
   add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=")
+  # Debian's hardening flags, as dpkg-buildflags gives them with hardening=+all. clang makes PIE programs by default.
+  add_compile_options(-fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -Wformat -Werror=format-security)
+  add_link_options(LINKER:-z,relro,-z,now)
 endif()
 
 include(cmake/P2PFolder.cmake)
