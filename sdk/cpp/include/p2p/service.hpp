@@ -136,6 +136,8 @@ class P2P_API BaseService {
   virtual Task<> config_changed();
   /// Methods that every service has. Override them to add members to the result.
   virtual Task<Value> get_service_info();
+  /// The node also calls this every few seconds. With `{"status": "unhealthy", "reason": ...}` or an
+  /// exception, calls prefer other copies of the service.
   virtual Task<Value> health_check();
   /// Pass state from the old object to the new one when the service is reloaded: hand_over() is called on the
   /// old object, then take_over() on the new one with what it returned. No call begins in between.
@@ -205,10 +207,10 @@ class P2P_API BaseService {
     runtime().spawn(name, detail::run_body(std::move(body)));
   }
   /// Runs `method` now, and again `interval` after each run has ended. An exception is logged and does not
-  /// stop the timer.
+  /// stop the timer; three in a row are a problem in `p2p_admin status`.
   template <class C>
   void every(std::string_view name, Duration interval, Task<> (C::*method)()) {
-    runtime().spawn(name, repeat(static_cast<C*>(this), interval, method));
+    runtime().spawn(name, repeat(static_cast<C*>(this), std::string(name), interval, method));
   }
 
   // For the node and the SDK.
@@ -222,10 +224,17 @@ class P2P_API BaseService {
 
  private:
   template <class C>
-  Task<> repeat(C* self, Duration interval, Task<> (C::*method)()) {
+  Task<> repeat(C* self, std::string name, Duration interval, Task<> (C::*method)()) {
     const Context& context = co_await this_call();
+    std::int64_t failures = 0;
     while (!context.cancelled()) {
-      std::string failure;
+      bool held = false;
+      runtime().begin_timer_run(held);
+      if (held) {
+        co_await sleep(50_ms);
+        continue;
+      }
+      std::optional<std::string> failure;
       try {
         co_await (self->*method)();
       } catch (const std::exception& error) {
@@ -233,8 +242,12 @@ class P2P_API BaseService {
       } catch (...) {
         failure = "an exception that is not a std::exception";
       }
-      if (!failure.empty() && !context.cancelled())
-        logger.error("timer failed and will run again as scheduled: {}", failure);
+      runtime().end_timer_run();
+      if (!context.cancelled() && (failure || failures > 0)) {
+        failures = failure ? failures + 1 : 0;
+        gauge(std::string(detail::timer_failures_gauge) + name).set(failures);
+        if (failure) logger.error("timer failed and will run again as scheduled: {}: {}", name, *failure);
+      }
       co_await sleep(interval);
     }
   }

@@ -144,6 +144,9 @@ struct Cell {
   std::int64_t value = 0;
 };
 
+/// With a timer's name appended, the gauge that tells the node how often that timer has failed in a row.
+inline constexpr std::string_view timer_failures_gauge = "p2p_timer_failures:";
+
 class Runtime {
  public:
   // Calls. `start_call` returns the coroutine to resume: the called method, or the caller when the call has
@@ -196,8 +199,10 @@ class Runtime {
     (void)results, (void)everywhere;
     return {};
   }
-  virtual void reserved_2() {}
-  virtual void reserved_3() {}
+  /// A timer calls this before each run. The node sets `held` while a new version of the service starts; the
+  /// timer then asks again later. Otherwise it runs, and calls `end_timer_run`. Nodes up to 1.2.0 ignore both.
+  virtual void begin_timer_run(bool& held) { (void)held; }
+  virtual void end_timer_run() {}
   virtual void reserved_4() {}
 
   /// Returns the loop that the call with this context runs on, for `post_to`. A threadsafe method runs on the
