@@ -12,6 +12,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -61,6 +62,10 @@ class LiveService {
   /// Calls that run now, and how many of them are streams of the home loop.
   [[nodiscard]] std::int64_t running_calls() const;
   [[nodiscard]] std::int64_t running_streams() const;
+  /// Timer name -> failures in a row, for the timers whose last run has failed.
+  [[nodiscard]] std::map<std::string, std::int64_t> timer_failures() const {
+    return runtime_.timer_failures().counts();
+  }
 
   /// Sets `config` on the object before its methods are read.
   [[nodiscard]] std::optional<FailureReason> prepare();

@@ -195,7 +195,11 @@ Value ServiceRuntime::invalidate_results(const Value& results, bool everywhere) 
   return Value::array();
 }
 
-detail::Cell& ServiceRuntime::cell(std::string_view name, bool gauge) { return metrics_.cell(name, gauge); }
+detail::Cell& ServiceRuntime::cell(std::string_view name, bool gauge) {
+  if (gauge && name.starts_with(detail::timer_failures_gauge))
+    return timer_failures_.cell(name.substr(detail::timer_failures_gauge.size()));
+  return metrics_.cell(name, gauge);
+}
 
 std::string ServiceRuntime::data_dir() {
   Result<std::string> path = dependencies_.data_dir(service_);

@@ -21,6 +21,7 @@
 #include "bridge/service_bridge.hpp"
 #include "framework/service_metrics.hpp"
 #include "framework/service_task.hpp"
+#include "framework/timer_failures.hpp"
 
 namespace p2p {
 
@@ -60,6 +61,7 @@ class ServiceRuntime final : public detail::Runtime {
   void stop_tasks(Job done);
   /// Jobs of this generation on the thread pool: its code must stay loaded while there are any.
   [[nodiscard]] std::size_t blocking_jobs() const noexcept { return blocking_jobs_->load(); }
+  [[nodiscard]] const TimerFailures& timer_failures() const noexcept { return timer_failures_; }
 
   std::coroutine_handle<> start_call(detail::PendingCall& call, Context* parent,
                                      std::coroutine_handle<> caller) override {
@@ -114,6 +116,7 @@ class ServiceRuntime final : public detail::Runtime {
   std::uint64_t number_;
   CallerPtr identity_;
   ServiceMetrics::MetricList& metrics_;
+  TimerFailures timer_failures_;
   std::atomic<ServiceStatus> status_{ServiceStatus::starting};
   Instant started_;
   std::list<std::unique_ptr<ServiceTask>> tasks_;

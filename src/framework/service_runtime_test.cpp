@@ -80,6 +80,32 @@ TEST_F(ServiceRuntimeTest, other_threads_can_read_which_task_a_loop_is_running) 
             (std::vector<std::string>{"initialize of service a", "tick of service a", "tick of service a"}));
 }
 
+TEST_F(ServiceRuntimeTest, failures_of_a_timer_are_counted_until_a_success_or_a_reload_and_are_no_metric) {
+  const auto failures = [&] { return node.services.find("a")->running->timer_failures(); };
+  Ticking& service = host<Ticking>();
+  service.fails = true;
+  node.executor.advance(30s);
+  EXPECT_EQ(failures(), (std::map<std::string, std::int64_t>{{"tick", 3}}));
+  node.cells.metrics_of("a").each([](const auto& metric) { ADD_FAILURE() << metric.name; });
+  service.fails = false;
+  node.executor.advance(10s);
+  EXPECT_TRUE(failures().empty());
+  service.fails = true;
+  node.executor.advance(10s);
+  EXPECT_EQ(failures().at("tick"), 1);
+  host<Ticking>("a2");
+  EXPECT_TRUE(failures().empty());
+}
+
+TEST(TimerFailures, names_are_bounded_and_recovered_timers_make_room) {
+  TimerFailures failures;
+  for (int i = 0; i < 500; ++i) failures.cell(std::to_string(i)).value = 1;
+  EXPECT_EQ(failures.counts().size(), TimerFailures::max_timers + 1);
+  for (int i = 0; i < 500; ++i) failures.cell(std::to_string(i)).value = 0;
+  failures.cell(std::string(124, 'x') + "ééé").value = 2;
+  EXPECT_EQ(failures.counts(), (std::map<std::string, std::int64_t>{{std::string(124, 'x') + "...", 2}}));
+}
+
 TEST_F(ServiceRuntimeTest, a_timer_never_overlaps_itself) {
   Ticking& service = host<Ticking>();
   service.busy = 25_s;
@@ -95,8 +121,9 @@ TEST_F(ServiceRuntimeTest, an_exception_in_a_timer_is_logged_and_the_timer_conti
   service.fails = true;
   node.executor.advance(20s);
   EXPECT_EQ(service.begun, 3);
-  EXPECT_EQ(node.log.count("ERROR | Service.a | timer failed and will run again as scheduled: sensor gone"),
-            2u)
+  EXPECT_EQ(
+      node.log.count("ERROR | Service.a | timer failed and will run again as scheduled: tick: sensor gone"),
+      2u)
       << node.log.text();
   service.fails = false;
   node.executor.advance(10s);

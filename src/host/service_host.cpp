@@ -414,7 +414,7 @@ void ServiceHost::update_metrics(const Value& params) {
       if (!is_integer && (number.kind() != Value::Kind::real || std::abs(number.as_double()) > 1e18))
         continue;
       const std::int64_t rounded = is_integer ? number.as_int() : std::llround(number.as_double());
-      std::int64_t& value = runtime_->cell(cell.substr(0, 64), gauge).value;
+      std::int64_t& value = runtime_->cell(cell, gauge).value;
       if (gauge)
         __atomic_store_n(&value, rounded, __ATOMIC_RELAXED);
       else if (rounded > 0)

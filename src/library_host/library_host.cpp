@@ -55,6 +55,16 @@ struct LibraryHost::Parts {
   ServiceDependencies dependencies;
   std::optional<LiveService> live;
   std::map<std::string, std::int64_t, std::less<>> sent_metrics;  // values last sent to the node
+  std::map<std::string, std::int64_t> sent_timer_failures;
+
+  void add_changed_timer_failures(Value& gauges, std::map<std::string, std::int64_t> failures) {
+    if (failures == sent_timer_failures) return;
+    const std::string prefix(detail::timer_failures_gauge);
+    for (const auto& [timer, count] : sent_timer_failures)
+      if (!failures.contains(timer)) gauges.set(prefix + timer, 0);
+    for (const auto& [timer, count] : failures) gauges.set(prefix + timer, count);
+    sent_timer_failures = std::move(failures);
+  }
 };
 
 LibraryHost::LibraryHost() : loop_(clock_, &pool_), log_(loop_, clock_) {}
@@ -269,6 +279,7 @@ void LibraryHost::schedule_metrics() {
       (metric.gauge ? gauges : counters).set(metric.name, metric.gauge ? value : value - known);
       known = value;
     });
+    parts_->add_changed_timer_failures(gauges, parts_->live->timer_failures());
     if (!counters.is_null() || !gauges.is_null())
       channel_->send_notification("metric",
                                   Value{{"counters", std::move(counters)}, {"gauges", std::move(gauges)}});

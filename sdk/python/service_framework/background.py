@@ -7,20 +7,30 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+import functools
 import inspect
+import os
 from typing import Any, Callable, Coroutine
 
 from .call_context import Context, current
 from .threads import Threads
 
 Ticker = Callable[[], Any]
+FAILURES_GAUGE = "p2p_timer_failures:"  # followed by the name of the timer
 
 
 class Background:
-    def __init__(self, threads: Threads, failed: Callable[[str, BaseException], None]) -> None:
+    def __init__(
+        self,
+        threads: Threads,
+        failed: Callable[[str, BaseException], None],
+        set_gauge: Callable[[str, float], None] = lambda name, value: None,
+    ) -> None:
         self._threads = threads
         self._failed = failed  # called for each exception, with a message
         self._tasks: set[asyncio.Task[Any]] = set()
+        self._set_gauge = set_gauge
+        self._failures: dict[str, dict[object, int]] = {}  # in a row, by name and timer
 
     def spawn(self, work: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
         own = contextvars.copy_context()
@@ -34,12 +44,30 @@ class Background:
         return self.spawn(self._repeat(seconds, tick))
 
     async def _repeat(self, seconds: float, tick: Ticker) -> None:
-        while True:
-            try:
-                await self._run(tick)
-            except Exception as error:
-                self._failed("timer failed and will run again as scheduled", error)
-            await asyncio.sleep(seconds)
+        name, timer = _name_of(tick), object()
+        try:
+            while True:
+                try:
+                    await self._run(tick)
+                except Exception as error:
+                    self._count(name, timer, failed=True)
+                    self._failed(f"timer failed and will run again as scheduled: {name}", error)
+                else:
+                    self._count(name, timer, failed=False)
+                await asyncio.sleep(seconds)
+        finally:
+            self._count(name, timer, failed=False)
+
+    def _count(self, name: str, timer: object, *, failed: bool) -> None:
+        """Of several timers with one name, the node learns about the one that has failed most often."""
+        counts = self._failures.pop(name, {})
+        before = counts.pop(timer, 0)
+        if failed:
+            counts[timer] = before + 1
+        if counts:
+            self._failures[name] = counts
+        if failed or before:
+            self._set_gauge(FAILURES_GAUGE + name, max(counts.values(), default=0))
 
     async def _run(self, tick: Ticker) -> None:
         if inspect.iscoroutinefunction(inspect.unwrap(tick)):
@@ -59,3 +87,13 @@ class Background:
             task.cancel()
         if self._tasks:
             await asyncio.wait(self._tasks, timeout=seconds)
+
+
+def _name_of(tick: Ticker) -> str:
+    """`scan`, or `lambda at main.py:12`."""
+    while isinstance(tick, functools.partial):
+        tick = tick.func
+    if inspect.isfunction(tick) and tick.__name__ == "<lambda>":
+        return f"lambda at {os.path.basename(tick.__code__.co_filename)}:{tick.__code__.co_firstlineno}"
+    name = getattr(tick, "__name__", None)
+    return name if isinstance(name, str) else type(tick).__name__

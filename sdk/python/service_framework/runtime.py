@@ -22,7 +22,7 @@ class Runtime:
         self.data_dir = data_dir
         self.started = time.monotonic()
         self.threads = Threads()
-        self.background = Background(self.threads, log)
         self.metrics = Metrics(lambda params: node.notify("metric", params))
+        self.background = Background(self.threads, log, self.metrics.set)
         self.cache = CachedResults(lambda params: node.notify("invalidate", params))
         self.progress = Progress(node)

@@ -1,0 +1,43 @@
+"""Timers: what they run, and what the node learns about them."""
+
+import unittest
+
+from fake_node import FakeNode
+
+SOURCE = """
+import asyncio, functools
+from service_framework import BaseService, service_method
+
+class Run(BaseService):
+    async def initialize(self):
+        self.steps = asyncio.Queue()
+        self.timers = [self.every(0.001, tick) for tick in [TICKS]]
+
+    async def scan(self, healthy=False):
+        if healthy:
+            return
+        self.logger.info("scanning")
+        if await self.steps.get() == "fail":
+            raise ValueError("no disk")
+
+    @service_method
+    async def step(self, how: str):
+        self.timers[0].cancel() if how == "cancel" else self.steps.put_nowait(how)
+"""
+
+
+class Timers(unittest.TestCase):
+    def start(self, ticks):
+        self.node = FakeNode(SOURCE.replace("TICKS", ticks)).__enter__()
+        self.addCleanup(self.node.__exit__)
+        return self.node.start()
+
+    def test_failures_in_a_row_are_reported_beside_a_healthy_timer_of_the_same_name(self):
+        self.start("self.scan, functools.partial(self.scan, True)")
+        for how, count in ("fail", 1), ("fail", 2), ("pass", 0), ("fail", 1), ("cancel", 0):
+            self.node.invoke("step", how=how)
+            self.assertEqual(self.node.expect("metric")["params"]["gauges"], {"p2p_timer_failures:scan": count})
+
+
+if __name__ == "__main__":
+    unittest.main()
