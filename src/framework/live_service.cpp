@@ -165,6 +165,15 @@ std::int64_t LiveService::running_streams() const {
   return sum;
 }
 
+void LiveService::hold_timers(bool held) {
+  runtime_.hold_timers(held);
+  instance_->hold_timers(held);
+}
+
+bool LiveService::is_finishing_timers() const {
+  return runtime_.is_finishing_timers() || instance_->is_finishing_timers();
+}
+
 void LiveService::wait_for_calls(Instant cancel_at, Instant leave_at) {
   if (running_calls() == 0) return end_tasks();
   const Instant now = executor_.clock().now();

@@ -67,6 +67,11 @@ class LiveService {
     return runtime_.timer_failures().counts();
   }
 
+  /// While timers are held, none of them begins a run. A run that was due meanwhile begins afterwards.
+  void hold_timers(bool held);
+  /// Whether timers are held, but a run that began earlier may still be in progress.
+  [[nodiscard]] bool is_finishing_timers() const;
+
   /// Sets `config` on the object before its methods are read.
   [[nodiscard]] std::optional<FailureReason> prepare();
   /// `done` gets the failure, or nothing.

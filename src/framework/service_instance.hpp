@@ -48,6 +48,10 @@ class ServiceInstance {
   using ExitHandler = std::move_only_function<void(std::string why)>;
   virtual void on_unexpected_exit(ExitHandler handler) { (void)handler; }
 
+  /// As in LiveService, for timers that run in the service's own process.
+  virtual void hold_timers(bool held) { (void)held; }
+  [[nodiscard]] virtual bool is_finishing_timers() const { return false; }
+
   /// Whether `recreate` uses the code that was loaded, even if the folder has changed since.
   [[nodiscard]] virtual bool has_loaded_code() const { return true; }
 

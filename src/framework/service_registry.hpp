@@ -140,6 +140,8 @@ class ServiceRegistry {
   void switch_to_candidate(Slot& slot, bool rolled_back);
   void pause_running(Slot& slot);
   void start_after_calls(const std::string& folder, std::uint64_t candidate, Instant since);
+  void start_after_timers(const std::string& folder, std::uint64_t candidate, Instant since);
+  [[nodiscard]] Slot* pausing_slot(const std::string& folder, std::uint64_t candidate) const;
   void resume_calls(Slot& slot);
   void end_before_serving(Slot& slot, std::unique_ptr<LiveService> before);
   void finish_switch(const std::string& folder, std::uint64_t number);

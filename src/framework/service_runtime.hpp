@@ -62,6 +62,9 @@ class ServiceRuntime final : public detail::Runtime {
   /// Jobs of this generation on the thread pool: its code must stay loaded while there are any.
   [[nodiscard]] std::size_t blocking_jobs() const noexcept { return blocking_jobs_->load(); }
   [[nodiscard]] const TimerFailures& timer_failures() const noexcept { return timer_failures_; }
+  /// While timers are held, none of them begins a run.
+  void hold_timers(bool held) noexcept { are_timers_held_ = held; }
+  [[nodiscard]] bool is_finishing_timers() const noexcept { return are_timers_held_ && running_timers_ > 0; }
 
   std::coroutine_handle<> start_call(detail::PendingCall& call, Context* parent,
                                      std::coroutine_handle<> caller) override {
@@ -84,6 +87,11 @@ class ServiceRuntime final : public detail::Runtime {
   [[nodiscard]] void* loop_of(const Context& context) noexcept override;
   void post_to(void* loop, void (*job)(void*), void* data) override;
   void spawn(std::string_view name, Task<> task) override;
+  void begin_timer_run(bool& held) override {
+    held = are_timers_held_;
+    if (!held) ++running_timers_;
+  }
+  void end_timer_run() override { --running_timers_; }
 
   [[nodiscard]] bool log_enabled(LogSeverity level) const noexcept override;
   void log(LogSeverity level, std::string_view text, const LogField* fields, std::size_t count) override;
@@ -117,6 +125,8 @@ class ServiceRuntime final : public detail::Runtime {
   CallerPtr identity_;
   ServiceMetrics::MetricList& metrics_;
   TimerFailures timer_failures_;
+  std::size_t running_timers_ = 0;
+  bool are_timers_held_ = false;
   std::atomic<ServiceStatus> status_{ServiceStatus::starting};
   Instant started_;
   std::list<std::unique_ptr<ServiceTask>> tasks_;

@@ -106,6 +106,34 @@ TEST(TimerFailures, names_are_bounded_and_recovered_timers_make_room) {
   EXPECT_EQ(failures.counts(), (std::map<std::string, std::int64_t>{{std::string(124, 'x') + "...", 2}}));
 }
 
+TEST_F(ServiceRuntimeTest, a_reload_waits_for_a_running_timer_and_holds_it_until_the_new_version_fails) {
+  Ticking& old = host<Ticking>();
+  old.busy = 2_s;
+  node.executor.advance(10s);
+  int ended_at_start = 0;
+  node.offer("a", "a2", PlannedServicesTest::initialize([&](Planned& self) -> Task<> {
+               ended_at_start = old.ended;
+               co_await self.sleep(20_s);
+               throw std::runtime_error("no database");
+             }));
+  node.executor.advance(21s);
+  EXPECT_EQ(ended_at_start, 2);
+  EXPECT_EQ(old.begun, 2);
+  node.executor.advance(2s);
+  EXPECT_EQ(old.begun, 3);
+}
+
+TEST_F(ServiceRuntimeTest, a_timer_that_does_not_finish_delays_a_reload_for_five_seconds_and_is_logged) {
+  host<Ticking>().busy = 10_min;
+  node.executor.advance(10s);
+  node.offer("a", "a2");
+  node.executor.advance(4900ms);
+  EXPECT_EQ(node.count("start a2"), 0);
+  node.executor.advance(200ms);
+  EXPECT_EQ(node.call("a/version"), R"(ok "a2")");
+  EXPECT_EQ(node.log.count("timers have not finished within 5 s"), 1U);
+}
+
 TEST_F(ServiceRuntimeTest, a_timer_never_overlaps_itself) {
   Ticking& service = host<Ticking>();
   service.busy = 25_s;
@@ -132,10 +160,10 @@ TEST_F(ServiceRuntimeTest, an_exception_in_a_timer_is_logged_and_the_timer_conti
 
 TEST_F(ServiceRuntimeTest, a_timer_ends_with_its_generation) {
   Ticking& service = host<Ticking>();
-  service.busy = 5_s;
+  service.busy = 1_min;
   node.executor.advance(12s);
   node.offer("a", "a2");
-  node.executor.advance(1s);
+  node.executor.advance(6s);
   EXPECT_EQ(node.count("destroy a1"), 1);
   EXPECT_FALSE(node.log.has("ERROR")) << node.log.text();
 }

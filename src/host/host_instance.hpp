@@ -39,6 +39,8 @@ class HostInstance final : public ServiceInstance {
   [[nodiscard]] const std::string& content_hash() const override { return hash_; }
   [[nodiscard]] BaseService& object() override { return *object_; }
   void on_unexpected_exit(ExitHandler broken) override { host_->on_unexpected_exit(std::move(broken)); }
+  void hold_timers(bool held) override { host_->hold_timers(held); }
+  [[nodiscard]] bool is_finishing_timers() const override { return host_->is_finishing_timers(); }
   [[nodiscard]] bool has_loaded_code() const override {
     return language_ == "cpp";
   }  // its process has its own copy of the library

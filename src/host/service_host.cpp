@@ -123,6 +123,7 @@ void ServiceHost::on_hello(std::int64_t id, const Value& params) {
   if (language.is_string()) language_ = language.as_string().substr(0, 64);
   if (declared->name.empty()) declared->name = launch_.folder;
   service_ = declared->name;
+  has_timers_ = params["timers"] == Value(true);
   hello_id_ = id;
   loop_.post(
       [alive = alive_, callback = std::exchange(declared_, {}), declared = std::move(declared)]() mutable {
@@ -189,6 +190,15 @@ Result<std::int64_t> ServiceHost::send_request(HostCall& call, std::string_view 
   return id;
 }
 
+void ServiceHost::hold_timers(bool held) {
+  hold_id_ = 0;
+  if (!has_timers_ || has_ended() || connection_closed_) return;
+  if (held)
+    hold_id_ = channel_->send_request("hold_timers", Value::object()).value_or(0);
+  else
+    channel_->send_notification("resume_timers", Value::object());
+}
+
 void ServiceHost::abandon_call(std::int64_t id, bool late) {
   const auto call = calls_.find(id);
   if (call == calls_.end()) return;
@@ -205,6 +215,7 @@ void ServiceHost::grant(std::int64_t id, std::size_t items) {
 
 void ServiceHost::on_response(std::int64_t id, Result<Value> result) {
   if (id == ping_id_) ping_id_ = 0;
+  if (id == hold_id_) hold_id_ = 0;
   abandoned_calls_.erase(id);
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;

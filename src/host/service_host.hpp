@@ -71,6 +71,9 @@ class ServiceHost final : private HostListener {
   /// From now on the end of the process is expected.
   void expect_exit() noexcept { stopping_ = true; }
   [[nodiscard]] bool has_ended() const noexcept { return !end_reason_.empty(); }
+  /// As in LiveService. Does nothing unless the process has announced timers in `hello`.
+  void hold_timers(bool held);
+  [[nodiscard]] bool is_finishing_timers() const noexcept { return hold_id_ != 0 && !has_ended(); }
   /// The language as reported in `hello`: "python 3.11.2".
   [[nodiscard]] const std::string& language() const noexcept { return language_; }
 
@@ -132,6 +135,8 @@ class ServiceHost final : private HostListener {
   std::unordered_map<std::int64_t, std::unique_ptr<NestedCall>> nested_;
   Instant pinged_at_{};
   std::int64_t ping_id_ = 0;
+  std::int64_t hold_id_ = 0;  // of the request `hold_timers`, until its response
+  bool has_timers_ = false;
   Executor::TimerId timer_ = 0;
   bool stopping_ = false;
   bool connection_closed_ = false;  // the connection is closed

@@ -15,6 +15,7 @@ namespace p2p {
 namespace {
 
 constexpr std::chrono::seconds metrics_interval{1};
+constexpr std::chrono::milliseconds running_timer_check{5};
 constexpr std::chrono::hours no_timeout{24 * 365};
 
 std::string text_in(const Value& params, const char* name) {
@@ -109,11 +110,8 @@ Value LibraryHost::hello_params(const std::string& token) {
   Value service = declaration_document(instance_->object());
   for (MethodInfo& method : instance_->object().declared_methods())
     method.options.timeout_ns = method.options.max_concurrency = 0;
-  return Value{{"protocol", 1},
-               {"token", token},
-               {"pid", ::getpid()},
-               {"language", "cpp"},
-               {"service", std::move(service)}};
+  return Value{{"protocol", 1},     {"token", token}, {"pid", ::getpid()},
+               {"language", "cpp"}, {"timers", true}, {"service", std::move(service)}};
 }
 
 void LibraryHost::fail_start(const std::string& message) {
@@ -161,18 +159,26 @@ void LibraryHost::on_response(std::int64_t id, Result<Value> result) {
   loop_.stop();
 }
 
+/// From the node's response to `hello` until the service has been shut down.
+bool LibraryHost::has_service() const { return parts_ != nullptr && parts_->live && instance_ == nullptr; }
+
 void LibraryHost::on_request(std::int64_t id, std::string_view method, Value params) {
   if (method == "ping") return channel_->send_response(id, Value::object());
-  if (parts_ == nullptr || !parts_->live)
+  if (!has_service())
     return channel_->send_response(
         id, fail(Errc::unavailable, "the service has not started yet; try again later"));
   if (method == "invoke") return invoke(id, std::move(params));
   if (method == "config") return apply_config(id, params);
+  if (method == "hold_timers") {
+    parts_->live->hold_timers(true);
+    return respond_after_timers(id);
+  }
   if (method == "shutdown") return shut_down(id);
   channel_->send_response(id, fail(Errc::method_not_found, "unknown request " + std::string(method)));
 }
 
 void LibraryHost::on_notification(std::string_view method, Value params, std::size_t) {
+  if (method == "resume_timers" && has_service()) return parts_->live->hold_timers(false);
   const std::int64_t id = params["id"].get<std::int64_t>(0);
   if (method == "$/item") {
     for (Member& member : params.make_object())
@@ -247,6 +253,12 @@ void LibraryHost::apply_config(std::int64_t id, const Value& params) {
     channel_->send_response(id, failure ? Result<Value>(fail(Errc::method_failed, failure->message))
                                         : Result<Value>(Value::object()));
   });
+}
+
+void LibraryHost::respond_after_timers(std::int64_t id) {
+  if (!has_service() || !parts_->live->is_finishing_timers())
+    return channel_->send_response(id, Value::object());
+  loop_.post_at(clock_.now() + running_timer_check, [this, id] { respond_after_timers(id); });
 }
 
 void LibraryHost::shut_down(std::int64_t id) {

@@ -46,6 +46,8 @@ class LibraryHost final : private HostListener {
   void fail_start(const std::string& message);
   void invoke(std::int64_t id, Value params);
   void apply_config(std::int64_t id, const Value& params);
+  [[nodiscard]] bool has_service() const;
+  void respond_after_timers(std::int64_t id);
   void shut_down(std::int64_t id);
   void stop_when_sent();
   void schedule_metrics();

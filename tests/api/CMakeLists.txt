@@ -4,7 +4,7 @@ foreach(name seed rpc error_table json_rpc token secret_rotation auth audit refu
     system hostile logs lists routes service_toml metrics stream examples threads threads_reload cluster cluster_join
     cluster_figures watchdog catalogue events drain peer calls broadcast cache cache_loops cache_redis
     cache_redis_refusals openapi cluster_logs map
-    unix_socket host_python host_cpp host_crash host_limits host_hostile host_reload host_packages host_types memory
+    unix_socket host_python host_cpp host_crash host_limits host_hostile host_reload host_packages host_types memory timers
     deploy packages written_settings page monitoring trace_export service_page session browser jobs repeat
     out_of_memory documents privilege)
   add_test(NAME api.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)

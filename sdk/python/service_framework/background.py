@@ -31,6 +31,10 @@ class Background:
         self._tasks: set[asyncio.Task[Any]] = set()
         self._set_gauge = set_gauge
         self._failures: dict[str, dict[object, int]] = {}  # in a row, by name and timer
+        self._resumed = asyncio.Event()  # clear while timers are held
+        self._resumed.set()
+        self._running = 0  # timers in the middle of a run
+        self._when_held: list[Callable[[], None]] = []
 
     def spawn(self, work: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
         own = contextvars.copy_context()
@@ -43,10 +47,27 @@ class Background:
     def every(self, seconds: float, tick: Ticker) -> asyncio.Task[Any]:
         return self.spawn(self._repeat(seconds, tick))
 
+    def hold_timers(self, done: Callable[[], None]) -> None:
+        """No timer begins a run until `resume_timers`. Calls `done` when those that are running have finished."""
+        self._resumed.clear()
+        self._when_held.append(done)
+        self._end_holding()
+
+    def resume_timers(self) -> None:
+        self._resumed.set()
+        self._end_holding()
+
+    def _end_holding(self) -> None:
+        while self._when_held and (not self._running or self._resumed.is_set()):
+            self._when_held.pop()()
+
     async def _repeat(self, seconds: float, tick: Ticker) -> None:
         name, timer = _name_of(tick), object()
         try:
             while True:
+                while not self._resumed.is_set():  # they may be held again before this task wakes
+                    await self._resumed.wait()
+                self._running += 1
                 try:
                     await self._run(tick)
                 except Exception as error:
@@ -54,6 +75,9 @@ class Background:
                     self._failed(f"timer failed and will run again as scheduled: {name}", error)
                 else:
                     self._count(name, timer, failed=False)
+                finally:
+                    self._running -= 1
+                    self._end_holding()
                 await asyncio.sleep(seconds)
         finally:
             self._count(name, timer, failed=False)

@@ -35,6 +35,8 @@ class Host:
         self._token = os.environ.pop("P2P_TOKEN", "")  # removed: the service and its child processes must not see it
         self._node = Node()
         self._node.requests.update(ping=self._ping, config=self._configure, shutdown=self._shut_down)
+        self._node.requests["hold_timers"] = self._hold_timers
+        self._node.notifications["resume_timers"] = self._resume_timers
 
     async def run(self, path: str, service: type[BaseService] | BaseException) -> int:
         """Returns the exit code. `service` is the service's class, or the exception that kept it from loading."""
@@ -67,7 +69,7 @@ class Host:
     def _hello(self, service: Params) -> Params:
         language = f"python {sys.version.split()[0]}"
         hello = {"protocol": PROTOCOL, "token": self._token, "pid": os.getpid(), "language": language}
-        return {**hello, "service": service}
+        return {**hello, "timers": True, "service": service}
 
     def _leave(self, exit_code: int) -> None:
         if not self._exit_code.done():
@@ -88,6 +90,16 @@ class Host:
 
     def _ping(self, id: int, params: Params) -> None:
         self._node.respond(id, {})
+
+    def _hold_timers(self, id: int, params: Params) -> None:
+        if self._life:
+            self._life.hold_timers(lambda: self._node.respond(id, {}))
+        else:
+            self._node.respond(id, {})
+
+    def _resume_timers(self, params: Params) -> None:
+        if self._life:
+            self._life.resume_timers()
 
     def _configure(self, id: int, params: Params) -> None:
         self._answer_with(id, self._change(params["config"]))

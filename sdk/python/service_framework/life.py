@@ -66,6 +66,12 @@ class Life:
                 own["config"] = own_before
             raise
 
+    def hold_timers(self, done: Callable[[], None]) -> None:
+        self._runtime.background.hold_timers(done)
+
+    def resume_timers(self) -> None:
+        self._runtime.background.resume_timers()
+
     async def end(self, seconds: float) -> Any:
         """Gives running calls up to `seconds` to end, and runs cleanup(). Returns the state for the next version."""
         self._set_status(ServiceStatus.STOPPING)

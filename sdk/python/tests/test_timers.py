@@ -38,6 +38,18 @@ class Timers(unittest.TestCase):
             self.node.invoke("step", how=how)
             self.assertEqual(self.node.expect("metric")["params"]["gauges"], {"p2p_timer_failures:scan": count})
 
+    def test_holding_waits_for_the_running_timer_and_starts_no_other_run(self):
+        self.assertTrue(self.start("self.scan")["timers"])
+        self.node.logged("scanning")
+        held = self.node.ask("hold_timers")
+        self.node.ask("invoke", method="step", args={"how": "fail"})
+        self.node.answer_of(held)
+        self.assertIn("timer failed", self.node.lines()[0])
+        self.node.expect("metric")  # a thousand intervals later
+        self.assertNotIn("scanning", self.node.lines())
+        self.node.tell("resume_timers")
+        self.node.logged("scanning")
+
 
 if __name__ == "__main__":
     unittest.main()
