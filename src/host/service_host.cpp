@@ -404,6 +404,7 @@ void ServiceHost::write_log(const Value& params) {
     for (const Member& field : fields.as_object())
       if (log_fields.size() < 32) log_fields.push_back({field.first, field.second});
   log_.write_line(level, logger, message.as_string(), log_fields.data(), log_fields.size());
+  log_traceback(params);
 }
 
 void ServiceHost::invalidate(const Value& params) {

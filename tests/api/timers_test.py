@@ -26,6 +26,14 @@ PYTHON = """
         self.last += 1
         return self.last
 """
+FAILING = """
+    async def initialize(self):
+        self.every(3600, lambda: self.scan("timer"))
+        self.spawn(self.scan("task"))
+
+    async def scan(self, who):
+        raise ValueError(f"no disk for the {who}")
+"""
 CPP = """
   Task<> initialize() override {
     std::ifstream file(data_dir() + "/numbers");
@@ -48,6 +56,7 @@ SOURCE = small("here", members=CPP).replace("using namespace", "#include <fstrea
 class Timers(NodeCase):
     services = {
         "script": python_service(PYTHON),
+        "failing": python_service(FAILING),
         "inner": SOURCE,
         "outer": {"main.cpp": SOURCE, "service.toml": 'isolation = "process"\n'},
     }
@@ -76,6 +85,11 @@ class Timers(NodeCase):
         wait_for_more()
         numbers = [int(word) for word in file.read_text().split()]
         self.assertEqual(numbers, list(range(1, len(numbers) + 1)))
+
+    def test_tracebacks_of_timers_and_tasks_are_logged_line_by_line(self):
+        for who in "timer", "task":
+            self.node.wait_log(f"| ValueError: no disk for the {who}\n")
+        self.assertEqual(self.node.log().count(", in scan\n"), 2)
 
 
 if __name__ == "__main__":

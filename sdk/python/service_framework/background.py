@@ -94,10 +94,14 @@ class Background:
             self._set_gauge(FAILURES_GAUGE + name, max(counts.values(), default=0))
 
     async def _run(self, tick: Ticker) -> None:
-        if inspect.iscoroutinefunction(inspect.unwrap(tick)):
-            await tick()
-        else:
-            await self._threads.run(tick)
+        result = tick() if inspect.iscoroutinefunction(inspect.unwrap(tick)) else await self._threads.run(tick)
+        if inspect.isawaitable(result):
+            result = await result
+        # An `async def` may return further work. A task that it has started runs by itself, and may never end.
+        while inspect.isawaitable(result) and not asyncio.isfuture(result):
+            result = await result
+        if inspect.isgenerator(result) or inspect.isasyncgen(result):
+            raise TypeError("every() cannot run a generator; pass a function that iterates over it")
 
     def _end(self, task: asyncio.Task[Any]) -> None:
         self._tasks.discard(task)

@@ -127,7 +127,7 @@ class BaseService:
 
     def every(self, seconds: float, tick: Callable[[], Any]) -> asyncio.Task[Any]:
         """Runs `tick` now, and again `seconds` after each run has ended. An exception is logged and does not stop
-        the timer. A plain `def` runs in a thread."""
+        the timer. A plain `def` runs in a thread. What it returns is awaited: `lambda: self.scan(path)`."""
         return runtime_of(self).background.every(seconds, tick)
 
     def spawn(self, work: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:

@@ -10,6 +10,7 @@ from .base_service import BaseService
 from .codec import to_send
 from .declaration import MARK
 from .facts import facts_of, info_of
+from .failure import summary
 from .hints import signature
 from .method import Method, bound
 from .node import Node, Params
@@ -33,7 +34,7 @@ class Life:
         facts.runtime = self._runtime
 
     def _log(self, message: str, error: BaseException) -> None:
-        self._facts.logger.error(message, exc_info=error)
+        self._facts.logger.error("%s: %s", message, summary(error), exc_info=error)
 
     async def begin(self) -> None:
         for step in self._facts.when_started:

@@ -14,11 +14,13 @@ from __future__ import annotations
 
 import asyncio
 import collections
+import copy
 import logging
 import threading
 from typing import Any
 
 from .call_context import current
+from .failure import traceback_of
 from .misfit import Misfit
 from .node import Node
 from .sendable import sendable
@@ -102,11 +104,15 @@ class LogHandler(logging.Handler):
         return {"level": "warn", "message": text, "lost": dropped}
 
     def _line(self, record: logging.LogRecord) -> dict[str, Any]:
-        line: dict[str, Any] = {
-            "level": _level(record.levelno),
-            "message": self.format(record)[:LONGEST],
-            "logger": record.name,
-        }
+        line: dict[str, Any] = {"level": _level(record.levelno), "logger": record.name}
+        if record.levelno >= logging.ERROR and record.exc_info and record.exc_info[1] is not None:
+            # Sent separately, because the node escapes the line ends of a message.
+            text = record.exc_text or traceback_of(record.exc_info[1])
+            half = LONGEST // 2
+            line["traceback"] = text if len(text) <= LONGEST else f"{text[:half]}\n[truncated]\n{text[-half:]}"
+            record = copy.copy(record)
+            record.exc_info = record.exc_text = None
+        line["message"] = self.format(record)[:LONGEST]
         fields = {name: _field(value) for name, value in vars(record).items() if name not in KNOWN}
         if fields:
             line["fields"] = fields

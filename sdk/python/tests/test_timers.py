@@ -50,6 +50,21 @@ class Timers(unittest.TestCase):
         self.node.tell("resume_timers")
         self.node.logged("scanning")
 
+    def test_the_result_of_a_lambda_is_awaited_and_its_traceback_is_sent_separately(self):
+        self.start("lambda: self.scan()")
+        self.node.invoke("step", how="fail")
+        line = self.node.logged("timer failed")
+        self.assertTrue(line["message"].endswith(": lambda at main.py:8: ValueError: no disk"), line)
+        self.assertIn('main.py", line 15, in scan', line["traceback"].splitlines()[1])
+
+    def test_a_timer_can_be_a_call_to_another_service(self):
+        self.start("self.proxy.stock.count, lambda: self.proxy.stock.order(amount=1)")
+        self.assertEqual({self.node.expect("call")["params"]["method"] for _ in range(2)}, {"count", "order"})
+
+    def test_a_generator_is_reported(self):
+        self.start("lambda: (yield)")
+        self.node.logged("cannot run a generator")
+
 
 if __name__ == "__main__":
     unittest.main()
