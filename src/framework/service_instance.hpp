@@ -26,6 +26,11 @@ struct CodeLeft {
   std::size_t bytes = 0;  ///< of memory
 };
 
+/// For lint and the log; see ServiceInstance::hands_over_at_stop.
+inline constexpr std::string_view ignored_hand_over_text =
+    "hand_over() is ignored in this reload mode, because the new process starts before the old one stops; "
+    "set `reload = \"stop-first\"` in service.toml, or keep the state in data_dir";
+
 class ServiceInstance {
  public:
   ServiceInstance() = default;
@@ -51,6 +56,9 @@ class ServiceInstance {
   /// As in LiveService, for timers that run in the service's own process.
   virtual void hold_timers(bool held) { (void)held; }
   [[nodiscard]] virtual bool is_finishing_timers() const { return false; }
+
+  /// Whether it has declared a hand_over() whose result is available only after it has stopped.
+  [[nodiscard]] virtual bool hands_over_at_stop() const { return false; }
 
   /// Whether `recreate` uses the code that was loaded, even if the folder has changed since.
   [[nodiscard]] virtual bool has_loaded_code() const { return true; }

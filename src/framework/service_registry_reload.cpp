@@ -245,6 +245,8 @@ void ServiceRegistry::switch_to_candidate(Slot& at, bool rolled_back) {
             methods.size() == 1 ? "method" : "methods", open, is_reload ? ", reloaded" : "",
             at.folder == at.service ? std::string() : ", from the folder " + at.folder);
   for (const MethodEntry* method : methods) log_.debug("Registry", "registered {}", method->path);
+  if (at.running->instance().hands_over_at_stop() && at.running->settings().reload != ReloadMode::stop_first)
+    log_.warn("Service." + at.service, "{}", ignored_hand_over_text);
   if (hooks_.loaded) hooks_.loaded(at.service, at.running->instance().content_hash(), true);
   if (at.halted != nullptr) retire(std::move(at.halted), false, {});
   notify_changed(at);

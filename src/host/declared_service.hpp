@@ -16,6 +16,7 @@ namespace p2p {
 struct DeclaredService {
   std::string name;          ///< empty: the name of the folder
   bool folder_name = false;  ///< it can be called by the name of its folder, too
+  bool hand_over = false;    ///< it returns state from `shutdown`
   ServiceInfo info;
   std::vector<MethodInfo> methods;  ///< without `code`
 };

@@ -41,6 +41,7 @@ class HostInstance final : public ServiceInstance {
   void on_unexpected_exit(ExitHandler broken) override { host_->on_unexpected_exit(std::move(broken)); }
   void hold_timers(bool held) override { host_->hold_timers(held); }
   [[nodiscard]] bool is_finishing_timers() const override { return host_->is_finishing_timers(); }
+  [[nodiscard]] bool hands_over_at_stop() const override { return declared_.hand_over; }
   [[nodiscard]] bool has_loaded_code() const override {
     return language_ == "cpp";
   }  // its process has its own copy of the library

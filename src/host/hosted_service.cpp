@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "framework/service_instance.hpp"
 #include "host/service_host.hpp"
 
 namespace p2p {
@@ -99,6 +100,8 @@ Task<> HostedService::cleanup() {
   if (host_.has_ended()) co_return;
   const Value response = co_await request("shutdown", Value{{"grace_ms", 5'000}});
   state_ = response["state"];
+  if (has_handed_over_ && !state_.is_null())
+    logger.warning("the old version's state was discarded: {}", ignored_hand_over_text);
   HostCall end(host_, runtime(), co_await this_call());
   end.wait_for_exit();
   while (!end.is_done()) co_await end.next_event();

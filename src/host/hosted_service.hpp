@@ -22,7 +22,10 @@ class HostedService final : public BaseService {
   Task<> cleanup() override;
   Task<> config_changed() override;
   /// The state from the process's response to `shutdown`, so only available after cleanup().
-  Value hand_over() override { return std::move(state_); }
+  Value hand_over() override {
+    has_handed_over_ = true;
+    return std::move(state_);
+  }
   void take_over(Value state) override { state_ = std::move(state); }
 
  private:
@@ -33,6 +36,7 @@ class HostedService final : public BaseService {
 
   ServiceHost& host_;
   Value state_;
+  bool has_handed_over_ = false;
 };
 
 }  // namespace p2p

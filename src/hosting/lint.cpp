@@ -13,6 +13,7 @@
 
 #include "base/read_text.hpp"
 #include "framework/declared_methods.hpp"
+#include "framework/service_instance.hpp"
 #include "hosting/compile_error.hpp"
 #include "hosting/describing_child.hpp"
 #include "hosting/examination.hpp"
@@ -289,8 +290,17 @@ class Linter {
     report_.description = description;
     report_.service = description["service"].as_string();
     check_method_overrides();
+    check_hand_over(description);
     for (LintFinding& finding : find_description_problems(description, name_, other_services(), sources_))
       report_.findings.push_back(std::move(finding));
+  }
+
+  void check_hand_over(const Value& description) {
+    if (description["hand_over"] != Value(true) || settings_.reload == ReloadMode::stop_first) return;
+    LintFinding finding = at_declaration("hand_over", sources_);
+    finding.level = Level::warning;
+    finding.message = ignored_hand_over_text;
+    report_.findings.push_back(std::move(finding));
   }
 
   void check_method_overrides() {

@@ -93,7 +93,9 @@ Value describe(const DeclaredService& declared) {
     method.check_fallback = [](const Value&, std::size_t) {};  // checked by its process
     methods.push_back(std::move(method));
   }
-  return describe(declared.name, object);
+  Value description = describe(declared.name, object);
+  if (declared.hand_over) description.set("hand_over", true);
+  return description;
 }
 
 bool describe_to_file(const DescribeRequest& request) {

@@ -91,13 +91,24 @@ class Life:
     async def _run(self, step: str, *arguments: Any) -> Any:
         """Runs a method of the life cycle, if the service has not used its name for something else. It may be an
         `async def` or a plain `def`."""
-        method = vars(self._service).get(step)
-        if not callable(method):
-            method = bound(self._service, step)
-        if not callable(method) or _is_for_callers(method, arguments):
+        method = _hook(self._service, step, arguments)
+        if method is None:
             return None
         result = method(*arguments)
         return await result if inspect.isawaitable(result) else result
+
+
+def has_hand_over(service: BaseService) -> bool:
+    """Whether the service overrides hand_over()."""
+    method = _hook(service, "hand_over", ())
+    return method is not None and getattr(method, "__func__", None) is not BaseService.hand_over
+
+
+def _hook(service: BaseService, step: str, arguments: tuple[Any, ...]) -> Callable[..., Any] | None:
+    method = vars(service).get(step)
+    if not callable(method):
+        method = bound(service, step)
+    return method if callable(method) and not _is_for_callers(method, arguments) else None
 
 
 def _is_for_callers(method: Callable[..., Any], arguments: tuple[Any, ...]) -> bool:

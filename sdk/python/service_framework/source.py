@@ -23,6 +23,7 @@ from .declaration import BadDeclaration
 from .facts import Facts, info_of, name_of
 from .hints import signature
 from .legacy import is_legacy, set_legacy
+from .life import has_hand_over
 from .method import Method
 from .nearest import did_you_mean
 from .proxy import SimpleLocalProxy
@@ -99,5 +100,8 @@ def describe(service: BaseService, methods: dict[str, Method]) -> dict[str, Any]
     info = info_of(service)
     members = ("description", "version", "domain", "dependencies", "metadata")
     shown = to_send({name: getattr(info, name) for name in members}, "info")
-    described = {"name": name_of(service), **shown, "methods": [one.description for one in methods.values()]}
+    declared = [one.description for one in methods.values()]
+    described: dict[str, Any] = {"name": name_of(service), **shown, "methods": declared}
+    if has_hand_over(service):
+        described["hand_over"] = True
     return {**described, "folder_name": True} if is_legacy() else described
