@@ -19,6 +19,8 @@
 
 namespace p2p {
 
+class CatalogueView;
+
 class ServiceRegistry {
  public:
   struct Hooks {
@@ -110,6 +112,8 @@ class ServiceRegistry {
   [[nodiscard]] std::vector<std::string> names() const;
   /// Whether a loaded service waits for the one with this name.
   [[nodiscard]] bool is_awaited(std::string_view service) const;
+  /// Tells services that wait for a dependency when only other nodes have it. Call it regularly.
+  void explain_waits(const CatalogueView& cluster);
   void on_folder_changed(std::function<void(const std::string& folder)> handler) {
     hooks_.folder_changed = std::move(handler);
   }
@@ -132,6 +136,8 @@ class ServiceRegistry {
   void refuse_copies(const Slot& holder);
   [[nodiscard]] std::unique_ptr<LiveService> make_live(ServiceOffer offer);
   void try_start(Slot& slot);
+  void show_wait(Slot& slot, const std::vector<std::string>& missing);
+  void end_short_wait(const std::string& folder, std::uint64_t candidate);
   void start(Slot& slot, Activity how);
   void try_start_waiting();
   void reject_cycle(const Dependencies& all);

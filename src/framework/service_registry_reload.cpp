@@ -79,6 +79,7 @@ void ServiceRegistry::make_candidate(Slot& at, ServiceOffer offer) {
   at.activity = Activity::waiting;
   at.waiting_since = executor_.clock().now();
   at.has_waited_long = false;
+  at.remote_dependency.clear();
   try_start(at);
 }
 
@@ -115,23 +116,10 @@ void ServiceRegistry::try_start(Slot& at) {
   const Dependencies all = declared_dependencies();
   if (!find_cycle(all, at.service).empty()) return reject_cycle(all);
   if (const auto waits_for = missing_dependencies(at); !waits_for.empty()) {
-    if (const std::string step = "wait for " + waits_for.front(); at.step != step) {
-      at.step = step;
-      log_.info("Registry", "service {} waits for {}, which is not running", at.service, waits_for.front());
-    }
-    if (at.running == nullptr) publish(at, ServiceStatus::starting);
-    executor_.post_at(at.waiting_since + long_dependency_wait,
-                      [this, folder = at.folder, number = at.candidate->number()] {
-                        const auto found = slots_.find(folder);
-                        if (found == slots_.end()) return;
-                        Slot& late = *found->second;
-                        if (late.activity != Activity::waiting || late.candidate->number() != number) return;
-                        if (std::exchange(late.has_waited_long, true)) return;
-                        log_.warn("Registry",
-                                  "{} has not started after 30 s: it must {}, which is not running; it "
-                                  "depends on that service, and starts as soon as that service runs",
-                                  late.service, late.step);
-                      });
+    show_wait(at, waits_for);
+    executor_.post_at(
+        at.waiting_since + long_dependency_wait,
+        [this, folder = at.folder, number = at.candidate->number()] { end_short_wait(folder, number); });
     return;
   }
   if (at.running != nullptr && at.candidate->settings().reload == ReloadMode::stop_first)

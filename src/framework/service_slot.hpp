@@ -92,8 +92,9 @@ struct ServiceSlot {
   WallTime retry_at{};
   bool is_retry = false;  ///< the next version offered is the retry that was requested
   Instant waiting_since{};
-  bool has_waited_long = false;  ///< the candidate has waited for 30 s; the node counts as ready without it
-  std::uint64_t restarts = 0;    ///< by the operator, and retries of failed starts
+  bool has_waited_long = false;   ///< the candidate has waited for 30 s; the node counts as ready without it
+  std::string remote_dependency;  ///< where a missing dependency runs instead, and the remedy; or empty
+  std::uint64_t restarts = 0;     ///< by the operator, and retries of failed starts
   /// services that it waited for when it failed because of a dependency cycle
   std::vector<std::string> dependency_cycle;
 

@@ -37,7 +37,8 @@ class DescriptionChecker {
       else if (needed != "system" && word.find('@') == word.npos &&
                std::ranges::find(others, needed) == others.end())
         add_finding("the service depends on " + needed +
-                    ", which is not in the same services folder: it will not start until that service runs");
+                    ", which is not in the same services folder: it will not start until that service runs "
+                    "on the same node");
     }
   }
 

@@ -89,7 +89,7 @@ TEST(LintWarnings, a_missing_dependency_is_a_warning_and_a_dependency_on_itself_
   description.set("dependencies", Value::array({"system", "storage", "far@any", "stock"}));
   EXPECT_EQ(lines(description, {}, {"stock"}),
             "warning: the service depends on storage, which is not in the same services folder: it will not "
-            "start until that service runs\n");
+            "start until that service runs on the same node\n");
   description.set("dependencies", Value::array({"prices"}));
   EXPECT_EQ(lines(description),
             "error: the service depends on itself, so it would never start; remove its own name from its "

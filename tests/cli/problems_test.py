@@ -55,6 +55,20 @@ class Problems(ClusterCase):
             )
         return found
 
+    def test_a_dependency_on_another_node_is_named_with_the_remedy(self):
+        needs = "    def __init__(self):\n        super().__init__()\n        self.info.dependencies = ['stock']\n"
+        self.folders.put("shop", python_service(needs))
+        self.first.wait_log("shop waits for stock")
+        self.put(self.second, "stock", "one")
+        text = f"stock runs on worker-{self.second.port}, but must run on the same node; deploy stock"
+        self.first.wait_log(text)
+        for words in ["services"], ["services", "shop"]:
+            self.assertIn(text, self.cli(self.first, *words).out)
+        self.second.stop()
+        self.first.wait_service("shop", lambda entry: entry["step"] == "wait for stock")
+        self.put(self.first, "stock", "one")
+        self.first.wait_call("shop/pid")
+
     def test_failed_updates_and_other_files_of_another_node_are_told(self):
         for node in self.first, self.second:
             self.put(node, "shop", "one")

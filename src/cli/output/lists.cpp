@@ -104,6 +104,7 @@ std::string service_note(const Value& row) {
     const std::string more = failures.size() == 1 ? "" : fmt::format(" and {} more", failures.size() - 1);
     return fmt::format("failed on {}{}: {}", cell_text(Value(node)), more, text_of_reason(reason));
   }
+  if (row["waits_long"] == Value(true)) return "update has not started: " + cell_text(row["step"]);
   const std::string refused = text_of_reason(row["update"]["reason"]);
   if (refused.empty() && row["deployment"].is_string()) return row["deployment"].as_string();
   if (refused.empty()) return text_of_reason(row["problem"]);

@@ -228,6 +228,7 @@ void P2PAdminSystem::Parts::tick() {
   live.tick();
   for (const auto& feature : features) feature->tick();
   prepare_links();
+  services->explain_waits(*node->catalogue());
   notify_systemd(live.current().notify_socket, "WATCHDOG=1");
   tell_systemd_when_ready();
   loop.post_at(clock.now() + std::chrono::seconds(1), [this] { tick(); });
