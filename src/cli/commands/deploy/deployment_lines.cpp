@@ -111,6 +111,15 @@ struct Step {
   std::vector<std::string> failed, left_out;
 };
 
+/// The first node of the step that reports why its service is not ready; empty when none does.
+std::string not_ready_line(const Value& deployment, std::int64_t step) {
+  for (const Value& node : nodes_in(deployment))
+    if (number_at(node, "step") == step && node["state"] == Value("starting") && node["error"].is_string())
+      return fmt::format("{} is not ready: {}\n", cell_text(node["node_id"]),
+                         first_line(cell_text(node["error"])));
+  return {};
+}
+
 Step read_step(const Value& deployment, std::int64_t number) {
   Step step;
   for (const Value& node : nodes_in(deployment)) {
@@ -277,6 +286,11 @@ std::string DeploymentLines::update(const Value& deployment) {
   if (!std::exchange(has_begun_, true) && plan_text(deployment) != plan_) text += plan_text(deployment);
   const std::int64_t complete = has_ended && !is_stopped ? steps : step - 1;
   for (; shown_steps_ < complete; ++shown_steps_) text += step_text(deployment, shown_steps_ + 1, false);
+  if (!is_stopped && !has_ended && explained_step_ != step) {
+    const std::string line = not_ready_line(deployment, step);
+    if (!line.empty()) explained_step_ = step;
+    text += line;
+  }
   if (is_stopped && !std::exchange(has_stopped_, true)) {
     const std::int64_t failed = number_at(rollout, "failed_count");
     if (failed > 0) text += step_text(deployment, step, true);

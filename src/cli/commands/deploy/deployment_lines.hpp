@@ -27,6 +27,7 @@ class DeploymentLines {
   [[nodiscard]] static std::string progress(const Value& deployment);
 
  private:
+  std::int64_t explained_step_ = 0;  // the last step whose delay was explained
   std::string plan_;
   bool has_begun_ = false, has_stopped_ = false, has_ended_ = false;
   std::int64_t shown_steps_ = 0;

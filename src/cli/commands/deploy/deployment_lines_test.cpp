@@ -32,6 +32,15 @@ Value deployment(const char* status, int step, Value nodes) {
                {"nodes", std::move(nodes)}};
 }
 
+TEST(DeploymentLines, say_once_why_a_step_waits) {
+  DeploymentLines lines;
+  const Value waiting = deployment(
+      "running", 1, Value::array({deployed_node("a", 1, "starting", new_package, "stock runs on b")}));
+  (void)lines.plan(waiting);
+  EXPECT_EQ(lines.update(waiting), "a is not ready: stock runs on b\n");
+  EXPECT_EQ(lines.update(waiting), "");
+}
+
 TEST(DeploymentLines, tell_each_step_once) {
   DeploymentLines lines;
   const Value first = deployment("running", 1,
