@@ -20,6 +20,8 @@ add_library(p2p_conformance MODULE services/cpp/main.cpp)
 set_target_properties(p2p_conformance PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET hidden)
 target_link_libraries(p2p_conformance PRIVATE p2psdk)
 conforms(cpp $<TARGET_FILE:p2p_service_host> $<TARGET_FILE:p2p_conformance>)
+host_test(cpp_timer_failures ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/timer_failures_test.py
+          $<TARGET_FILE:p2p_service_host> $<TARGET_FILE:p2p_conformance>)
 conforms(python ${Python3_EXECUTABLE} -s -m service_framework)
 host_test(python_sdk ${Python3_EXECUTABLE} -m unittest discover -s sdk/python/tests)
 function(can_run result program)   # a version manager has a placeholder for every version that it knows

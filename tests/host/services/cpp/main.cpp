@@ -32,6 +32,17 @@ class Run : public BaseService {
     for (int i = 0; i < to; ++i) co_yield i;
   }
 
+  // For timer_failures_test.py.
+  SERVICE_METHOD(break_timer, (broken), public = true, role = "viewer");
+  void break_timer(bool broken) {
+    is_broken_ = broken;
+    if (broken) every("scan", 100_ms, &Run::scan);
+  }
+  Task<> scan() {
+    if (is_broken_) throw std::runtime_error("no disk");
+    co_return;
+  }
+
   SERVICE_METHOD(crash, (), public = true, role = "viewer");
   void crash() { std::abort(); }
 
@@ -40,6 +51,9 @@ class Run : public BaseService {
     for (volatile bool on = true; on;) {  // volatile: a loop without any effect may be left out
     }
   }
+
+ private:
+  bool is_broken_ = false;
 };
 
 EXPORT_SERVICE(Run)
