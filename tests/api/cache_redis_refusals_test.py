@@ -93,7 +93,7 @@ class Refusals(RedisCase):
             self.redis.ask("REPLICAOF", LOOP, master.port)
             keys = map(str, itertools.count())
             until(lambda: node.call("counted/get", {"key": next(keys)}) and master.keys("p2p:*counted/get*"),
-                  "the new master is used")
+                  "the new master is used", strict=True)
             until(lambda: self.well(node), "all is well")
 
     def test_a_replica_and_a_sentinel_are_told_what_to_use_instead(self):
@@ -120,7 +120,8 @@ class NoFailures(RedisCase):
         self.up(node)
         node.post("/admin/cache/invalidate", {"method": "counted/get"})
         keys = map(str, itertools.count())
-        until(lambda: node.call("counted/get", {"key": next(keys)}) and self.results(), "Redis has the invalidation")
+        until(lambda: node.call("counted/get", {"key": next(keys)}) and self.results(), "Redis has the invalidation",
+              strict=True)
         since = self.results()[0].rpartition(":")[0] + ":since"
         stamp = self.redis.ask("GET", since)
         clients = lambda: {line.split()[0] for line in self.redis.ask("CLIENT", "LIST").decode().splitlines()
@@ -226,7 +227,7 @@ class Cluster(RedisCase):
         keys = map(str, itertools.count())
         before = len(replica.keys("p2p:*:counted/shared:*"))
         until(lambda: node.call("counted/shared", {"key": next(keys)}) and
-              len(replica.keys("p2p:*:counted/shared:*")) > before + 1, "the successor is used")
+              len(replica.keys("p2p:*:counted/shared:*")) > before + 1, "the successor is used", strict=True)
 
     def test_a_server_that_returns_at_another_address_is_used_there_and_its_old_address_forgotten(self):
         seed = self.node(url=self.servers[0].url)
@@ -244,7 +245,7 @@ class Cluster(RedisCase):
         (moving.port,) = free_ports(1)
         moving.start()
         keys = map(str, itertools.count())
-        until(lambda: node.call("counted/shared", {"key": next(keys)}) and self.stored("shared"), "it is used", 60)
+        until(lambda: node.call("counted/shared", {"key": next(keys)}) and self.stored("shared"), "it is used", 60, strict=True)
         until(lambda: not trouble(), trouble, 60)
 
     def test_a_server_that_has_left_the_cluster_but_runs_on_is_not_used(self):
@@ -264,7 +265,8 @@ class Cluster(RedisCase):
         leaving.ask("CLUSTER", "RESET")
         heir.ask("CLUSTER", "ADDSLOTSRANGE", number * 5461, 16383 if number == 2 else number * 5461 + 5460)
         keys = map(str, itertools.count())
-        until(lambda: node.call("counted/shared", {"key": next(keys)}) and self.stored("shared") == [heir], "the heir is used")
+        until(lambda: node.call("counted/shared", {"key": next(keys)}) and self.stored("shared") == [heir], "the heir is used",
+              strict=True)
         until(lambda: node.get("/cluster/status").json["cache"]["redis"]["trouble"] is None, "all is well")
 
     def test_keys_that_move_to_another_server_are_followed(self):
@@ -288,7 +290,8 @@ class Cluster(RedisCase):
             server.ask("CLUSTER", "SETSLOT", slot, "NODE", ids[target])
         keys = map(str, itertools.count())
         until(lambda: node.call("counted/get", {"key": next(keys)}) and self.stored("get") == [target],
-              lambda: f"MOVED is followed: {node.get('/cluster/status').json['cache']} {source.ask('CLUSTER', 'NODES')}")
+              lambda: f"MOVED is followed: {node.get('/cluster/status').json['cache']} {source.ask('CLUSTER', 'NODES')}",
+              strict=True)
         until(lambda: node.get("/cluster/status").json["cache"]["redis"]["trouble"] is None, "all is well")
 
 

@@ -64,7 +64,7 @@ class Shared(RedisCase):
         self.up(node)
         keys = map(str, itertools.count())
         until(lambda: node.call("counted/get", {"key": next(keys)}) and len(self.results()) > 1,
-              "it has the word, and keeps results again")
+              "it has the word, and keeps results again", strict=True)
         node.stop()
         node = self.node(port=port)
         self.up(node)

@@ -7,7 +7,7 @@ import unittest
 from cluster_kit import QUICK, ClusterCase
 from counted import COUNTED, PYTHON
 from node import NodeCase, replace
-from wire import until
+from wire import expect_status, until
 
 OFF = {"REDIS_URL": ""}
 
@@ -29,7 +29,7 @@ class Cached(NodeCase):
     def get(self, path, params=None, **more):
         """The result, and where it is from."""
         answer = self.node.rpc(path, params, **more)
-        self.assertEqual(answer.status, 200, answer)
+        expect_status(answer.status == 200, answer)
         return answer.json["result"], answer.headers["x-p2p-path"]
 
     def test_a_repeated_call_returns_the_cached_result_and_says_so(self):

@@ -10,7 +10,7 @@ import unittest
 
 from cluster_kit import QUICK, ClusterCase
 from node import PROGRAM, Node, environment
-from wire import LOOP, until
+from wire import LOOP, expect_status, until
 
 SOURCE = """from service_framework import BaseService, service_method
 
@@ -62,7 +62,7 @@ class Deploy(ClusterCase):
         process = self.start_program(*words, at=at)
         out, err = process.communicate(timeout=180)
         logs = "\n".join(node.log()[-2500:] for node in self.nodes)
-        self.assertEqual(process.returncode, code, f"{words}\n{out}\n{err}\n{logs}")
+        expect_status(process.returncode == code, f"{words}\n{out}\n{err}\n{logs}")
         return out
 
     def wait_version(self, node, word, seconds=60):

@@ -71,7 +71,7 @@ class Packages(harness.unittest.TestCase):
         harness.write(folders.services / "common.txt", "./tiny_thing-3.0-py3-none-any.whl\n")
         harness.replace(folders.services / "own/base.txt", "tiny-thing==2.0\n")
         self.assertEqual(node.wait_call("common/ask", seconds=120)[0], "3.0")
-        until(lambda: node.call("own/ask")[0] == "2.0", node.log, 120)
+        until(lambda: node.call("own/ask")[0] == "2.0", node.log, 120, strict=True)
 
 
 if __name__ == "__main__":

@@ -25,7 +25,7 @@ import time
 import unittest
 
 from kept_builds import KeptBuilds
-from wire import LOOP, Connection, exchange, hold_port, read_line, until
+from wire import LOOP, Connection, exchange, expect_status, hold_port, read_line, until
 
 sys.dont_write_bytecode = True
 PROGRAM = pathlib.Path(
@@ -270,7 +270,7 @@ class Node:
         key = (role, json.dumps(more, sort_keys=True))
         if key not in self.tokens:
             answer = self.request("POST", "/auth/token", {"node_id": "client", "role": role, **more})
-            assert answer.status == 200, answer
+            expect_status(answer.status == 200, answer)
             self.tokens[key] = answer.json["access_token"]
         return self.tokens[key]
 
@@ -290,7 +290,7 @@ class Node:
     def call(self, path, params=None, **more):
         """The result of a call that works."""
         answer = self.rpc(path, params, **more)
-        assert answer.status == 200 and answer.json["error"] is None, answer
+        expect_status(answer.status == 200 and answer.json["error"] is None, answer)
         return answer.json["result"]
 
     def wait_call(self, path, params=None, wanted=None, seconds=60):

@@ -7,7 +7,7 @@ import unittest
 
 import node as harness
 from node import Folders, Node, NodeCase, in_background, run_program
-from wire import LOOP, exchange, until
+from wire import LOOP, exchange, expect_status, until
 
 LOOPS = 3
 
@@ -154,7 +154,7 @@ class Client:
 
     def call(self, method, params=None):
         answer = self.rpc(method, params)
-        assert answer.status == 200, answer
+        expect_status(answer.status == 200, answer)
         return answer.json["result"]
 
     def close(self):

@@ -13,17 +13,39 @@ import time
 LOOP = "127.0.0.1"
 
 
-def until(condition, what, seconds=30.0):
-    """Looks again and again; the first answer that is true. AssertionError after `seconds`."""
+class WrongStatus(AssertionError):
+    """An unexpected exit status or HTTP status. It fails a test, but in the condition of `until` it means "not yet"."""
+
+
+def expect_status(is_expected, details):
+    """Helpers check a status with this instead of `assert`, so that a wait can poll with them."""
+    if not is_expected:
+        raise WrongStatus(details)
+
+
+def until(condition, what, seconds=30.0, strict=False):
+    """Polls for the first true result. AssertionError after `seconds`. Any exception but WrongStatus ends the wait at once;
+    with `strict` that one does too, for a test in which no call may fail meanwhile."""
     end = time.monotonic() + seconds
     pause = 0.005
-    while not (found := condition()):
+    while True:
+        last = ""
+        try:
+            if found := condition():
+                return found
+        except WrongStatus as error:
+            if strict:
+                raise
+            last = f"\nthe last attempt: {error}"
         if time.monotonic() > end:
-            said = what() if callable(what) else what
-            raise AssertionError(f"not within {seconds:g} s: {said}")
+            break
         time.sleep(pause)
         pause = min(pause * 1.5, 0.1)
-    return found
+    try:
+        said = what() if callable(what) else what
+    except WrongStatus as error:
+        said = error
+    raise AssertionError(f"not within {seconds:g} s: {said}{last}")
 
 
 def free_ports(count):

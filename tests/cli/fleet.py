@@ -4,7 +4,7 @@ import unittest
 
 from screen import Screen
 from session import Folders, Node, run
-from wire import LOOP, until
+from wire import LOOP, expect_status, until
 
 
 class Fleet(unittest.TestCase):
@@ -42,7 +42,7 @@ class Fleet(unittest.TestCase):
 
     def works(self, *words, **more):
         done = self.cli(*words, **more)
-        self.assertEqual(done.code, 0, done)
+        expect_status(done.code == 0, done)
         return done
 
     def screen(self, *words):

@@ -7,7 +7,7 @@ import signal
 from session import main, run  # first: it finds the modules of tests/api
 from cluster_kit import QUICK, ClusterCase
 from hosts import python_service
-from wire import LOOP, until
+from wire import LOOP, expect_status, until
 
 HELLO = """
     @service_method(description="Says hello", public=True, role="viewer")
@@ -42,8 +42,8 @@ class Problems(ClusterCase):
 
     def problems(self, node):
         response = node.get("/cluster/problems")
-        self.assertEqual(response.status, 200, response)
-        self.assertEqual({row["outcome"] for row in response.json["nodes"]}, {"ok"}, response.json)
+        expect_status(response.status == 200, response)
+        expect_status({row["outcome"] for row in response.json["nodes"]} == {"ok"}, response.json)
         return response.json["problems"]
 
     def until_problem(self, fits):

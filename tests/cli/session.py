@@ -20,6 +20,7 @@ import threading
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "api"))
 
 from node import PROGRAM, Folders, Node, NodeCase, die_with, environment, main  # noqa: E402,F401
+from wire import expect_status  # noqa: E402,F401
 
 ESCAPE = "\x1b"
 
@@ -85,7 +86,7 @@ class CliCase(NodeCase):
 
     def works(self, *words, **more):
         done = self.cli(*words, **more)
-        self.assertEqual(done.code, 0, done)
+        expect_status(done.code == 0, done)
         return done
 
     def block(self, done, code, error, hint=None, cause=None):

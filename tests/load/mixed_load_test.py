@@ -168,7 +168,7 @@ class Load:
                 replace(folders.services / name / file, source % version)
                 for node in self.nodes:
                     until(lambda node=node, name=name, version=version: node.call(f"{name}/edition") == version,
-                          f"{node.id} runs version {version} of {name}", 170)
+                          f"{node.id} runs version {version} of {name}", 170, strict=True)
                 self.calls["reloads"] += 1
                 self.wait(5)
                 if not self.runs():

@@ -19,7 +19,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import unittest
 import uuid
 from collections.abc import Callable, Iterator
@@ -29,6 +28,9 @@ from typing import Any, NamedTuple, TypeVar
 
 import images
 from janitor import remove_cgroup
+
+sys.path.append(str(images.ROOT / "tests/api"))
+from wire import expect_status, until  # noqa: E402
 
 T = TypeVar("T")
 HERE = Path(__file__).resolve().parent
@@ -46,11 +48,7 @@ BOOT_ID = "/proc/sys/kernel/random/boot_id"
 
 def wait_for(what: str, condition: Callable[[], T], seconds: float = 90) -> T:
     """The first true result of `condition`."""
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"waited {seconds} s for {what}")
-        time.sleep(0.1)
+    result: T = until(condition, what, seconds)
     return result
 
 
@@ -112,7 +110,8 @@ class Machine:
         process = self.start(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         out, err = process.communicate(stdin.encode() if isinstance(stdin, str) else stdin, seconds)
         ran = Ran(process.returncode, out.decode(errors="replace"), err.decode(errors="replace"))
-        assert code in (None, ran.code), f"{self.name}: `{command}` exited with {ran.code}, not {code}\n{ran.out}{ran.err}"
+        expect_status(code in (None, ran.code),
+                      f"{self.name}: `{command}` exited with {ran.code}, not {code}\n{ran.out}{ran.err}")
         return ran
 
     def succeeds(self, command: str) -> bool:

@@ -36,7 +36,7 @@ class Cut(unittest.TestCase):
         self.addCleanup(redis.kill)
         world, other, first = self.cut_world(f"unix://{redis.path}")
         world.nodes[0].call("counted/sell")
-        until(lambda: other.call("counted/get") > first, "it runs again", 20)
+        until(lambda: other.call("counted/get") > first, "it runs again", 20, strict=True)
 
     def test_without_redis_an_invalidation_arrives_after_the_partition(self):
         world, other, first = self.cut_world("")
@@ -44,7 +44,7 @@ class Cut(unittest.TestCase):
         world.nodes[0].call("counted/sell")
         self.assertEqual(other.call("counted/get"), first, "it cannot know")
         world.rule()
-        until(lambda: other.call("counted/get") > first, "it runs again", 60)
+        until(lambda: other.call("counted/get") > first, "it runs again", 60, strict=True)
 
 
 if __name__ == "__main__":

@@ -23,7 +23,7 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "api")]
 from node import COMPILER, HEALTHY_HOST, PROGRAM, as_files, kept_builds, libc, sanitizer_report
-from wire import until
+from wire import expect_status, until
 
 PATH = os.environ.get("PATH", "") + ":/usr/sbin:/sbin"
 IP, SETPRIV, NFT = (shutil.which(name, path=PATH) for name in ("ip", "setpriv", "nft"))
@@ -89,7 +89,7 @@ class Machine:
     def run(self, *args, code=0, env=None):
         """Runs a command here and returns what it prints; `code`: the exit code that it must have."""
         ran = self.ran(*args, env=env)
-        assert ran.returncode == code, f"{args}: {ran.returncode}\n{ran.stdout}\n{ran.stderr}"
+        expect_status(ran.returncode == code, f"{args}: {ran.returncode}\n{ran.stdout}\n{ran.stderr}")
         return ran.stdout if code == 0 else ran.stderr
 
     def ran(self, *args, env=None):
@@ -108,7 +108,9 @@ class Machine:
 
     def ran_json(self, *args):
         """Whatever the exit code."""
-        return json.loads(self.ran(*args, "-o", "json").stdout)
+        ran = self.ran(*args, "-o", "json")
+        expect_status(ran.returncode == 0 or ran.stdout, ran)
+        return json.loads(ran.stdout)
 
     def start(self, *args, env=None, ready=True):
         """Starts a node, and waits until it responds to commands of this machine; with `ready`, until it has joined."""
