@@ -17,7 +17,13 @@ find_program(CCACHE ccache)
 if(CCACHE)   # it caches what uses a precompiled header only when told that __TIME__ and the like do not matter there
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
 endif()
-if(P2P_PORTABLE)
+if(P2P_RELEASE)   # assertions and debug information name files as src/..., wherever they were compiled
+  add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=")
+  # Debian's hardening flags, as dpkg-buildflags gives them with hardening=+all. clang makes PIE programs by default.
+  add_compile_options(-fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -Wformat -Werror=format-security)
+  add_link_options(LINKER:-z,relro,-z,now)
+endif()
+if(P2P_PORTABLE)   # after the flags, which also apply to the libraries that it compiles
   include(packaging/portable/libraries.cmake)
 endif()
 find_package(Threads REQUIRED)
@@ -47,13 +53,6 @@ target_compile_options(p2p_options INTERFACE
   "$<$<CXX_COMPILER_ID:Clang>:-Wthread-safety;-Wrange-loop-analysis;-Wcomma>" -Wsuggest-override)
 if(NOT CMAKE_UNITY_BUILD)   # in a batch a local variable may have the name of another file's function
   target_compile_options(p2p_options INTERFACE -Wshadow)
-endif()
-
-if(P2P_RELEASE)   # assertions and debug information name files as src/..., wherever they were compiled
-  add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=")
-  # Debian's hardening flags, as dpkg-buildflags gives them with hardening=+all. clang makes PIE programs by default.
-  add_compile_options(-fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -Wformat -Werror=format-security)
-  add_link_options(LINKER:-z,relro,-z,now)
 endif()
 
 include(cmake/P2PFolder.cmake)

@@ -29,12 +29,30 @@ add_custom_command(OUTPUT ${texts}/made
 add_custom_target(p2p_package ALL DEPENDS ${texts}/made)   # all that is installed
 add_dependencies(p2p_package p2p_admin p2p_service_host p2psdk)
 
+# Installs a program or library, with this RUNPATH. Left to itself, CMake reserves room for it by appending colons to the
+# RUNPATH in the build tree, and the loader takes an empty entry for the current folder. Here the room is reserved with
+# trailing slashes, which the loader ignores.
+function(p2p_install_binary target destination runpath)
+  set_target_properties(${target} PROPERTIES BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH_USE_LINK_PATH ON)
+  if(runpath)
+    string(REGEX REPLACE "." "/" room "${runpath}")
+    set_target_properties(${target} PROPERTIES INSTALL_RPATH "$ORIGIN;${PROJECT_BINARY_DIR}${room}")
+  endif()
+  install(TARGETS ${target} DESTINATION ${destination})
+  if(NOT CMAKE_SKIP_RPATH AND NOT CMAKE_SKIP_INSTALL_RPATH)
+    set(file "\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${destination}/$<TARGET_FILE_NAME:${target}>")
+    install(CODE "file(RPATH_SET FILE \"${file}\" NEW_RPATH \"${runpath}\")")
+  endif()
+endfunction()
+
 # Debug information is most of the size, and names the files of the build.
 install(CODE "set(CMAKE_INSTALL_DO_STRIP ON)")
 install(CODE "set(CMAKE_INSTALL_DO_STRIP ON)" COMPONENT p2p-admin-dev)
-install(TARGETS p2p_admin p2p_as_root DESTINATION bin)
-install(TARGETS p2p_service_host p2psdk DESTINATION ${private})
-install(TARGETS p2p_codec DESTINATION ${private}/python)
+p2p_install_binary(p2p_admin bin "$ORIGIN/../${private}")
+p2p_install_binary(p2p_as_root bin "")
+p2p_install_binary(p2p_service_host ${private} "$ORIGIN")
+p2p_install_binary(p2psdk ${private} "")
+p2p_install_binary(p2p_codec ${private}/python "")
 install(DIRECTORY ${sdk}/python/service_framework DESTINATION ${private}/python PATTERN __pycache__ EXCLUDE)
 install(DIRECTORY ${sdk}/ansible/plugins/plugin_utils/p2p_client DESTINATION lib/python3/dist-packages PATTERN __pycache__ EXCLUDE)
 install(DIRECTORY ${sdk}/ansible/ DESTINATION share/ansible/collections/ansible_collections/p2p_admin/cluster

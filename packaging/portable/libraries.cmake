@@ -1,7 +1,7 @@
 # The libraries of the portable build, all linked in, under the names by which the rest of the build finds them.
 set(debian ${P2P_TOOLCHAIN}/debian/usr/lib/${P2P_PORTABLE}-linux-gnu)
 set(sources ${P2P_TOOLCHAIN}/sources)
-add_link_options(-static-libstdc++ -static-libgcc LINKER:--as-needed,--gc-sections,-z,relro,-z,now)
+add_link_options(-static-libstdc++ -static-libgcc LINKER:--as-needed,--gc-sections)
 add_compile_definitions(P2P_PORTABLE)
 include_directories(SYSTEM ${CMAKE_CURRENT_LIST_DIR}/include)
 

@@ -9,5 +9,5 @@ file(GLOB gcc ${P2P_TOOLCHAIN}/gcc/lib/gcc/*/*)
 set(debian ${P2P_TOOLCHAIN}/debian/usr)
 set(CMAKE_CXX_FLAGS_INIT "--gcc-install-dir=${gcc} -stdlib++-isystem ${gcc}/include/c++ -Wno-unused-command-line-argument \
 -stdlib++-isystem ${gcc}/include/c++/${P2P_PORTABLE}-conda-linux-gnu -idirafter ${debian}/include \
--idirafter ${debian}/include/${P2P_PORTABLE}-linux-gnu -fstack-protector-strong -ffunction-sections -fdata-sections")
+-idirafter ${debian}/include/${P2P_PORTABLE}-linux-gnu -ffunction-sections -fdata-sections")
 set(CMAKE_CXX_STANDARD_LIBRARIES "-pthread -ldl -lrt -lutil -lanl")   # separate from libc before glibc 2.34

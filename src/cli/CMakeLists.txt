@@ -11,7 +11,7 @@ endif()
 # The program. The built-in service is linked in; the SDK lies beside it, as drop-in services are compiled against it.
 add_executable(p2p_admin main.cpp)
 target_link_libraries(p2p_admin PRIVATE p2p_cli p2p_system)
-set_target_properties(p2p_admin PROPERTIES BUILD_RPATH "$ORIGIN" INSTALL_RPATH "$ORIGIN/../lib/p2p_admin")
+set_target_properties(p2p_admin PROPERTIES BUILD_RPATH "$ORIGIN")
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/sdk)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/sdk/cpp/include ${CMAKE_BINARY_DIR}/sdk/include SYMBOLIC)
 set(collections ${CMAKE_BINARY_DIR}/share/ansible/collections/ansible_collections/p2p_admin)

@@ -5,5 +5,4 @@ set_target_properties(p2p_root_helper PROPERTIES INTERFACE_LINK_LIBRARIES "")
 add_executable(p2p_as_root main.cpp)
 target_compile_options(p2p_as_root PRIVATE $<TARGET_PROPERTY:p2p_options,INTERFACE_COMPILE_OPTIONS>)
 target_link_libraries(p2p_as_root PRIVATE p2p_root_helper)
-target_link_options(p2p_as_root PRIVATE LINKER:-z,relro,-z,now)
 add_dependencies(p2p_admin p2p_as_root)   # the node looks for it in its own folder

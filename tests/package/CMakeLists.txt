@@ -11,6 +11,7 @@ endfunction()
 p2p_package_test(root_helper cli)
 if(P2P_RELEASE)
   p2p_package_test(install cli)
+  p2p_package_test(binaries cli)
   p2p_package_test(sdk_url package)   # these two take minutes: part `package` of ./run test --all
   p2p_package_test(debian package)
 endif()
