@@ -65,6 +65,14 @@ TEST(Deployment, a_table_of_protocol_level_1_has_a_history_with_todays_selection
   EXPECT_NE(read->serialise().find(R"("previous":["old"])"), std::string::npos);
 }
 
+TEST(Deployment, a_stored_empty_list_of_nodes_still_means_all) {
+  const Result<DeploymentTable> read = DeploymentTable::parse(
+      R"({"version":1,"deployments":[{"service":"web","package":"new","select":{"nodes":[]},)"
+      R"("rollout":{"status":"done","nodes":[]}}]})");
+  ASSERT_TRUE(read) << read.error().message();
+  EXPECT_EQ(wanted_on(read->deployments.at(0), Value{{"node_id", "a"}}).package, "new");
+}
+
 TEST(Deployment, a_damaged_table_is_an_error) {
   for (const char* text : {"", "[]", "{}", R"({"version":1,"deployments":[{"service":3}]})"})
     EXPECT_FALSE(DeploymentTable::parse(text)) << text;

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <functional>
 #include <string_view>
+#include <utility>
 
 #include <p2p/detail/nearest.hpp>
 
@@ -187,6 +188,7 @@ Result<std::vector<std::string>> read_selector_values(std::string_view key, cons
 
 Result<BroadcastOptions> BroadcastOptions::read(Value body) {
   BroadcastOptions options;
+  const bool lists_nodes = std::as_const(body)["select"]["nodes"].is_array();
   if (auto read = read_members(options, body, option_keys); !read) return fail(std::move(read.error()));
   if (options.method.empty())
     return fail(Errc::invalid_request, "method: missing",
@@ -196,6 +198,11 @@ Result<BroadcastOptions> BroadcastOptions::read(Value body) {
                 "the broadcast options first and quorum cannot be combined; use only one of them");
   if (auto valid = options.select.check(); !valid)
     return fail(Errc::invalid_params, "select." + valid.error().message());
+  // An empty selector matches every node, which is never what a computed list that came out empty means.
+  if (lists_nodes && options.select.empty())
+    return fail(Error(Errc::node_not_found, "nodes: the list is empty, so no node matches")
+                    .with("reason", "no_match")
+                    .with("hint", R"(name at least one node, or select all nodes with ["*"])"));
   return options;
 }
 

@@ -26,7 +26,7 @@ struct BroadcastOptions : FanOutRules {
   bool dry_run = false;
 
   /// invalid_request when the method is missing or a member is unknown (the error suggests the nearest known
-  /// one); invalid_params for an invalid value.
+  /// one); invalid_params for an invalid value; node_not_found when an empty list of nodes is the only selector.
   [[nodiscard]] static Result<BroadcastOptions> read(Value body);
 };
 

@@ -74,6 +74,14 @@ TEST(BroadcastOptions, an_invalid_value_is_named_with_what_is_expected) {
             bad + "the broadcast options first and quorum cannot be combined; use only one of them");
 }
 
+TEST(BroadcastOptions, an_empty_list_of_nodes_matches_nothing_unless_another_selector_is_given) {
+  for (const char* members : {R"("select":{"nodes":[]})", R"("select":{"nodes":[],"tags":[],"role":null})",
+                              R"("select":{"nodes":[]},"include_self":true)"})
+    EXPECT_EQ(error_of(members), "node_not_found nodes: the list is empty, so no node matches") << members;
+  EXPECT_TRUE(read(R"({"method":"a/b","select":{"nodes":[],"role":"worker"}})"));
+  EXPECT_TRUE(read(R"({"method":"a/b","select":{"nodes":null}})"));
+}
+
 TEST(BroadcastOptions, an_unknown_member_is_refused_with_the_nearest_name) {
   const auto options = read(R"({"method":"a/b","time_out_ms":5})");
   ASSERT_FALSE(options);

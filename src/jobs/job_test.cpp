@@ -103,6 +103,14 @@ TEST(Job, is_interrupted_when_it_is_unknown_how_a_command_ended) {
   EXPECT_EQ(job.status, JobStatus::interrupted);
 }
 
+TEST(Job, keeps_its_nodes_if_an_earlier_release_saved_it_with_an_empty_list) {
+  JobRecord job = job_on(2, {{"batch", 1}});
+  job.request.body.set("select", Value{{"nodes", Value::array()}});
+  const Result<JobRecord> read = JobRecord::from_saved(job.to_saved());
+  ASSERT_TRUE(read) << read.error().message();
+  EXPECT_EQ(read->nodes.size(), 2U);
+}
+
 TEST(Job, is_the_same_after_it_was_saved) {
   JobRecord job = job_on(2, {{"batch", 1}, {"select", Value{{"nodes", Value::array({"web-*"})}}}});
   job.by.subject = "ann";

@@ -44,6 +44,14 @@ class Jobs(ClusterCase):
             rows += page["output"]
             after = page["next"]
 
+    def test_an_empty_list_of_nodes_starts_nothing(self):
+        for route, body in (("/jobs", {"command": "true"}), ("/admin/broadcast", {"method": "system/ping"}),
+                            ("/deployments", {"service": "shop", "package": "a" * 64})):
+            answer = self.first.post(route, {**body, "select": {"nodes": []}})
+            self.assertEqual(answer.status, 404, answer)
+            self.assertIn("the list is empty", answer.json["detail"])
+        self.assertEqual([self.first.get(route).json["total"] for route in ("/jobs", "/deployments")], [0, 0])
+
     def test_any_node_shows_a_job_and_its_output(self):
         job = self.start("echo $((6 * 7))")
         every = [self.first, *self.others]
