@@ -28,8 +28,8 @@ std::vector<std::string> words_of(const Value& list) {
 }
 
 NodeSelector selector_of(const Value& value) {
-  return {words_of(value["nodes"]), words_of(value["role"]), words_of(value["tags"]),
-          words_of(value["service"]), words_of(value["status"])};
+  return {words_of(value["nodes"]),   words_of(value["role"]),   words_of(value["tags"]),
+          words_of(value["service"]), words_of(value["status"]), words_of(value["labels"])};
 }
 
 /// Names are what other versions of the program read, so they stay.
@@ -101,30 +101,39 @@ std::vector<std::string> other_packages(const std::vector<Deployment::Release>& 
   return others;
 }
 
+Value with_labels(Value value, const NodeSelector& by_labels) {
+  if (!by_labels.empty()) value.set("by_labels", selector_value(by_labels));
+  return value;
+}
+
 /// `previous` is for nodes of protocol level 1, which know neither `history` nor `canaries`.
 Value placement_value(const Deployment::Before& placement) {
   Value history = Value::array(), canaries = Value::object();
   for (const Deployment::Release& release : placement.history)
-    history.push_back(Value{{"package", release.package}, {"select", selector_value(release.select)}});
+    history.push_back(with_labels(
+        Value{{"package", release.package}, {"select", selector_value(release.select)}}, release.by_labels));
   for (const auto& [node, package] : placement.canaries) canaries.set(node, package);
-  return Value{{"package", placement.package},
-               {"select", selector_value(placement.select)},
-               {"previous", list_of(other_packages(placement.history, placement.package))},
-               {"history", std::move(history)},
-               {"canaries", std::move(canaries)},
-               {"replace", placement.replace}};
+  Value value{{"package", placement.package},
+              {"select", selector_value(placement.select)},
+              {"previous", list_of(other_packages(placement.history, placement.package))},
+              {"history", std::move(history)},
+              {"canaries", std::move(canaries)},
+              {"replace", placement.replace}};
+  return with_labels(std::move(value), placement.by_labels);
 }
 
 /// A table of protocol level 1 does not say where earlier versions ran, so they get today's selection.
 Deployment::Before placement_of(const Value& value) {
   Deployment::Before placement{value["package"].as_string(), selector_of(value["select"]), {}};
   placement.replace = value["replace"].get<bool>();
+  placement.by_labels = selector_of(value["by_labels"]);
   if (value["history"].is_null())
     for (std::string& package : words_of(value["previous"]))
       placement.history.push_back({std::move(package), placement.select});
   else
     for (const Value& release : value["history"].as_array())
-      placement.history.push_back({release["package"].as_string(), selector_of(release["select"])});
+      placement.history.push_back({release["package"].as_string(), selector_of(release["select"]),
+                                   selector_of(release["by_labels"])});
   if (!value["canaries"].is_null())
     for (const auto& [node, package] : value["canaries"].as_object())
       placement.canaries[node] = package.as_string();
@@ -132,8 +141,8 @@ Deployment::Before placement_of(const Value& value) {
 }
 
 Value deployment_value(const Deployment& deployment) {
-  Value value = placement_value(
-      {deployment.package, deployment.select, deployment.history, deployment.canaries, deployment.replace});
+  Value value = placement_value({deployment.package, deployment.select, deployment.history,
+                                 deployment.canaries, deployment.replace, deployment.by_labels});
   value.set("service", deployment.service).set("replace_on", list_of(deployment.replace_on));
   value.set("by", deployment.by).set("at", deployment.at).set("rollout", rollout_value(deployment.rollout));
   if (deployment.credential && deployment.is_rolling())
@@ -155,7 +164,8 @@ Deployment deployment_of(const Value& value) {
                         .at = value["at"].get<std::string>(),
                         .before = {},
                         .rollout = rollout_of(value["rollout"]),
-                        .credential = TokenOrigin::read(value["credential"])};
+                        .credential = TokenOrigin::read(value["credential"]),
+                        .by_labels = std::move(placement.by_labels)};
   if (const Value& before = value["before"]; !before.is_null()) deployment.before = placement_of(before);
   return deployment;
 }
@@ -284,6 +294,7 @@ Value selector_value(const NodeSelector& select) {
   add("tags", select.tags);
   add("service", select.services);
   add("status", select.status);
+  add("labels", select.labels);
   return value;
 }
 

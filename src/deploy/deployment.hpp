@@ -66,6 +66,7 @@ struct Deployment {
   struct Release {
     std::string package;
     NodeSelector select{};
+    NodeSelector by_labels{};
   };
   using Canaries = std::map<std::string, std::string, std::less<>>;  ///< packages by node id
 
@@ -76,6 +77,7 @@ struct Deployment {
     std::vector<Release> history;
     Canaries canaries{};
     bool replace = false;
+    NodeSelector by_labels{};
   };
 
   std::string service;
@@ -89,6 +91,9 @@ struct Deployment {
   std::optional<Before> before{};
   Rollout rollout{};
   std::optional<TokenOrigin> credential{};  ///< of `by`; the rollout stops when it is revoked
+  /// The selector with labels from which the ids in `select` were made, or an empty one. It places nothing, so nodes that
+  /// do not know it act the same.
+  NodeSelector by_labels{};
 
   [[nodiscard]] bool is_rolling() const noexcept { return rollout.status == RolloutStatus::running; }
   /// Whether a folder that was put on this node by hand may be replaced.

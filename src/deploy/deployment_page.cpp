@@ -52,6 +52,20 @@ std::set<std::string> nodes_of(const Deployment& deployment, const FleetNodes& f
   return ids;
 }
 
+/// The machines that have joined or been labelled since the service was deployed by labels.
+std::vector<std::string> uncovered_nodes(const Deployment& deployment, const FleetNodes& fleet) {
+  std::vector<std::string> ids;
+  if (deployment.by_labels.empty()) return ids;
+  const auto is_covered = [&](const Value& row) {
+    return deployment.select.matches(row) || deployment.canaries.contains(row["node_id"].as_string());
+  };
+  for (const FleetNode& node : fleet)
+    if (node.is_expected() && deployment.by_labels.matches(node.row) && !is_covered(node.row) &&
+        std::ranges::none_of(node.neighbours, is_covered))
+      ids.push_back(node.id);
+  return ids;
+}
+
 bool can_roll_back(const Deployment& deployment) {
   const bool is_unfinished = deployment.is_rolling() || deployment.rollout.status == RolloutStatus::failed;
   return !deployment.rollout.is_rolling_back &&
@@ -122,6 +136,8 @@ Value deployment_page(const Deployment& deployment, const FleetNodes& fleet, con
                {"previous", previous.empty() ? Value() : Value(previous.front())},
                {"versions", texts_page(previous)},
                {"select", selector_value(deployment.select)},
+               {"labels", texts_page(deployment.by_labels.labels)},
+               {"uncovered", texts_page(uncovered_nodes(deployment, fleet))},
                {"canaries", std::move(canaries)},
                {"can_roll_back", can_roll_back(deployment)},
                {"by", deployment.by},

@@ -47,6 +47,21 @@ Result<Chosen> choose(const BroadcastOptions& options, const FleetNodes& fleet) 
   return chosen;
 }
 
+/// Unlike a request, a stored selection may name machines that have since been removed.
+Result<Chosen> choose_same(const Deployment* current, const std::string& service, const FleetNodes& fleet) {
+  if (current == nullptr || current->package.empty())
+    return fail(Error(Errc::not_found, service + ": not deployed, so there is no selection to keep")
+                    .with("hint", "select its nodes instead of using --same-nodes"));
+  Chosen chosen;
+  for (const FleetNode& node : fleet)
+    if (node.is_expected() && current->select.matches(node.row)) chosen.push_back(&node);
+  if (chosen.empty())
+    return fail(
+        Error(Errc::node_not_found, service + ": no node matches its selection any more; select other nodes")
+            .with("reason", "no_match"));
+  return chosen;
+}
+
 /// Nodes that share a services folder cannot run different versions.
 Chosen with_neighbours(const Chosen& chosen, const FleetNodes& fleet) {
   std::set<std::string_view> ids, folders;
@@ -70,6 +85,17 @@ NodeSelector settled(const NodeSelector& select, const Chosen& chosen, const Fle
         return !node.is_expected() || select.matches(node.row) == (std::ranges::count(chosen, &node) > 0);
       });
   return is_stable ? select : NodeSelector{.nodes = ids_of(chosen, [](const FleetNode&) { return true; })};
+}
+
+/// See Deployment::by_labels. Machines that were left out for their facts, services or state are excluded by id.
+NodeSelector label_selector(const NodeSelector& select, const FleetNodes& fleet) {
+  if (select.labels.empty()) return {};
+  const NodeSelector lasting{
+      .nodes = select.nodes, .roles = select.roles, .tags = select.tags, .labels = select.labels};
+  NodeSelector kept = lasting;
+  for (const FleetNode& node : fleet)
+    if (lasting.matches(node.row) && !select.matches(node.row)) kept.nodes.push_back('!' + node.id);
+  return kept;
 }
 
 Result<void> check_by_hand(const DeploymentRequest& request, const Chosen& chosen) {
@@ -182,6 +208,7 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
   const std::map<std::string_view, bool*> flags{{"rollback", &request.may_roll_back},
                                                 {"replace", &request.replace},
                                                 {"canary", &request.is_canary},
+                                                {"same_nodes", &request.keeps_selection},
                                                 {"dry_run", &request.is_dry_run}};
   for (auto& [key, value] : body.make_object()) {
     if (value.is_null()) continue;
@@ -201,7 +228,7 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
                   key.substr(0, 64) +
                       ": unknown field or invalid value; the fields are service and package (strings), "
                       "select, batch, max_failures, healthy_for_ms (up to 3600000), and rollback, replace, "
-                      "canary and dry_run (true or false)");
+                      "canary, same_nodes and dry_run (true or false)");
     }
   }
   if (request.service == "system")
@@ -219,6 +246,10 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
   request.options = *std::move(read);
   request.options.include_left = true;
   if (request.options.select.empty()) request.options.include_self = true;
+  if (request.keeps_selection && (request.is_canary || !request.options.select.empty()))
+    return fail(
+        Errc::invalid_params,
+        "same_nodes (--same-nodes): cannot be combined with selectors or a canary; use only one of them");
   if (request.is_canary && request.options.select.empty())
     return fail(Error(Errc::invalid_params, "canary: no nodes are selected").with("hint", "add --node NAME"));
   return request;
@@ -226,7 +257,8 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
 
 Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRequest& request,
                                    const FleetNodes& fleet, const Author& author) {
-  Result<Chosen> chosen = choose(request.options, fleet);
+  Result<Chosen> chosen =
+      request.keeps_selection ? choose_same(current, request.service, fleet) : choose(request.options, fleet);
   if (!chosen) return fail(chosen.error());
   // Without a deployment there are no other nodes to leave alone, so the canary is an ordinary one.
   const bool is_canary = request.is_canary && current != nullptr && !current->package.empty();
@@ -243,6 +275,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
     if (auto checked = check_canary(*current, *chosen); !checked) return fail(checked.error());
     next.package = current->package;
     next.select = current->select;
+    next.by_labels = current->by_labels;
     next.replace = current->replace;
     next.replace_on = current->replace_on;
     next.canaries = present_canaries(*current);
@@ -251,8 +284,13 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
       std::erase(next.replace_on, node->id);
       if (request.replace) next.replace_on.push_back(node->id);
     }
+  } else if (current != nullptr && request.keeps_selection) {
+    next.select = current->select;
+    next.by_labels = current->by_labels;
   } else {
-    next.select = settled(request.options.select.resolved(fleet_rows(fleet)), *chosen, fleet);
+    const NodeSelector select = request.options.select.resolved(fleet_rows(fleet));
+    next.select = settled(select, *chosen, fleet);
+    next.by_labels = label_selector(select, fleet);
   }
   next.by = author.by;
   next.at = author.at;
@@ -267,6 +305,21 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
   if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
     return fail(checked.error());
   return begin_rollout(current, std::move(next));
+}
+
+std::optional<std::vector<std::string>> widening(const Deployment* current, const DeploymentRequest& request,
+                                                 const Deployment& next, const FleetNodes& fleet) {
+  if (current == nullptr || current->package.empty() || request.keeps_selection ||
+      !request.options.select.empty())
+    return std::nullopt;
+  std::vector<std::string> added;
+  for (const FleetNode& node : fleet)
+    if (node.is_expected() && next.select.matches(node.row) && !current->select.matches(node.row))
+      added.push_back(node.id);
+  const bool was_everywhere =
+      current->select.empty() || selector_value(current->select) == selector_value({.nodes = {"*"}});
+  if (added.empty() && (was_everywhere || !next.select.empty())) return std::nullopt;
+  return added;
 }
 
 Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet, const Author& author) {
@@ -284,6 +337,7 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
   if (!has_canaries) {
     next.package = current.history.front().package;
     next.select = current.history.front().select;
+    next.by_labels = current.history.front().by_labels;
     next.history.erase(next.history.begin());
     // --replace was given for the nodes of the current selection.
     next.replace = current.replace && selector_value(next.select) == selector_value(current.select);

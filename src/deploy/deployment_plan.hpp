@@ -5,7 +5,9 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "deploy/fleet.hpp"
 #include "fleet/broadcast_options.hpp"
@@ -18,6 +20,7 @@ struct DeploymentRequest {
   BroadcastOptions options{};
   std::chrono::milliseconds healthy_for{10'000};
   bool may_roll_back = true, replace = false, is_canary = false, is_dry_run = false;
+  bool keeps_selection = false;  ///< `same_nodes`
 
   [[nodiscard]] static Result<DeploymentRequest> read(Value body);
 };
@@ -30,6 +33,12 @@ struct Author {
 /// `current` is null when the table does not have the service.
 [[nodiscard]] Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRequest& request,
                                                  const FleetNodes& fleet, const Author& author);
+/// If a request without selectors widens the deployment to `next`: the nodes that it adds. The list is empty when only
+/// nodes that join later are affected.
+[[nodiscard]] std::optional<std::vector<std::string>> widening(const Deployment* current,
+                                                               const DeploymentRequest& request,
+                                                               const Deployment& next,
+                                                               const FleetNodes& fleet);
 /// Undoes an unfinished rollout if there is one, else the canaries, else the last deployment with its selection.
 [[nodiscard]] Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet,
                                                const Author& author);

@@ -84,6 +84,50 @@ struct PlannedCluster {
   std::optional<Deployment> current;
 };
 
+TEST(DeploymentPlan, the_same_nodes_are_kept_even_if_one_of_them_was_removed) {
+  PlannedCluster cluster("abc");
+  const Value same{{"same_nodes", true}};
+  EXPECT_EQ(cluster.plan('1', "", same).error().code(), Errc::not_found);
+  cluster.run(cluster.plan('1', "bc"));
+  cluster.fleet.pop_back();
+  EXPECT_EQ(cluster.run(cluster.plan('2', "", same)), "-2");
+  cluster.fleet.pop_back();
+  EXPECT_EQ(cluster.plan('3', "", same).error().code(), Errc::node_not_found);
+}
+
+TEST(DeploymentPlan, dropping_a_selection_of_all_present_nodes_widens_it_to_later_ones) {
+  const PlannedCluster cluster("ab");
+  const Deployment named = cluster.plan('1', "ab").value(), all = cluster.plan('1', "*").value();
+  Deployment next = cluster.plan('2', "").value();
+  EXPECT_THAT(widening(&named, {}, next, cluster.fleet), testing::Optional(testing::IsEmpty()));
+  EXPECT_FALSE(widening(&all, {}, next, cluster.fleet));
+  pin_to_planned_nodes(next);
+  EXPECT_FALSE(widening(&named, {}, next, cluster.fleet));
+}
+
+TEST(DeploymentPlan, machines_that_get_the_labels_later_are_named_as_long_as_the_selection_lasts) {
+  PlannedCluster cluster("abcd");
+  const auto label = [&](std::size_t at) { cluster.fleet[at].row.set("labels", Value{{"env", "prod"}}); };
+  const auto uncovered_after = [&](const Result<Deployment>& planned) {
+    cluster.run(planned.value());
+    return Value(deployment_page(cluster.current.value_or(Deployment{}), cluster.fleet)["uncovered"]);
+  };
+  label(0);
+  label(1);  // but its facts do not match
+  const Result<Deployment> first =
+      cluster.plan('1', "", Value{{"select", Value{{"labels", "env=prod"}, {"among", "a"}}}});
+  EXPECT_EQ(selector_value(first.value().select), selector_value({.nodes = {"a"}}))
+      << "what earlier releases read";
+  EXPECT_EQ(uncovered_after(first), Value::array());
+  label(2);
+  const Value later = Value::array({"c"});
+  EXPECT_EQ(uncovered_after(cluster.canary('2', "a")), later);
+  EXPECT_EQ(uncovered_after(cluster.plan('2', "", Value{{"same_nodes", true}})), later);
+  EXPECT_EQ(uncovered_after(cluster.plan('f', "d")), later);
+  EXPECT_EQ(uncovered_after(cluster.plan('3', "d")), Value::array());
+  EXPECT_EQ(uncovered_after(cluster.rollback()), later);
+}
+
 TEST(DeploymentPlan, names_the_nodes_that_lose_the_service_and_a_rollback_brings_it_back) {
   PlannedCluster cluster("abcd");
   EXPECT_EQ(cluster.run(cluster.plan('1', "abc")), "111-");

@@ -162,7 +162,7 @@ void add_deployment_routes(NodeContext& node, Deployments& deployments) {
                  "package": "7f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c0",
                  "select": {"role": "worker"}, "batch": "25%"})",
                .response = "Deployment",
-               .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict,
+               .errors = {Errc::invalid_params, Errc::not_found, Errc::node_not_found, Errc::conflict,
                           Errc::audit_unavailable}}},
       {.verb = "GET", .pattern = "/deployments/{service}", .handler = bound(&show_deployment, deployments),
        .policy = read_deployments, .query = {"follow"},

@@ -401,11 +401,16 @@ void Deployments::deploy(const Value& body, const Caller& by, Done done) {
     if (auto checked = request.is_canary ? check_canaries_survive(nodes) : Result<void>(); !checked)
       return (*respond)(fail(checked.error()));
     const Author author{by.subject, rfc3339(node_.clock.wall())};
-    (*respond)(change(request.service, nodes, request.is_dry_run, by, [&](const Deployment* current) {
-      Result<Deployment> next = plan_deployment(current, request, nodes, author);
-      if (next && by.role != Role::admin) pin_to_planned_nodes(*next);
-      return next;
-    }));
+    std::optional<std::vector<std::string>> added;
+    Result<Value> page =
+        change(request.service, nodes, request.is_dry_run, by, [&](const Deployment* current) {
+          Result<Deployment> next = plan_deployment(current, request, nodes, author);
+          if (next && by.role != Role::admin) pin_to_planned_nodes(*next);
+          if (next) added = widening(current, request, *next, nodes);
+          return next;
+        });
+    if (page && added) page->set("widens_to", Array(added->begin(), added->end()));
+    (*respond)(std::move(page));
   };
   auto ask = [this, service = read->service, begin = std::move(begin)]() mutable {
     ask_all(service,

@@ -50,7 +50,8 @@ void end_rollout(Deployment& deployment, RolloutStatus status) {
 /// The releases before `next`, as far as nodes keep their packages.
 std::vector<Deployment::Release> history_before(const Deployment& next, const Deployment::Before& before) {
   Deployment kept{.service = {}, .package = next.package, .history = before.history};
-  if (!before.package.empty()) kept.history.insert(kept.history.begin(), {before.package, before.select});
+  if (!before.package.empty())
+    kept.history.insert(kept.history.begin(), {before.package, before.select, before.by_labels});
   std::erase_if(kept.history, [&](const Deployment::Release& release) {
     return release.package == next.package && selector_value(release.select) == selector_value(next.select);
   });
@@ -205,7 +206,8 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
   if (current != nullptr && is_partial(*current))
     next.before = current->before;
   else if (current != nullptr && !current->package.empty())
-    next.before = {current->package, current->select, current->history, current->canaries, current->replace};
+    next.before = {current->package,  current->select,  current->history,
+                   current->canaries, current->replace, current->by_labels};
   if (next.before) next.history = history_before(next, *next.before);
   Rollout& rollout = next.rollout;
   if (!rollout.is_canary) rollout.package = next.package;
@@ -226,6 +228,7 @@ void roll_back(Deployment& deployment, std::string why) {
   const auto before = std::exchange(deployment.before, std::nullopt).value_or(Deployment::Before{});
   deployment.package = before.package;
   deployment.select = before.select;
+  deployment.by_labels = before.by_labels;
   deployment.history = before.history;
   deployment.canaries = before.canaries;
   deployment.replace = before.replace;

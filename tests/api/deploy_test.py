@@ -115,6 +115,21 @@ class Deploy(ClusterCase):
         self.program("deploy", "rollback", "greeter/")
         self.wait_versions("one", "one", "one")
 
+    def test_widening_is_confirmed_on_a_terminal_warned_of_elsewhere_and_avoided_by_same_nodes(self):
+        self.deploy("one", "--node", "w1")
+        wider = ("deploy", self.folder(SOURCE.format(word="two")), "--batch", "100%", "--healthy-for", "100ms")
+        code, asked = self.answer("n", *wider)
+        self.assertNotEqual(code, 0)
+        self.assertIn("adding it to 2 nodes. Continue?", asked)
+        self.program(*wider, "--same-nodes", "--node", "w2", code=2)
+        self.assertNotIn("warning", self.start_program(*wider, "--same-nodes").communicate(timeout=180)[1])
+        self.wait_versions(None, "two", None)
+        for options in (["--dry-run"], ["-q", "-o", "json"]):
+            _, warned = self.start_program(*wider, *options).communicate(timeout=180)
+            self.assertIn("also installed on 2 nodes: c1, w2", warned)
+        self.wait_versions("two", "two", "two")
+        self.assertNotIn("warning", self.start_program(*wider, "--dry-run").communicate(timeout=180)[1])
+
     def test_a_dry_run_prints_the_batches_and_changes_nothing(self):
         out = self.deploy("one", "--dry-run")
         self.assertIn("batch 1  c1, w1, w2\n", out)

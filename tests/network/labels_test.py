@@ -78,6 +78,11 @@ class Labelling(NetworkCase):
             deployed = hub.json("deploy", "./greeter", "--label", "env=prod", "--where", "hostname=web", "--yes")
             self.assertEqual(deployed["select"], {"nodes": ["web"]}, "which every release understands")
             self.assertEqual(hub.run("nodes", "--service", "greeter", "-o", "name"), "web\n")
+            self.assertNotIn("not deployed on", hub.run("deploy", "ls"))
+            hub.run("label", "web", "app=greeter")
+            hub.run("deploy", "./greeter", "--label", "app=greeter", "--healthy-for", "0s")
+            hub.run("label", "db", "app=greeter")
+            self.assertIn("greeter: not deployed on db, which now matches --label app=greeter", hub.run("deploy", "ls"))
 
     def test_labels_outlast_a_restore_but_not_their_machine(self):
         with cluster("hub", "web", "db") as net:

@@ -294,6 +294,12 @@ class NewCoordinator(Mixed, NetworkCase):
         finally:
             self.web.start("worker", "--tag", "zone=web")
 
+    def test_the_release_accepts_a_table_of_deployments_with_labels(self):
+        self.hub.run("label", "db", "app=till")
+        self.assert_exit(self.deploy("till", "one", "--label", "app=till"))
+        until(lambda: "till" in self.web.run("deploy", "ls"), self.web.text)
+        self.assertFalse((self.web.home / "services/till").exists())
+
 
 class Renewal(NetworkCase):
     def test_a_worker_renews_its_certificate_at_a_coordinator_of_the_other_release(self):

@@ -36,13 +36,15 @@ Error with_deployment_hint(P2PClient& client, const std::string& name, Error err
 
 // ---------------------------------------------------------------- the plan
 
-/// Whether the node that makes changes may be of a release without dry runs. Such a node refuses the unknown member.
-bool is_refused_as_unknown(P2PClient& client, const Error& error) {
+constexpr int dry_run_level = 2, same_nodes_level = 9;  // the protocol levels that have added these members
+
+/// Whether the node that makes changes may be below this protocol level. Such a node refuses the unknown member.
+bool is_refused_as_unknown(P2PClient& client, const Error& error, int level = dry_run_level) {
   if (error.code() != Errc::invalid_params && error.code() != Errc::invalid_request) return false;
   const Result<Value> known = client.get("/cluster/nodes");
-  return known && std::ranges::any_of((*known)["nodes"].as_array(), [](const Value& row) {
+  return known && std::ranges::any_of((*known)["nodes"].as_array(), [level](const Value& row) {
            return (row["self"] == Value(true) || row["role"] == Value("coordinator")) &&
-                  protocol_level_of(row) < 2;
+                  protocol_level_of(row) < level;
          });
 }
 
@@ -129,6 +131,18 @@ Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const
   return ", making private files readable on " + quantity(older.size(), "node");
 }
 
+/// Warns when the lack of selectors brings the service to more nodes. Returns it as a risk to confirm.
+std::string warn_of_widening(CliContext& cli, const Value& plan) {
+  if (!plan["widens_to"].is_array()) return {};
+  const std::vector<std::string> added = listed_names(plan["widens_to"]);
+  const std::string later = "every node that joins later";
+  cli.terminal.err(fmt::format(
+      "warning: {} is deployed to selected nodes only; without selectors it is also installed on {}\n"
+      "to keep the current selection, add --same-nodes; to select all nodes, add --node '*'\n",
+      cell_text(plan["service"]), added.empty() ? later : counted_nodes(added)));
+  return ", adding it to " + (added.empty() ? later : quantity(added.size(), "node"));
+}
+
 // ---------------------------------------------------------------- deploy
 
 Result<Value> deployment_body(const Invocation& args, const std::string& service, const Package& package) {
@@ -142,6 +156,7 @@ Result<Value> deployment_body(const Invocation& args, const std::string& service
   if (args.has("no-rollback")) body.set("rollback", false);
   if (args.has("replace")) body.set("replace", true);
   if (args.has("canary")) body.set("canary", true);
+  if (args.has("same-nodes")) body.set("same_nodes", true);
   return body;
 }
 
@@ -183,6 +198,8 @@ Result<Value> post_deployment(const Invocation& args, CliContext& cli, P2PClient
 
 Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& client, Value& body) {
   Result<Value> plan = post_deployment(args, cli, client, body, true);
+  if (!plan && args.has("same-nodes") && is_refused_as_unknown(client, plan.error(), same_nodes_level))
+    return fail(too_old_for("--same-nodes"));
   if (plan || !is_refused_as_unknown(client, plan.error())) return plan;
   if (args.has("dry-run") || args.has("canary"))
     return fail(too_old_for(args.has("canary") ? "--canary" : "--dry-run"));
@@ -234,8 +251,9 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
                     fmt::join(off, ", ")));
   else if (!removed_nodes(*plan).empty())
     cli.terminal.note("to update only the selected nodes and leave the others alone, add --canary\n");
-  const Result<std::string> risk = warn_of_lost_modes(cli, client, package, *plan);
+  Result<std::string> risk = warn_of_lost_modes(cli, client, package, *plan);
   if (!risk) return fail(risk.error());
+  *risk += warn_of_widening(cli, *plan);
   if (args.has("dry-run")) return 0;
   if (auto agreed = confirm_plan(args, cli, session, "deploy " + cell_text(body["service"]), *plan, *risk);
       !agreed)
@@ -430,6 +448,8 @@ Command deploy_command() {
                      .value_kind = ValueKind::folder}},
       .options =
           {{.names = "--canary", .purpose = "update only the selected nodes and leave the others alone"},
+           {.names = "--same-nodes",
+            .purpose = "keep the selection of nodes that the service is deployed to"},
            {"--batch", "N|N%", "update this many nodes at a time", "25%"},
            {"--max-failures", "N|N%", "stop and roll back when more than N nodes have failed", "0"},
            {"--healthy-for", "DUR",
@@ -444,12 +464,14 @@ Command deploy_command() {
            require_all_option},
       .option_sets = fleet_change_options,
       .examples = {"p2p_admin deploy services/web_check --role worker --batch 25%",
+                   "p2p_admin deploy services/web_check --same-nodes",
                    "p2p_admin deploy services/web_check --canary --node web-1", "p2p_admin deploy ls",
                    "p2p_admin deploy rollback web_check"},
       .subcommands = {ls, watch, rollback, rm},
       .description =
           "Installs the service on the selected nodes in batches, and removes it from all other nodes unless "
-          "you pass --canary. Unless you select nodes, the service is installed on all nodes. Nodes that are "
+          "you pass --canary. Unless you select nodes, the service is installed on all nodes; if that widens "
+          "an existing deployment, deploy warns, and asks on a terminal. Nodes that are "
           "off or join later are updated when they connect. Ctrl-C leaves the rollout running.\n"
           "Exits with status 7 if a node failed."};
 }

@@ -219,11 +219,15 @@ std::string counted_nodes(const std::vector<std::string>& names) {
   return quantity(names.size(), "node") + (names.empty() ? "" : ": ") + names_text(names, all_names);
 }
 
-std::vector<std::string> removed_nodes(const Value& deployment) {
+std::vector<std::string> listed_names(const Value& list) {
   std::vector<std::string> names;
-  if (const Value& removes = deployment["rollout"]["removes"]; removes.is_array())
-    for (const Value& name : removes.as_array()) names.push_back(cell_text(name));
+  if (list.is_array())
+    for (const Value& name : list.as_array()) names.push_back(cell_text(name));
   return names;
+}
+
+std::vector<std::string> removed_nodes(const Value& deployment) {
+  return listed_names(deployment["rollout"]["removes"]);
 }
 
 std::string removal_line(const Value& deployment) {

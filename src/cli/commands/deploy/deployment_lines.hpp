@@ -44,6 +44,8 @@ class DeploymentLines {
 /// Whether the node with this row of the deployment is off.
 [[nodiscard]] bool is_pending(const Value& node);
 
+/// The texts of a list, safe for a terminal; none if the member is missing.
+[[nodiscard]] std::vector<std::string> listed_names(const Value& list);
 /// The nodes that lose the service.
 [[nodiscard]] std::vector<std::string> removed_nodes(const Value& deployment);
 /// A line that names them; empty when there are none.

@@ -24,6 +24,14 @@ std::string rollout_word(const Value& deployment, bool has_failed_nodes, bool is
   return status == "done" && deployment["canaries"].size() > 0 ? "canary" : status;
 }
 
+std::string uncovered_note(const Value& deployment) {
+  if (deployment["uncovered"].size() == 0) return {};
+  return fmt::format("{}: not deployed on {}, which {} --label {}; deploy it again with its selectors\n",
+                     cell_text(deployment["service"]), fmt::join(listed_names(deployment["uncovered"]), ", "),
+                     deployment["uncovered"].size() == 1 ? "now matches" : "now match",
+                     fmt::join(listed_names(deployment["labels"]), " --label "));
+}
+
 }  // namespace
 
 std::string deployment_notes(const Value& deployment) {
@@ -47,7 +55,7 @@ std::string deployment_notes(const Value& deployment) {
     text = fmt::format("{}: {}\n", service, cell_text(stalled));
   for (const auto& [note, nodes] : notes)
     text += fmt::format("{} on {}: {}\n", service, fmt::join(nodes, ", "), note);
-  return text;
+  return text + uncovered_note(deployment);
 }
 
 Value deployment_list_row(Value deployment) {
