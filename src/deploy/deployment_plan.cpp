@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "deploy/new_settings.hpp"
 #include "deploy/package.hpp"
 #include "deploy/rollout.hpp"
 #include "fleet/broadcast.hpp"
@@ -109,6 +110,13 @@ Result<void> check_by_hand(const DeploymentRequest& request, const Chosen& chose
                                         by_hand.size() == 1 ? "has" : "have", request.service))
           .with("reason", "by_hand")
           .with("hint", "use --replace to overwrite it; a backup is kept for rollback"));
+}
+
+Result<void> check_settings(const DeploymentRequest& request, const Chosen& chosen, const FleetNodes& fleet) {
+  if (request.settings.empty()) return {};
+  Array rows;
+  for (const FleetNode* node : with_neighbours(chosen, fleet)) rows.push_back(node->row);
+  return check_settings_known(request.settings, rows);
 }
 
 Result<void> check_canary(const Deployment& current, const Chosen& chosen) {
@@ -221,12 +229,16 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
     } else if (key == "healthy_for_ms" && value.kind() == Value::Kind::integer && value.as_int() >= 0 &&
                value.as_int() <= most_healthy.count()) {
       request.healthy_for = std::chrono::milliseconds(value.as_int());
+    } else if (key == "settings" && value.is_array() &&
+               std::ranges::all_of(value.as_array(), &Value::is_string)) {
+      for (const Value& name : value.as_array()) request.settings.push_back(name.as_string());
     } else if (key == "select" || key == "batch" || key == "max_failures") {
       options.set(key, std::move(value));
     } else {
       return fail(Errc::invalid_params,
                   key.substr(0, 64) +
                       ": unknown field or invalid value; the fields are service and package (strings), "
+                      "settings (a list of strings), "
                       "select, batch, max_failures, healthy_for_ms (up to 3600000), and rollback, replace, "
                       "canary, same_nodes and dry_run (true or false)");
     }
@@ -269,6 +281,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                     .with("hint", fmt::format("follow it with p2p_admin deploy watch {0}, or undo it with "
                                               "p2p_admin deploy rollback {0}",
                                               request.service)));
+  if (auto checked = check_settings(request, *chosen, fleet); !checked) return fail(checked.error());
   if (auto checked = check_by_hand(request, *chosen); !checked) return fail(checked.error());
   Deployment next{.service = request.service, .package = request.package, .replace = request.replace};
   if (is_canary) {

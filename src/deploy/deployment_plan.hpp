@@ -21,6 +21,8 @@ struct DeploymentRequest {
   std::chrono::milliseconds healthy_for{10'000};
   bool may_roll_back = true, replace = false, is_canary = false, is_dry_run = false;
   bool keeps_selection = false;  ///< `same_nodes`
+  std::vector<std::string>
+      settings{};  ///< top-level keys of service.toml; a dry run may have no package to read
 
   [[nodiscard]] static Result<DeploymentRequest> read(Value body);
 };

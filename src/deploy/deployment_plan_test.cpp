@@ -84,6 +84,20 @@ struct PlannedCluster {
   std::optional<Deployment> current;
 };
 
+TEST(DeploymentPlan, nodes_that_would_refuse_the_settings_are_named) {
+  PlannedCluster cluster("abc");
+  cluster.fleet[0].row.set("metadata", Value{{"protocol_level", 9}});
+  cluster.fleet[1].row.set("metadata", Value{{"protocol_level", 8}});
+  PlannedCluster::set_off(cluster.fleet[2], true);
+  const Value health{{"settings", Value::array({"health"})}};
+  EXPECT_EQ(cluster.run(cluster.plan('1', "", health)),
+            "service.toml: p2p_admin on b, c is too old for 'health'; nothing was changed");
+  EXPECT_TRUE(cluster.plan('1', "", Value{{"settings", Value::array({"config"})}}));
+  EXPECT_TRUE(cluster.plan('1', "a", health));
+  cluster.fleet[0].folder = cluster.fleet[1].folder = "shared";
+  EXPECT_FALSE(cluster.plan('1', "a", health));
+}
+
 TEST(DeploymentPlan, the_same_nodes_are_kept_even_if_one_of_them_was_removed) {
   PlannedCluster cluster("abc");
   const Value same{{"same_nodes", true}};

@@ -12,6 +12,7 @@
 #include "deploy/deployment_page.hpp"
 #include "deploy/deployment_plan.hpp"
 #include "deploy/deployment_rights.hpp"
+#include "deploy/new_settings.hpp"
 #include "deploy/package.hpp"
 #include "model/protocol_level.hpp"
 #include "model/rights.hpp"
@@ -395,8 +396,20 @@ void Deployments::deploy(const Value& body, const Caller& by, Done done) {
     return done(fail(Errc::forbidden,
                      "package: the same files were already deployed as another service, so deploying them "
                      "under this name requires the admin role; ask an administrator to deploy them"));
+  const auto is_older = [](const Value& row) { return protocol_level_of(row) < new_settings_level; };
+  if (const Value rows = node_.view.known_nodes(); std::ranges::none_of(rows.as_array(), is_older))
+    return plan_and_start(*read, by, std::move(done));
+  auto next = [this, request = *read, by,
+               done = std::move(done)](const std::vector<std::string>& keys) mutable {
+    request.settings.insert(request.settings.end(), keys.begin(), keys.end());
+    plan_and_start(request, by, std::move(done));
+  };
+  copies_.read_settings(read->package, !read->is_dry_run, std::move(next));
+}
+
+void Deployments::plan_and_start(const DeploymentRequest& request, const Caller& by, Done done) {
   const auto respond = std::make_shared<Done>(std::move(done));
-  auto begin = [this, request = *read, by, respond](const ServiceReport& own) {
+  auto begin = [this, request, by, respond](const ServiceReport& own) {
     const FleetNodes nodes = fleet(&own);
     if (auto checked = request.is_canary ? check_canaries_survive(nodes) : Result<void>(); !checked)
       return (*respond)(fail(checked.error()));
@@ -412,12 +425,12 @@ void Deployments::deploy(const Value& body, const Caller& by, Done done) {
     if (page && added) page->set("widens_to", Array(added->begin(), added->end()));
     (*respond)(std::move(page));
   };
-  auto ask = [this, service = read->service, begin = std::move(begin)]() mutable {
+  auto ask = [this, service = request.service, begin = std::move(begin)]() mutable {
     ask_all(service,
             [this, service, next = std::move(begin)]() mutable { report_one(service, std::move(next)); });
   };
-  if (read->is_dry_run) return ask();
-  copies_.secure(read->package, [respond, ask = std::move(ask)](const Result<void>& secured) mutable {
+  if (request.is_dry_run) return ask();
+  copies_.secure(request.package, [respond, ask = std::move(ask)](const Result<void>& secured) mutable {
     secured ? ask() : (*respond)(fail(secured.error()));
   });
 }

@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "deploy/deployment_plan.hpp"
 #include "deploy/fleet.hpp"
 #include "deploy/node_reports.hpp"
 #include "deploy/package_copies.hpp"
@@ -66,6 +67,7 @@ class Deployments {
   [[nodiscard]] std::vector<std::string> nodes_to_ask() const;
   void ask_all(const std::string& also, Job done);
   [[nodiscard]] Result<void> check_canaries_survive(const FleetNodes& nodes) const;
+  void plan_and_start(const DeploymentRequest& request, const Caller& by, Done done);
   /// Stores what `plan` makes, unless it is a dry run, and returns its page.
   [[nodiscard]] Result<Value> change(const std::string& service, const FleetNodes& nodes, bool is_dry_run,
                                      const Caller& by, const Plan& plan);

@@ -60,6 +60,10 @@ constexpr std::string_view deployed_mark = ".deployed";
 /// devices, hard links and anything beyond the limits are refused with invalid_params.
 [[nodiscard]] Result<std::vector<PackageEntry>> list_package(std::string_view archive);
 
+/// The content of one file of an archive, following symbolic links. not_found, or too_large beyond `max_bytes`.
+[[nodiscard]] Result<std::string> read_package_file(std::string_view archive, const std::string& path,
+                                                    std::size_t max_bytes);
+
 /// Unpacks an archive into an empty folder, outside of which nothing is written. It writes nothing when `list_package`
 /// refuses the archive, and also refuses links that lead out.
 [[nodiscard]] Result<void> unpack_package(std::string_view archive, const std::filesystem::path& folder);

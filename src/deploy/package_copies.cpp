@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/pool_job.hpp"
+#include "deploy/new_settings.hpp"
 
 namespace p2p {
 namespace {
@@ -87,6 +88,18 @@ void PackageCopies::copy(const std::shared_ptr<Securing>& securing, const std::s
                                     needed, securing->members, node, response.error().message()),
                         Value{{"hint", "check the coordinators with 'p2p_admin status', and deploy again"}}));
   });
+}
+
+void PackageCopies::read_settings(const std::string& hash, bool may_fetch,
+                                  std::move_only_function<void(const std::vector<std::string>&)> done) {
+  auto read = [this, hash, done = std::move(done)](const Result<void>&) mutable {
+    const auto work = [store = store_, hash] {
+      const Result<std::string> archive = store.load(hash);
+      return archive ? new_settings_in(*archive) : std::vector<std::string>();
+    };
+    run_on_pool(node_.loop, alive_, work, std::move(done));
+  };
+  may_fetch ? fetches_.get(hash, std::move(read)) : read({});
 }
 
 void PackageCopies::keep(const std::vector<std::string>& hashes) {

@@ -226,10 +226,45 @@ Result<void> unpack_links(const std::vector<PackageEntry>& entries, const fs::pa
   return {};
 }
 
+/// The entry that `path` leads to; null when there is none.
+const PackageEntry* resolve_entry(const std::vector<PackageEntry>& entries, std::string path) {
+  constexpr int most_links = 40;  // as in Linux
+  for (int links = 0; links <= most_links; ++links) {
+    const auto found = std::ranges::find_if(entries, [&](const PackageEntry& entry) {
+      return entry.path == path || (entry.type == S_IFLNK && path.starts_with(entry.path + '/'));
+    });
+    if (found == entries.end()) break;
+    if (found->type != S_IFLNK) return &*found;
+    const std::string target = found->content + path.substr(found->path.size());
+    path = (fs::path(found->path).parent_path() / target).lexically_normal();
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 Result<std::vector<PackageEntry>> list_package(std::string_view archive) {
   return PackageLister(archive).list();
+}
+
+Result<std::string> read_package_file(std::string_view archive, const std::string& path,
+                                      std::size_t max_bytes) {
+  const Result<std::vector<PackageEntry>> entries = list_package(archive);
+  if (!entries) return fail(entries.error());
+  const PackageEntry* const file = resolve_entry(*entries, path);
+  if (file == nullptr || file->type != S_IFREG) return fail(Errc::not_found, "package: no file " + path);
+  if (file->size > max_bytes) return fail(Errc::too_large, "package: " + path + " is too large");
+  std::string content;
+  const auto append = [&](std::string_view piece) {
+    content += piece;
+    return Result<void>();
+  };
+  ArchiveReader reader(archive);
+  const Result<void> read = reader.each_entry([&](const std::string& name, archive_entry*) {
+    return name == file->path ? reader.each_piece(append) : Result<void>();
+  });
+  if (!read) return fail(read.error());
+  return content;
 }
 
 Result<void> unpack_package(std::string_view archive, const fs::path& folder) {

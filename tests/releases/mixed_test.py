@@ -137,6 +137,20 @@ class Mixed(Cluster):
         self.hub.run("deploy", "rm", "shop", "--yes")
         until(lambda: not any((machine.home / "services/shop").exists() for machine in self.nodes), self.web.text, 60)
 
+    def test_settings_that_the_release_refuses_stop_a_deployment_before_it_starts(self):
+        folder = put(self.hub, "checked", {"main.py": "", "service.toml": "[health]\n"})
+        self.addCleanup(setattr, self.hub, "program", self.hub.program)
+        older = [machine.name for machine in self.nodes if machine.program != NEW]
+        attempts = [(NEW, "--dry-run"), (NEW, "--yes")]
+        if "hub" not in older:
+            attempts.append((OLD, "--yes"))  # the coordinator reads the package itself
+        for self.hub.program, option in attempts:
+            ran = self.hub.ran("deploy", folder, option)
+            self.assertNotEqual(ran.returncode, 0)
+            for name in older:
+                self.assertRegex(ran.stderr, f"p2p_admin on .*{name}.* is too old for 'health'")
+        self.assertNotIn("checked", self.hub.run("deploy", "ls"))
+
     def test_a_version_that_fails_on_the_other_node_is_reported_and_rolled_back(self):
         self.assert_exit(self.deploy("fragile", "one"))
         ran = self.deploy("fragile", "two", fails_on="web")

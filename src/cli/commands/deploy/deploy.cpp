@@ -18,6 +18,7 @@
 #include "cli/output/lists.hpp"
 #include "client/p2p_client.hpp"
 #include "client/response_error.hpp"
+#include "deploy/new_settings.hpp"
 #include "deploy/package.hpp"
 #include "model/method_path.hpp"
 #include "model/protocol_level.hpp"
@@ -90,11 +91,24 @@ Value nodes_to_clear(const Value& deployment, const Array& staying = {}) {
   return ids;
 }
 
-/// For a coordinator without dry runs: the selected nodes and the removals, but no batches.
-Result<Value> estimate_plan(const Invocation& args, P2PClient& client, const std::string& service) {
+Result<Value> fetch_selected(const Invocation& args, P2PClient& client) {
   QueryBuilder query("/cluster/nodes");
   add_selectors(args, query);
-  const Result<Value> selected = client.get(query.text());
+  return fetch_list(client, query, node_list);
+}
+
+/// For a coordinator that does not know the member `settings`: checks it here, and removes it from `body`.
+Result<void> check_settings_here(const Invocation& args, P2PClient& client, Value& body) {
+  const Result<Value> selected = fetch_selected(args, client);
+  if (!selected) return fail(selected.error());
+  const std::vector<std::string> keys = listed_names(body["settings"]);
+  std::erase_if(body.make_object(), [](const Member& member) { return member.first == "settings"; });
+  return check_settings_known(keys, (*selected)["nodes"].as_array());
+}
+
+/// For a coordinator without dry runs: the selected nodes and the removals, but no batches.
+Result<Value> estimate_plan(const Invocation& args, P2PClient& client, const std::string& service) {
+  const Result<Value> selected = fetch_selected(args, client);
   if (!selected) return selected;
   const Result<Value> current = client.get(deployment_path(service));
   if (!current && current.error().code() != Errc::not_found) return current;
@@ -157,6 +171,8 @@ Result<Value> deployment_body(const Invocation& args, const std::string& service
   if (args.has("replace")) body.set("replace", true);
   if (args.has("canary")) body.set("canary", true);
   if (args.has("same-nodes")) body.set("same_nodes", true);
+  if (const std::vector<std::string> keys = new_settings_in(package.archive); !keys.empty())
+    body.set("settings", Array(keys.begin(), keys.end()));
   return body;
 }
 
@@ -200,6 +216,11 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
   Result<Value> plan = post_deployment(args, cli, client, body, true);
   if (!plan && args.has("same-nodes") && is_refused_as_unknown(client, plan.error(), same_nodes_level))
     return fail(too_old_for("--same-nodes"));
+  if (!plan && body.find("settings") != nullptr &&
+      is_refused_as_unknown(client, plan.error(), new_settings_level)) {
+    if (auto checked = check_settings_here(args, client, body); !checked) return fail(checked.error());
+    plan = post_deployment(args, cli, client, body, true);
+  }
   if (plan || !is_refused_as_unknown(client, plan.error())) return plan;
   if (args.has("dry-run") || args.has("canary"))
     return fail(too_old_for(args.has("canary") ? "--canary" : "--dry-run"));

@@ -1,0 +1,23 @@
+// The keys of service.toml that earlier releases refuse. A deployment checks them before its rollout starts, which would
+// otherwise fail at the first such node.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.hpp"
+
+namespace p2p {
+
+inline constexpr int new_settings_level = 9;  ///< the protocol level from which nodes know all of them
+
+/// Those that the package uses. None if its service.toml cannot be read: every node reports that when it loads the service.
+[[nodiscard]] std::vector<std::string> new_settings_in(std::string_view archive);
+
+/// conflict, naming the nodes that would refuse one of these top-level keys. `rows`: as in /cluster/nodes.
+[[nodiscard]] Result<void> check_settings_known(const std::vector<std::string>& keys, const Array& rows);
+
+}  // namespace p2p

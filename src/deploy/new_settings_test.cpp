@@ -1,0 +1,36 @@
+#include "deploy/new_settings.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "deploy/deploy_kit_test.hpp"
+
+namespace p2p {
+namespace {
+
+using namespace test_deploy;
+
+TEST(NewSettings, only_top_level_keys_count_however_they_are_written) {
+  const TempFolder temp;
+  const auto found_in = [&](std::string_view text) {
+    put(temp / "service.toml", text);
+    return new_settings_in(packed(temp.path()).archive);
+  };
+  EXPECT_THAT(found_in("interchangeable = false\n[health]"),
+              testing::ElementsAre("interchangeable", "health"));
+  EXPECT_THAT(found_in("health.timeout = '1s'"), testing::ElementsAre("health"));
+  EXPECT_TRUE(found_in("# [health]\n[config]\ninterchangeable = true").empty());
+  EXPECT_TRUE(found_in("[health").empty());
+}
+
+TEST(NewSettings, are_read_through_symbolic_links) {
+  const TempFolder temp;
+  put(temp / "prod/service.toml", "[health]");
+  EXPECT_TRUE(new_settings_in(packed(temp.path()).archive).empty());
+  fs::create_symlink("prod", temp / "current");
+  fs::create_symlink("./current/service.toml", temp / "service.toml");
+  EXPECT_THAT(new_settings_in(packed(temp.path()).archive), testing::ElementsAre("health"));
+}
+
+}  // namespace
+}  // namespace p2p
