@@ -28,18 +28,7 @@ if(P2P_PORTABLE)   # after the flags, which also apply to the libraries that it 
 endif()
 find_package(Threads REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
-find_package(fmt REQUIRED)
-find_package(simdjson REQUIRED)   # with a version, its package would accept only that minor version
-if(simdjson_VERSION VERSION_LESS 3)
-  message(FATAL_ERROR "simdjson ${simdjson_VERSION} is too old; install version 3 or later")
-endif()
-# In these versions (Ubuntu 24.04 has 3.6.4), a class template for printing JSON calls three members that it does not have,
-# which clang 19 rejects. Nothing here uses that template, so the calls are redirected to members that exist.
-if(simdjson_VERSION VERSION_GREATER_EQUAL 3.2 AND simdjson_VERSION VERSION_LESS 3.10)
-  target_compile_definitions(simdjson::simdjson INTERFACE
-    print_newline=call_print_newline print_indents=call_print_indents print_space=call_print_space)
-endif()
-find_package(Boost 1.81 REQUIRED COMPONENTS json)
+include(cmake/JsonLibraries.cmake)
 if(BUILD_TESTING)
   find_package(GTest REQUIRED)
 endif()
@@ -87,4 +76,5 @@ foreach(part tests/api tests/host tests/cli tests/guide tests/compile_fail tests
   add_subdirectory(${part})
 endforeach()
 include(cmake/Install.cmake)
+add_subdirectory(sdk/cpp/testing)   # adds its library to the package
 include(cmake/Checks.cmake)

@@ -13,11 +13,9 @@ target_include_directories(p2psdk PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/include)
 # JSON text is parsed and written by the same code as in the node. A project that fetches the SDK alone links against this
 # library, but its services run with the node's.
 if(PROJECT_IS_TOP_LEVEL)
-  set(base ${PROJECT_SOURCE_DIR}/src/base)
   target_sources(p2psdk PRIVATE src/json.cpp)
   if(kind STREQUAL SHARED)   # otherwise the program brings them
-    target_sources(p2psdk PRIVATE ${base}/json.cpp ${base}/json_assembler.cpp ${base}/json_builder.cpp ${base}/json_index.cpp
-      ${base}/json_reader.cpp ${base}/json_repeated_keys.cpp ${base}/json_write.cpp ${base}/returned_memory.cpp ${base}/utf8.cpp)
+    target_sources(p2psdk PRIVATE ${P2P_JSON_SOURCES})
   endif()
   target_include_directories(p2psdk PRIVATE ${PROJECT_SOURCE_DIR}/src)
   target_link_libraries(p2psdk PRIVATE Boost::json fmt::fmt simdjson::simdjson)
@@ -28,6 +26,9 @@ target_compile_options(p2psdk PRIVATE -fvisibility=hidden -Wall -Wextra -Wpedant
 target_compile_options(p2psdk PRIVATE -fno-semantic-interposition)
 # Loaded with the program, never later: thread-local frames need no call to find them.
 target_compile_options(p2psdk PRIVATE -ftls-model=initial-exec)
+if(P2P_RELEASE)   # tests load it without the node; a sanitizer's symbols, though, come from the program
+  target_link_options(p2psdk PRIVATE LINKER:-z,defs)
+endif()
 if(COMMAND p2p_fuzz_coverage)
   p2p_fuzz_coverage(p2psdk)
 endif()

@@ -15,3 +15,16 @@ function(p2p_add_service name)
   set_target_properties(${name} PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET hidden SKIP_BUILD_RPATH TRUE
     LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/services/${name})
 endfunction()
+
+# p2p_add_service_test(<name> SOURCES...)
+#
+# Builds the program <name> from a test that uses <p2p/testing.hpp> and the sources of its service. After enable_testing(),
+# ctest runs it in the current source folder, where it finds service.toml.
+function(p2p_add_service_test name)
+  if(NOT TARGET p2p::testing)   # with FetchContent
+    add_subdirectory(${CMAKE_CURRENT_FUNCTION_LIST_DIR}/../testing ${CMAKE_BINARY_DIR}/p2p_testing)
+  endif()
+  add_executable(${name} ${ARGN})
+  target_link_libraries(${name} PRIVATE p2p::testing)
+  add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+endfunction()

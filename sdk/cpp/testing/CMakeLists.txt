@@ -1,0 +1,39 @@
+# libp2ptesting.so: the test kit of <p2p/testing.hpp>. It is apart from libp2psdk.so, which every node loads.
+#
+# It reads service.toml and the defaults of parameters with the node's own parsers. A project that fetches the SDK gets this
+# folder with its first p2p_add_service_test, so that it needs their libraries only then.
+set(base ${p2p_admin_SOURCE_DIR}/src/base)
+add_library(p2ptesting SHARED replaced_calls.cpp service_harness.cpp simulated_loop.cpp simulated_node.cpp
+  ${base}/json_write.cpp ${base}/text_encoding.cpp ${base}/toml.cpp ${base}/utf8.cpp)
+add_library(p2p::testing ALIAS p2ptesting)
+get_directory_property(version DIRECTORY ${p2p_admin_SOURCE_DIR} DEFINITION PROJECT_VERSION)
+target_compile_definitions(p2ptesting PRIVATE "P2P_TESTING_VERSION=\"${version}\"")
+target_include_directories(p2ptesting PRIVATE ${p2p_admin_SOURCE_DIR}/src)
+target_compile_options(p2ptesting PRIVATE -fvisibility=hidden ${P2P_COLD_FLAGS})
+target_link_libraries(p2ptesting PUBLIC p2psdk PRIVATE fmt::fmt)
+# A test links libp2psdk.so itself, so this library needs no path to it.
+set_target_properties(p2ptesting PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR} SKIP_BUILD_RPATH TRUE INSTALL_RPATH "")
+
+if(NOT p2p_admin_IS_TOP_LEVEL)   # there libp2psdk.so has no JSON text
+  include(${p2p_admin_SOURCE_DIR}/cmake/JsonLibraries.cmake)
+  find_package(tomlplusplus REQUIRED)
+  target_include_directories(p2ptesting SYSTEM PRIVATE $<TARGET_PROPERTY:tomlplusplus::tomlplusplus,INTERFACE_INCLUDE_DIRECTORIES>)
+  target_sources(p2ptesting PRIVATE ../src/json.cpp ${P2P_JSON_SOURCES})
+  target_link_libraries(p2ptesting PRIVATE Boost::json simdjson::simdjson)
+  return()
+endif()
+target_link_libraries(p2ptesting PRIVATE p2p_options)
+
+if(TARGET p2p_package)   # beside libp2psdk.so, because p2p-admin-dev is the same for all processors
+  install(TARGETS p2ptesting DESTINATION lib/p2p_admin COMPONENT p2p-admin)
+  add_dependencies(p2p_package p2ptesting)
+endif()
+
+if(BUILD_TESTING)
+  add_executable(p2p_service_harness_test service_harness_test.cpp)
+  target_link_libraries(p2p_service_harness_test PRIVATE p2ptesting GTest::gmock_main)
+  p2p_unoptimized_test(p2p_service_harness_test)
+  add_test(NAME service_harness COMMAND p2p_service_harness_test)
+  set_tests_properties(service_harness PROPERTIES LABELS "unit;threads" COST 100 TIMEOUT 300)
+  add_dependencies(p2p_threads p2p_service_harness_test)
+endif()
