@@ -1,12 +1,13 @@
 p2p_folder(hosting EXCEPT describer_test.cpp)
 target_link_libraries(p2p_hosting PUBLIC ${CMAKE_DL_LIBS})
 set(templates ${PROJECT_SOURCE_DIR}/services/templates)
-set(shared ${templates}/shared/test.sh ${templates}/shared/README.md ${templates}/shared/ui/index.html ${templates}/shared/ui/page.js)
-p2p_embed_text(p2p_hosting cpp_template_files ${templates}/cpp/main.cpp ${templates}/cpp/service.toml ${shared})
-p2p_embed_text(p2p_hosting python_template_files
-  ${templates}/python/main.py ${templates}/python/service.toml ${shared})
+set(shared ${templates}/shared/README.md ${templates}/shared/ui/index.html ${templates}/shared/ui/page.js)
+p2p_embed_text(p2p_hosting cpp_template_files ${templates}/cpp/main.cpp ${templates}/cpp/service.toml
+  ${templates}/cpp/test.sh ${templates}/cpp/tests/main_test.cpp ${shared} ${templates}/cpp/README.md)
+p2p_embed_text(p2p_hosting python_template_files ${templates}/python/main.py ${templates}/python/service.toml
+  ${templates}/python/test.sh ${templates}/python/test_NAME.py ${shared} ${templates}/python/README.md)
 p2p_embed_text(p2p_hosting node_template_files ${templates}/node/main.js
-  ${PROJECT_SOURCE_DIR}/services/examples/node_clock/host.js ${templates}/node/service.toml ${shared})
+  ${PROJECT_SOURCE_DIR}/services/examples/node_clock/host.js ${templates}/node/service.toml ${templates}/node/test.sh ${shared})
 
 # A library in a process that was built with sanitizers needs the same ones.
 string(REGEX MATCHALL "-f(no-)?sanitize[^ ]*" sanitizers "${CMAKE_CXX_FLAGS}")

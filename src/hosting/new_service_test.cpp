@@ -51,7 +51,7 @@ TEST_F(NewServiceTest, the_folder_appears_complete_with_safe_permissions_for_any
   EXPECT_EQ(made->folder, services + "/prices");
   EXPECT_EQ(names_in(services), std::set<std::string>{"prices"});  // no draft is left
   EXPECT_EQ(names_in(services + "/prices"),
-            (std::set<std::string>{"main.cpp", "service.toml", "test.sh", "README.md", "ui"}));
+            (std::set<std::string>{"main.cpp", "service.toml", "test.sh", "tests", "README.md", "ui"}));
   EXPECT_EQ(mode_of(services + "/prices"), 0755U);
   EXPECT_EQ(mode_of(services + "/prices/main.cpp"), 0644U);
   EXPECT_EQ(mode_of(services + "/prices/test.sh"), 0755U);
@@ -132,8 +132,11 @@ TEST_F(NewServiceTest, a_services_folder_writable_by_others_is_refused_with_the_
 
 TEST(ServiceTemplate, each_language_has_code_settings_a_test_and_a_readme) {
   const std::map<std::string, std::vector<std::string>> files{
-      {"cpp", {"main.cpp", "service.toml", "test.sh", "README.md", "ui/index.html", "ui/page.js"}},
-      {"python", {"main.py", "service.toml", "test.sh", "README.md", "ui/index.html", "ui/page.js"}},
+      {"cpp",
+       {"main.cpp", "service.toml", "test.sh", "tests/main_test.cpp", "README.md", "ui/index.html",
+        "ui/page.js"}},
+      {"python",
+       {"main.py", "service.toml", "test.sh", "test_prices.py", "README.md", "ui/index.html", "ui/page.js"}},
       {"node",
        {"main.js", "host.js", "service.toml", "test.sh", "README.md", "ui/index.html", "ui/page.js"}}};
   for (const auto& [language, expected] : files) {

@@ -18,9 +18,10 @@ const EmbeddedFile* files_for(std::string_view language) {
   return language == "node" ? node_template_files : cpp_template_files;
 }
 
-/// Without the template's folder: some files are shared by several templates. A service has one folder, `ui`.
+/// Without the template's folder: some files are shared by several templates.
 std::string file_name(const EmbeddedFile& file) {
   const std::string_view path = file[0];
+  if (!path.starts_with("../")) return std::string(path);
   return std::string(path.substr(std::min(path.rfind("ui/"), path.rfind('/') + 1)));
 }
 
@@ -36,9 +37,13 @@ std::vector<TemplateFile> service_template(std::string_view language, std::strin
   const EmbeddedFile* const first = files_for(language);
   std::vector<TemplateFile> files;
   for (const EmbeddedFile* row = first; (*row)[0] != nullptr; ++row) {
-    const std::string name = file_name(*row);
+    // pytest needs different names for the tests of different services, and unittest skips names with a hyphen.
+    const std::string name = filled_in(file_name(*row), "NAME", filled_in(std::string(service), "-", "_"));
     std::string text = filled_in(filled_in((*row)[1], "@NAME@", service), "@MAIN@", file_name(*first));
-    files.push_back({name, std::move(text), name.ends_with(".sh")});
+    if (const auto shared = std::ranges::find(files, name, &TemplateFile::name); shared != files.end())
+      shared->text += text;  // a language continues the README
+    else
+      files.push_back({name, std::move(text), name.ends_with(".sh")});
   }
   return files;
 }

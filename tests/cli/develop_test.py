@@ -9,13 +9,22 @@ import subprocess
 import unittest
 
 from session import PROGRAM, Folders, environment, main
-from node import COMPILER, Node, run_program
+from node import COMPILER, SANITIZED, Node, run_program
 from tokens import SECRET
 from wire import until
 
-FILES = ["main.cpp", "service.toml", "test.sh", "README.md", "ui/index.html", "ui/page.js"]
+FILES = ["main.cpp", "service.toml", "test.sh", "tests/main_test.cpp", "README.md", "ui/index.html", "ui/page.js"]
 LANGUAGES = ["cpp", "python"] + (["node"] if shutil.which("node") else [])
 BROKEN = "#include <p2p/service.hpp>\nclass Run : public p2p::BaseService { int f() { return nothing; } };\nEXPORT_SERVICE(Run)\n"
+WITH_PYTEST = """import pathlib, pytest
+from service_framework.testing import ServiceHarness
+@pytest.fixture
+def service():
+    with ServiceHarness(pathlib.Path(__file__).parent) as started:
+        yield started
+def test_name(service):
+    assert service.call("get_service_info")["name"] == "two"
+"""
 
 
 class InFolders(unittest.TestCase):
@@ -107,7 +116,7 @@ class NewService(InFolders):
             self.assertEqual((code, err), (0, ""))
             self.assertEqual(json.loads(out)["greeting"], "hello, you")
 
-    def test_a_running_node_loads_it_and_its_own_test_passes(self):
+    def test_a_running_node_loads_it(self):
         node = Node(folders=self.folders)
         self.addCleanup(node.close)
         here = environment(self.folders, P2P_COORD=f"127.0.0.1:{node.port}", P2P_ADMIN=str(PROGRAM))
@@ -117,10 +126,41 @@ class NewService(InFolders):
             self.assertEqual(node.wait_call(f"{name}/greet", {"name": "you"}), answer)
             refused = node.rpc(f"{name}/set_greeting", {"greeting": ""})
             self.assertEqual((refused.status, refused.code), (422, "invalid_params"), refused)
-            test = self.folders.services / name / "test.sh"
+        if "node" in LANGUAGES:  # it has no test kit
+            test = self.folders.services / "node/test.sh"
             done = subprocess.run([test], env=here, capture_output=True, text=True, timeout=60, check=False)
-            self.assertEqual((done.returncode, done.stdout), (0, f"{name}: ok\n"), done.stderr)
+            self.assertEqual((done.returncode, done.stdout), (0, "node: ok\n"), done.stderr)
         self.assertNotIn("| ERROR |", node.log())
+
+
+class GeneratedTests(InFolders):
+    def generate(self, name, language):
+        self.assertEqual(self.run_program("new", "service", name, "--lang", language, "-q")[0], 0)
+        return self.folders.services / name
+
+    def run_tests(self, *command, **variables):
+        done = subprocess.run(command, env=environment(self.folders, P2P_ADMIN=str(PROGRAM), **variables), text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=200, check=False)
+        return done.returncode, done.stdout
+
+    def test_they_pass_without_a_node_and_fail_when_the_service_is_wrong(self):
+        # The script does not link the runtime that an SDK with sanitizers needs.
+        for language, file in [("python", "main.py")] + ([] if SANITIZED else [("cpp", "main.cpp")]):
+            folder = self.generate(f"in-{language}", language)
+            code, output = self.run_tests(folder / "test.sh")
+            self.assertEqual((code, output.splitlines()[-1]), (0, f"in-{language}: ok"), output)
+            (folder / file).write_text((folder / file).read_text().replace('"hello"', '"bye"'))
+            code, output = self.run_tests(folder / "test.sh")
+            self.assertNotEqual(code, 0)
+            self.assertIn("hello, world", output)
+
+    def test_pytest_runs_those_of_several_services_together(self):
+        self.generate("one", "python")
+        (self.generate("two", "python") / "test_plain.py").write_text(WITH_PYTEST)
+        code, output = self.run_tests("/usr/bin/python3", "-B", "-m", "pytest", "-W", "error", self.folders.services,
+                                      PYTHONPATH=str(PROGRAM.parent / "sdk/python"), PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
+        self.assertEqual(code, 0, output)
+        self.assertIn("5 passed", output)
 
 
 class Lint(InFolders):

@@ -3,7 +3,7 @@
 import os
 import unittest
 
-from installed import CPP_SERVICE, PYTHON_SERVICE, ROOT, TREE, Started, put, run, temporary_folder
+from installed import CPP_SERVICE, PYTHON_SERVICE, ROOT, TREE, Started, add_and_run_cpp_test, put, run, temporary_folder
 
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(mine CXX)
@@ -64,6 +64,13 @@ class Installed(unittest.TestCase):
             f"-DCMAKE_PREFIX_PATH={self.prefix}")
         run("cmake", "--build", build)
         self.assertEqual(self.start(build / "services").call("greeter.greet"), '"hello world"')
+        add_and_run_cpp_test(project)
+
+    def test_the_tests_of_a_new_service_pass(self):
+        place = temporary_folder(self)
+        for name in ("cpp", "python"):
+            run(self.program, "new", "service", name, "--lang", name, "--dir", place, env={"HOME": str(place)})
+            self.assertIn(f"{name}: ok", run(place / name / "test.sh", env={"P2P_ADMIN": str(self.program)}))
 
     @unittest.skipUnless(os.geteuid() == 0, "needs root, to hide the checkout")
     def test_it_runs_as_in_a_container(self):

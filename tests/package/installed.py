@@ -30,6 +30,13 @@ class Run : public p2p::BaseService {
 };
 EXPORT_SERVICE(Run)
 """
+CPP_TEST = """#include <p2p/testing.hpp>
+int main() {
+  p2p::ServiceHarness service;
+  service.start();
+  return service.call("greet") == "hello world" && service.service().config["fee"] == 5 ? 0 : 1;
+}
+"""
 
 
 def run(*command, env=None, code=0, cwd="/", seconds=300):
@@ -47,6 +54,16 @@ def temporary_folder(case):
     folder.chmod(0o755)
     getattr(case, "addClassCleanup" if isinstance(case, type) else "addCleanup")(shutil.rmtree, folder, True)
     return folder
+
+
+def add_and_run_cpp_test(project):
+    """For a CMake project with CPP_SERVICE that is configured in its folder `build`."""
+    put(project / "tests/main_test.cpp", CPP_TEST)
+    put(project / "service.toml", "config.fee = 5\n")
+    with open(project / "CMakeLists.txt", "a") as file:
+        file.write("enable_testing()\np2p_add_service_test(greeter_test main.cpp tests/main_test.cpp)\n")
+    run("cmake", "--build", project / "build", seconds=900)
+    run("ctest", "--test-dir", project / "build", "--no-tests=error", "--output-on-failure")
 
 
 def put(path, text, mode=0o644):

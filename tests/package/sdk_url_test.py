@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import unittest
 
-from installed import CPP_SERVICE, ROOT, TREE, put, run, temporary_folder
+from installed import CPP_SERVICE, ROOT, TREE, add_and_run_cpp_test, put, run, temporary_folder
 
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(mine CXX)
@@ -49,7 +49,8 @@ class FromUrl(unittest.TestCase):
         python = place / "venv/bin/python"
         run(python, "-m", "pip", "install", "--no-index", "--disable-pip-version-check",
             f"git+{self.url}#subdirectory=sdk/python", env={"HOME": str(place)})
-        self.assertEqual(run(python, "-c", "import service_framework as s; print(s.__version__)"), "1.0.0\n")
+        self.assertEqual(run(python, "-c", "import service_framework.testing, service_framework as s; print(s.__version__)"),
+                         "1.0.0\n")
         put(place / "main.py", TYPED)
         found = run("mypy", "--strict", "--python-executable", python, place / "main.py", code=1, cwd=place)
         self.assertIn('Incompatible return value type (got "str", expected "int")', found)
@@ -75,6 +76,7 @@ class FromUrl(unittest.TestCase):
         self.assertNotRegex(found, "Boost|OpenSSL|GTest", "libraries of the node")
         run("cmake", "--build", project / "build", seconds=900)
         self.assertIn("greet", run(TREE / "p2p_admin", "lint", project / "build/services/greeter"))
+        add_and_run_cpp_test(project)
 
 
 if __name__ == "__main__":
