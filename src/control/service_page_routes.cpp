@@ -2,7 +2,7 @@
 //
 // The node's own page shows it in a frame. Whoever writes a service must not get the rights of those who look at its
 // page, so the frame is a sandbox with an origin of its own: no cookie, no request to the node. It calls methods through
-// the page around it (web/p2p.js).
+// the page around it (web/p2p.js). A form gets its `submit` event, but `form-action` lets it send nothing.
 #include "base/digest.hpp"
 #include "base/pool_job.hpp"
 #include "control/control.hpp"
@@ -17,7 +17,7 @@ namespace {
 constexpr std::string_view sandbox_headers =
     "Content-Security-Policy: default-src 'self'; img-src 'self' data:; connect-src 'none'; frame-ancestors "
     "'self'; "
-    "base-uri 'none'; form-action 'none'; sandbox allow-scripts\r\n"
+    "base-uri 'none'; form-action 'none'; sandbox allow-scripts allow-forms\r\n"
     "Cross-Origin-Resource-Policy: cross-origin\r\n";
 
 std::string_view page_file_name(std::string_view path) {

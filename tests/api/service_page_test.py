@@ -23,7 +23,7 @@ PAGE = {
     "ui/page.js": "first",
     "ui/logo.png": LOGO,
 }
-SANDBOX = "sandbox allow-scripts"
+SANDBOX = "sandbox allow-scripts allow-forms"
 
 
 class ServicePages(ClusterCase):
