@@ -93,6 +93,9 @@ void Run::describe() {
     } else if (method.name == "read_log") {
       parameter(method, "level", one_of({"trace", "debug", "info", "warn", "error"}).set("default", "trace"));
       parameter(method, "tail", integer(0, 10'000, 100));
+    } else if (method.name == "read_activity") {
+      parameter(method, "steps", integer(1, 360, 360));
+      parameter(method, "width", integer(1, 360, 1));
     } else if (method.name == "read_journal") {
       parameter(method, "tail", integer(0, 10'000, 100));
     } else if (method.name == "read_audit" || method.name == "read_calls") {

@@ -30,6 +30,7 @@
 #include "processes.hpp"
 #include "sample_age.hpp"
 #include "sampler.hpp"
+#include "service_reports.hpp"
 #include "settings.hpp"
 #include "steady.hpp"
 #include "unit_texts.hpp"
@@ -53,6 +54,7 @@ class Run : public p2p::BaseService {
   Task<> config_changed() override;
   Task<Value> health_check() override;
   void set_records(NodeRecords& records) { records_ = &records; }
+  void set_reports(const ServiceReports& reports) { reports_ = &reports; }
   void set_jobs(NodeJobs& jobs);
   void set_load_listener(LoadListener listener) { load_listener_ = std::move(listener); }
 
@@ -82,6 +84,16 @@ class Run : public p2p::BaseService {
       description = "Lists the problems of the node and its services, and the version of each service",
       public = true, role = "viewer", idempotent = true);
   Value get_problems() { return records().problems(); }
+
+  SERVICE_METHOD(read_services, (service = ""),
+                 description = "Returns the state, health and metrics of the node's services", public = true,
+                 role = "viewer", idempotent = true);
+  Value read_services(std::string service) { return reports().copies(service); }
+
+  SERVICE_METHOD(read_activity, (service = "", steps = 360, width = 1),
+                 description = "Returns the calls, errors and latency of the last hour, newest first",
+                 public = true, role = "viewer", idempotent = true);
+  Value read_activity(std::string service, std::int64_t steps, std::int64_t width);
 
   SERVICE_METHOD(ping, (), description = "Responds immediately, to check the connection", public = true,
                  role = "viewer", idempotent = true, threadsafe = true);
@@ -257,6 +269,7 @@ class Run : public p2p::BaseService {
  private:
   void describe();
   [[nodiscard]] NodeRecords& records() const;
+  [[nodiscard]] const ServiceReports& reports() const;
   [[nodiscard]] NodeJobs& jobs() const;
   Task<std::string> write_script(std::string text);
   [[nodiscard]] std::shared_ptr<JobCommands::Running> command_of(const std::string& job) const;
@@ -288,6 +301,7 @@ class Run : public p2p::BaseService {
   Task<std::string> failed_dependencies(UnitState state);
 
   NodeRecords* records_ = nullptr;
+  const ServiceReports* reports_ = nullptr;
   NodeJobs* jobs_ = nullptr;
   LoadListener load_listener_;
   Settings settings_;

@@ -47,6 +47,22 @@ NodeRecords& Run::records() const {
   return *records_;
 }
 
+void set_service_reports(BaseService& system, const ServiceReports& reports) {
+  static_cast<Run&>(system).set_reports(reports);
+}
+
+const ServiceReports& Run::reports() const {
+  if (reports_ == nullptr)
+    throw Error(Errc::unavailable, "the metrics of services are not available: `system` runs outside a node");
+  return *reports_;
+}
+
+Value Run::read_activity(std::string service, std::int64_t steps, std::int64_t width) {
+  check("steps", steps, 1, 360);
+  check("width", width, 1, 360);
+  return reports().activity(service, steps, width);
+}
+
 std::string Run::position_in(const Positions& positions) const {
   auto own = positions.find(std::string(node_id()));
   if (own == positions.end()) own = positions.find("*");

@@ -1,5 +1,7 @@
 #include "control/control.hpp"
 
+#include "control/own_copies.hpp"
+
 namespace p2p {
 namespace {
 
@@ -13,12 +15,16 @@ class ControlFeature final : public Feature {
                    .set_drained = node.set_drained,
                    .forget = node.forget_machine,
                    .unlisted = node.unlisted_machine}),
-        pages_{node, PageFetches(node.peers, [&node] { return node.view.catalogue(); })} {
+        pages_{node, PageFetches(node.peers, [&node] { return node.view.catalogue(); })},
+        copies_(node) {
     add_node_command_routes(node, commands_);
     add_service_command_routes(node);
     add_service_page_routes(pages_);
+    add_copy_routes(node);
   }
 
+  void attach(BaseService& system) override { system_service::set_service_reports(system, copies_); }
+  void tick() override { copies_.tick(); }
   void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) override {
     commands_.cluster_changed(view);
   }
@@ -27,6 +33,7 @@ class ControlFeature final : public Feature {
  private:
   NodeCommands commands_;
   ServicePages pages_;
+  OwnCopies copies_;
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 // The feature `control` runs an operator's commands for nodes (drain, resume, forget) and for services (reload, restart,
-// enable, disable), on this node or on others. It also serves the pages that services bring, wherever they run.
+// enable, disable), on this node or on others. It also serves the pages that services bring, wherever they run,
+// and reports the copies of each service with their metrics.
 #pragma once
 
 #include "control/node_commands.hpp"
@@ -18,6 +19,7 @@ struct ServicePages {
 
 void add_node_command_routes(NodeContext& node, NodeCommands& commands);
 void add_service_command_routes(NodeContext& node);
+void add_copy_routes(NodeContext& node);
 void add_service_page_routes(ServicePages& pages);
 
 }  // namespace p2p

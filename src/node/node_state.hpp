@@ -168,6 +168,8 @@ class NodeState final : public NodeView {
                           {"system", "read_log"},
                           {"system", "read_audit"},
                           {"system", "read_calls"},
+                          {"system", "read_services"},
+                          {"system", "read_activity"},
                           {"system", "read_job"},
                           {"system", "read_command"},
                           {"system", "follow_command"}}};
