@@ -60,6 +60,12 @@ class FullMember(HubCase):
                 self.assertEqual(caller.json("call", "system.get_system_info", "--target", target)["hostname"], target)
         self.assertEqual(self.edges[1].json("broadcast", "system.ping", "--node", "*")["success_count"], 5)
 
+    def test_the_copies_of_a_service_are_listed_on_both_sides_of_the_hub(self) -> None:
+        for caller in (self.ctl, self.edges[0]):
+            text = caller.run("services", "system")
+            self.assertIn("5 copies: 5 running", text)
+            self.assertIn("\nedge2 | ", text)
+
     def test_run_cp_and_shell_reach_the_machines(self):
         source = self.ctl.home / "data"
         source.write_bytes(os.urandom(20_000_000))

@@ -96,7 +96,7 @@ class OnTheMove(NetworkCase):
 
     def test_a_call_names_the_node_that_has_the_service(self):
         self.second.serve("inv", INVENTORY)
-        until(lambda: "inv" in self.second.run("services"), self.second.text, 90)
+        until(lambda: "inv" in self.second.run("services", "-o", "name"), self.second.text, 90)
         until(lambda: self.first.ran("call", "inv.count").returncode == 0, self.first.text, 30)
         refused = "call", "inv.count", "--target", "web3"  # names web2 as soon as web3 knows its services
         until(lambda: "web2 has it: --target web2" in self.first.ran(*refused).stderr, self.first.text, 30)

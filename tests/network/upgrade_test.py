@@ -16,7 +16,7 @@ class Growing(NetworkCase):
             first, second = net["web1"], net["web2"]
             first.serve("counted", COUNTED)
             first.start("coordinator")
-            until(lambda: "counted" in first.run("services"), first.text, 90)
+            until(lambda: "counted" in first.run("services", "-o", "name"), first.text, 90)
             identity = first.json("health")["node_id"]
             audit = first.state / "nodes/8001/audit.jsonl"
             before = audit.read_text()
@@ -24,10 +24,10 @@ class Growing(NetworkCase):
             first.start("coordinator", "--listen", "0.0.0.0")
             self.assertEqual(first.json("health")["node_id"], identity)
             self.assertTrue(audit.read_text().startswith(before))
-            until(lambda: "counted" in first.run("services"), first.text, 90)
+            until(lambda: "counted" in first.run("services", "-o", "name"), first.text, 90)
             second.joins(first)
             second.wait_nodes(identity, "web2")
-            until(lambda: "counted" in second.run("services"), second.text, 30)
+            until(lambda: "counted" in second.run("services", "-o", "name"), second.text, 30)
             self.assertGreater(json.loads(second.run("call", "counted.get")), 0)
 
     def test_nodes_that_still_run_on_loopback_are_named(self):

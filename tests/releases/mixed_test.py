@@ -45,6 +45,10 @@ class Mixed(Cluster):
             self.assertIn(f"refused on {there.name}", json.dumps(error))
         self.each_pair(check)
 
+    def test_the_copies_of_a_service_include_those_on_the_earlier_release(self) -> None:
+        new, old = (self.hub, self.web) if self.hub.program == NEW else (self.web, self.hub)
+        self.assertRegex(new.run("services", "probe"), rf"(?m)^{old.name} +running +not checked ")
+
     def test_a_stream_arrives_complete_and_in_order(self):
         self.each_pair(lambda here, there: self.assertEqual(
             lines(here.run("call", "probe.count", "to=500", "--target", there.name, "-o", "ndjson")), list(range(500))))

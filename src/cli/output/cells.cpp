@@ -122,8 +122,10 @@ std::string cell_text(Cell cell, const Value& value, WallTime now) {
 }
 
 Colour colour_of_state(std::string_view state) {
-  for (const char* good : {"alive", "running", "ready", "ok"})
+  for (const char* good : {"alive", "running", "ready", "ok", "healthy"})
     if (state == good) return Colour::green;
+  if (state.ends_with("unhealthy")) return Colour::red;  // also "1 of 2 unhealthy"
+  if (state.ends_with("warning")) return Colour::yellow;
   for (const char* bad : {"dead", "failed", "error"})
     if (state == bad) return Colour::red;
   for (const char* between :

@@ -3,6 +3,7 @@
 
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/deploy/deployment_marks.hpp"
+#include "cli/commands/services/service_copies.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/output/details.hpp"
 #include "cli/output/lists.hpp"
@@ -116,12 +117,15 @@ Result<int> show_filtered_list(const Invocation& args, CliContext& cli, NodeSess
   if (args.has("sort")) query.add("sort", args.text("sort"));
   return show_or_watch(args, cli, session, layout, [&] {
     Result<Value> rows = fetch_list(session.client(), query, layout);
-    const bool is_for_people = cli.output == OutputFormat::table || cli.output == OutputFormat::wide;
-    if (rows && &layout == &service_list && is_for_people) {
+    if (rows && &layout == &service_totals_list()) {
+      QueryBuilder totals("/cluster/services");
+      add_selectors(args, totals);
+      add_service_totals(*rows, session.client().get(totals.text()),
+                         args.has("sort") ? args.text("sort") : "");
       mark_deployments(session.client(), *rows);
       add_problems_of_others(args, cli, session.client(), *rows);
     }
-    return rows ? rows : fail(with_columns(rows.error(), layout));
+    return rows ? rows : fail(with_columns(rows.error(), &layout == &node_list ? node_list : service_list));
   });
 }
 
@@ -137,8 +141,39 @@ Result<int> show_nodes(const Invocation& args, CliContext& cli) {
   return show_one_or_all(args, cli, "NODE", node_list, "/cluster/nodes/", "/cluster/nodes");
 }
 
+/// The details that the connected node has of a service, followed by its copies on all nodes.
+Result<int> show_with_copies(const Invocation& args, CliContext& cli, P2PClient& client) {
+  const std::string name = args.text("NAME");
+  QueryBuilder query("/cluster/services/" + percent_encoded(name));
+  add_selectors(args, query);
+  const Result<Value> copies = client.get(query.text());
+  if (!copies && copies.error().code() != Errc::not_found) return fail(copies.error());
+  if (!copies || !copies->is_object()) {
+    Result<int> shown = show_one(cli, client, service_list, "/local/services/", name);
+    if (shown) cli.terminal.note("the copies are not listed: the connected node runs an earlier release\n");
+    return shown;
+  }
+  Result<Value> details = client.get("/local/services/" + percent_encoded(name));
+  if (!details) details = find_in_cluster(cli, client, name, details.error());
+  if (details) {
+    if (details->find("calls") != nullptr) details->set("calls", (*copies)["calls"]);
+    cli.terminal.out(details_text(with_whole_logs(*details, client), cli.clock.wall(), cli.terminal) + '\n');
+  } else if ((*copies)["copies"].size() == 0 || details.error().code() != Errc::service_not_found) {
+    if (const std::string silent = unreported_nodes_text((*copies)["nodes"]); !silent.empty())
+      cli.terminal.note(silent.substr(1) + '\n');
+    return fail(details.error());
+  }
+  cli.terminal.out(service_copies_text(*copies, table_style(cli)));
+  return 0;
+}
+
 Result<int> show_services(const Invocation& args, CliContext& cli) {
-  return show_one_or_all(args, cli, "NAME", service_list, "/local/services/", "/services");
+  if (cli.output != OutputFormat::table && cli.output != OutputFormat::wide)
+    return show_one_or_all(args, cli, "NAME", service_list, "/local/services/", "/services");
+  Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, !args.has("watch"));
+  if (!session) return fail(session.error());
+  if (args.has("NAME")) return show_with_copies(args, cli, (*session)->client());
+  return show_filtered_list(args, cli, **session, service_totals_list(), "/services");
 }
 
 constexpr Option sort_option{
@@ -167,7 +202,7 @@ Command services_command() {
           .purpose = "list services, or show the details of one",
           .run = &show_services,
           .arguments = {{.name = "NAME",
-                         .purpose = "show the details of this service, including the reason if it has failed",
+                         .purpose = "show the details of this service, and each copy with health and metrics",
                          .value_kind = ValueKind::service}},
           .options = {sort_option},
           .option_sets = request_options | watch_options | selector_options,

@@ -1,0 +1,171 @@
+#include "cli/commands/services/service_copies.hpp"
+
+#include <algorithm>
+#include <map>
+#include <span>
+
+#include <fmt/format.h>
+
+#include "cli/output/lists.hpp"
+#include "cli/output/log_lines.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr Column service_totals_columns[] = {
+    {.title = "SERVICE", .member = "name", .min_width = 20},
+    {.title = "STATE", .member = "status", .cell = Cell::state},
+    {.title = "HEALTH", .member = "health_text", .cell = Cell::state},
+    {.title = "VERSION", .member = "version", .drop_order = 1},
+    {.title = "NODES", .member = "total", .cell = Cell::count},
+    {.title = "METHODS", .member = "methods", .cell = Cell::count, .drop_order = 4},
+    {.title = "CALLS", .member = "calls", .cell = Cell::count, .drop_order = 3},
+    {.title = "ERRORS", .member = "errors", .cell = Cell::count, .drop_order = 2},
+    {.title = "ON", .member = "nodes", .wide = true},
+};
+
+constexpr Column service_copy_columns[] = {
+    {.title = "NODE", .member = "node_id", .min_width = 20},
+    {.title = "STATE", .member = "status", .cell = Cell::state},
+    {.title = "HEALTH", .member = "health_text", .cell = Cell::state},
+    {.title = "VERSION", .member = "version"},
+    {.title = "PROGRAM", .member = "program", .drop_order = 4, .hides_if_empty = true},
+    {.title = "CALLS", .member = "calls", .cell = Cell::count},
+    {.title = "ERRORS", .member = "errors", .cell = Cell::count},
+    {.title = "P50", .member = "p50_ms", .cell = Cell::milliseconds, .wide = true},
+    {.title = "P95", .member = "p95_ms", .cell = Cell::milliseconds},
+    {.title = "MEMORY", .member = "memory_bytes", .cell = Cell::bytes},
+    {.title = "RESTARTS", .member = "restarts", .cell = Cell::count},
+};
+
+std::span<const Value> listed_items(const Value& list) {
+  return list.is_array() ? std::span<const Value>(list.as_array()) : std::span<const Value>();
+}
+
+std::string health_word(const Value& health) {
+  return health["state"] == Value("unchecked") ? "not checked" : cell_text(health["state"]);
+}
+
+/// "healthy", "1 of 2 unhealthy"
+std::string overall_health(const Value& totals) {
+  const Value& health = totals["health"];
+  if (health.is_null() || health["copies"] == totals["total"]) return health_word(health);
+  return fmt::format("{} of {} {}", cell_text(health["copies"]), cell_text(totals["total"]),
+                     health_word(health));
+}
+
+/// The lines below the row of a copy. Unlike the notes of a table, they are not cut to the terminal's width.
+std::string copy_reasons(const Value& copy, WallTime now) {
+  const Value& health = copy["health"];
+  std::string text;
+  if (!copy["reason"].is_null()) text += "  " + text_of_reason(copy["reason"]) + '\n';
+  if (!health["reason"].is_null())
+    text += fmt::format("  {} for {}: {}\n", health_word(health), cell_text(Cell::age, health["since"], now),
+                        cell_text(health["reason"]));
+  for (const std::string what : {"timers", "methods"})
+    if (const Value& names = health["failing_" + what]; names.size() > 0)
+      text += fmt::format("  failing {}: {}\n", what, cell_text(names));
+  return text;
+}
+
+std::string copy_logs_text(const Value& service, const Terminal& terminal) {
+  if (service["logs_omitted"] == Value("role")) return "log lines require the operator role\n\n";
+  std::string text;
+  for (const Value& copy : listed_items(service["copies"])) {
+    for (const Value& line : listed_items(copy["logs"])) text += log_line_text(line, terminal);
+    if (!copy["log_error"].is_null())
+      text += fmt::format("no log from {}: {}\n", cell_text(copy["node_id"]), cell_text(copy["log_error"]));
+  }
+  if (!service["logs_omitted"].is_null())
+    text += "only the logs of the first copies were read; select others with --node\n";
+  if (text.empty()) return text;
+  return fmt::format("recent log lines   (p2p_admin logs --service {})\n{}\n", cell_text(service["name"]),
+                     text);
+}
+
+std::string service_totals_summary(const Value& list) {
+  return service_list.summary(list) + string_or_empty(list["unreported"]);
+}
+
+/// The node has sorted by its own calls, and without the rows that were added.
+void sort_service_rows(Array& rows, std::string_view sort) {
+  const std::string_view key = sort.substr(0, sort.find(','));
+  if (key.empty()) std::ranges::sort(rows, {}, [](const Value& row) { return string_or_empty(row["name"]); });
+  if (key != "calls" && key != "-calls") return;
+  std::ranges::sort(rows, {}, [key](const Value& row) {
+    const double calls = row["calls"].kind() == Value::Kind::integer ? row["calls"].as_double() : 0;
+    return std::pair(key == "calls" ? calls : -calls, string_or_empty(row["name"]));
+  });
+}
+
+}  // namespace
+
+const ListLayout& service_totals_list() {
+  static const ListLayout layout{"services", "services", service_totals_columns, &service_totals_summary,
+                                 service_list.row_note};
+  return layout;
+}
+
+void add_service_totals(Value& list, const Result<Value>& totals, std::string_view sort) {
+  Array rows = list["services"].as_array();
+  std::map<std::string, std::size_t> places;
+  for (std::size_t at = 0; at < rows.size(); ++at) {
+    places[string_or_empty(rows[at]["name"])] = at;
+    rows[at].set("total", rows[at]["nodes"].size());
+  }
+  if (totals) {
+    for (const Value& sum : listed_items((*totals)["services"])) {
+      // Scripts wait for a name in this list before they call it, so a new service appears once it is announced.
+      const bool is_coming = sum["status"] == Value("starting") || sum["status"] == Value("running");
+      if (is_coming && !places.contains(string_or_empty(sum["name"]))) continue;
+      const auto [place, is_new] = places.try_emplace(string_or_empty(sum["name"]), rows.size());
+      Value& row = is_new ? rows.emplace_back() : rows[place->second];
+      for (const char* key : {"name", "total", "calls", "errors"}) row.set(key, sum[key]);
+      if (is_new) row.set("status", sum["status"]);
+      row.set("health_text", overall_health(sum));
+    }
+    sort_service_rows(rows, sort);
+    list.set("unreported", unreported_nodes_text((*totals)["nodes"]));
+  } else {
+    const bool is_older = totals.error().code() == Errc::not_found;
+    list.set("unreported",
+             "\nhealth is not shown, and calls are those of the connected node: " +
+                 (is_older ? "it runs an earlier release" : cell_text(totals.error().message())));
+  }
+  list.set("services", Value(std::move(rows)));
+}
+
+std::string service_copies_text(Value service, const TableStyle& style) {
+  Value copies = Value::array();
+  for (Value copy : listed_items(service["copies"]))
+    if (copy.is_object()) copies.push_back(std::move(copy.set("health_text", health_word(copy["health"]))));
+  service.set("copies", copies);
+  std::string text = copy_logs_text(service, *style.terminal);
+  const std::vector<std::string> lines =
+      table_lines({"copies", "services", service_copy_columns}, service, style);
+  for (std::size_t at = 0; at < copies.size(); ++at)
+    text += (at == 0 ? lines[0] + '\n' : "") + lines[at + 1] + '\n' + copy_reasons(copies[at], style.now);
+  text += fmt::format("{} {}", copies.size(), copies.size() == 1 ? "copy" : "copies");
+  if (copies.size() > 0) text += ": " + tally(copies, "status");
+  if (!service["calls"].is_null())
+    text += fmt::format("; calls: {}, errors: {}", cell_text(service["calls"]), cell_text(service["errors"]));
+  return text + unreported_nodes_text(service["nodes"]) + '\n';
+}
+
+std::string unreported_nodes_text(const Value& accounts) {
+  std::map<std::string, std::vector<std::string>> silent, warned;
+  for (const Value& account : listed_items(accounts)) {
+    if (account["outcome"] != Value("ok"))
+      silent[cell_text(account["outcome"])].push_back(cell_text(account["node_id"]));
+    if (!account["warning"].is_null())
+      warned[cell_text(account["warning"])].push_back(cell_text(account["node_id"]));
+  }
+  std::string text;
+  for (const auto& [why, nodes] : silent)
+    text += fmt::format("\nno data from {}: {}", names_text(nodes, nodes.size()), why);
+  for (const auto& [why, nodes] : warned)
+    text += fmt::format("\n{}: {}", names_text(nodes, nodes.size()), why);
+  return text;
+}
+
+}  // namespace p2p

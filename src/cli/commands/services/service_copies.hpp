@@ -1,0 +1,24 @@
+// What `services` shows to people about the copies of services on all nodes.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/result.hpp"
+#include "cli/output/table.hpp"
+
+namespace p2p {
+
+/// Like `service_list`, for a document that has passed through `add_service_totals`.
+[[nodiscard]] const ListLayout& service_totals_list();
+
+/// Puts the health and the counts from GET /cluster/services into the response of GET /services. `sort`: as in --sort.
+void add_service_totals(Value& list, const Result<Value>& totals, std::string_view sort);
+
+/// The response of GET /cluster/services/{name}: the recent log lines, and a table of the copies.
+[[nodiscard]] std::string service_copies_text(Value service, const TableStyle& style);
+
+/// A line, preceded by a line feed, for each reason why the `nodes` of such a response have not reported everything.
+[[nodiscard]] std::string unreported_nodes_text(const Value& accounts);
+
+}  // namespace p2p
