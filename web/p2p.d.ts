@@ -7,7 +7,12 @@ interface P2PError extends Error {
   [member: string]: unknown;
 }
 
+interface P2POptions {
+  /** Returns integers beyond Number.MAX_SAFE_INTEGER as bigints, instead of rounding them. */
+  bigint?: boolean;
+}
+
 declare const p2p: {
   /** Calls a method of the page's own service, "service.method". Rejects with a P2PError. */
-  call<Result = unknown>(method: string, params?: Record<string, unknown>): Promise<Result>;
+  call<Result = unknown>(method: string, params?: Record<string, unknown>, options?: P2POptions): Promise<Result>;
 };

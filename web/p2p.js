@@ -20,12 +20,12 @@
   });
 
   window.p2p = Object.freeze({
-    call(method, params = {}) {
+    call(method, params = {}, {bigint = false} = {}) {
       return new Promise((resolve, reject) => {
         if (parent === window)
           return reject(failure({code: "unavailable", message: "this page only works inside the dashboard; open /ui/ and select the service"}));
         const id = ++last;
-        parent.postMessage({p2p: 1, id, method, params}, location.origin);  // throws when `params` cannot be copied
+        parent.postMessage({p2p: 1, id, method, params, bigint}, location.origin);  // throws when `params` cannot be copied
         waiting.set(id, {resolve, reject});
       });
     },

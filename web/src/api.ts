@@ -1,4 +1,5 @@
 // Requests to the node that serves this page. The session cookie is the credential; scripts cannot read it.
+import { jsonText, parseExact } from './exact_json.ts';
 
 /** A problem document (RFC 9457), as every error of the API has it. */
 export interface Problem {
@@ -17,7 +18,8 @@ export class ApiError extends Error {
   }
 }
 
-export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
+/** Only documents that are read exactly contain bigints (exact_json.ts). */
+export type Json = null | boolean | number | bigint | string | Json[] | { [name: string]: Json };
 
 interface Options {
   headers?: Record<string, string>;
@@ -43,7 +45,7 @@ export async function send(verb: string, path: string, body?: unknown, options: 
   if (body !== undefined) headers['Content-Type'] = 'application/json';
   let response: Response;
   try {
-    const content = body === undefined ? null : JSON.stringify(body);
+    const content = body === undefined ? null : jsonText(body);
     response = await fetch(path, { method: verb, headers, body: content, signal: options.signal ?? null });
   } catch (error) {
     if (options.signal?.aborted) throw error;
@@ -57,6 +59,9 @@ export async function send(verb: string, path: string, body?: unknown, options: 
 
 export async function get<T>(path: string, options?: Options): Promise<T> {
   return (await send('GET', path, undefined, options)).json() as Promise<T>;
+}
+export async function getExact<T>(path: string, options?: Options): Promise<T> {
+  return parseExact(await (await send('GET', path, undefined, options)).text()) as T;
 }
 export async function post<T>(path: string, body: unknown = {}, options?: Options): Promise<T> {
   return (await send('POST', path, body, options)).json() as Promise<T>;
@@ -81,7 +86,7 @@ export function query(parameters: Record<string, string | string[]>): string {
 }
 
 /** The lines of a streamed response, as they come. */
-export async function* lines(response: Response): AsyncGenerator<Json> {
+export async function* lines(response: Response, exact = false): AsyncGenerator<Json> {
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   try {
@@ -89,7 +94,7 @@ export async function* lines(response: Response): AsyncGenerator<Json> {
       const { done, value } = await reader.read();
       const whole = (rest + (value ?? '')).split('\n');
       rest = done ? '' : (whole.pop() ?? '');
-      for (const line of whole) if (line.trim()) yield JSON.parse(line) as Json;
+      for (const line of whole) if (line.trim()) yield exact ? parseExact(line) : (JSON.parse(line) as Json);
       if (done) return;
     }
   } finally {

@@ -1,6 +1,7 @@
 // One method on many nodes: a row for each from the start, filled as the nodes answer.
 import { type Json, lines, type Problem, send } from './api.ts';
 import type { Parameters } from './call.ts';
+import { jsonText } from './exact_json.ts';
 
 export interface Row {
   node: string;
@@ -15,6 +16,7 @@ export interface Order {
   nodes: string[];
   batch?: string;
   maxFailures?: string;
+  exact?: boolean; // long integers of the results are bigints
   skipOff?: boolean; // machines that are off take no place in a batch, and do not count as failures
 }
 
@@ -31,7 +33,7 @@ export async function broadcast(order: Order, update: (row: Row) => void, signal
     ...(order.maxFailures ? { max_failures: numberOr(order.maxFailures) } : {}),
   };
   const response = await send('POST', '/admin/broadcast', body, { signal, headers: { Accept: 'application/x-ndjson' } });
-  for await (const line of lines(response)) {
+  for await (const line of lines(response, order.exact)) {
     const row = line as Record<string, Json>;
     if (typeof row['node_id'] !== 'string') continue;
     const error = row['error'] as { message: string; data?: Problem } | undefined;
@@ -51,7 +53,7 @@ export function grouped(rows: Row[]): { answer: Row; nodes: string[] }[] {
   const groups = new Map<string, { answer: Row; nodes: string[] }>();
   for (const row of rows) {
     if (row.outcome === 'calling') continue;
-    const key = JSON.stringify([row.outcome, row.result, row.problem?.detail ?? row.problem?.title]);
+    const key = jsonText([row.outcome, row.result, row.problem?.detail ?? row.problem?.title]);
     const group = groups.get(key) ?? { answer: row, nodes: [] };
     group.nodes.push(row.node);
     groups.set(key, group);

@@ -1,5 +1,6 @@
 // Calls of methods, and the same call as text for the command line and for programs.
 import { ApiError, type Json, lines, path, type Problem, send } from './api.ts';
+import { jsonText } from './exact_json.ts';
 import { quoted } from './parts/copy.tsx';
 
 export type Parameters = { [name: string]: Json };
@@ -16,6 +17,8 @@ interface Watcher {
   item?: (item: Json) => void;
   progress?: (value: number, text: string) => void;
   signal?: AbortSignal;
+  /** Long integers of the result are bigints. */
+  exact?: boolean;
 }
 
 /** `target`: a node, a role, or empty for the node's own choice. Items of a stream become the result at the end. */
@@ -40,7 +43,7 @@ export async function callMethod(method: string, params: Parameters, target: str
     ms: 0,
   };
   const items: Json[] = [];
-  for await (const line of lines(response)) {
+  for await (const line of lines(response, watcher.exact)) {
     const entry = line as Record<string, Json>;
     if ('item' in entry) {
       items.push(entry['item']!);
@@ -59,7 +62,7 @@ export async function callMethod(method: string, params: Parameters, target: str
 export function commandWords(params: Parameters): string[] {
   return Object.entries(params).map(([name, value]) => {
     const plain = typeof value === 'string' ? !value.startsWith('@') : typeof value !== 'object';
-    return quoted(plain ? `${name}=${String(value)}` : `${name}:=${JSON.stringify(value)}`);
+    return quoted(plain ? `${name}=${String(value)}` : `${name}:=${jsonText(value)}`);
   });
 }
 
@@ -73,14 +76,14 @@ export function asCurl(method: string, params: Parameters, target: string): stri
   const header = target ? ` -H ${quoted(`X-P2P-Target: ${target}`)}` : '';
   return (
     `curl ${quoted(`${location.origin}/rpc/${method}`)} -H "Authorization: Bearer $TOKEN"` +
-    ` -H 'Content-Type: application/json'${header} -d ${quoted(JSON.stringify({ params }))}`
+    ` -H 'Content-Type: application/json'${header} -d ${quoted(jsonText({ params }))}`
   );
 }
 
 export function asPython(method: string, params: Parameters, target: string): string {
   const [service, name] = method.split('/');
   const words = Object.entries(params).map(([key, value]) => `${key}=${pythonText(value)}`);
-  return `await self.proxy.${service}${target ? `[${JSON.stringify(target)}]` : ''}.${name}(${words.join(', ')})`;
+  return `await self.proxy.${service}${target ? `[${jsonText(target)}]` : ''}.${name}(${words.join(', ')})`;
 }
 
 function pythonText(value: Json): string {
@@ -88,6 +91,6 @@ function pythonText(value: Json): string {
   if (typeof value === 'boolean') return value ? 'True' : 'False';
   if (Array.isArray(value)) return `[${value.map(pythonText).join(', ')}]`;
   if (typeof value === 'object')
-    return `{${Object.entries(value).map(([key, one]) => `${JSON.stringify(key)}: ${pythonText(one)}`).join(', ')}}`;
-  return JSON.stringify(value);
+    return `{${Object.entries(value).map(([key, one]) => `${jsonText(key)}: ${pythonText(one)}`).join(', ')}}`;
+  return jsonText(value);
 }

@@ -3,6 +3,7 @@ import { effect, signal } from '@preact/signals';
 
 import { get } from './api.ts';
 import type { Parameters } from './call.ts';
+import { jsonText, parseExact } from './exact_json.ts';
 import { session } from './session.ts';
 
 export interface PastCall {
@@ -26,7 +27,7 @@ export const memory = signal<Memory>(none);
 
 function read(): Memory {
   try {
-    return { ...none, ...(JSON.parse(localStorage.getItem(place.value) ?? '{}') as Partial<Memory>) };
+    return { ...none, ...(parseExact(localStorage.getItem(place.value) ?? '{}') as Partial<Memory>) };
   } catch {
     return none;
   }
@@ -38,7 +39,7 @@ function change(edit: (before: Memory) => Partial<Memory>): void {
   const before = read();
   memory.value = { ...before, ...edit(before) };
   try {
-    localStorage.setItem(place.value, JSON.stringify(memory.value));
+    localStorage.setItem(place.value, jsonText(memory.value));
   } catch {
     // the storage is full or forbidden: then this tab alone remembers
   }
@@ -50,7 +51,7 @@ export function setFavourite(method: string, wanted: boolean): void {
 
 /** `call.params` must be without secrets. The same call again replaces the earlier one. */
 export function rememberCall(call: PastCall): void {
-  const textOf = ({ method, params, target }: PastCall) => JSON.stringify([method, params, target]);
+  const textOf = ({ method, params, target }: PastCall) => jsonText([method, params, target]);
   const text = textOf(call);
   if (text.length > longestParams) return;
   change(({ calls }) => ({ calls: [call, ...calls.filter((one) => textOf(one) !== text)].slice(0, mostCalls) }));

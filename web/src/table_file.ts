@@ -1,8 +1,9 @@
 // Rows as a file for spreadsheets (CSV, RFC 4180).
+import { jsonText } from './exact_json.ts';
 
 /** A text that a spreadsheet would run as a formula gets an apostrophe, with which it stays text. */
 function cell(value: unknown): string {
-  const text = value == null ? '' : typeof value === 'string' ? value : JSON.stringify(value);
+  const text = value == null ? '' : typeof value === 'string' ? value : jsonText(value);
   const safe = typeof value === 'string' && /^(?:[\t\r\n]|\s*[=+\-@＝＋－＠])/.test(text) ? `'${text}` : text;
   return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 }

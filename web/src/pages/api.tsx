@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 
 import { ApiError, type Json, send } from '../api.ts';
+import { parseExact } from '../exact_json.ts';
 import type { Schema } from '../model.ts';
 import { Field } from '../parts/form.tsx';
 import { useDocument } from '../parts/loaded.ts';
@@ -101,7 +102,7 @@ function Trial({ entry: { verb, path, operation }, description }: { entry: Entry
       const response = await send(verb, query.size ? `${filled}?${query}` : filled, verb === 'GET' ? undefined : body);
       const text = await response.text();
       const isJson = response.headers.get('Content-Type')?.includes('json');
-      setAnswer({ status: response.status, value: isJson ? (JSON.parse(text) as Json) : text });
+      setAnswer({ status: response.status, value: isJson ? parseExact(text) : text });
     } catch (problem) {
       setAnswer(null);
       setError(problem instanceof ApiError ? problem : String(problem));

@@ -1,7 +1,7 @@
 // Who did what, where and when, on all nodes. Each look is recorded as well, so the list is asked for only on request.
 import { useEffect, useState } from 'preact/hooks';
 
-import { get } from '../api.ts';
+import { getExact } from '../api.ts';
 import { type AuditEntry, type AuditList, recordingOf, textOfAct, whoDid } from '../audit.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { Missing } from '../parts/missing.tsx';
@@ -54,7 +54,7 @@ function Viewer() {
   const chosen = new URLSearchParams(Object.entries(given).filter(([, value]) => value)).toString();
 
   const load = (before: AuditEntry[], cursor: string, signal?: AbortSignal) =>
-    get<AuditList>(`/cluster/audit?limit=${pageSize}&${chosen}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`, signal ? { signal } : {}).then(
+    getExact<AuditList>(`/cluster/audit?limit=${pageSize}&${chosen}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`, signal ? { signal } : {}).then(
       (list) => {
         setLast(list);
         setEntries([...before, ...list.audit]);

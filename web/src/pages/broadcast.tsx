@@ -4,11 +4,12 @@ import { useRef, useState } from 'preact/hooks';
 import { ApiError } from '../api.ts';
 import { broadcast, grouped, type Row } from '../broadcast.ts';
 import { commandWords, type Parameters } from '../call.ts';
+import { jsonText } from '../exact_json.ts';
 import { nodes } from '../live.ts';
 import type { Method } from '../model.ts';
 import { CommandLine } from '../parts/copy.tsx';
-import { Fields, givenParameters } from '../parts/form.tsx';
-import { useDocument } from '../parts/loaded.ts';
+import { Fields, givenParameters, SecretSwitch, shownParameters } from '../parts/form.tsx';
+import { useDocument, useExactDocument } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
@@ -39,7 +40,7 @@ export function Broadcast() {
   const methods = list.data?.methods.filter((method) => method.broadcastable) ?? [];
   const [service = '', short = ''] = name.split('/');
   const known = methods.some((method) => method.method === name);
-  const detail = useDocument<Method>(known ? `/methods/${encodeURIComponent(service)}/${encodeURIComponent(short)}` : null);
+  const detail = useExactDocument<Method>(known ? `/methods/${encodeURIComponent(service)}/${encodeURIComponent(short)}` : null);
   return (
     <>
       <h1>{t('title')}</h1>
@@ -74,7 +75,7 @@ function Sender({ method }: { method: Method }) {
     setRows((before) => before.filter((row) => to.length < before.length && !to.includes(row.node)));
     const update = (row: Row) => setRows((before) => [...before.filter((one) => one.node !== row.node), row]);
     try {
-      await broadcast({ method: method.method, params, nodes: to, batch, maxFailures }, update, running.current.signal);
+      await broadcast({ method: method.method, params, nodes: to, batch, maxFailures, exact: true }, update, running.current.signal);
     } catch (problem) {
       if (!running.current.signal.aborted) setError(problem);
     }
@@ -82,18 +83,19 @@ function Sender({ method }: { method: Method }) {
     setBusy(false);
   };
   const failed = rows.filter((row) => row.outcome !== 'ok' && row.outcome !== 'calling').map((row) => row.node);
-  const command = ['p2p_admin broadcast', method.method.replace('/', '.'), ...commandWords(params), '--include-self', targets.options].filter(Boolean).join(' ');
+  const command = ['p2p_admin broadcast', method.method.replace('/', '.'), ...commandWords(shownParameters(params, method.params_schema)), '--include-self', targets.options].filter(Boolean).join(' ');
   return (
     <>
       <p>{method.description}</p>
       {!allowed && <p class="note warn">{t('role', { role: method.role })}</p>}
       <form class="call" onSubmit={(event) => { event.preventDefault(); run(chosen); }}>
         {method.params_schema && <Fields schema={method.params_schema} value={params} change={(value) => setParams((value ?? {}) as Parameters)} pointer="" errors={rows.find((row) => row.problem?.errors)?.problem?.errors ?? []} />}
+        <SecretSwitch params={params} schema={method.params_schema} />
         <TargetPicker targets={targets} most={64} />
         <div class="row">
           <button class="primary" disabled={busy || !targets.isReady}>{t('run', { n: chosen.length })}</button>
           {busy && <button type="button" onClick={() => running.current?.abort()}>{t('stop')}</button>}
-          {!busy && failed.length > 0 && <button type="button" onClick={() => run(failed)}>{t('retry', { n: failed.length })}</button>}
+          {!busy && failed.length > 0 && <button type="button" onClick={(event) => event.currentTarget.form!.reportValidity() && run(failed)}>{t('retry', { n: failed.length })}</button>}
         </div>
         <CommandLine command={command} />
       </form>
@@ -104,7 +106,7 @@ function Sender({ method }: { method: Method }) {
 }
 
 function shortText(row: Row): string {
-  const text = row.problem ? (row.problem.detail ?? row.problem.title) : row.outcome === 'calling' ? '' : JSON.stringify(row.result ?? null);
+  const text = row.problem ? (row.problem.detail ?? row.problem.title) : row.outcome === 'calling' ? '' : jsonText(row.result ?? null);
   return text.length > 200 ? `${text.slice(0, 200)} …` : text;
 }
 
@@ -117,7 +119,7 @@ function Answers({ rows, name }: { rows: Row[]; name: string }) {
   ];
   const sorted = rows.toSorted((a, b) => a.node.localeCompare(b.node, undefined, { numeric: true }));
   const groups = grouped(sorted);
-  const saveJson = () => download(`${name}.json`, 'application/json', JSON.stringify(sorted, null, 2));
+  const saveJson = () => download(`${name}.json`, 'application/json', jsonText(sorted, 2));
   const saveCsv = () => download(`${name}.csv`, 'text/csv', csv(['node', 'outcome', 'ms', 'answer'], sorted.map((row) => [row.node, row.outcome, row.ms, row.problem?.detail ?? row.result])));
   return (
     <section>

@@ -3,12 +3,13 @@ import { useRef, useState } from 'preact/hooks';
 
 import { asCommand, asCurl, asPython, callMethod, type Outcome, type Parameters } from '../call.ts';
 import { type Json, path } from '../api.ts';
+import { jsonText } from '../exact_json.ts';
 import { nodes } from '../live.ts';
 import type { Method } from '../model.ts';
 import { type PastCall, rememberCall } from '../own_calls.ts';
 import { CommandLine, Copy } from '../parts/copy.tsx';
-import { Fields, givenParameters, JsonInput } from '../parts/form.tsx';
-import { useDocument } from '../parts/loaded.ts';
+import { Fields, givenParameters, JsonInput, maskClass, SecretSwitch, shownParameters } from '../parts/form.tsx';
+import { useExactDocument } from '../parts/loaded.ts';
 import { PastCalls, Star } from '../parts/past_calls.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { ValueView } from '../parts/value.tsx';
@@ -35,7 +36,7 @@ const t = texts({
 });
 
 export function MethodPage({ service, name }: { service: string; name: string }) {
-  const { data: method, error } = useDocument<Method>(path`/methods/${service}/${name}`);
+  const { data: method, error } = useExactDocument<Method>(path`/methods/${service}/${name}`);
   return (
     <>
       <p><a href={link(['services', service])}>← {service}</a></p>
@@ -52,7 +53,7 @@ export function MethodPage({ service, name }: { service: string; name: string })
 function Caller({ method }: { method: Method }) {
   const [params, setParams] = useState(() => givenParameters(method.params_schema));
   const [asJson, setAsJson] = useState(false);
-  const [taken, setTaken] = useState(0); // when the call was made that fills the form
+  const [taken, setTaken] = useState(0); // counts the past calls that have filled the form
   const [progress, setProgress] = useState<{ value: number; text: string } | null>(null);
   const [items, setItems] = useState<Json[]>([]);
   const [outcome, setOutcome] = useState<Outcome | null>(null);
@@ -72,6 +73,7 @@ function Caller({ method }: { method: Method }) {
     setItems([]);
     const watcher = {
       signal: running.current.signal,
+      exact: true,
       item: (item: Json) => setItems((before) => [...before, item].slice(-1000)),
       progress: (value: number, text: string) => setProgress({ value, text }),
     };
@@ -90,8 +92,9 @@ function Caller({ method }: { method: Method }) {
   const take = (call: PastCall) => {
     setParams(withObjects(method.params_schema ?? {}, call.params));
     setParameters({ target: call.target });
-    setTaken(call.at);
+    setTaken(taken + 1);
   };
+  const shown = shownParameters(params, method.params_schema);
   const hasFields = Object.keys(method.params_schema?.properties ?? {}).length > 0;
   return (
     <>
@@ -119,18 +122,19 @@ function Caller({ method }: { method: Method }) {
         {hasFields && asJson && (
           <div class="field" key={taken}>
             <label for="params">{t('params')}</label>
-            <JsonInput id="params" rows={8} value={params} change={(value) => setParams((value ?? {}) as Parameters)} />
+            <JsonInput id="params" rows={8} class={maskClass(false, params, method.params_schema)} value={params} change={(value) => setParams((value ?? {}) as Parameters)} />
           </div>
         )}
+        <SecretSwitch params={params} schema={method.params_schema} />
         <div class="row">
           <button class="primary" disabled={busy || !allowed}>{busy ? t('calling') : t('call')}</button>
           {busy && <button type="button" onClick={() => running.current?.abort()}>{t('stop')}</button>}
-          <a class="button" href={link(['broadcast'], { method: method.method, params: JSON.stringify(withoutSecrets(params, method.params_schema)) })}>{t('many')}</a>
+          <a class="button" href={link(['broadcast'], { method: method.method, params: jsonText(withoutSecrets(params, method.params_schema)) })}>{t('many')}</a>
         </div>
-        <CommandLine command={asCommand(method.method, params, target)} />
+        <CommandLine command={asCommand(method.method, shown, target)} />
         <div class="row">
-          <Copy label={t('curl')} text={asCurl(method.method, params, target)} />
-          <Copy label={t('python')} text={asPython(method.method, params, target)} />
+          <Copy label={t('curl')} text={asCurl(method.method, shown, target)} />
+          <Copy label={t('python')} text={asPython(method.method, shown, target)} />
         </div>
       </form>
       <div aria-live="polite">

@@ -10,6 +10,7 @@ interface Question {
   id: number | string;
   method: string;
   params?: Parameters;
+  bigint?: boolean;
 }
 
 export function ServiceFrame({ service }: { service: string }) {
@@ -21,7 +22,7 @@ export function ServiceFrame({ service }: { service: string }) {
       const reply = (content: object) => (event.source as Window).postMessage({ p2p: 1, id: asked.id, ...content }, '*');
       const [owner, name] = String(asked.method).split(/[./]/);
       if (owner !== service || !name) return reply({ error: { code: 'forbidden', message: `this page can only call methods of the service ${service}` } });
-      const { result, problem } = await callMethod(`${owner}/${name}`, asked.params ?? {}, '');
+      const { result, problem } = await callMethod(`${owner}/${name}`, asked.params ?? {}, '', { exact: asked.bigint === true });
       reply(problem ? { error: { ...problem, message: problem.detail ?? problem.title } } : { result: result ?? null });
     };
     addEventListener('message', answer);
@@ -30,7 +31,7 @@ export function ServiceFrame({ service }: { service: string }) {
   return (
     <>
       <h1><a href={link(['services', service])}>{service}</a></h1>
-      <iframe ref={frame} title={service} src={`/ui/services/${encodeURIComponent(service)}/`} sandbox="allow-scripts" />
+      <iframe ref={frame} title={service} src={`/ui/services/${encodeURIComponent(service)}/`} sandbox="allow-scripts allow-forms" />
     </>
   );
 }

@@ -1,37 +1,52 @@
 // A document of the API for a component: loaded when it appears, and again when one of `keys` changes or `reload` is called.
-import { useCallback, useEffect, useState } from 'preact/hooks';
+import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 
-import { ApiError, get, getAll } from '../api.ts';
+import { ApiError, get, getAll, getExact } from '../api.ts';
 import { callMethod, type Parameters } from '../call.ts';
+import { jsonText } from '../exact_json.ts';
 
 export interface Loaded<T> {
   data: T | null;
   error: unknown;
   reload: () => void;
+  /** Like `reload`, but lets a running request finish instead, so that a slow response still arrives. */
+  refresh: () => void;
 }
 
 /** `id` names what is loaded: data of another id is never returned. With null, nothing is loaded. */
 function useLoaded<T>(id: string | null, load: (signal: AbortSignal) => Promise<T>, keys: unknown[]): Loaded<T> {
   const [state, setState] = useState<{ id: string | null; data: T | null; error: unknown }>({ id, data: null, error: null });
   const [times, setTimes] = useState(0);
+  const running = useRef<AbortController | null>(null);
   useEffect(() => {
     if (id === null) return;
     const aborter = new AbortController();
+    running.current = aborter;
     load(aborter.signal).then(
       (data) => setState({ id, data, error: null }),
       (error: unknown) => {
         if (!aborter.signal.aborted) setState((before) => ({ id, data: before.id === id ? before.data : null, error }));
       },
-    );
+    ).finally(() => {
+      if (running.current === aborter) running.current = null;
+    });
     return () => aborter.abort();
   }, [id, times, ...keys]);
   const reload = useCallback(() => setTimes((before) => before + 1), []);
+  const refresh = useCallback(() => {
+    if (!running.current) reload();
+  }, []);
   const current = state.id === id;
-  return { data: current ? state.data : null, error: current ? state.error : null, reload };
+  return { data: current ? state.data : null, error: current ? state.error : null, reload, refresh };
 }
 
 export function useDocument<T>(path: string | null, ...keys: unknown[]): Loaded<T> {
   return useLoaded(path, (signal) => get<T>(path!, { signal }), keys);
+}
+
+/** A document whose long integers are bigints, such as a schema with its limits and choices. */
+export function useExactDocument<T>(path: string | null): Loaded<T> {
+  return useLoaded(path, (signal) => getExact<T>(path!, { signal }), []);
 }
 
 /** All pages of a list whose rows are in `member`. */
@@ -46,7 +61,7 @@ export function useCall<T>(method: string, params: Parameters, node: string): Lo
     if (problem) throw new ApiError(problem);
     return result as T;
   };
-  return useLoaded(JSON.stringify([method, params, node]), load, []);
+  return useLoaded(jsonText([method, params, node]), load, []);
 }
 
 /** Calls `act` again and again while the page is seen. */

@@ -1,4 +1,5 @@
 // Favourite methods and the last calls of this browser, to take up again.
+import { jsonText } from '../exact_json.ts';
 import { forgetCalls, memory, type PastCall, setFavourite } from '../own_calls.ts';
 import { link } from '../route.ts';
 import { texts } from '../texts.ts';
@@ -24,7 +25,7 @@ export function Star({ method }: { method: string }) {
 }
 
 const dotted = (method: string) => method.replace('/', '.');
-const hrefOf = (method: string, call?: PastCall) => link(['services', ...method.split('/')], call && { params: JSON.stringify(call.params), target: call.target });
+const hrefOf = (method: string, call?: PastCall) => link(['services', ...method.split('/')], call && { params: jsonText(call.params), target: call.target });
 
 export function Favourites() {
   const { favourites } = memory.value;
@@ -40,7 +41,7 @@ export function Favourites() {
 }
 
 function paramsText(call: PastCall): string {
-  const text = Object.keys(call.params).length > 0 ? JSON.stringify(call.params) : t('plain');
+  const text = Object.keys(call.params).length > 0 ? jsonText(call.params) : t('plain');
   return (text.length > 200 ? `${text.slice(0, 200)} …` : text) + (call.target && ` → ${call.target}`);
 }
 

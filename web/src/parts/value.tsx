@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 
 import type { Json } from '../api.ts';
+import { jsonText } from '../exact_json.ts';
 import { rowsOf } from '../schema.ts';
 import { number, texts } from '../texts.ts';
 import { Copy } from './copy.tsx';
@@ -21,18 +22,18 @@ export function ValueView({ value }: { value: Json }) {
   const [chosen, choose] = useState<View | null>(null);
   const view = chosen && views.includes(chosen) ? chosen : views[0]!;
   if (value === null || typeof value !== 'object')
-    return <pre tabIndex={0} aria-label={t('result')}>{typeof value === 'string' ? value : JSON.stringify(value)}</pre>;
+    return <pre tabIndex={0} aria-label={t('result')}>{typeof value === 'string' ? value : jsonText(value)}</pre>;
   return (
     <div class="value">
       <div class="row" role="group" aria-label={t('view')}>
         {views.map((one) => (
           <button key={one} type="button" class="small" aria-pressed={view === one} onClick={() => choose(one)}>{t(one)}</button>
         ))}
-        <Copy text={JSON.stringify(value, null, 2)} />
+        <Copy text={jsonText(value, 2)} />
       </div>
       {view === 'table' && <Rows rows={rows} />}
       {view === 'tree' && <div class="tree" tabIndex={0} role="region" aria-label={t('result')}><Tree value={value} open /></div>}
-      {view === 'json' && <pre tabIndex={0} aria-label={t('result')}>{JSON.stringify(value, null, 2)}</pre>}
+      {view === 'json' && <pre tabIndex={0} aria-label={t('result')}>{jsonText(value, 2)}</pre>}
     </div>
   );
 }
@@ -43,18 +44,18 @@ function Rows({ rows }: { rows: Record<string, Json>[] }) {
     id: name,
     title: name,
     value: (row) => cellValue(row[name]),
-    numeric: rows.every((row) => row[name] == null || typeof row[name] === 'number'),
+    numeric: rows.every((row) => row[name] == null || ['number', 'bigint'].includes(typeof row[name])),
   }));
   return <Table label={t('result')} rows={rows} columns={columns} id={(row) => String(rows.indexOf(row))} />;
 }
 
 function cellValue(value: Json | undefined): string | number | null {
   if (value == null) return null;
-  return typeof value === 'number' || typeof value === 'string' ? value : JSON.stringify(value);
+  return typeof value === 'number' || typeof value === 'string' ? value : jsonText(value);
 }
 
 function Tree({ value, open }: { value: Json; open?: boolean }) {
-  if (value === null || typeof value !== 'object') return <span class={typeof value}>{typeof value === 'string' ? value : String(value)}</span>;
+  if (value === null || typeof value !== 'object') return <span class={typeof value === 'bigint' ? 'number' : typeof value}>{typeof value === 'string' ? value : String(value)}</span>;
   const members = Object.entries(value);
   if (members.length === 0) return <span>{Array.isArray(value) ? '[]' : '{}'}</span>;
   return (
