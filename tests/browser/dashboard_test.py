@@ -42,6 +42,28 @@ class Run(BaseService):
     async def secret(self) -> int:
         return 42
 """
+PRICES = {
+    "main.py": """
+from typing import Optional
+from service_framework import BaseService, service_method
+
+class Run(BaseService):
+    @service_method(public=True)
+    async def change(self, rate: float = 0, serial: int = 0, more: Optional[dict] = None) -> dict:
+        return {"got": f"{rate:g} {serial} {more}", "serial": serial}
+
+    @service_method(public=True, secret="phrase")
+    async def unlock(self, phrase: str, password: str) -> str:
+        return "opened" if phrase == password == "hidden" else "closed"
+""",
+    "ui/index.html": """<!doctype html><script src="../../p2p.js"></script><script src="page.js" defer></script>
+<form><button>Save</button><output></output></form><form method="post" action="/health"><button>Post</button></form>""",
+    "ui/page.js": """document.forms[0].onsubmit = async (event) => {
+  event.preventDefault();
+  const {serial} = await p2p.call("prices.change", {serial: 2n ** 63n - 1n}, {bigint: true});
+  document.querySelector("output").textContent = serial;
+};""",
+}
 
 
 @unittest.skipUnless(CHROMIUM, "chromium is not installed")
@@ -78,6 +100,25 @@ class Dashboard(unittest.TestCase):
         names = {"P2P_NODE": coordinator.id, "P2P_WORKER": worker.id, "P2P_WORKER_PID": str(worker.pid)}
         names["P2P_SERVICES"] = str(self.folders.services)
         self.in_browser("dashboard.mjs", coordinator, **names)
+
+    def two_nodes_with(self, method: str) -> tuple[Node, Node]:
+        coordinator = self.node("coordinator")
+        worker = self.node("worker", "--coord", f"127.0.0.1:{coordinator.port}")
+        until(lambda: len(coordinator.get(f"/methods/{method}").json.get("nodes", [])) == 2, "both nodes offer it", 60)
+        return coordinator, worker
+
+    def test_forms(self) -> None:
+        self.folders.put("prices", PRICES)
+        coordinator, worker = self.two_nodes_with("prices/change")
+        self.in_browser("forms.mjs", coordinator, P2P_WORKER=worker.id)
+
+    def test_the_copies_of_a_service(self) -> None:
+        self.folders.put("greeter", {"main.py": SERVICE})
+        coordinator, worker = self.two_nodes_with("greeter/greet")
+        for times in [9] * 5 + [1] * 15:
+            worker.rpc("greeter/greet", {"name": "you", "times": times})
+        until(lambda: any(coordinator.get("/cluster/activity?service=greeter").json["series"]["p95_ms"]), "the history", 60)
+        self.in_browser("copies.mjs", coordinator, P2P_WORKER=worker.id)
 
     def test_shells_and_their_recordings(self):
         coordinator = self.node("coordinator")

@@ -21,11 +21,14 @@ export function figureOf(sample: Sample | undefined, figure: Figure, node?: stri
   return node === undefined ? overall(sample, figure) : (sample.nodes[node]?.[figure] ?? null);
 }
 
-export function series(figures: Figure[], seconds: number, node?: string): ReadonlySignal<Points> {
+/** `recorded` has the same figures, and fills the time before the first sample. */
+export function series(figures: readonly Figure[], recorded: ReadonlySignal<Points>, seconds: number, node?: string): ReadonlySignal<Points> {
   return computed(() => {
     const from = Date.now() / 1000 - seconds;
     const recent = samples.value.filter((sample) => sample.at >= from);
-    const values = figures.map((figure) => recent.map((sample) => figureOf(sample, figure, node)));
-    return [recent.map((sample) => sample.at), ...values];
+    const [times, ...lines] = recorded.value;
+    const isEarlier = (_: unknown, step: number) => times[step]! >= from && times[step]! < (recent[0]?.at ?? Infinity);
+    const values = figures.map((figure, at) => [...lines[at]!.filter(isEarlier), ...recent.map((sample) => figureOf(sample, figure, node))]);
+    return [[...times.filter(isEarlier), ...recent.map((sample) => sample.at)], ...values];
   });
 }

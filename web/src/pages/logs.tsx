@@ -155,7 +155,7 @@ function Viewer() {
   );
 }
 
-function Line({ line }: { line: Entry }) {
+export function Line({ line }: { line: Entry }) {
   if (line.dropped !== undefined) return <div class="dropped">{t('dropped', { n: number(line.dropped) })}</div>;
   return (
     <div class={`line ${line.level.toLowerCase()}`}>

@@ -1,15 +1,13 @@
 // One machine: a summary, and a tab for each of its parts.
 import type { ComponentChildren } from 'preact';
-import { useMemo } from 'preact/hooks';
 
 import { path, post, send } from '../api.ts';
 import { factText, listOf } from '../facts.ts';
 import { failures } from '../failures.ts';
-import { series } from '../figures.ts';
 import { nodes } from '../live.ts';
 import { isOff, type Node, routeOf } from '../model.ts';
 import { ActButton } from '../parts/allowed.tsx';
-import { Chart } from '../parts/chart.tsx';
+import { TrafficChart } from '../parts/traffic.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { FactValue, StaleMark } from '../parts/fact.tsx';
 import { LabelForm, Labels, pairsOf } from '../parts/labels.tsx';
@@ -135,7 +133,6 @@ function Summary({ node }: { node: Node }) {
 /** The node as a member of the cluster. */
 function Daemon({ node }: { node: Node }) {
   const id = node.node_id;
-  const traffic = useMemo(() => series(['calls_per_second', 'errors_per_second', 'p95_ms'], 3600, id), [id]);
   const change = node.state === 'draining' ? 'resume' : 'drain';
   const details: [string, ComponentChildren][] = [
     [t('problem'), node.degraded],
@@ -159,7 +156,7 @@ function Daemon({ node }: { node: Node }) {
         {isOff(node) && <ActButton needs="admin" onClick={() => order(node, 'forget')}>{t('forget')}</ActButton>}
         <a class="button" href={link(['logs'], { nodes: id })}>{t('logs')}</a>
       </div>
-      {!isOff(node) && <Chart label={t('traffic')} points={traffic} lines={[{ label: t('calls'), unit: '1/s', colour: '#2f6feb' }, { label: t('errors'), unit: '1/s', colour: '#cf222e' }, { label: t('slow'), unit: 'ms', colour: '#bc6c00' }]} />}
+      {!isOff(node) && <TrafficChart label={t('traffic')} seconds={3600} node={id} lines={[{ label: t('calls'), unit: '1/s', colour: '#2f6feb' }, { label: t('errors'), unit: '1/s', colour: '#cf222e' }, { label: t('slow'), unit: 'ms', colour: '#bc6c00' }]} />}
     </section>
   );
 }

@@ -1,11 +1,11 @@
 // Is all well, what is wrong, and where does one go for it.
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 
 import { allServices } from '../failures.ts';
-import { figureOf, series } from '../figures.ts';
+import { figureOf } from '../figures.ts';
 import { events, nodes, samples } from '../live.ts';
 import { isOff } from '../model.ts';
-import { Chart } from '../parts/chart.tsx';
+import { TrafficChart } from '../parts/traffic.tsx';
 import { StaleMark } from '../parts/fact.tsx';
 import { MissingFacts } from '../parts/missing.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
@@ -125,7 +125,6 @@ export function Overview() {
     const value = figureOf(last, figure);
     return value == null ? '–' : duration(value / 1000);
   };
-  const traffic = useMemo(() => series(['calls_per_second', 'errors_per_second', 'p95_ms'], 120), []);
   const worst = all.toSorted((a, b) => Number(stateOf(a) === 'alive') - Number(stateOf(b) === 'alive') || (b.cpu_percent ?? 0) - (a.cpu_percent ?? 0));
   return (
     <>
@@ -148,9 +147,9 @@ export function Overview() {
       </div>
       <section>
         <h2>{t('traffic')}</h2>
-        <Chart
+        <TrafficChart
           label={`${t('rate')}, ${t('errors')}, ${t('latency')}`}
-          points={traffic}
+          seconds={120}
           lines={[
             { label: t('rate'), unit: '1/s', colour: '#2f6feb' },
             { label: t('errors'), unit: '1/s', colour: '#cf222e' },

@@ -1,12 +1,15 @@
-// All services of the cluster, and one of them with its methods.
+// All services of the cluster, and one of them with its copies and methods.
+import { useEffect } from 'preact/hooks';
+
 import { post, path } from '../api.ts';
 import { allServices, reasonsOf } from '../failures.ts';
 import { reloadServices, services } from '../live.ts';
-import type { Method, Service } from '../model.ts';
+import type { Account, Method, Service } from '../model.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
-import { useDocument } from '../parts/loaded.ts';
+import { type Loaded, useDocument, useEvery } from '../parts/loaded.ts';
+import { Missing } from '../parts/missing.tsx';
 import { Favourites, PastCalls } from '../parts/past_calls.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
@@ -14,29 +17,47 @@ import { type Column, Table } from '../parts/table.tsx';
 import { link } from '../route.ts';
 import { texts } from '../texts.ts';
 import { duration } from '../units.ts';
+import { type Copies, copiesInterval, CopyTable, OverallHealth, RecentLog, ServiceCharts, type Totals } from './service_copies.tsx';
 
 const t = texts({
   en: {
-    services: 'Services', service: 'Service', status: 'Status', version: 'Version', methods: 'Methods', calls: 'Calls', nodes: 'Nodes', why: 'Reason',
+    services: 'Services', service: 'Service', status: 'Status', version: 'Version', methods: 'Methods', calls: 'Calls', errors: 'Errors', health: 'Health', nodes: 'Nodes', why: 'Reason',
     none: 'There are no services yet. To create one, run:', method: 'Method', about: 'Description', role: 'Role', cache: 'Cached for', reload: 'Reload', disable: 'Disable',
     enable: 'Enable', reloadEffect: 'The service will be reloaded from its folder. Calls will wait until the reload is complete.', disableEffect: 'The service will stop, and its methods will be unavailable until you enable it.',
     enableEffect: 'The service will start.', page: 'Service page', all: 'All services', log: 'View log', noMethods: 'Methods are listed once the service is running.',
   },
   ru: {
-    services: 'Сервисы', service: 'Сервис', status: 'Состояние', version: 'Версия', methods: 'Методы', calls: 'Вызовы', nodes: 'Узлы', why: 'Причина',
+    services: 'Сервисы', service: 'Сервис', status: 'Состояние', version: 'Версия', methods: 'Методы', calls: 'Вызовы', errors: 'Ошибки', health: 'Исправность', nodes: 'Узлы', why: 'Причина',
     none: 'Сервисов пока нет. Создайте первый:', method: 'Метод', about: 'Описание', role: 'Роль', cache: 'Кешируется', reload: 'Перезагрузить', disable: 'Отключить',
     enable: 'Включить', reloadEffect: 'Сервис загрузится из своей папки заново. Вызовы подождут.', disableEffect: 'Сервис остановится, его методы нельзя будет вызвать, пока его не включат.',
     enableEffect: 'Запускает сервис.', page: 'Страница сервиса', all: 'Все сервисы', log: 'Его лог', noMethods: 'Методы появятся здесь, когда сервис заработает.',
   },
 });
 
+/** A document that all nodes contribute to. It is loaded regularly, and when a service changes. */
+function useGathered<T>(from: string): Loaded<T> {
+  const loaded = useDocument<T>(from);
+  useEvery(copiesInterval, loaded.refresh);
+  useEffect(loaded.refresh, [services.value]);
+  return loaded;
+}
+
+/** The row of a service that no catalogue lists, because it is stopped or its machines are off. */
+const unlisted = ({ name, status }: Totals, nodes: string[] = []): Service => ({ name, status, version: null, methods: 0, calls: 0, nodes });
+
 export function Services() {
+  const { data, error } = useGathered<{ services: Totals[]; nodes: Account[] }>('/cluster/services');
+  const totals = new Map(data?.services.map((one) => [one.name, one]));
+  const rows = new Map(allServices.value?.map((one) => [one.name, one]));
+  for (const [name, one] of totals) if (!rows.has(name)) rows.set(name, unlisted(one));
   const columns: Column<Service>[] = [
     { id: 'service', title: t('service'), value: (s) => s.name, cell: (s) => <a href={link(['services', s.name])}>{s.name}</a> },
     { id: 'status', title: t('status'), value: (s) => s.status, cell: (s) => <Status of={s.status} /> },
+    { id: 'health', title: t('health'), value: (s) => totals.get(s.name)?.health?.state, cell: (s) => (totals.get(s.name)?.health ? <OverallHealth of={totals.get(s.name)!} /> : '–') },
     { id: 'version', title: t('version'), value: (s) => s.versions?.join(', ') ?? s.version },
     { id: 'methods', title: t('methods'), value: (s) => s.methods, numeric: true },
-    { id: 'calls', title: t('calls'), value: (s) => s.calls, numeric: true },
+    { id: 'calls', title: t('calls'), value: (s) => totals.get(s.name)?.calls, numeric: true },
+    { id: 'errors', title: t('errors'), value: (s) => totals.get(s.name)?.errors, numeric: true },
     { id: 'nodes', title: t('nodes'), value: (s) => s.nodes.join(', ') },
     { id: 'why', title: t('why'), value: reasonsOf, cell: (s) => <span class="wrap">{reasonsOf(s)}</span> },
   ];
@@ -44,8 +65,10 @@ export function Services() {
     <>
       <h1>{t('services')}</h1>
       {allServices.value && (
-        <Table label={t('services')} rows={allServices.value} columns={columns} id={(service) => service.name} empty={<NoService />} />
+        <Table label={t('services')} rows={[...rows.values()]} columns={columns} id={(service) => service.name} empty={<NoService />} />
       )}
+      {error !== null && <ProblemBox error={error} />}
+      <Missing nodes={data?.nodes} />
       <Favourites />
       <PastCalls />
     </>
@@ -78,7 +101,9 @@ function order(service: Service, what: Order): void {
 
 export function ServicePage({ name }: { name: string }) {
   const list = useDocument<{ methods: Method[] }>(`/methods?limit=1000&service=${encodeURIComponent(name)}`, services.value);
-  const service = allServices.value?.find((one) => one.name === name);
+  const { data: copies, error } = useGathered<Copies>(path`/cluster/services/${name}`);
+  const reporting = copies?.copies.filter((copy) => copy.status !== 'unknown').map((copy) => copy.node_id) ?? [];
+  const service = allServices.value?.find((one) => one.name === name) ?? (copies && reporting.length > 0 ? unlisted(copies, reporting) : undefined);
   const columns: Column<Method>[] = [
     { id: 'method', title: t('method'), value: (m) => m.name, cell: (m) => <a href={link(['services', name, m.name])}>{m.name}</a> },
     { id: 'about', title: t('about'), value: (m) => m.description, cell: (m) => <span class="wrap">{m.description}</span> },
@@ -89,7 +114,7 @@ export function ServicePage({ name }: { name: string }) {
   return (
     <>
       <p><a href={link(['services'])}>← {t('all')}</a></p>
-      <h1>{name} {service && <Status of={service.status} />}</h1>
+      <h1>{name} {service && <Status of={service.status} />} {copies && <OverallHealth of={copies} />}</h1>
       {service && reasonsOf(service) && <p class="note bad lines">{reasonsOf(service)}</p>}
       {service && (
         <div class="row">
@@ -101,8 +126,13 @@ export function ServicePage({ name }: { name: string }) {
           {service.ui && <a class="button" href={link(['pages', name])}>{t('page')}</a>}
         </div>
       )}
+      {error !== null && <ProblemBox error={error} />}
+      {copies && <CopyTable service={copies} />}
+      {copies && <ServiceCharts service={copies} />}
+      <h2>{t('methods')}</h2>
       {list.error !== null && <ProblemBox error={list.error} />}
       {list.data && <Table label={t('methods')} rows={list.data.methods} columns={columns} id={(method) => method.method} empty={<Empty title={t('noMethods')} />} />}
+      {copies && <RecentLog service={copies} />}
     </>
   );
 }

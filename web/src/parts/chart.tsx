@@ -50,6 +50,7 @@ export function Chart({ label, lines, points }: { label: string; lines: Line[]; 
       {
         width: element.clientWidth,
         height,
+        padding: [null, units.length > 1 ? null : 32, null, null], // room for a time at the right edge
         cursor: { points: { size: 6 } },
         series: [
           { value: (_, at) => (at == null ? '' : clockOrDate(at * 1000)), label: t('time') },

@@ -1,0 +1,47 @@
+// The copies of a service. dashboard_test.py has made 20 calls on the worker, 5 of which failed.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { checkLook, close, open, row } from './page.mjs';
+
+const { P2P_WORKER: worker } = process.env;
+
+test('charts show the calls that were made before the page was opened', async () => {
+  for (const path of ['', `nodes/${worker}`, 'services/greeter']) {
+    const page = await open('settings');
+    await page.route('**/events?*', (route) => route.abort()); // no live samples
+    await page.go(path);
+    await page.reload();
+    await page.locator('figure td').filter({ hasText: /[1-9] 1\/s$/ }).first().waitFor({ state: 'attached' });
+    await page.context().close();
+  }
+});
+
+test('the list counts the calls of all nodes, and the page shows each copy with its log', async () => {
+  const page = await open('services');
+  await row(page, 'greeter').getByRole('cell', { name: '20', exact: true }).waitFor();
+  await checkLook(page, 'services');
+  await page.getByRole('link', { name: 'greeter' }).click();
+  await row(page.getByRole('region', { name: 'Copies' }), worker).getByRole('cell', { name: '5', exact: true }).waitFor();
+  await page.getByText('greeted <img').first().waitFor();
+  assert.equal(await page.title(), 'P2P Admin');
+  await close(page);
+});
+
+test('an unhealthy copy shows its reason with its failing timers and methods', async () => {
+  const health = { state: 'unhealthy', reason: 'no <b>database</b>', since: new Date().toISOString(), failing_timers: ['sync'], failing_methods: ['greet'] };
+  for (const [colorScheme, locale] of [['light', 'en'], ['dark', 'ru']]) {
+    const page = await open('services', { colorScheme, locale });
+    await row(page, 'greeter').waitFor();
+    const json = await page.evaluate(async () => (await fetch('/cluster/services/greeter')).json());
+    json.copies[0].health = health;
+    json.health = { state: 'unhealthy', copies: 1 };
+    json.nodes.push({ node_id: 'web-9', outcome: 'dead' });
+    await page.route('**/cluster/services/greeter', (route) => route.fulfill({ json }));
+    await page.go('services/greeter');
+    await page.getByText(/no <b>database<\/b>\s.*: sync\s.*: greet/).waitFor();
+    await page.getByText('web-9').waitFor();
+    await checkLook(page, `copies-${colorScheme}`);
+    await close(page);
+  }
+});

@@ -1,0 +1,138 @@
+// The copies of a service on all nodes: their health and metrics, charts of the last hour, and recent log lines.
+import { useComputed } from '@preact/signals';
+
+import { useActivity } from '../activity.ts';
+import type { Account, LogLine } from '../model.ts';
+import { Chart, type Points } from '../parts/chart.tsx';
+import { CommandLine, quoted } from '../parts/copy.tsx';
+import { LogView } from '../parts/log_view.tsx';
+import { Missing, Reasons } from '../parts/missing.tsx';
+import { Empty, ProblemBox } from '../parts/problem.tsx';
+import { Status } from '../parts/status.tsx';
+import { type Column, Table } from '../parts/table.tsx';
+import { link } from '../route.ts';
+import { number, texts } from '../texts.ts';
+import { bytes, clockOrDate, duration } from '../units.ts';
+import { Line } from './logs.tsx';
+
+const t = texts({
+  en: {
+    copies: 'Copies', node: 'Node', status: 'Status', health: 'Health', version: 'Version', calls: 'Calls', errors: 'Errors', latency: 'Latency, p95', memory: 'Memory', restarts: 'Restarts',
+    since: 'since {time}', timers: 'Failing timers: {names}', methods: 'Failing methods: {names}', part: '{n} of {total}', none: 'No node reports a copy of this service.',
+    about: 'Metrics cover the time since each node started. Memory is known for services that run in a process of their own.',
+    hour: 'The last hour', rates: 'Calls and errors per second', slow: '95th percentile of the slowest copy, ms', log: 'Recent log lines', quiet: 'There are no recent log lines.',
+    role: 'Viewing logs requires the operator role.', limit: 'Only the logs of the first {n} copies are shown. The Logs page has the others.', noLog: 'No log from',
+  },
+  ru: {
+    copies: 'Копии', node: 'Узел', status: 'Состояние', health: 'Исправность', version: 'Версия', calls: 'Вызовы', errors: 'Ошибки', latency: 'Задержка, p95', memory: 'Память', restarts: 'Перезапуски',
+    since: 'с {time}', timers: 'Таймеры со сбоями: {names}', methods: 'Методы со сбоями: {names}', part: '{n} из {total}', none: 'Ни один узел не сообщил о копии этого сервиса.',
+    about: 'Метрики считаются с запуска каждого узла. Память известна для сервисов, которые работают в отдельном процессе.',
+    hour: 'Последний час', rates: 'Вызовы и ошибки в секунду', slow: '95-й процентиль самой медленной копии, мс', log: 'Последние строки лога', quiet: 'Недавних строк в логе нет.',
+    role: 'Для просмотра логов нужна роль operator.', limit: 'Показаны логи только первых копий ({n}). Остальные — на странице «Логи».', noLog: 'Нет лога от',
+  },
+});
+
+export const copiesInterval = 10_000;
+
+export interface Totals {
+  name: string;
+  status: string;
+  total: number;
+  /** The worst state, and how many copies have it. */
+  health: { state: string; copies: number } | null;
+  calls: number | null;
+  errors: number | null;
+}
+type Metric = 'calls' | 'errors' | 'p95_ms' | 'memory_bytes' | 'restarts';
+interface Copy extends Record<Metric, number | null> {
+  node_id: string;
+  status: string;
+  version: string | null;
+  program: string | null;
+  reason: string | null;
+  health: { state: string; reason?: string; since?: string; failing_timers?: string[]; failing_methods?: string[] } | null;
+  logs?: LogLine[];
+  log_error?: string;
+}
+export interface Copies extends Totals {
+  copies: Copy[];
+  logs_omitted: 'role' | 'limit' | null;
+  nodes: Account[];
+}
+
+export function OverallHealth({ of: { health, total } }: { of: Totals }) {
+  return health && <><Status of={health.state} /> {health.copies < total && <small>{t('part', { n: health.copies, total })}</small>}</>;
+}
+
+function reasons({ reason, health }: Copy): string {
+  const failing = (what: 'timers' | 'methods', names: string[] = []) => names.length > 0 && t(what, { names: names.join(', ') });
+  return [health?.reason, failing('timers', health?.failing_timers), failing('methods', health?.failing_methods), reason].filter(Boolean).join('\n');
+}
+
+function Health({ copy }: { copy: Copy }) {
+  const { health } = copy;
+  const why = reasons(copy);
+  return (
+    <>
+      {health && <div><Status of={health.state} /> {health.reason && health.since && <small>{t('since', { time: clockOrDate(health.since) })}</small>}</div>}
+      {why ? <span class="wrap">{why}</span> : !health && '–'}
+    </>
+  );
+}
+
+export function CopyTable({ service }: { service: Copies }) {
+  const metric = (id: Metric, title: string, text: (value: number) => string): Column<Copy> => ({
+    id, title, numeric: true, value: (copy) => copy[id], cell: (copy) => (copy[id] === null ? '–' : text(copy[id])),
+  });
+  const columns: Column<Copy>[] = [
+    { id: 'node', title: t('node'), value: (copy) => copy.node_id, cell: (copy) => <a href={link(['nodes', copy.node_id])}>{copy.node_id}</a> },
+    { id: 'status', title: t('status'), value: (copy) => copy.status, cell: (copy) => <Status of={copy.status} /> },
+    { id: 'health', title: t('health'), value: (copy) => `${copy.health?.state ?? ''} ${reasons(copy)}`, cell: (copy) => <Health copy={copy} /> },
+    { id: 'version', title: t('version'), value: (copy) => `${copy.version ?? ''} ${copy.program ?? ''}`, cell: (copy) => <>{copy.version ?? '–'} <small>{copy.program}</small></> },
+    metric('calls', t('calls'), number),
+    metric('errors', t('errors'), number),
+    metric('p95_ms', t('latency'), (ms) => duration(ms / 1000)),
+    metric('memory_bytes', t('memory'), bytes),
+    metric('restarts', t('restarts'), number),
+  ];
+  return (
+    <section>
+      <h2>{t('copies')}</h2>
+      <Table label={t('copies')} rows={service.copies} columns={columns} id={(copy) => copy.node_id} most={20} empty={<Empty title={t('none')} />} />
+      <p><small>{t('about')}</small></p>
+      <Missing nodes={service.nodes} />
+      <CommandLine command={`p2p_admin services ${quoted(service.name)}`} />
+    </section>
+  );
+}
+
+export function ServiceCharts({ service }: { service: Copies }) {
+  const { points, nodes, error } = useActivity({ service: service.name }, copiesInterval);
+  const rates = useComputed(() => points.value.slice(0, 3) as Points);
+  const latency = useComputed((): Points => [points.value[0], points.value[3]!]);
+  const namedAbove = new Set(service.nodes.filter((node) => node.outcome !== 'ok' || node.warning).map((node) => node.node_id));
+  return (
+    <section>
+      <h2>{t('hour')}</h2>
+      {error !== null && <ProblemBox error={error} />}
+      <Missing nodes={nodes?.filter((node) => !namedAbove.has(node.node_id))} />
+      <div class="charts">
+        <Chart label={t('rates')} points={rates} lines={[{ label: t('calls'), unit: '1/s', colour: '#2f6feb' }, { label: t('errors'), unit: '1/s', colour: '#cf222e' }]} />
+        <Chart label={t('slow')} points={latency} lines={[{ label: t('latency'), unit: 'ms', colour: '#bc6c00' }]} />
+      </div>
+    </section>
+  );
+}
+
+export function RecentLog({ service: { copies, logs_omitted } }: { service: Copies }) {
+  const lines = copies.flatMap((copy) => copy.logs ?? []).toSorted((a, b) => a.timestamp.localeCompare(b.timestamp));
+  return (
+    <section>
+      <h2>{t('log')}</h2>
+      {logs_omitted && <p class="note warn">{t(logs_omitted, { n: copies.filter((copy) => copy.logs ?? copy.log_error).length })}</p>}
+      <Reasons lead={t('noLog')} reasons={copies.map((copy) => [copy.node_id, copy.log_error])} />
+      {lines.length > 0 && <LogView label={t('log')}>{lines.map((line) => <Line key={line.node + line.position} line={line} />)}</LogView>}
+      {lines.length === 0 && !logs_omitted && <p class="mute">{t('quiet')}</p>}
+    </section>
+  );
+}
