@@ -22,7 +22,6 @@ from __future__ import annotations
 import asyncio
 import collections
 import dataclasses
-import time
 from typing import Any, AsyncIterator, Awaitable, Callable, Collection, Coroutine
 
 from .rpc_error import Errc, RpcError
@@ -132,13 +131,13 @@ class Mapping:
         self._answers[index] = answer
 
     async def _watch(self) -> None:
-        seen = time.monotonic()
+        seen = asyncio.get_running_loop().time()
         while True:
             await asyncio.sleep(LOOK_UP_AFTER)
             await self._look_up()
             if self._nodes:
-                seen = time.monotonic()
-            elif time.monotonic() - seen > PATIENCE:
+                seen = asyncio.get_running_loop().time()
+            elif asyncio.get_running_loop().time() - seen > PATIENCE:
                 raise RpcError(Errc.unavailable, f"no node offers {self._name} any more")
 
     # ---- one item
@@ -173,7 +172,7 @@ class Mapping:
 
     def _free_node(self, tried: Collection[str] = ()) -> str | None:
         """The one with the fewest items."""
-        now = time.monotonic()
+        now = asyncio.get_running_loop().time()
         free = [
             node
             for node in self._nodes
@@ -191,7 +190,7 @@ class Mapping:
         return None
 
     def _pause(self, node: str) -> None:
-        self._paused[node] = time.monotonic() + PAUSE
+        self._paused[node] = asyncio.get_running_loop().time() + PAUSE
         asyncio.get_running_loop().call_later(PAUSE, self._notify)
 
     # ---- waiting

@@ -188,6 +188,8 @@ class Replaced(Started):
         async def everywhere(service):
             return [(one.node_id, one.outcome, one.result) for one in await service.proxy.math.all().twice(n=4)]
 
+        self.shop.replace("math.twice", mock.Mock(side_effect=[RpcError(Errc.overloaded, "busy"), 1, 1]), node="a")
+        self.assertEqual(self.inside(mapped), [1, 1])
         self.shop.replace("math.twice", lambda n: 2 * n, node="a")
         self.assertEqual(self.inside(mapped), [2, 4])
         self.shop.replace("math.twice", RpcError(Errc.node_unreachable, "down"), node="b")
