@@ -14,6 +14,8 @@ Value own_copy(const Value& described, const ServiceSlot& slot, const CallStats:
              {"restarts", slot.restarts}};
   for (const char* key : {"status", "program", "health", "reason", "update", "problem"})
     if (const Value& value = described[key]; !value.is_null()) copy.set(key, value);
+  if (slot.running != nullptr && slot.running->instance().memory_bytes() > 0)
+    copy.set("memory_bytes", slot.running->instance().memory_bytes());
   if (counters.timed > 0)
     copy.set("p50_ms", std::round(counters.quantile_ns(0.5)) / 1e6)
         .set("p95_ms", std::round(counters.quantile_ns(0.95)) / 1e6);

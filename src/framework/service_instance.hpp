@@ -47,6 +47,8 @@ class ServiceInstance {
   /// SHA-256 of what was loaded, in hexadecimal, for the audit log; empty for the built-in service.
   [[nodiscard]] virtual const std::string& content_hash() const = 0;
   [[nodiscard]] virtual BaseService& object() = 0;
+  /// The memory of its processes, measured once a second; 0 if unknown, as for a service inside the node.
+  [[nodiscard]] virtual std::size_t memory_bytes() const { return 0; }
 
   /// `handler` is called once if the service's process ends unexpectedly, with the reason: "was ended by
   /// signal 11". Never called for a service inside the node.

@@ -38,6 +38,7 @@ class HostInstance final : public ServiceInstance {
   [[nodiscard]] std::string_view isolation() const override { return "process"; }
   [[nodiscard]] const std::string& content_hash() const override { return hash_; }
   [[nodiscard]] BaseService& object() override { return *object_; }
+  [[nodiscard]] std::size_t memory_bytes() const override { return host_ ? host_->memory_bytes() : 0; }
   void on_unexpected_exit(ExitHandler broken) override { host_->on_unexpected_exit(std::move(broken)); }
   void hold_timers(bool held) override { host_->hold_timers(held); }
   [[nodiscard]] bool is_finishing_timers() const override { return host_->is_finishing_timers(); }

@@ -146,6 +146,7 @@ void HostProcess::check_limits() {
         loop->post([this, alive, usage] {
           if (alive.expired()) return;
           is_measuring_ = false;
+          memory_used_ = static_cast<std::size_t>(usage.resident_bytes);
           if (std::string why = guard_.check(usage, loop_.clock().now()); !why.empty()) kill(std::move(why));
         });
       });

@@ -33,6 +33,8 @@ class HostProcess {
   ~HostProcess();
 
   [[nodiscard]] pid_t pid() const noexcept { return child_->pid(); }
+  /// As of the last check of the limits.
+  [[nodiscard]] std::size_t memory_bytes() const noexcept { return memory_used_; }
   /// Checks the limits; call it once per second.
   void check_limits();
   /// Ends the process. kill(): at once. terminate_gracefully(): SIGUSR1, so that it can log what it is doing;
@@ -69,6 +71,7 @@ class HostProcess {
   std::unique_ptr<ChildProcess> child_;
   Executor::TimerId timer_ = 0;
   bool is_measuring_ = false;
+  std::size_t memory_used_ = 0;
   double lines_left_;
   std::uint64_t lines_dropped_ = 0;
   Instant lines_counted_at_{};

@@ -76,6 +76,7 @@ class ServiceHost final : private HostListener {
   [[nodiscard]] bool is_finishing_timers() const noexcept { return hold_id_ != 0 && !has_ended(); }
   /// The language as reported in `hello`: "python 3.11.2".
   [[nodiscard]] const std::string& language() const noexcept { return language_; }
+  [[nodiscard]] std::size_t memory_bytes() const { return process_ ? process_->memory_bytes() : 0; }
 
   // Called by HostCall.
   [[nodiscard]] std::int64_t respond_to_hello(HostCall& call, Value response);

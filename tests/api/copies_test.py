@@ -64,6 +64,7 @@ class Copies(unittest.TestCase):
         self.assertEqual({name: (copy["calls"], copy["errors"]) for name, copy in copies.items()},
                          {"broken": (0, 0), "web-1": (2, 0), "web-2": (1, 1)})
         self.assertGreater(copies["web-1"]["p95_ms"], 0)
+        until(lambda: (self.copies("shop")["web-1"]["memory_bytes"] or 0) > 2**20, "its memory is measured")
         text = self.shown("shop")
         self.assertRegex(text, r"(?m)^web-2 +running .* 1 +1 +[\d.]+ m?s ")
         self.assertRegex(text, r"(?m)^web-1 \|.*sold on web-1")
