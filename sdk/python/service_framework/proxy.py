@@ -87,6 +87,8 @@ class ServiceMethodProxy(_Names):
 
         The options are those of a broadcast over HTTP: `first=1`, `quorum="majority"`, `batch="25%"`, ...
         """
+        if not isinstance(selector, (str, type(None))):  # an empty list must not select all nodes
+            raise TypeError(f'all(): the selector must be a string such as "web-*", not {type(selector).__name__}')
         return self._with(options=options, **({"target": selector} if selector else {}))
 
 
