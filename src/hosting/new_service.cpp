@@ -62,9 +62,9 @@ Result<bool> make_services_folder(const std::string& path) {
 Result<void> write_file(const UniqueFd& folder, const std::string& shown, const TemplateFile& file) {
   if (const auto slash = file.name.find('/'); slash != file.name.npos) {
     const std::string inside = file.name.substr(0, slash);
-    if (::mkdirat(folder.get(), inside.c_str(), 0755) == 0)
-      ::fchmodat(folder.get(), inside.c_str(), 0755, 0);  // regardless of the umask
-    else if (errno != EEXIST)
+    const bool is_new = ::mkdirat(folder.get(), inside.c_str(), 0755) == 0;
+    if (is_new ? ::fchmodat(folder.get(), inside.c_str(), 0755, 0) != 0
+               : errno != EEXIST)  // regardless of the umask
       return write_failed(shown + '/' + inside, errno);
   }
   const UniqueFd out(
