@@ -101,23 +101,23 @@ class FakeRemote final : public RemoteCaller {
 class FakePlacement final : public Placement {
  public:
   [[nodiscard]] Result<std::string> choose(const Target& target, const MethodPath& path,
-                                           std::string_view tried) override {
+                                           const ChoiceLimits& limits) override {
+    if (limits.includes_self && limits.failed_node.empty()) return std::string("node-1");
     if (target.kind == Target::Kind::node && target.name.starts_with("web-")) return std::string(target.name);
     if (target.kind != Target::Kind::node)
       for (const std::string& node : nodes)
-        if (node != tried) return node;
+        if (node != limits.failed_node) return node;
     return fail(target.kind == Target::Kind::node ? Errc::node_not_found : Errc::method_not_found,
                 "no node offers " + path.text());
   }
   void call_started(std::string_view node) override { ++under_way[std::string(node)]; }
-  void call_ended(std::string_view node, const MethodPath&, std::chrono::nanoseconds took,
-                  const Error* error) override {
+  void call_ended(std::string_view node, const MethodPath&, const CallOutcome& outcome) override {
     --under_way[std::string(node)];
-    outcomes += std::string(node) + (error != nullptr    ? " failed; "
-                                     : took.count() == 0 ? " given up; "
-                                                         : " ok; ");
+    outcomes += std::string(node) + (outcome.is_node_failure         ? " failed; "
+                                     : outcome.duration.count() == 0 ? " given up; "
+                                                                     : " ok; ");
   }
-  [[nodiscard]] Explanation explain(const Target&, const MethodPath&, bool) override {
+  [[nodiscard]] Explanation explain(const Target&, const MethodPath&, OwnCopy) override {
     return {.chosen = nodes.empty() ? "" : nodes.front()};
   }
   [[nodiscard]] int calls() const {

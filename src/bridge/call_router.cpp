@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "bridge/routed_remote_call.hpp"
+#include "model/rights.hpp"
 
 namespace p2p {
 namespace {
@@ -10,10 +11,10 @@ namespace {
 /// Tells a service which node would get a call (`proxy["x"]["m"].explain()`).
 class RoutedExplain final : public RoutedCall {
  public:
-  RoutedExplain(Executor& home, Placement& placement, CallRunner& caller, CallRecord& record,
+  RoutedExplain(Executor& home, CallRouter& router, CallRunner& caller, CallRecord& record,
                 const RemoteCallRequest& request, const CatalogueView& view)
       : RoutedCall(home, caller, record),
-        placement_(placement),
+        router_(router),
         service_(request.call.path.service),
         method_(request.call.path.method),
         target_(request.call.target),
@@ -34,18 +35,23 @@ class RoutedExplain final : public RoutedCall {
       const MethodPath path{service_, method_};
       const Result<Target> target = Target::parse(target_);
       if (!target) return finish(fail(target.error()));
-      Value document = as_value(placement_.explain(*target, path, runs_here_), path, target_);
+      Value document = as_value(router_.explain(*target, path, runs_here_), path, target_);
       document.set("idempotent", is_idempotent_);
       finish(std::move(document));
     });
   }
   void stop(Stop) override { finish(Value()); }
 
-  Placement& placement_;
+  CallRouter& router_;
   const std::string service_, method_, target_;
   const bool runs_here_;  // whether the caller's own node runs the method
   bool is_idempotent_ = false;
 };
+
+bool leaves_a_choice(std::string_view text) {
+  const Result<Target> target = Target::parse(text);
+  return target && target->kind != Target::Kind::local && target->kind != Target::Kind::node;
+}
 
 }  // namespace
 
@@ -66,6 +72,35 @@ Result<bool> CallRouter::is_remote(std::string_view text, const MethodPath& path
   const std::string method = path.text();
   return view->is_offered_by_others(method) || !view->nodes_without_catalogue().empty() ||
          !view->awaited.reason(method, parts_.home.clock().coarse_now()).empty();
+}
+
+bool CallRouter::can_balance(std::string_view target, const MethodEntry& method, const Caller& caller) const {
+  const bool needs_trust = method.role == Role::admin || !covers(caller.role, method.role);
+  return leaves_a_choice(target) && (parts_.is_fully_trusted || !needs_trust) &&
+         parts_.catalogue()->is_offered_by_others(method.path);
+}
+
+/// The methods of `system` act on their machine, so the caller has to name another one.
+bool CallRouter::is_allowed_only_elsewhere(const CallRequest& request, const MethodEntry& method,
+                                           const Rights& rights) const {
+  if (!parts_.is_fully_trusted || request.path.service == "system" || !leaves_a_choice(request.target) ||
+      rights.rules_of(*request.caller).empty())
+    return false;
+  const auto is_allowed = [&](const std::string& node) {
+    return rights.admit_call(request.caller, request.path, request.params, method.role, {node}).has_value();
+  };
+  const CatalogueViewPtr view = parts_.catalogue();
+  return !is_allowed(parts_.self.node_id) &&
+         std::ranges::any_of(view->nodes_offering(method.path), is_allowed, &CatalogueView::Node::id);
+}
+
+Explanation CallRouter::explain(const Target& target, const MethodPath& path, bool is_local) {
+  if (!is_local) return parts_.placement.explain(target, path, OwnCopy::none);
+  const MethodEntry* const own = parts_.rpc.find_public(path);
+  const bool is_balanced = own != nullptr && own->is_interchangeable() &&
+                           (parts_.is_fully_trusted || own->role != Role::admin) &&
+                           own->generation->has_failed_recently(parts_.home.clock().coarse_now());
+  return parts_.placement.explain(target, path, is_balanced ? OwnCopy::preferred : OwnCopy::always);
 }
 
 std::string_view CallRouter::target_node_id(std::string_view text) const {
@@ -93,8 +128,7 @@ CallStats::MethodId CallRouter::stats_of(const std::string& path, const MethodPa
 std::shared_ptr<OutstandingCall> CallRouter::make_call(CallRunner& caller, CallRecord& record,
                                                        RemoteCallRequest request) {
   if (request.broadcast_options["explain"] == Value(true))
-    return std::make_shared<RoutedExplain>(parts_.home, parts_.placement, caller, record, request,
-                                           *parts_.catalogue());
+    return std::make_shared<RoutedExplain>(parts_.home, *this, caller, record, request, *parts_.catalogue());
   if (!request.broadcast_options.is_null()) return parts_.make_broadcast(caller, record, std::move(request));
   return std::make_shared<RoutedRemoteCall>(*this, caller, record, std::move(request));
 }

@@ -3,7 +3,7 @@
 //
 // A call is retried at most once, on another node, and only when that is safe: the method has certainly not
 // run, or it is idempotent. It is not retried when the caller has named the node, or when the retry budget is
-// used up.
+// used up. The method's own errors are retried only if its service is interchangeable.
 //
 // Threads:  the functions of RemoteRouter: any loop; the rest: the home loop.
 // Lifetime: outlives every call runner.
@@ -40,21 +40,25 @@ class CallRouter final : public RemoteRouter {
     CallStats& stats;  ///< of calls that run on other nodes
     TraceRing& traces;
     LocalNode self;
+    /// Whether other nodes accept the admin role and users' rules in this node's calls.
+    bool is_fully_trusted = true;
   };
   CallRouter(Parts parts, const std::array<std::uint64_t, 2>& seed)
       : parts_(std::move(parts)), span_ids_(seed) {}
 
   [[nodiscard]] Result<bool> is_remote(std::string_view target, const MethodPath& path,
                                        bool is_local) const override;
+  [[nodiscard]] bool can_balance(std::string_view target, const MethodEntry& method,
+                                 const Caller& caller) const override;
+  [[nodiscard]] bool is_allowed_only_elsewhere(const CallRequest& request, const MethodEntry& method,
+                                               const Rights& rights) const override;
   [[nodiscard]] std::string_view target_node_id(std::string_view target) const override;
   [[nodiscard]] Error correct_missing_name(Error error, const MethodPath& path) const override;
   [[nodiscard]] std::int64_t timeout_ns(const MethodPath& path) const override;
   [[nodiscard]] std::shared_ptr<OutstandingCall> make_call(CallRunner& caller, CallRecord& record,
                                                            RemoteCallRequest request) override;
 
-  [[nodiscard]] Explanation explain(const Target& target, const MethodPath& path, bool is_local) {
-    return parts_.placement.explain(target, path, is_local);
-  }
+  [[nodiscard]] Explanation explain(const Target& target, const MethodPath& path, bool is_local);
 
  private:
   friend class RoutedRemoteCall;

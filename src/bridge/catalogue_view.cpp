@@ -111,6 +111,14 @@ bool CatalogueView::reports_failure(std::string_view node, std::string_view path
   return path.starts_with("system/") && !rule.empty() && means_failure(rule, result);
 }
 
+const std::string* CatalogueView::unhealthy_reason(std::string_view node_id, std::string_view path) const {
+  const Node* const known = node(node_id);
+  if (known == nullptr || known->document == nullptr) return nullptr;
+  for (const auto& [service, reason] : known->document->unhealthy_services)
+    if (service == path.substr(0, path.find('/'))) return &reason;
+  return nullptr;
+}
+
 CatalogueView::Nodes CatalogueView::nodes_without_catalogue() const {
   Nodes all;
   for (const Node& node : nodes_)

@@ -43,6 +43,7 @@ struct OfferedMethod {
   std::vector<std::string> parameters{};  ///< in their declared order
   std::string params, result;             ///< JSON schemas, as text
   MethodPolicy policy;
+  bool is_interchangeable = false;  ///< any copy of its service can answer any call
 
   /// Whether callers can use either of them: same schemas and same policy.
   [[nodiscard]] bool same_contract(const OfferedMethod& other) const noexcept {
@@ -63,6 +64,8 @@ struct CatalogueDocument {
   std::vector<OfferedService> services{};  ///< by name
   /// Services that do not run there, with the reason.
   std::vector<std::pair<std::string, std::string>> failed_services{};
+  /// Services that run there, but fail their health check, with the first reason.
+  std::vector<std::pair<std::string, std::string>> unhealthy_services{};
   /// Services that start there, or will be started again after a crash.
   std::vector<std::string> starting_services{};
   std::vector<std::shared_ptr<const CatalogueDocument>> parts{};  ///< of one service each, by its name
@@ -115,6 +118,8 @@ class CatalogueView {
   [[nodiscard]] const OfferedMethod* describe(std::string_view path) const;
   /// Whether `result`, which `node` gave for `path`, means failure.
   [[nodiscard]] bool reports_failure(std::string_view node, std::string_view path, const Value& result) const;
+  /// Why the service of `path` fails its health check on that node; null: it does not.
+  [[nodiscard]] const std::string* unhealthy_reason(std::string_view node_id, std::string_view path) const;
   /// Nodes whose catalogue was not received completely yet: they may offer any method.
   [[nodiscard]] Nodes nodes_without_catalogue() const;
 

@@ -1,5 +1,5 @@
 // RetryBudget: limits how many calls may be retried: a tenth of the calls of the last ten seconds, and at
-// least three. When many calls fail at once, retries would only add to the overload.
+// least ten. When many calls fail at once, retries would only add to the overload.
 //
 // Pure. Threads: one.
 #pragma once
@@ -17,7 +17,7 @@ namespace p2p {
 class RetryBudget {
  public:
   static constexpr std::size_t window_seconds = 10;  ///< seconds
-  static constexpr std::uint64_t min_retries = 3;
+  static constexpr std::uint64_t min_retries = 10;
 
   void count_call(Instant now) { ++at(now).calls; }
   /// Whether one more retry is allowed; if so, it is counted.

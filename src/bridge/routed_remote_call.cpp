@@ -4,6 +4,8 @@
 
 #include "base/json.hpp"
 #include "model/may_have_run.hpp"
+#include "model/rights.hpp"
+#include "model/service_health.hpp"
 
 namespace p2p {
 namespace {
@@ -17,8 +19,13 @@ constexpr std::uint32_t credit_batch = RemoteCaller::initial_credit / 2;
 bool has_not_run(const Error& error) { return may_have_run(error) == false; }
 
 /// Whether the error is of the node or the connection, and not of the method.
-bool is_node_failure(const Error& error) {
-  return error.code() == Errc::timeout || may_have_run(error).has_value();
+bool is_node_failure(const Error& error) { return may_have_run(error).has_value(); }
+
+bool has_interchangeable_copy(CallRunner& runner, const MethodPath& path) {
+  const ServiceEntry* const service = runner.snapshot().find(path.service);
+  if (service == nullptr || service->offered_generation() == nullptr) return false;
+  const MethodEntry* const method = service->offered_generation()->find(path.method);
+  return method != nullptr && method->is_interchangeable();
 }
 
 }  // namespace
@@ -31,11 +38,16 @@ RoutedRemoteCall::RoutedRemoteCall(CallRouter& router, CallRunner& caller, CallR
       target_text_(request.call.target),
       request_(std::move(request)),
       target_(Target::parse(target_text_).value_or(Target())) {  // validated by is_remote before
-  if (!request_.call.params.is_null()) json::write(std::exchange(request_.call.params, {}), params_);
+  Value params = std::exchange(request_.call.params, {});
+  if (!params.is_null()) json::write(params, params_);
   const std::string_view path = path_;
   request_.call.path = {path.substr(0, path.find('/')), path.substr(path.find('/') + 1)};
   request_.call.target = target_text_;
   called_by_service_ = record.pending != nullptr;
+  if (runs_here(target_, router.parts_.self) && has_interchangeable_copy(caller, request_.call.path))
+    own_copy_ = std::make_shared<OwnCopyCaller>(home_, router.parts_.rpc, std::move(params),
+                                                called_by_service_ ? std::string() : record.receiver->peer(),
+                                                called_by_service_);
 }
 
 RoutedRemoteCall::~RoutedRemoteCall() = default;
@@ -76,17 +88,47 @@ void RoutedRemoteCall::on_item(Value item) {
 
 // ---------------------------------------------------------------- home loop
 
+std::string_view RoutedRemoteCall::caller_id() const noexcept {
+  const Caller& caller = *request_.call.caller;
+  return caller.jti.empty() ? caller.subject : caller.jti;
+}
+
+/// Scopes and rules may allow the call on some nodes only. The chosen node checks them again.
+ChoiceLimits RoutedRemoteCall::choice_limits(std::string_view failed_node) const {
+  ChoiceLimits limits{
+      .caller = caller_id(), .failed_node = failed_node, .includes_self = own_copy_ != nullptr};
+  const CallerPtr& caller = request_.call.caller;
+  if (target_.kind == Target::Kind::node || (caller->user_id == 0 && caller->scopes.empty())) return limits;
+  const Rights& rights = router_.parts_.rpc.revocations().rights();
+  if (caller->scopes.empty() && rights.rules_of(*caller).empty()) return limits;
+  const CatalogueViewPtr view = router_.parts_.catalogue();
+  const OfferedMethod* const method = view->describe(path_);
+  const Role role = method == nullptr ? Role::viewer : method->policy.role;
+  const bool needs_rule = !covers(caller->role, role);
+  if (!needs_rule && caller->may_call(request_.call.path, {})) return limits;
+  limits.is_allowed = [this, &rights, role, needs_rule,
+                       params = needs_rule ? json::parse(params_).value_or(Value())
+                                           : Value()](const std::string& node) {
+    const CallRequest& call = request_.call;
+    if (called_by_service_ && node == router_.parts_.self.node_id) return true;
+    return call.caller->may_call(call.path, node) &&
+           (!needs_rule || rights.admit_call(call.caller, call.path, params, role, {node}));
+  };
+  return limits;
+}
+
 void RoutedRemoteCall::begin() {
   const Instant now = home_.clock().now();
   if (failed_node_.empty() && waiting_since_ == Instant{}) router_.budget_.count_call(now);
-  Result<std::string> chosen = router_.parts_.placement.choose(target_, request_.call.path, failed_node_);
+  Result<std::string> chosen =
+      router_.parts_.placement.choose(target_, request_.call.path, choice_limits(failed_node_));
   if (!chosen) return retry_when_catalogue_arrives(std::move(chosen.error()));
   node_ = *std::move(chosen);
   started_at_ = now;
   router_.parts_.placement.call_started(node_);
   stats_id_ = router_.stats_of(path_, request_.call.path);
-  (void)router_.parts_.stats.begin(stats_id_);
-  span_ = called_by_service_ ? router_.span_ids_.next_span() : request_.call.options.span;
+  if (!is_here()) (void)router_.parts_.stats.begin(stats_id_);
+  span_ = called_by_service_ && !is_here() ? router_.span_ids_.next_span() : request_.call.options.span;
   traced_ = called_by_service_ && router_.parts_.traces.should_keep(request_.call.options.trace[1], now);
   RemoteCall call;
   call.path = path_;
@@ -97,7 +139,7 @@ void RoutedRemoteCall::begin() {
   call.options.span = span_;
   call.options.is_retry |= !failed_node_.empty();
   call.options.wants_progress = same_loop_ && record_ != nullptr && record_->context.listener != nullptr;
-  remote_call_id_ = router_.parts_.remote.send(node_, call, *this);
+  remote_call_id_ = carrier().send(node_, call, *this);
 }
 
 /// If no known node offers the method, one may do so soon: its catalogue is still being fetched, or it restarts.
@@ -156,12 +198,13 @@ void RoutedRemoteCall::finish_failed(Error why) {
 void RoutedRemoteCall::stop(Stop why) {
   if (retry_timer_ != 0) home_.cancel(std::exchange(retry_timer_, 0));
   if (remote_call_id_ != 0) {
-    router_.parts_.remote.cancel(std::exchange(remote_call_id_, 0), why);
-    const Error late(Errc::timeout, "");
-    const bool in_time = why != Stop::timeout;
-    router_.parts_.placement.call_ended(node_, request_.call.path,
-                                        in_time ? std::chrono::nanoseconds(0) : elapsed(),
-                                        in_time ? nullptr : &late);
+    carrier().cancel(std::exchange(remote_call_id_, 0), why);
+    if (why == Stop::timeout) {
+      const Error late = with_may_have_run(Error(Errc::timeout, ""), true);
+      report_outcome(&late);
+    } else {
+      router_.parts_.placement.call_ended(node_, request_.call.path, {});
+    }
     record_stats(why == Stop::timeout ? Errc::timeout : Errc::cancelled);
   }
   finish(fail(Errc::cancelled, "the caller disconnected"));
@@ -171,7 +214,22 @@ std::chrono::nanoseconds RoutedRemoteCall::elapsed() const {
   return std::max<std::chrono::nanoseconds>(std::chrono::nanoseconds(1), home_.clock().now() - started_at_);
 }
 
+/// Whether the method got clearly less time than it may take.
+bool RoutedRemoteCall::was_deadline_shortened() const {
+  const std::int64_t given = request_.deadline_ns - started_at_.time_since_epoch().count();
+  return given < router_.timeout_ns(request_.call.path) / 10 * 9;
+}
+
+/// Failures of the own copy open no breaker: it would refuse calls that need no other node.
+void RoutedRemoteCall::report_outcome(const Error* error) {
+  const bool is_of_node = error != nullptr && !is_here() && is_node_failure(*error) &&
+                          (error->code() != Errc::timeout || !was_deadline_shortened());
+  router_.parts_.placement.call_ended(node_, request_.call.path,
+                                      {elapsed(), error, is_of_node, reported_failure_, caller_id()});
+}
+
 void RoutedRemoteCall::record_stats(std::optional<Errc> failure) {
+  if (is_here()) return;  // counted as a local call
   CallStats& stats = router_.parts_.stats;
   stats.add_duration(stats_id_, elapsed().count());
   if (failure)
@@ -201,7 +259,7 @@ void RoutedRemoteCall::record_trace(std::optional<Errc> failure) {
 }
 
 void RoutedRemoteCall::grant_items(std::uint32_t items) {
-  if (remote_call_id_ != 0) router_.parts_.remote.grant_items(remote_call_id_, items);
+  if (remote_call_id_ != 0) carrier().grant_items(remote_call_id_, items);
 }
 
 /// Whether a retry is safe: the method has not run, or running it twice does no harm.
@@ -215,13 +273,25 @@ bool RoutedRemoteCall::may_run_twice(const Error& error) const {
          (request_.call.options.idempotent || (method != nullptr && method->policy.idempotent));
 }
 
+bool RoutedRemoteCall::may_succeed_on_other_copy(const Error& error) const {
+  if (!counts_against_copy(error.code())) return false;
+  const CatalogueViewPtr view = router_.parts_.catalogue();
+  const OfferedMethod* method = view->describe(path_);
+  return method != nullptr && method->is_interchangeable &&
+         (request_.call.options.idempotent || method->policy.idempotent);
+}
+
 bool RoutedRemoteCall::retry_on_other_node(const Error& error) {
   const bool free_choice = target_.kind != Target::Kind::node;
   const bool is_retry = !failed_node_.empty() || request_.call.options.is_retry;
-  if (!free_choice || is_retry || items_came_ || !may_run_twice(error)) return false;
+  if (!free_choice || is_retry || items_came_) return false;
+  const bool is_error_of_method = !may_run_twice(error);
+  if (is_error_of_method && !may_succeed_on_other_copy(error)) return false;
   const Instant now = home_.clock().now();
   if ((now + retry_delay).time_since_epoch().count() >= request_.deadline_ns) return false;
-  if (!router_.parts_.placement.choose(target_, request_.call.path, node_))
+  ChoiceLimits limits = choice_limits(node_);
+  limits.needs_working_copy = is_error_of_method;  // the error of a broken copy would hide this one
+  if (!router_.parts_.placement.choose(target_, request_.call.path, limits))
     return false;  // there is no other node
   if (!router_.budget_.try_take(now)) return false;
   failed_node_ = node_;
@@ -236,9 +306,8 @@ bool RoutedRemoteCall::retry_on_other_node(const Error& error) {
 void RoutedRemoteCall::remote_ended(Result<Value> result, std::int64_t age_ns) {
   remote_call_id_ = 0;
   age_ns_ = age_ns;
-  const Error* fault = !result && is_node_failure(result.error()) ? &result.error() : nullptr;
-  router_.parts_.placement.call_ended(node_, request_.call.path, elapsed(), fault);
   reported_failure_ = result && router_.parts_.catalogue()->reports_failure(node_, path_, *result);
+  report_outcome(result ? nullptr : &result.error());
   if (reported_failure_)
     record_stats(Errc::method_failed);
   else

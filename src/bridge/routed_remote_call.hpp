@@ -1,5 +1,5 @@
 // RoutedRemoteCall: one call that runs on another node: it sends the call, returns the result, and tries a
-// second node when the first one fails.
+// second node when the first one fails. One of the two may be this node, if its copy of the service is interchangeable.
 //
 // Threads:  the members below "caller's loop" and "home loop" belong to these.
 // Lifetime: as RoutedCall.
@@ -8,6 +8,7 @@
 #include <string>
 
 #include "bridge/call_router.hpp"
+#include "bridge/own_copy_caller.hpp"
 #include "bridge/routed_call.hpp"
 #include "registry/received_items.hpp"
 
@@ -27,12 +28,22 @@ class RoutedRemoteCall final : public RoutedCall, private RemoteListener {
   [[nodiscard]] std::int64_t age_ns() const noexcept override { return age_ns_; }
   [[nodiscard]] bool reported_failure() const noexcept override { return reported_failure_; }
   // still valid after the call has ended
-  [[nodiscard]] std::string_view node_id() const noexcept override { return node_; }
+  [[nodiscard]] std::string_view node_id() const noexcept override {
+    return is_here() ? std::string_view() : node_;
+  }
 
  private:
   // Home loop.
   void begin() override;
   void stop(Stop why) override;
+  [[nodiscard]] bool is_here() const noexcept {
+    return own_copy_ != nullptr && node_ == router_.parts_.self.node_id;
+  }
+  [[nodiscard]] RemoteCaller& carrier() const { return is_here() ? *own_copy_ : router_.parts_.remote; }
+  [[nodiscard]] std::string_view caller_id() const noexcept;
+  [[nodiscard]] ChoiceLimits choice_limits(std::string_view failed_node) const;
+  [[nodiscard]] bool was_deadline_shortened() const;
+  void report_outcome(const Error* error);
   void grant_items(std::uint32_t items);
   void record_stats(std::optional<Errc> failure);
   void record_trace(std::optional<Errc> failure);
@@ -43,6 +54,7 @@ class RoutedRemoteCall final : public RoutedCall, private RemoteListener {
   [[nodiscard]] Error error_of_this_node(Error elsewhere);
   [[nodiscard]] bool retry_on_other_node(const Error& error);
   [[nodiscard]] bool may_run_twice(const Error& error) const;
+  [[nodiscard]] bool may_succeed_on_other_copy(const Error& error) const;
   void remote_ended(Result<Value> result, std::int64_t age_ns) override;
   void remote_item(Value item) override;
   void remote_progress(double value, std::string_view text) override;
@@ -56,6 +68,7 @@ class RoutedRemoteCall final : public RoutedCall, private RemoteListener {
   std::string params_;
   RemoteCallRequest request_;  // its views refer to the texts above
   const Target target_;
+  std::shared_ptr<OwnCopyCaller> own_copy_;  // null: this node is no candidate
 
   // Caller's loop.
   ReceivedItems items_;

@@ -107,6 +107,7 @@ Value method_value(const OfferedMethod& method) {
   value.set("params", std::move(params));
   value.set("result", schema(method.result));
   value.set("policy", policy_value(method.policy));
+  if (method.is_interchangeable) value.set("interchangeable", true);
   return value;
 }
 
@@ -214,6 +215,7 @@ Result<OfferedMethod> read_method(const std::string& service, Value value) {
   auto policy = read_policy(value["policy"]);
   if (!policy) return fail(policy.error().code(), subject + policy.error().message());
   method.policy = *policy;
+  method.is_interchangeable = value["interchangeable"] == Value(true);
   remove_control_characters(value);
   auto parameters = read_parameters(value);
   if (!parameters) return fail(parameters.error().code(), subject + parameters.error().message());
@@ -248,11 +250,12 @@ Result<OfferedService> read_service(const Value& value) {
   return service;
 }
 
-std::vector<std::pair<std::string, std::string>> read_failed_services(const Value& failed) {
+std::vector<std::pair<std::string, std::string>> read_failed_services(const Value& failed,
+                                                                      std::size_t most = max_failed) {
   std::vector<std::pair<std::string, std::string>> services;
   if (!failed.is_object()) return services;
   for (const auto& [name, reason] : failed.as_object())
-    if (services.size() < max_failed && is_service_name(name) && reason.is_string())
+    if (services.size() < most && is_service_name(name) && reason.is_string())
       services.emplace_back(name, without_control_characters(reason.as_string(), max_description_length));
   return services;
 }
@@ -330,16 +333,20 @@ Result<CatalogueDocumentPtr> read_catalogue(std::string_view text) {
   }
   if (auto once = sort_by_name(document->services); !once) return fail(std::move(once.error()));
   document->failed_services = read_failed_services((*root)["failed"]);
+  document->unhealthy_services = read_failed_services((*root)["unhealthy"], max_services);
   document->text = std::make_shared<const std::string>(text);
   document->weight = weight_of(*document, text.size());
   return document;
 }
 
-std::string join_catalogues(const std::vector<CatalogueDocumentPtr>& parts, const Value& failed_services) {
+std::string join_catalogues(const std::vector<CatalogueDocumentPtr>& parts, const Value& failed_services,
+                            const Value& unhealthy_services) {
   constexpr std::string_view begin = R"({"services":[)", end = R"(],"v":1})";
   std::string text = "{";
   if (failed_services.size() > 0) text += "\"failed\":" + canonical_json(failed_services) + ',';
   text += begin.substr(1);
+  std::string tail(end);
+  if (unhealthy_services.size() > 0) tail.insert(1, ",\"unhealthy\":" + canonical_json(unhealthy_services));
   std::size_t services = 0, methods = 0;
   for (const CatalogueDocumentPtr& part : parts) {
     std::string_view written = *part->text;
@@ -347,21 +354,23 @@ std::string join_catalogues(const std::vector<CatalogueDocumentPtr>& parts, cons
     services += part->services.size();
     for (const OfferedService& service : part->services) methods += service.methods.size();
     if (services > max_services || methods > max_methods ||
-        text.size() + 1 + written.size() + end.size() > max_catalogue_size)
+        text.size() + 1 + written.size() + tail.size() > max_catalogue_size)
       break;
     if (text.back() != '[') text += ',';
     text += written;
   }
-  return text.append(end);
+  return text.append(tail);
 }
 
 std::string write_catalogue_index(const std::vector<CatalogueDocumentPtr>& parts,
-                                  const Value& failed_services, std::vector<std::string> starting_services) {
+                                  const Value& failed_services, std::vector<std::string> starting_services,
+                                  const Value& unhealthy_services) {
   Value documents = Value::object();
   for (const CatalogueDocumentPtr& part : parts)
     documents.make_object().emplace_back(part->services.at(0).name, part->hash);
   Value index{{"documents", std::move(documents)}, {"v", 2}};
   if (failed_services.size() > 0) index.set("failed", failed_services);
+  if (unhealthy_services.size() > 0) index.set("unhealthy", unhealthy_services);
   starting_services.resize(std::min(starting_services.size(), CatalogueIndex::max_services - parts.size()));
   if (!starting_services.empty()) index.set("starting", string_array(starting_services));
   return canonical_json(std::move(index));
@@ -390,6 +399,7 @@ Result<CatalogueIndex> read_catalogue_index(std::string_view text) {
   if (std::ranges::adjacent_find(index.documents, {}, name_of) != index.documents.end())
     return invalid_catalogue("a service is listed twice");
   index.failed_services = read_failed_services((*root)["failed"]);
+  index.unhealthy_services = read_failed_services((*root)["unhealthy"], max_services);
   index.starting_services = read_starting_services((*root)["starting"]);
   return index;
 }

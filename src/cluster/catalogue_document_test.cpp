@@ -272,5 +272,16 @@ TEST(CatalogueDocument, a_hash_is_sixteen_lower_case_hex_digits) {
     EXPECT_FALSE(is_catalogue_hash(word)) << word;
 }
 
+TEST(CatalogueDocument, names_unhealthy_services_in_the_index_and_in_the_joined_document) {
+  const std::vector parts{*read_catalogue(write_catalogue({{.name = "shop", .version = "1"}}))};
+  const Value unhealthy{{"shop", "no database"}};
+  const std::string index = write_catalogue_index(parts, {}, {}, unhealthy);
+  EXPECT_TRUE(is_catalogue_index(index));
+  EXPECT_EQ(read_catalogue_index(index)->unhealthy_services.at(0).second, "no database");
+  const CatalogueDocumentPtr joined = *read_catalogue(join_catalogues(parts, {}, unhealthy));
+  EXPECT_EQ(joined->unhealthy_services.at(0).first, "shop");
+  EXPECT_EQ(joined->services.size(), 1U);
+}
+
 }  // namespace
 }  // namespace p2p

@@ -106,6 +106,7 @@ Result<void> CatalogueStore::add(const std::string& hash, std::string_view text,
     auto made = std::make_shared<CatalogueDocument>();
     made->hash = hash;
     made->failed_services = std::move(index->failed_services);
+    made->unhealthy_services = std::move(index->unhealthy_services);
     made->starting_services = std::move(index->starting_services);
     made->is_complete = index->documents.empty();
     made->weight = sizeof *made + text.size() +

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <tuple>
+#include <utility>
 
 #include <p2p/detail/nearest.hpp>
 
@@ -17,6 +18,7 @@ namespace {
 constexpr std::size_t max_cached_targets =
     4096;                                   // callers can invent targets; above this the cache is cleared
 constexpr double latency_window_ns = 10e9;  // time constant of the mean durations
+constexpr std::size_t max_refused_callers = 64;  // of one breaker; further ones are let through
 
 bool is_dead_or_left(const ClusterMember& member) {
   return member.status == MemberStatus::dead || member.status == MemberStatus::left;
@@ -99,7 +101,7 @@ void LoadBalancer::refresh() {
       return entry.second.in_flight == 0 && (member == nullptr || is_dead_or_left(*member));
     });
   members_ = std::move(members);
-  catalogue_ = std::move(catalogue);
+  if (std::exchange(catalogue_, catalogue) != catalogue) forget_old_versions();
   candidates_.clear();
 }
 
@@ -131,7 +133,10 @@ LoadBalancer::CandidateNodes LoadBalancer::find_candidates(const Target& target,
   for (const ClusterMember& member : members_->members()) {
     if (member.is_self) continue;
     const std::string_view reason = exclusion_reason(member, target, path);
-    if (reason.empty()) route.healthy.push_back(&load(member.id));
+    if (reason.empty()) {
+      route.ready.push_back(&load(member.id));
+      route.has_failed_check |= catalogue_->unhealthy_reason(member.id, path) != nullptr;
+    }
     if (reason == "suspected") route.suspected.push_back(&load(member.id));
     // For a call to any node, dead nodes are no reason: what they offered is unknown.
     const bool is_redundant = reason == "dead" && target.kind == Target::Kind::any;
@@ -209,18 +214,67 @@ Result<std::string> LoadBalancer::choose_named(std::string_view node, const Meth
   return member->id;
 }
 
+LoadBalancer::NodeLoad* LoadBalancer::least_loaded(const Loads& candidates, std::string_view path,
+                                                   std::string_view tried) {
+  NodeLoad* const chosen = better_of_two(candidates, path, tried, false);
+  return chosen != nullptr ? chosen : better_of_two(candidates, path, tried, true);
+}
+
+/// A node whose breaker for this method was opened by the calls of other callers.
+LoadBalancer::NodeLoad* LoadBalancer::paused_for_others(const Loads& candidates, std::string_view path,
+                                                        const ChoiceLimits& limits) const {
+  const auto found = std::ranges::find_if(candidates, [&](const NodeLoad* each) {
+    const auto method = each->methods.find(path);
+    return each->node != limits.failed_node && !each->unreachable.is_open(clock_.coarse_now()) &&
+           method != each->methods.end() && !method->second.callers.contains(limits.caller);
+  });
+  return found == candidates.end() ? nullptr : *found;
+}
+
+/// If the caller may use no node at all, one of them gets the call, to refuse it and to record that.
+LoadBalancer::CandidateNodes LoadBalancer::within_limits(const CandidateNodes& all, const Target& target,
+                                                         std::string_view path, const ChoiceLimits& limits) {
+  CandidateNodes route = all;
+  if (limits.includes_self) route.ready.push_back(&load(sources_.self.node_id));
+  if (!limits.is_allowed) return route;
+  for (Loads* nodes : {&route.ready, &route.suspected})
+    std::erase_if(*nodes, [&](const NodeLoad* each) { return !limits.is_allowed(each->node); });
+  if (!route.ready.empty() || !route.suspected.empty()) return route;
+  for (const ClusterMember& member : members_->members()) {
+    const std::string_view reason = exclusion_reason(member, target, path);
+    if (reason.empty() || reason == "kind" || reason == "no_such_method" || !limits.is_allowed(member.id))
+      continue;
+    route.error_if_none = Error(Errc::unavailable,
+                                "no node on which you may call " + std::string(path) +
+                                    " can run it now: " + member.id + " is " + std::string(reason),
+                                Value{{"retry_after", 1}, {"sent", false}});
+    return route;
+  }
+  return all;
+}
+
 Result<std::string> LoadBalancer::choose(const Target& target, const MethodPath& path,
-                                         std::string_view tried) {
+                                         const ChoiceLimits& limits) {
   refresh();
   if (target.kind == Target::Kind::node) return choose_named(target.name, path);
   const CandidateNodes& route = candidates_for(target, path);
   const std::string_view text = std::string_view(key_).substr(key_.rfind('\n') + 1);
-  NodeLoad* chosen = better_of_two(route.healthy, text, tried, false);
-  if (chosen == nullptr) chosen = better_of_two(route.healthy, text, tried, true);
-  if (chosen == nullptr) chosen = better_of_two(route.suspected, text, tried, true);
+  if (!limits.includes_self && !limits.is_allowed) return choose_among(route, target, text, limits);
+  return choose_among(within_limits(route, target, text, limits), target, text, limits);
+}
+
+Result<std::string> LoadBalancer::choose_among(const CandidateNodes& route, const Target& target,
+                                               std::string_view path, const ChoiceLimits& limits) {
+  if (route.has_failed_check || limits.includes_self || rates_.contains(path)) {
+    if (const NodeLoad* working = choose_working(route.ready, path, limits)) return working->node;
+    if (limits.needs_working_copy) return fail(Errc::unavailable, "no other copy works");
+  }
+  const NodeLoad* chosen = least_loaded(route.ready, path, limits.failed_node);
+  if (chosen == nullptr) chosen = better_of_two(route.suspected, path, limits.failed_node, true);
+  if (chosen == nullptr) chosen = paused_for_others(route.ready, path, limits);
   if (chosen != nullptr) return chosen->node;
-  if (route.healthy.empty()) return fail(route.error_if_none);
-  return fail(all_paused_error(target, text, route.healthy));
+  if (route.ready.empty()) return fail(route.error_if_none);
+  return fail(all_paused_error(target, path, route.ready));
 }
 
 /// Each node that offers the method is left alone for a while. If one of them can be reached, it is not that.
@@ -247,23 +301,28 @@ Error LoadBalancer::all_paused_error(const Target& target, std::string_view path
 
 void LoadBalancer::call_started(std::string_view node) { ++load(node).in_flight; }
 
-void LoadBalancer::call_ended(std::string_view node, const MethodPath& path,
-                              std::chrono::nanoseconds duration, const Error* error) {
+void LoadBalancer::record_latency(NodeLoad& node, const CallOutcome& outcome, Instant now) {
+  const auto duration = static_cast<double>(outcome.duration.count());
+  const bool has_failed = outcome.error != nullptr || outcome.reported_failure;
+  // A call that fails fast must not make the node look fast.
+  if (has_failed && duration < (node.latency_ns > 0 ? node.latency_ns : average_latency_ns_)) return;
+  const auto passed = static_cast<double>(std::chrono::nanoseconds(now - node.last_call_ended).count());
+  const double weight = node.latency_ns == 0 ? 1 : std::max(0.05, 1 - std::exp(-passed / latency_window_ns));
+  node.latency_ns += weight * (duration - node.latency_ns);
+  node.last_call_ended = now;
+  average_latency_ns_ += 0.05 * (node.latency_ns - average_latency_ns_);
+}
+
+void LoadBalancer::call_ended(std::string_view node, const MethodPath& path, const CallOutcome& outcome) {
   NodeLoad& node_load = load(node);
   if (node_load.in_flight > 0) --node_load.in_flight;
-  if (duration.count() == 0) return;
-  // A call that fails fast must not make the node look fast.
-  if (error != nullptr)
-    duration = std::max(duration, std::chrono::nanoseconds(std::llround(node_load.latency_ns)));
   const Instant now = clock_.now();
-  const auto passed = static_cast<double>(std::chrono::nanoseconds(now - node_load.last_call_ended).count());
-  const double weight =
-      node_load.latency_ns == 0 ? 1 : std::max(0.05, 1 - std::exp(-passed / latency_window_ns));
-  node_load.latency_ns +=
-      weight * (std::max(1.0, static_cast<double>(duration.count())) - node_load.latency_ns);
-  node_load.last_call_ended = now;
-  average_latency_ns_ += 0.05 * (node_load.latency_ns - average_latency_ns_);
-  if (error == nullptr) {
+  const Error* const error = outcome.error;
+  if (error != nullptr || !rates_.empty()) record_rate(node_load, path, outcome, now);
+  if (outcome.duration.count() == 0) return;
+  record_latency(node_load, outcome, now);
+  if (error == nullptr || !outcome.is_node_failure) {
+    if (error != nullptr && error->code() == Errc::timeout) return;  // no proof that the node responds
     node_load.unreachable = {};
     if (!node_load.methods.empty()) node_load.methods.erase(path.text());
     if (!node_load.busy_until.empty()) node_load.busy_until.erase(path.text());
@@ -274,6 +333,7 @@ void LoadBalancer::call_ended(std::string_view node, const MethodPath& path,
   } else {
     CircuitBreaker& breaker = node_load.methods[path.text()];
     breaker.cause = error->code();
+    if (breaker.callers.size() < max_refused_callers) breaker.callers.emplace(outcome.caller);
     breaker.record_failure(now, method_failure_limit, max_method_open_time);
   }
 }
@@ -295,8 +355,10 @@ void LoadBalancer::add_candidate(Explanation& all, const ClusterMember& member) 
   all.candidates.push_back(std::move(candidate));
 }
 
-Explanation LoadBalancer::explain(const Target& target, const MethodPath& path, bool is_local) {
+Explanation LoadBalancer::explain(const Target& target, const MethodPath& path, OwnCopy own) {
   refresh();
+  const bool is_local = own != OwnCopy::none;
+  const std::vector<Explanation::Excluded> skipped = skipped_copies(target, path, own);
   Explanation all;
   const std::string text = path.text();
   std::vector<const ClusterMember*> suspected;
@@ -308,8 +370,11 @@ Explanation LoadBalancer::explain(const Target& target, const MethodPath& path, 
     if (reason.empty() && found != loads_.end() && is_breaker_open(found->second, text)) reason = "breaker";
     // A named node is excluded only if dead or draining.
     const bool is_node_target = target.kind == Target::Kind::node;
-    if (reason.empty() ||
-        (is_node_target && (reason == "degraded" || reason == "suspected" || reason == "breaker")))
+    if (const auto copy = std::ranges::find(skipped, member.id, &Explanation::Excluded::node);
+        copy != skipped.end())
+      all.excluded.push_back(*copy);
+    else if (reason.empty() ||
+             (is_node_target && (reason == "degraded" || reason == "suspected" || reason == "breaker")))
       add_candidate(all, member);
     else if (reason == "suspected")
       suspected.push_back(&member);

@@ -6,7 +6,11 @@
 // report their load, and an idle node is not flooded by all others at once.
 //
 // Circuit breakers exclude a node: for 1 s, doubling up to 15 s, when it cannot be reached; for one method, 1
-// s doubling up to 30 s, after five failures in a row that are not the method's own.
+// s doubling up to 30 s, after five failures in a row that are not the method's own. When no other node is left, a
+// method's breaker refuses only the callers whose calls have failed, since their input may be the cause.
+//
+// Copies that announce a failed health check, and then those with a low SuccessRate, are chosen only when there is no
+// other one (load_balancer_health.cpp).
 //
 // A node that has refused a call, since it is overloaded for example, is chosen for this method only if there is no
 // other one, for 1 s. It is the node that knows when it has room again, and a refusal costs little.
@@ -19,6 +23,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,6 +32,7 @@
 #include "bridge/catalogue_view.hpp"
 #include "bridge/placement.hpp"
 #include "cluster/cluster_view.hpp"
+#include "cluster/success_rate.hpp"
 #include "gossip/prng.hpp"
 
 namespace p2p {
@@ -46,11 +52,18 @@ class LoadBalancer final : public Placement {
       : sources_(std::move(sources)), clock_(clock), random_(seed) {}
 
   [[nodiscard]] Result<std::string> choose(const Target& target, const MethodPath& path,
-                                           std::string_view tried) override;
+                                           const ChoiceLimits& limits) override;
   void call_started(std::string_view node) override;
-  void call_ended(std::string_view node, const MethodPath& path, std::chrono::nanoseconds duration,
-                  const Error* error) override;
-  [[nodiscard]] Explanation explain(const Target& target, const MethodPath& path, bool is_local) override;
+  void call_ended(std::string_view node, const MethodPath& path, const CallOutcome& outcome) override;
+  [[nodiscard]] Explanation explain(const Target& target, const MethodPath& path, OwnCopy own) override;
+
+  /// That node has loaded the service again, so its failures no longer count.
+  void forget_failures(std::string_view node, std::string_view service);
+  struct FailingCopy {
+    std::string node, path;
+  };
+  /// The copies that are skipped for their success rate, and on which a call has failed recently.
+  [[nodiscard]] std::vector<FailingCopy> failing_copies();
 
  private:
   /// A circuit breaker: after enough failures in a row the node is not chosen until `open_until`.
@@ -58,7 +71,8 @@ class LoadBalancer final : public Placement {
     unsigned failures = 0;
     Instant open_until{};
     std::chrono::nanoseconds open_time{0};
-    Errc cause = Errc::node_unreachable;  // of the last failure
+    Errc cause = Errc::node_unreachable;           // of the last failure
+    std::set<std::string, std::less<>> callers{};  // whose calls have failed
     void record_failure(Instant now, unsigned failure_limit, std::chrono::nanoseconds max_open_time);
     [[nodiscard]] bool is_open(Instant now) const noexcept { return now < open_until; }
   };
@@ -72,9 +86,21 @@ class LoadBalancer final : public Placement {
         methods{};                                             // by path; only methods whose last call failed
     std::map<std::string, Instant, std::less<>> busy_until{};  // by path; methods whose last call was refused
   };
+  using Loads = std::vector<NodeLoad*>;
   struct CandidateNodes {
-    std::vector<NodeLoad*> healthy, suspected;  // `suspected` is used only when no other node is suitable
+    Loads ready, suspected;  // `suspected` is used only when no other node is suitable
     Error error_if_none{Errc::node_not_found, ""};
+    bool has_failed_check = false;  // one of `ready` is unhealthy
+  };
+  struct CopyRate {
+    SuccessRate rate{};
+    std::string version{};
+  };
+  using CopyRates = std::map<std::string, CopyRate, std::less<>>;  // by node
+  /// The copies that a call can reach, by their health.
+  struct Copies {
+    Loads working{}, failing{}, unhealthy{};
+    double best_rate = 0;
   };
 
   void refresh();
@@ -91,6 +117,26 @@ class LoadBalancer final : public Placement {
   [[nodiscard]] Error all_paused_error(const Target& target, std::string_view path,
                                        const std::vector<NodeLoad*>& candidates) const;
   [[nodiscard]] double cost(const NodeLoad& load) const;
+  [[nodiscard]] NodeLoad* least_loaded(const Loads& candidates, std::string_view path,
+                                       std::string_view tried);
+  [[nodiscard]] NodeLoad* paused_for_others(const Loads& candidates, std::string_view path,
+                                            const ChoiceLimits& limits) const;
+  [[nodiscard]] Result<std::string> choose_among(const CandidateNodes& route, const Target& target,
+                                                 std::string_view path, const ChoiceLimits& limits);
+  [[nodiscard]] CandidateNodes within_limits(const CandidateNodes& all, const Target& target,
+                                             std::string_view path, const ChoiceLimits& limits);
+  void record_latency(NodeLoad& node, const CallOutcome& outcome, Instant now);
+
+  // In load_balancer_health.cpp.
+  [[nodiscard]] Copies sort_by_health(const Loads& candidates, std::string_view path) const;
+  [[nodiscard]] NodeLoad* choose_working(const Loads& candidates, std::string_view path,
+                                         const ChoiceLimits& limits);
+  [[nodiscard]] double rate_of(const NodeLoad& node, std::string_view path) const;
+  [[nodiscard]] std::string version_of(std::string_view node, std::string_view path) const;
+  [[nodiscard]] std::vector<Explanation::Excluded> skipped_copies(const Target& target,
+                                                                  const MethodPath& path, OwnCopy own);
+  void record_rate(NodeLoad& node, const MethodPath& path, const CallOutcome& outcome, Instant now);
+  void forget_old_versions();
 
   Sources sources_;
   const Clock& clock_;
@@ -98,6 +144,7 @@ class LoadBalancer final : public Placement {
   ClusterViewPtr members_;
   CatalogueViewPtr catalogue_;
   std::map<std::string, NodeLoad, std::less<>> loads_;
+  std::map<std::string, CopyRates, std::less<>> rates_;  // by path; only of copies with recent failures
   std::map<std::string, CandidateNodes, std::less<>>
       candidates_;  // cached until one of the two views changes
   // Cache key of the current lookup; a member to reuse its memory.

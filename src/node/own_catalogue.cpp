@@ -76,14 +76,16 @@ void OwnCatalogue::update() {
   // That a service begins to start is not worth an announcement: it would delay the one that says that it runs.
   std::vector<std::string> starting = starting_services(), still_starting;
   std::ranges::set_intersection(starting_, starting, std::back_inserter(still_starting));
-  if (catalogue_hash(write_catalogue_index(parts, failed(), std::move(still_starting))) == index_hash_)
+  if (catalogue_hash(write_catalogue_index(parts, failed(), std::move(still_starting), unhealthy())) ==
+      index_hash_)
     return;
   starting_ = std::move(starting);
-  const std::string text = write_catalogue_index(parts, failed_, starting_);
+  const std::string text = write_catalogue_index(parts, failed_, starting_, unhealthy());
   auto index = std::make_shared<CatalogueDocument>();
   index->hash = catalogue_hash(text);
   if (Result<CatalogueIndex> read = read_catalogue_index(text); read) {  // as other nodes see it
     index->failed_services = std::move(read->failed_services);
+    index->unhealthy_services = std::move(read->unhealthy_services);
     index->starting_services = std::move(read->starting_services);
   } else {
     log_.error("Cluster",
@@ -111,7 +113,7 @@ void OwnCatalogue::report_problems(std::map<std::string, std::string> problems) 
 }
 
 void OwnCatalogue::keep_whole(const std::vector<CatalogueDocumentPtr>& parts, Instant now) {
-  auto text = std::make_shared<const std::string>(join_catalogues(parts, failed_));
+  auto text = std::make_shared<const std::string>(join_catalogues(parts, failed_, unhealthy()));
   std::string hash = catalogue_hash(*text);
   if (hash == hash_) return;
   if (const auto before = kept_.find(hash_); before != kept_.end()) before->second.until = now + keep_old_for;
@@ -150,6 +152,18 @@ const Value& OwnCatalogue::failed() {
   return failed_ = std::move(failed);
 }
 
+/// {service: reason}, under each name by which it is called. Beyond the limit, callers rely on success rates.
+Value OwnCatalogue::unhealthy() const {
+  constexpr std::size_t most = 500;  // with their reasons, they must fit into the index
+  Value services = Value::object();
+  if (!details_.unhealthy_reason) return services;
+  for (const auto& [called, service] : written_)
+    if (const GenerationPtr generation = service.generation.lock(); generation && services.size() < most)
+      if (std::string reason = details_.unhealthy_reason(generation->service()); !reason.empty())
+        services.set(called, std::move(reason));
+  return services;
+}
+
 /// Sorted. Without those that have a document.
 std::vector<std::string> OwnCatalogue::starting_services() const {
   std::vector<std::string> names;
@@ -183,6 +197,7 @@ OwnCatalogue::Written OwnCatalogue::write(const std::string& called, const std::
   OfferedService offer{.name = called, .version = service.settings};
   offer.has_page = details_.has_page && details_.has_page(name);
   service.settings += offer.has_page ? "\npage" : "\n";
+  if (generation->is_interchangeable()) service.settings += " interchangeable";
   for (const MethodEntry* method : generation->methods())
     if (method->is_public) service.settings += ' ' + std::to_string(details_.timeout_ms(*method));
   if (const auto before = written_.find(called); before != written_.end() &&
@@ -222,7 +237,8 @@ OfferedMethod OwnCatalogue::offered(const MethodEntry& method, const std::string
                      .cache_scope =
                          method.cache_ttl_ns > 0 && method.cache_scope != "node" ? method.cache_scope : "",
                      .cache_tags = method.cache_ttl_ns > 0 ? method.cache_tags : "",
-                     .failed_if = method.failed_if}};
+                     .failed_if = method.failed_if},
+          .is_interchangeable = method.is_interchangeable()};
 }
 
 }  // namespace p2p

@@ -1,5 +1,5 @@
 // OwnCatalogue: the catalogue that this node offers to others: a document for each service with its public methods, and
-// an index of them that also says which services do not run (cluster/catalogue_document.hpp). It is updated when
+// an index of them that also says which services do not run or are unhealthy (cluster/catalogue_document.hpp). It is updated when
 // services change; only the documents of changed services are written again. While many services start, one after the
 // other, the index is announced less and less often, since each time all nodes fetch it.
 //
@@ -49,6 +49,8 @@ class OwnCatalogue {
     std::function<std::string(std::string_view service)> version;
     std::function<std::int64_t(const MethodEntry&)> timeout_ms;
     std::function<bool(std::string_view service)> has_page = {};
+    /// Why its health check fails; empty: it does not. The text must not change while that lasts.
+    std::function<std::string(std::string_view service)> unhealthy_reason = {};
   };
   using CountNodes = std::function<std::size_t()>;
   using Text = std::shared_ptr<const std::string>;
@@ -91,6 +93,7 @@ class OwnCatalogue {
   void report_problems(std::map<std::string, std::string> problems);
   [[nodiscard]] bool is_starting() const;
   [[nodiscard]] const Value& failed();
+  [[nodiscard]] Value unhealthy() const;
   [[nodiscard]] std::vector<std::string> starting_services() const;
   [[nodiscard]] std::map<std::string, Written, std::less<>> written();
   [[nodiscard]] Written write(const std::string& called, const std::string& name,

@@ -36,6 +36,8 @@ class CallReceiver {
   /// Items of a stream, or its end, can be read with CallRunner::take_item. Called only when `wants_items` is
   /// set.
   virtual void items_ready() {}
+  /// Where the request came from, for the audit log.
+  [[nodiscard]] virtual std::string peer() const { return {}; }
 
   /// Set before the start. Without it, a stream is delivered as one array.
   bool wants_items = false;
@@ -70,6 +72,7 @@ struct CallRecord final : detail::CallTrace, DeadlineWheel::Entry, detail::Compl
   bool in_limiter = false;                       ///< known to the method's ConcurrencyLimiter
   bool is_queued = false;                        ///< waits in that queue, or for its audit record
   bool is_retry = false;                         ///< from CallRequest
+  bool is_check = false;                         ///< a health check, which is not counted
   bool is_node_error = false;  ///< the method's error is the node's: its process has refused or lost the call
   std::int64_t result_age_ns = -1;  ///< as CallReceiver::age_ns, of the latest call this one made
   Value audited_params;             ///< the parameters, when a service calls an audited method

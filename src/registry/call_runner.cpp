@@ -25,6 +25,7 @@
 #include "base/json.hpp"
 #include "base/memory_budget.hpp"
 #include "model/may_have_run.hpp"
+#include "model/service_health.hpp"
 
 namespace p2p {
 namespace {
@@ -226,6 +227,27 @@ CallRecord* CallRunner::start_uncached(const MethodEntry& method, CallRequest re
                                  : nullptr;  // else it has ended inside, and may serve another call already
 }
 
+CallRecord* CallRunner::start_check(const MethodEntry& method, CallRequest request, CallReceiver& receiver) {
+  CallRecord& record = record_for(request, receiver);
+  record.method = &method;
+  method.generation->pins().add(slot_);
+  record.context.deadline_ns = ns_of(executor_.clock().coarse_now()) + request.options.timeout_ns;
+  try {
+    watch_deadline(record, record.context.deadline_ns);
+    set_frame(record, method.code.start(method.generation->object(), *method.info, request.params), false);
+  } catch (...) {
+    Error error = beginning_error();
+    release_record(record);
+    receiver.call_ended(fail(std::move(error)));
+    return nullptr;
+  }
+  record.is_check = true;
+  record.frame.promise->completion = &record;
+  const std::uint64_t serial = record.serial;
+  run_step(&record.context, record.frame.handle);
+  return record.serial == serial ? &record : nullptr;
+}
+
 CallRecord* CallRunner::start_remote(CallRequest request, CallReceiver& receiver) {
   if (auto room = outstanding_.check_limit(); !room) {
     receiver.call_ended(fail(std::move(room.error())));
@@ -305,6 +327,9 @@ Result<Value> CallRunner::take_result(CallRecord& record) {
 }
 
 void CallRunner::count(CallRecord& record, const std::optional<Error>& failure, bool reported_failure) {
+  if (std::exchange(record.is_check, false)) return;
+  if (failure && counts_against_copy(failure->code()))
+    record.method->generation->note_failure(executor_.clock().coarse_now());
   const CallStats::MethodId id = record.method->stats;
   if (record.started_ns != 0) stats_.add_duration(id, ns_of(executor_.clock().now()) - record.started_ns);
   if (failure)
@@ -453,6 +478,8 @@ std::coroutine_handle<> CallRunner::look_up(CallRecord& record, Instant wait_unt
 
 P2P_HOT std::coroutine_handle<> CallRunner::invoke(CallRecord& record, const MethodEntry& method) {
   detail::PendingCall& call = *record.pending;
+  if (method.generation->has_ever_failed() && is_balanced(record, method)) [[unlikely]]
+    return send_to_node(record);
   if (home_ != nullptr && !may_run(method)) [[unlikely]]
     return send_to_home_loop(record, method);
   if (!covers(record.context.caller.role, method.role)) [[unlikely]]

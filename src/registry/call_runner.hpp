@@ -84,6 +84,8 @@ class CallRunner {
   CallRecord* start(const MethodEntry& method, CallRequest request, CallReceiver& receiver);
   /// The same, but ignores cached results.
   CallRecord* start_uncached(const MethodEntry& method, CallRequest request, CallReceiver& receiver);
+  /// The same for a health check: it is not counted, audited or queued, and only the request's timeout applies.
+  CallRecord* start_check(const MethodEntry& method, CallRequest request, CallReceiver& receiver);
   /// The same for a method on another node: the one that `request.target` names, or any that offers it.
   CallRecord* start_remote(CallRequest request, CallReceiver& receiver);
   /// The receiver gets the error `why` now; the method is asked to stop.
@@ -109,6 +111,9 @@ class CallRunner {
 
   /// Whether a service on this node can call `path` here, now or once the service has started.
   [[nodiscard]] bool has_method(const MethodPath& path);
+  /// Whether a call of this local method goes through the balancer (Generation::note_failure).
+  [[nodiscard]] bool is_balanced(const MethodEntry& method, std::string_view target,
+                                 const Caller& caller) const;
   /// Whether `known` is still valid, so that a call through it needs no lookup.
   [[nodiscard]] bool is_resolved(const detail::Resolved* known);
 
@@ -200,6 +205,8 @@ class CallRunner {
   void refuse_queued(CallRecord& record, Error error);
   void audit_service_call(CallRecord& record, std::string_view outcome);
   [[nodiscard]] static const MethodEntry* held_method(const CallRecord& record, const ServiceEntry& entry);
+  [[nodiscard]] static bool is_own_call(const CallRecord& record, const Generation& generation);
+  [[nodiscard]] bool is_balanced(const CallRecord& record, const MethodEntry& method) const;
   void release_limiter(CallRecord& record);
   void end_queued(CallRecord& record, Errc code);
   void arm_timer();

@@ -47,7 +47,7 @@ void CallRunner::abandon(CallRecord& record, Stop why) {
   detail::PromiseBase& promise = *record.frame.promise;
   promise.continuation = nullptr;
   promise.completion = &record;
-  stats_.count_abandoned(why == Stop::timeout ? Errc::timeout : Errc::cancelled);
+  if (!record.is_check) stats_.count_abandoned(why == Stop::timeout ? Errc::timeout : Errc::cancelled);
   stop(record.context, why);
 }
 

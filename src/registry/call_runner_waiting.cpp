@@ -1,4 +1,4 @@
-// Calls of services that cannot go on at once: the service that they call is starting, or they were stopped.
+// Calls of services that cannot go on at once: the service that they call is starting or has failed, or they were stopped.
 #include <algorithm>
 
 #include "registry/call_runner.hpp"
@@ -26,6 +26,25 @@ const MethodEntry* CallRunner::held_method(const CallRecord& record, const Servi
     if (at->method != nullptr && &at->method->generation->object() == &entry.held_generation->object())
       return entry.held_generation->find(record.pending->method);
   return nullptr;
+}
+
+bool CallRunner::is_balanced(const MethodEntry& method, std::string_view target, const Caller& caller) const {
+  return method.generation->has_failed_recently(executor_.clock().coarse_now()) &&
+         method.is_interchangeable() && remote_router() != nullptr && outstanding_.check_limit() &&
+         remote_router()->can_balance(target, method, caller);
+}
+
+bool CallRunner::is_own_call(const CallRecord& record, const Generation& generation) {
+  for (const CallRecord* at = record.parent; at != nullptr; at = at->parent)
+    if (at->method != nullptr && at->method->generation->service() == generation.service()) return true;
+  return is_of_service(record.context, generation.service());
+}
+
+/// The calls that a service makes to itself stay in its copy: its health check and its reload depend on that.
+bool CallRunner::is_balanced(const CallRecord& record, const MethodEntry& method) const {
+  if (!method.generation->has_failed_recently(executor_.clock().coarse_now())) return false;
+  return covers(record.context.caller.role, method.role) && !is_own_call(record, *method.generation) &&
+         is_balanced(method, record.pending->target, *record.identity());
 }
 
 std::chrono::nanoseconds CallRunner::startup_wait_for(const ServiceEntry& entry,

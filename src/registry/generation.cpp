@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "model/method_path.hpp"
+#include "model/service_health.hpp"
 
 namespace p2p {
 namespace {
@@ -71,6 +72,12 @@ Value MethodEntry::params_by_name(Value params) const {
   return object;
 }
 
+/// The two methods that every service has describe the copy that runs them.
+bool MethodEntry::is_interchangeable() const noexcept {
+  return generation->is_interchangeable() && is_public && name != health_check_method &&
+         name != "get_service_info";
+}
+
 std::int64_t Pins::sum_from(std::size_t first) const noexcept {
   std::int64_t total = 0;
   for (std::size_t i = first; i < counts_.size(); ++i) total += counts_[i].n.load(std::memory_order_acquire);
@@ -110,6 +117,10 @@ Generation::Generation(std::string service, std::uint64_t number, BaseService* o
     ordered_.push_back(entry.get());
     slot = std::move(entry);
   }
+}
+
+void Generation::note_failure(Instant now) noexcept {
+  if (is_interchangeable()) balanced_until_.store(now + std::chrono::minutes(1), std::memory_order_relaxed);
 }
 
 void Generation::use_result_cache(ResultCache& results, std::string_view content) {

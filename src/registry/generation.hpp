@@ -4,7 +4,7 @@
 //
 // Lifetime: the memory here is shared by registry snapshots. The object and the MethodInfo belong to the
 //           service's library and may only be accessed while a call pins the generation.
-// Threads:  immutable except for the pins, of which each loop has its own.
+// Threads:  immutable except for the pins, of which each loop has its own, and atomic flags.
 #pragma once
 
 #include <array>
@@ -19,6 +19,7 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
+#include "base/clock.hpp"
 #include "model/failure_rule.hpp"
 #include "registry/concurrency_limiter.hpp"
 #include "registry/method_override.hpp"
@@ -59,6 +60,8 @@ struct MethodEntry {
   [[nodiscard]] bool reports_failure(const Value& result) const noexcept {
     return can_report_failure && means_failure(failed_if, result);
   }
+  /// Whether another copy of the service may answer in place of this one.
+  [[nodiscard]] bool is_interchangeable() const noexcept;
   /// Whether results are cached for each user separately.
   [[nodiscard]] bool is_cached_per_caller() const noexcept { return cache_scope == "caller"; }
   /// Converts an array of parameters in declared order to an object by name; returns objects and null
@@ -122,15 +125,32 @@ class Generation {
   void set_home_only(bool home_only) noexcept { home_only_.store(home_only, std::memory_order_relaxed); }
   [[nodiscard]] bool is_home_only() const noexcept { return home_only_.load(std::memory_order_relaxed); }
 
+  /// `interchangeable` of service.toml.
+  void set_interchangeable(bool is_so) noexcept { interchangeable_.store(is_so, std::memory_order_relaxed); }
+  [[nodiscard]] bool is_interchangeable() const noexcept {
+    return interchangeable_.load(std::memory_order_relaxed);
+  }
+  /// A call or a health check has failed. For the next minute, local calls of an interchangeable service go through
+  /// the balancer, which may prefer another copy.
+  void note_failure(Instant now) noexcept;
+  [[nodiscard]] bool has_failed_recently(Instant now) const noexcept {
+    return now < balanced_until_.load(std::memory_order_relaxed);
+  }
+  /// False for almost all services, and needs no clock.
+  [[nodiscard]] bool has_ever_failed() const noexcept {
+    return balanced_until_.load(std::memory_order_relaxed) != Instant{};
+  }
+
  private:
   std::string service_;
   std::uint64_t number_;
   BaseService* object_;
+  std::atomic<Instant> balanced_until_{};
   boost::unordered_flat_map<std::string, std::unique_ptr<MethodEntry>, NameHash, NameEqual> methods_;
   std::vector<const MethodEntry*> ordered_;
   std::vector<std::string> loosened_;
   Pins pins_;
-  std::atomic<bool> home_only_{false};
+  std::atomic<bool> home_only_{false}, interchangeable_{false};
 };
 
 using GenerationPtr = std::shared_ptr<Generation>;

@@ -57,7 +57,7 @@ HomeLoopCall::HomeLoopCall(CallRunner& caller, CallRunner& home, CallRecord& rec
       method_stats_(method_stats),
       deadline_ns_(deadline_ns),
       record_(&record),
-      pending_(service_, method_, {}, std::move(request.arguments), request.options) {
+      pending_(service_, method_, "local", std::move(request.arguments), request.options) {
   done = &HomeLoopCall::on_task_ended;
   pending_.wants_items = request.wants_items;
   pending_.options.as_service = false;  // the caller's record has settled that already

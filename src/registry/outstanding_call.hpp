@@ -23,6 +23,7 @@
 namespace p2p {
 
 class CallRunner;
+class Rights;
 struct CallRecord;
 struct MethodEntry;
 
@@ -66,6 +67,17 @@ class RemoteRouter {
   /// when `target` cannot be reached from here. Any thread.
   [[nodiscard]] virtual Result<bool> is_remote(std::string_view target, const MethodPath& path,
                                                bool is_local) const = 0;
+  /// Whether the balancer may take this call from the local copy, which has failed recently. Any thread.
+  [[nodiscard]] virtual bool can_balance(std::string_view /*target*/, const MethodEntry& /*method*/,
+                                         const Caller& /*caller*/) const {
+    return false;
+  }
+  /// Whether the rules of the caller, whose role is too low, allow the call only on other nodes. Any thread.
+  [[nodiscard]] virtual bool is_allowed_only_elsewhere(const CallRequest& /*request*/,
+                                                       const MethodEntry& /*method*/,
+                                                       const Rights& /*rights*/) const {
+    return false;
+  }
   /// The id of the one node that `target` names; empty when it may run on several. Any thread.
   [[nodiscard]] virtual std::string_view target_node_id(std::string_view target) const = 0;
   /// How long the method may take on the node that runs it; 0: unknown. Any thread.

@@ -98,7 +98,7 @@ void RPCMethods::call(CallRequest request, RpcCall& call) {
   call.rpc_ = this;
   call.reported_failure = false;
   call.deferred_.reset();
-  if (traces_ != nullptr) begin_trace(request, call);
+  if (traces_ != nullptr && call.origin == RpcCall::Origin::outside) begin_trace(request, call);
   if (!request.target.empty() && request.target != "local") {
     const Result<bool> is_remote = is_remote_call(request, runs_here(request.path));
     if (!is_remote) return refuse(call, runner_.stats().unknown(), is_remote.error());
@@ -168,6 +168,13 @@ Result<bool> RPCMethods::is_remote_call(const CallRequest& request, bool is_loca
   return elsewhere->is_remote(request.target, request.path, is_local);
 }
 
+bool RPCMethods::may_run_elsewhere(const CallRequest& request, const MethodEntry& method) const {
+  if (method.generation->has_ever_failed() && runner_.is_balanced(method, request.target, *request.caller))
+    return true;
+  return !covers(request.caller->role, method.role) && runner_.remote_router() != nullptr &&
+         runner_.remote_router()->is_allowed_only_elsewhere(request, method, runner_.rights());
+}
+
 /// A caller whose role and rules are not enough is refused here already. The other node checks again.
 void RPCMethods::send_remote(CallRequest request, RpcCall& call) {
   if (refuses(request.path)) return refuse(call, runner_.stats().unknown(), draining_error());
@@ -207,6 +214,7 @@ void RPCMethods::dispatch(CallRequest request, RpcCall& call) {
       return send_remote(std::move(request), call);
     return refuse_unknown(request, call, not_found_error(snapshot, entry, request.path));
   }
+  if (may_run_elsewhere(request, *method)) return send_remote(std::move(request), call);
   if (auto allowed = check_permission(request, *method, call); !allowed)
     return refuse(call, method->stats, std::move(allowed.error()));
   // SideLoopHandler has checked this; an error is safer than running the method here.
@@ -252,6 +260,7 @@ Result<void> RPCMethods::check_permission(CallRequest& request, const MethodEntr
   if (!covers(request.caller->role, method.role)) [[unlikely]] {
     if (auto admitted = check_rules(request, method, call, runner_.node_id()); !admitted) return admitted;
   }
+  if (call.origin == RpcCall::Origin::balanced_service_call) return {};
   if (!request.caller->may_call(request.path, runner_.node_id())) {
     record_denial(request, method, call, "scope");
     return fail(Errc::forbidden, "the token lacks the scope rpc:" + method.path);

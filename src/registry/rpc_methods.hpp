@@ -34,12 +34,16 @@ class RpcCall : private CallReceiver {
   /// Exactly once, perhaps inside RPCMethods::call. If it throws std::bad_alloc, it is called again with an error: until
   /// the result is written it must change nothing that this would disturb, and not destroy the call.
   virtual void on_result(Result<Value> result) = 0;
-  /// Where the request came from, for the audit log.
-  [[nodiscard]] virtual std::string peer() const = 0;
+  [[nodiscard]] std::string peer() const override = 0;
   /// The node that forwarded the request; empty: it came from a client.
   [[nodiscard]] virtual std::string_view from_node() const noexcept { return {}; }
   /// The pattern of the route of the HTTP API on which it arrived, a constant; empty: none.
   [[nodiscard]] virtual std::string_view http_route() const noexcept { return {}; }
+
+  /// The balancer may hand a call back to this node. Such a call has been traced already, and if a service has made
+  /// it, the limits on requests from outside do not apply.
+  enum class Origin : std::uint8_t { outside, balanced_request, balanced_service_call };
+  Origin origin = Origin::outside;
 
   using CallReceiver::age_ns;
   using CallReceiver::items_ready;
@@ -147,6 +151,7 @@ class RPCMethods {
 
   [[nodiscard]] bool runs_here(const MethodPath& path);
   [[nodiscard]] Result<bool> is_remote_call(const CallRequest& request, bool is_local) const;
+  [[nodiscard]] bool may_run_elsewhere(const CallRequest& request, const MethodEntry& method) const;
   void send_remote(CallRequest request, RpcCall& call);
   [[nodiscard]] bool refuses(const MethodPath& path) const;
   [[nodiscard]] Error draining_error() const;

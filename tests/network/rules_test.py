@@ -223,6 +223,13 @@ class Rules(NetworkCase):
         self.assertIn("# one", (self.web.home / "services/clock/main.py").read_text())
         self.assertEqual(json.loads(self.curl(self.token("ria"), "/deployments/clock"))["select"], {"nodes": ["web1"]})
 
+    def test_a_call_without_a_target_goes_to_a_machine_that_her_rule_allows(self):
+        self.add_user("uma")
+        self.allow("uma", "call:shop/flush", "--node", "db1")
+        token = self.token("uma")
+        self.assertEqual({self.flush(token, target) for target in ("auto", "worker") * 10}, {"flushed"})
+        self.assertIn("no rule allows", self.flush(token, "local"))
+
     def test_an_assistant_lists_and_uses_the_tools_of_her_rules(self):
         self.add_user("ada")
         self.allow("ada", "call:shop/flush", "--node", "web1")

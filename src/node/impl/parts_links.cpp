@@ -150,7 +150,8 @@ void P2PAdminSystem::Parts::make_links() {
                                    *rpc,
                                    remote_calls.loop(0),
                                    traces.front(),
-                                   {self, facts.role, &tags}},
+                                   {self, facts.role, &tags},
+                                   !is_networked || facts.role == "coordinator"},
                  std::array{random.next(), random.next()});
   runner->set_remote_router(&*router);
   peer_usage.emplace(clock, [this](const std::string& of, std::function<void(const Result<Value>&)> done) {

@@ -42,7 +42,8 @@ Value method_rows(Value document) {
     rows.push_back(std::move(row));
   }
   for (Value row : document["excluded"].as_array()) {
-    row.set("call", reason_text(row["reason"]));
+    row.set("call",
+            reason_text(row["reason"]) + (row["detail"].is_null() ? "" : ": " + cell_text(row["detail"])));
     rows.push_back(std::move(row));
   }
   document.set("nodes", std::move(rows));
