@@ -76,7 +76,8 @@ struct Config {
 
   std::string services_dir = "./services";
   std::string compiler = "clang++-19";
-  std::chrono::milliseconds scan_interval{60'000};  ///< finds changes that inotify has missed
+  std::chrono::milliseconds scan_interval{60'000};    ///< finds changes that inotify has missed
+  std::chrono::milliseconds health_interval{10'000};  ///< 0: services are checked only during rollouts
   bool watch = true;
   std::chrono::milliseconds compile_timeout{120'000};
   int compile_jobs = 0;                    ///< 0: as many as there are idle cores

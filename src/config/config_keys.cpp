@@ -214,6 +214,10 @@ constexpr std::array keys = std::to_array<ConfigKey>({
     with_effect(duration<AT(scan_interval)>("services.scan_interval", 1s, 1h),
                 "time between scans of the services folder, which detect changes that services.watch missed; "
                 "a shorter interval reads the folder more often"),
+    reloadable(with_effect(
+        duration<AT(health_interval)>("services.health_interval", 0s, 24h),
+        "time between health checks of a service whose service.toml sets no health.interval; with 0s, "
+        "such services are checked only during rollouts")),
     with_effect(text<AT(compiler)>("services.compiler", &is_named_path, "a program"),
                 "the compiler for C++ services; must be compatible with the compiler that built p2p_admin, "
                 "or services fail to load"),

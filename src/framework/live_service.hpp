@@ -55,6 +55,7 @@ class LiveService {
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] ServiceInstance& instance() { return *instance_; }
   [[nodiscard]] const GenerationPtr& generation() const { return generation_; }
+  [[nodiscard]] const ServiceRuntime& runtime() const { return runtime_; }
   [[nodiscard]] std::uint64_t number() const { return number_; }
   [[nodiscard]] const ServiceInfo& info() const { return info_; }
   [[nodiscard]] const ServiceSettings& settings() const { return settings_; }

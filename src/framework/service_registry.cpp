@@ -73,6 +73,8 @@ void ServiceRegistry::publish(Slot& at, ServiceStatus status) {
   entry.name = at.service;
   if (at.folder != at.service && at.is_called_by_folder()) entry.folder_name = at.folder;
   entry.status = status;
+  if (at.running != nullptr)
+    at.running->generation()->set_interchangeable(at.running->settings().interchangeable);
   if (status == ServiceStatus::running && !at.is_paused) entry.generation = at.running->generation();
   if (status == ServiceStatus::running && at.is_paused) {
     entry.reason = "is being reloaded, and its new version is not ready yet";
@@ -345,6 +347,13 @@ std::vector<std::string> ServiceRegistry::names() const {
   std::vector<std::string> names;
   for (const auto& [folder, slot] : slots_) names.push_back(slot->service);
   return names;
+}
+
+std::vector<const ServiceSlot*> ServiceRegistry::running() const {
+  std::vector<const ServiceSlot*> all;
+  for (const auto& [folder, slot] : slots_)
+    if (slot->status == ServiceStatus::running && slot->running != nullptr) all.push_back(slot.get());
+  return all;
 }
 
 Value ServiceRegistry::describe() const {

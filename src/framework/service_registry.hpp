@@ -110,6 +110,8 @@ class ServiceRegistry {
   [[nodiscard]] const ServiceSlot* find(std::string_view service) const { return slot_of(service); }
   [[nodiscard]] const ServiceSlot* find_folder(std::string_view folder) const;
   [[nodiscard]] std::vector<std::string> names() const;
+  /// The folders whose service is running.
+  [[nodiscard]] std::vector<const ServiceSlot*> running() const;
   /// Whether a loaded service waits for the one with this name.
   [[nodiscard]] bool is_awaited(std::string_view service) const;
   /// Tells services that wait for a dependency when only other nodes have it. Call it regularly.

@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -58,14 +59,21 @@ struct ServiceSettings {
     std::chrono::milliseconds window{60'000};  ///< plus the time that the starts themselves may take
     [[nodiscard]] bool operator==(const Restart&) const = default;
   };
+  struct Health {
+    std::optional<std::chrono::milliseconds> interval;  ///< none: the node's setting; 0: only during rollouts
+    std::chrono::milliseconds timeout{5'000};
+    [[nodiscard]] bool operator==(const Health&) const = default;
+  };
 
   bool enabled = true;
-  std::string entry;  ///< the file to run; empty: there is only one candidate
+  bool interchangeable = false;  ///< any copy can answer any call
+  std::string entry;             ///< the file to run; empty: there is only one candidate
   ReloadMode reload = ReloadMode::pause;
   Role role = Role::operator_;  ///< of the service's own identity
   std::string domain;           ///< empty: as declared by the service
   std::chrono::milliseconds start{30'000}, stop{10'000};
   Restart restart;
+  Health health;
   Build build;
   ProcessSettings process;
   MethodOverrides methods;

@@ -185,7 +185,13 @@ Result<std::int64_t> ServiceHost::send_request(HostCall& call, std::string_view 
              : service_ +
                    " does not read its requests fast enough, so the call was refused; try again in a second",
         Value{{"retry_after", 1}, {"sent", false}});
+  // A check that hangs in a thread cannot be cancelled, and with `max_stuck_calls` of them the process would be ended.
+  const auto* const record = static_cast<const CallRecord*>(call.context().owner);
+  const bool is_check = record != nullptr && record->is_check;
+  if (is_check && check_id_ && abandoned_calls_.contains(*check_id_))
+    return fail(Errc::timeout, "the previous health check is still running", Value{{"sent", false}});
   Result<std::int64_t> id = channel_->send_request(method, params);
+  if (id && is_check) check_id_ = *id;
   if (id) calls_.emplace(*id, &call);
   return id;
 }
@@ -225,7 +231,7 @@ void ServiceHost::on_response(std::int64_t id, Result<Value> result) {
   if (!result)
     if (result.error().detail().find("traceback") != nullptr) {
       const LogScope scope(trace_of(call->context()));
-      log_traceback(result.error().detail());
+      if (id != check_id_) log_traceback(result.error().detail());  // checks would fill the log
       Value detail = result.error().detail();
       std::erase_if(detail.make_object(), [](const Member& member) { return member.first == "traceback"; });
       result = fail(result.error().code(), result.error().message(), detail.size() > 0 ? detail : Value());

@@ -136,7 +136,8 @@ class ServiceHost final : private HostListener {
   std::unordered_map<std::int64_t, std::unique_ptr<NestedCall>> nested_;
   Instant pinged_at_{};
   std::int64_t ping_id_ = 0;
-  std::int64_t hold_id_ = 0;  // of the request `hold_timers`, until its response
+  std::optional<std::int64_t> check_id_;  // of the last health check
+  std::int64_t hold_id_ = 0;              // of the request `hold_timers`, until its response
   bool has_timers_ = false;
   Executor::TimerId timer_ = 0;
   bool stopping_ = false;

@@ -170,6 +170,12 @@ constexpr Key<ServiceSettings::Restart> restart_keys[] = {
     {"window", [](auto& r, auto& n, auto& p,
                   auto& t) { t.window = duration_cast<milliseconds>(r.time(n, p, 1s, 24h)); }},
 };
+constexpr Key<ServiceSettings::Health> health_keys[] = {
+    {"interval", [](auto& r, auto& n, auto& p,
+                    auto& h) { h.interval = std::chrono::ceil<milliseconds>(r.time(n, p, 0s, 24h)); }},
+    {"timeout", [](auto& r, auto& n, auto& p,
+                   auto& h) { h.timeout = duration_cast<milliseconds>(r.time(n, p, 1ms, 600s)); }},
+};
 
 // ---------------------------------------------------------------- services in separate processes
 
@@ -225,6 +231,8 @@ constexpr Key<ServiceSettings> keys[] = {
      }},
     {"build", [](auto& r, auto& n, auto& p, auto& s) { r.table(n, p, build_keys, s.build); }},
     {"restart", [](auto& r, auto& n, auto& p, auto& s) { r.table(n, p, restart_keys, s.restart); }},
+    {"interchangeable", [](auto& r, auto& n, auto& p, auto& s) { s.interchangeable = r.flag(n, p); }},
+    {"health", [](auto& r, auto& n, auto& p, auto& s) { r.table(n, p, health_keys, s.health); }},
     {"limits", [](auto& r, auto& n, auto& p, auto& s) { r.table(n, p, limit_keys, s.process.limits); }},
     {"env", [](auto& r, auto& n, auto& p, auto& s) { s.process.env = variables(r, n, p); }},
     {"methods", &methods},

@@ -1,0 +1,235 @@
+#include "framework/health_checker.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/units.hpp"
+#include "model/service_health.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::milliseconds first_check_delay{1000};
+
+/// Null also when the service uses the name for a method that needs arguments or returns a stream.
+const MethodEntry* check_method_of(const Generation& generation) {
+  const MethodEntry* const method = generation.find(health_check_method);
+  const bool is_check =
+      method != nullptr && !method->stream && CallRunner::check_params(*method, Value::object());
+  return is_check ? method : nullptr;
+}
+
+CheckResult check_timed_out(std::chrono::milliseconds timeout) {
+  return {Health::unhealthy, "its health check did not return within " + duration_text(timeout)};
+}
+
+Result<void> verdict_for_rollout(const CheckResult& result) {
+  if (result.reason.empty()) return {};
+  return fail(Errc::unavailable, (result.status.empty() ? "" : result.status + ": ") + result.reason);
+}
+
+}  // namespace
+
+struct HealthChecker::Copy final : CallReceiver {
+  Copy(HealthChecker& checker, const ServiceSlot& slot)
+      : owner(checker), service(slot.service), folder(slot.folder), generation(slot.running->number()) {}
+
+  void call_ended(Result<Value> result) override {
+    if (!std::exchange(is_checking, false)) return;  // cancelled
+    has_timed_out = !result && result.error().code() == Errc::timeout;
+    // The service may throw this error too, with a better message.
+    const bool is_late = has_timed_out && (!result.error().detail()["sent"].is_null() ||
+                                           owner.loop_.clock().now() - started > timeout * 9 / 10);
+    owner.finish(*this, is_late ? check_timed_out(timeout) : CheckResult::of(result));
+  }
+  /// A check that has timed out may ignore its cancellation, or may have left a job on the thread pool.
+  [[nodiscard]] bool is_stuck(const LiveService& live) const {
+    return (record != nullptr && record->serial == serial) ||
+           (has_timed_out && live.runtime().blocking_jobs() > blocking_jobs);
+  }
+
+  HealthChecker& owner;
+  const std::string service, folder;
+  const std::uint64_t generation;
+  HealthState state;
+  std::chrono::milliseconds interval{0};
+  Executor::TimerId timer = 0;
+  std::vector<Done> waiting;
+  std::map<std::string, FailureWindow> methods;
+  Instant next_sample{};
+
+  // Of the last check.
+  bool is_checking = false, has_timed_out = false;
+  Instant started{};
+  std::chrono::milliseconds timeout{0};
+  CallRecord* record = nullptr;
+  std::uint64_t serial = 0;
+  std::size_t blocking_jobs = 0;  // before it began
+};
+
+HealthChecker::HealthChecker(ServiceRegistry& services, Random& random, Log& log, Hooks hooks)
+    : services_(services),
+      runner_(services.home_runner()),
+      loop_(runner_.executor()),
+      random_(random),
+      log_(log),
+      hooks_(std::move(hooks)) {}
+
+HealthChecker::~HealthChecker() = default;
+
+/// Null when the copy's generation no longer runs.
+const ServiceSlot* HealthChecker::slot_of(const Copy& copy) const {
+  const ServiceSlot* const slot = services_.find_folder(copy.folder);
+  const bool runs = slot != nullptr && slot->status == ServiceStatus::running && slot->running != nullptr &&
+                    slot->running->number() == copy.generation;
+  return runs ? slot : nullptr;
+}
+
+const HealthChecker::Copy* HealthChecker::find(std::string_view service) const {
+  const auto found = copies_.find(service);
+  return found == copies_.end() || slot_of(*found->second) == nullptr ? nullptr : found->second.get();
+}
+
+void HealthChecker::update() {
+  if (is_stopped_) return;
+  for (const auto& [service, copy] : copies_)
+    if (slot_of(*copy) == nullptr) cancel(*copy);
+  std::erase_if(copies_, [&](const auto& entry) { return slot_of(*entry.second) == nullptr; });
+  std::erase_if(announced_, [&](const std::string& service) { return services_.find(service) == nullptr; });
+  for (const ServiceSlot* slot : services_.running()) {
+    std::unique_ptr<Copy>& copy = copies_[slot->service];
+    if (copy == nullptr) copy = std::make_unique<Copy>(*this, *slot);
+    update(*copy, *slot);
+  }
+}
+
+void HealthChecker::update(Copy& copy, const ServiceSlot& slot) {
+  if (slot.is_paused) return cancel(copy);  // or the reload would wait for the check
+  Generation& generation = *slot.running->generation();
+  sample_methods(copy, generation);
+  const std::chrono::milliseconds interval =
+      generation.find(health_check_method) == nullptr
+          ? std::chrono::milliseconds(0)
+          : slot.running->settings().health.interval.value_or(default_interval_);
+  if (std::exchange(copy.interval, interval) != interval || (copy.timer == 0 && !copy.is_checking))
+    schedule(copy, std::min(interval, first_check_delay));
+  if (interval.count() == 0 && std::exchange(copy.state, {}).health() == Health::unhealthy) hooks_.changed();
+  if (copy.state.health() == Health::unhealthy) generation.note_failure(loop_.clock().now());
+}
+
+/// A result that `failed_if` calls a failure is counted like an exception, so such methods cannot be judged.
+void HealthChecker::sample_methods(Copy& copy, const Generation& generation) {
+  const Instant now = loop_.clock().now();
+  if (now < copy.next_sample) return;
+  copy.next_sample = now + FailureWindow::sample_interval;
+  std::erase_if(copy.methods, [&](const auto& method) { return generation.find(method.first) == nullptr; });
+  for (const MethodEntry* method : generation.methods()) {
+    if (method->can_report_failure) continue;
+    const CallStats::Method totals = runner_.stats().table().sum(method->stats);
+    std::uint64_t failures = 0;
+    for (std::size_t outcome = 1; outcome < totals.by_outcome.size(); ++outcome)
+      if (counts_against_copy(static_cast<Errc>(outcome - 1))) failures += totals.by_outcome[outcome];
+    copy.methods[method->name].add(totals.ended, failures, now);
+  }
+}
+
+/// Up to a fifth earlier, so that the copies of a service do not all ask their database at the same moment.
+void HealthChecker::schedule(Copy& copy, std::chrono::milliseconds delay) {
+  loop_.cancel(std::exchange(copy.timer, 0));
+  if (delay.count() == 0) return;
+  const auto jitter = delay * static_cast<std::int64_t>(random_.next() % 200) / 1000;
+  copy.timer = loop_.post_at(loop_.clock().now() + delay - jitter, [this, &copy] {
+    copy.timer = 0;
+    start(copy);
+  });
+}
+
+void HealthChecker::check(const std::string& service, Done done) {
+  update();
+  if (is_stopped_ || find(service) == nullptr) return done(fail(Errc::unavailable, "it is not running"));
+  Copy& copy = *copies_.at(service);
+  copy.waiting.push_back(std::move(done));
+  start(copy);
+}
+
+void HealthChecker::start(Copy& copy) {
+  if (copy.is_checking) return;
+  const ServiceSlot* const slot = slot_of(copy);
+  if (slot == nullptr || slot->is_paused) return cancel(copy);
+  const LiveService& live = *slot->running;
+  if (copy.is_stuck(live)) return finish(copy, check_timed_out(copy.timeout));
+  const MethodEntry* const method = check_method_of(*live.generation());
+  if (method == nullptr) return finish(copy, {});
+  copy.is_checking = true;
+  copy.started = loop_.clock().now();
+  copy.timeout = live.settings().health.timeout;
+  copy.blocking_jobs = live.runtime().blocking_jobs();
+  CallRequest request;
+  request.caller = live.runtime().identity();
+  request.options.timeout_ns = std::chrono::nanoseconds(copy.timeout).count();
+  copy.record = runner_.start_check(*method, std::move(request), copy);
+  if (copy.record != nullptr) copy.serial = copy.record->serial;
+}
+
+void HealthChecker::finish(Copy& copy, const CheckResult& result) {
+  if (slot_of(copy) == nullptr) return cancel(copy);
+  schedule(copy, copy.interval);
+  if (copy.interval.count() > 0 && copy.state.add(result, loop_.clock().wall())) report_change(copy);
+  for (Done& done : std::exchange(copy.waiting, {})) done(verdict_for_rollout(result));
+}
+
+void HealthChecker::report_change(const Copy& copy) {
+  const std::string logger = "Service." + copy.service;
+  if (copy.state.health() == Health::warning) log_.warn(logger, "health warning: {}", copy.state.reason());
+  if (copy.state.health() == Health::unhealthy) {
+    log_.warn(logger, "unhealthy: {}", copy.state.reason());
+    slot_of(copy)->running->generation()->note_failure(loop_.clock().now());
+    announced_.insert(copy.service);
+  } else if (announced_.erase(copy.service) > 0) {
+    log_.info(logger, "healthy again");
+  } else {
+    return;
+  }
+  hooks_.changed();
+  hooks_.announce(copy.service, announced_reason(copy.service));
+}
+
+void HealthChecker::cancel(Copy& copy) {
+  loop_.cancel(std::exchange(copy.timer, 0));
+  if (std::exchange(copy.is_checking, false)) runner_.cancel(*copy.record, Errc::cancelled);
+  for (Done& done : std::exchange(copy.waiting, {}))
+    done(fail(Errc::cancelled, "the service was stopped or reloaded"));
+}
+
+void HealthChecker::stop() {
+  is_stopped_ = true;
+  for (const auto& [service, copy] : copies_) cancel(*copy);
+}
+
+Health HealthChecker::health_of(std::string_view service) const {
+  const Copy* const copy = find(service);
+  return copy == nullptr ? Health::unchecked : copy->state.health();
+}
+
+std::string HealthChecker::announced_reason(std::string_view service) const {
+  return health_of(service) == Health::unhealthy ? find(service)->state.first_reason() : std::string();
+}
+
+Value HealthChecker::describe(std::string_view service) const {
+  const Copy* const copy = find(service);
+  if (copy == nullptr) return {};
+  Value health{{"state", health_name(copy->state.health())}};
+  if (!copy->state.reason().empty()) health.set("reason", copy->state.reason());
+  if (copy->state.health() != Health::unchecked) health.set("since", rfc3339(copy->state.since()));
+  Array timers, methods;
+  for (const auto& [name, failures] : slot_of(*copy)->running->timer_failures())
+    if (failures >= timer_failure_limit) timers.emplace_back(name);
+  for (const auto& [name, window] : copy->methods)
+    if (window.is_failing()) methods.emplace_back(name);
+  if (!timers.empty()) health.set("failing_timers", std::move(timers));
+  if (!methods.empty()) health.set("failing_methods", std::move(methods));
+  return health;
+}
+
+}  // namespace p2p

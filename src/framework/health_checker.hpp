@@ -1,0 +1,80 @@
+// HealthChecker: calls health_check of each running service of this node, and watches its timers and methods
+// (docs/guide/service-health.md). It only observes: it never refuses a call or restarts a service.
+//
+// A service has one check at a time. What is known belongs to one generation, and is discarded with it.
+//
+// Threads:  the main loop.
+// Lifetime: the constructor's arguments outlive it, and the loop no longer runs when it is destroyed.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/random.hpp"
+#include "framework/health_state.hpp"
+#include "framework/service_registry.hpp"
+
+namespace p2p {
+
+class HealthChecker {
+ public:
+  static constexpr std::int64_t timer_failure_limit = 3;  ///< in a row
+
+  struct Hooks {
+    /// `announced_reason` of some service may have changed.
+    std::function<void()> changed;
+    /// The service has become unhealthy or, without a reason, healthy again.
+    std::function<void(const std::string& service, const std::string& reason)> announce;
+  };
+  using Done = std::move_only_function<void(Result<void>)>;
+
+  HealthChecker(ServiceRegistry& services, Random& random, Log& log, Hooks hooks);
+  HealthChecker(const HealthChecker&) = delete;
+  HealthChecker& operator=(const HealthChecker&) = delete;
+  ~HealthChecker();
+
+  /// For services that set none; 0: they are checked only by `check`.
+  void set_default_interval(std::chrono::milliseconds interval) noexcept { default_interval_ = interval; }
+  /// Call it when services have changed, and once a second.
+  void update();
+  /// The node is stopping: cancels the running checks, and starts no more.
+  void stop();
+  /// For a rollout: the result of the running check or of a new one. A warning is an error too.
+  void check(const std::string& service, Done done);
+
+  [[nodiscard]] Health health_of(std::string_view service) const;
+  /// Empty unless the service is unhealthy.
+  [[nodiscard]] std::string announced_reason(std::string_view service) const;
+  /// {"state", "reason", "since", "failing_timers", "failing_methods"}; null when the service is not running.
+  [[nodiscard]] Value describe(std::string_view service) const;
+
+ private:
+  struct Copy;
+
+  [[nodiscard]] const Copy* find(std::string_view service) const;
+  [[nodiscard]] const ServiceSlot* slot_of(const Copy& copy) const;
+  void update(Copy& copy, const ServiceSlot& slot);
+  void sample_methods(Copy& copy, const Generation& generation);
+  void schedule(Copy& copy, std::chrono::milliseconds delay);
+  void start(Copy& copy);
+  void finish(Copy& copy, const CheckResult& result);
+  void report_change(const Copy& copy);
+  void cancel(Copy& copy);
+
+  ServiceRegistry& services_;
+  CallRunner& runner_;
+  Executor& loop_;
+  Random& random_;
+  Log& log_;
+  const Hooks hooks_;
+  std::chrono::milliseconds default_interval_{0};
+  std::map<std::string, std::unique_ptr<Copy>, std::less<>> copies_;  // by service
+  std::set<std::string> announced_;  // as unhealthy, perhaps for an earlier generation
+  bool is_stopped_ = false;
+};
+
+}  // namespace p2p

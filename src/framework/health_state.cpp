@@ -1,0 +1,96 @@
+#include "framework/health_state.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/json.hpp"
+#include "base/lower_case.hpp"
+#include "base/utf8.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::uint64_t min_judged_calls = 20;
+constexpr std::chrono::minutes failure_window{1};
+
+std::string reason_line(std::string_view text) {
+  std::string line;
+  while (!text.empty() && line.size() < CheckResult::max_reason) {
+    const std::size_t size = utf8_length(text);
+    if (static_cast<unsigned char>(text[0]) < ' ')
+      line += ' ';
+    else
+      line += size == 0 ? replacement_character : text.substr(0, size);
+    text.remove_prefix(std::max<std::size_t>(1, size));
+  }
+  return text.empty() ? line : line + "...";
+}
+
+std::string reason_in(const Value& result, std::string_view otherwise) {
+  for (const char* key : {"reason", "error", "message"})
+    if (const Value& given = result[key]; !given.is_null() && given != Value(""))
+      return reason_line(given.is_string() ? given.as_string() : json::dump(given));
+  return std::string(otherwise);
+}
+
+}  // namespace
+
+std::string_view health_name(Health health) noexcept {
+  switch (health) {
+    case Health::unchecked: return "unchecked";
+    case Health::healthy: return "healthy";
+    case Health::warning: return "warning";
+    case Health::unhealthy: return "unhealthy";
+  }
+  return "";
+}
+
+CheckResult CheckResult::of(const Result<Value>& result) {
+  if (!result) {
+    const Error& error = result.error();
+    return {error.code() == Errc::overloaded ? Health::unchecked : Health::unhealthy,
+            reason_line(error.message().empty() ? errc_name(error.code()) : error.message())};
+  }
+  const Value& value = *result;
+  if (value == Value(false) || value["healthy"] == Value(false))
+    return {Health::unhealthy, reason_in(value, "its health check returned false")};
+  const Value& given = value.is_string() ? value : value["status"];
+  if (!given.is_string()) return {Health::healthy};
+  const std::string status = reason_line(given.as_string()), word = lower_case(status);
+  if (word == "unhealthy")
+    return {Health::unhealthy, reason_in(value, "its health check gave no reason"), status};
+  if (word == "healthy" || word == "ok" || value.is_string()) return {Health::healthy};
+  const std::string reason = reason_in(value, {});
+  return {Health::warning, reason.empty() ? "its status is \"" + status + '"' : status + ": " + reason};
+}
+
+bool HealthState::add(const CheckResult& result, WallTime now) {
+  if (result.health == Health::unchecked) return false;
+  const Health previous = std::exchange(previous_, result.health);
+  if (result.health == health_) {
+    reason_ = result.reason;
+    return false;
+  }
+  const bool has_passed = result.health != Health::unhealthy;
+  const bool is_confirmed = previous == result.health || (has_passed && health_ == Health::unchecked) ||
+                            (has_passed && health_ == Health::unhealthy && previous != Health::unhealthy);
+  if (!is_confirmed) return false;
+  health_ = result.health;
+  since_ = now;
+  reason_ = first_reason_ = result.reason;
+  return true;
+}
+
+void FailureWindow::add(std::uint64_t calls, std::uint64_t failures, Instant now) {
+  if (!samples_.empty() && samples_.front().calls == calls) samples_.clear();  // an idle method needs one
+  std::erase_if(samples_, [&](const Totals& sample) { return now - sample.at > failure_window; });
+  samples_.push_back({calls, failures, now});
+}
+
+bool FailureWindow::is_failing() const noexcept {
+  if (samples_.empty()) return false;
+  const std::uint64_t calls = samples_.back().calls - samples_.front().calls;
+  return calls >= min_judged_calls && 2 * (samples_.back().failures - samples_.front().failures) >= calls;
+}
+
+}  // namespace p2p
