@@ -33,6 +33,13 @@ groups:
           description: >-
             The machine is in the inventory, but it is dead or was shut down. Start it again, or remove it:
             p2p_admin forget {{ $labels.node_id }}
+      - alert: P2pClusterProblem   # missing and degraded nodes have alerts of their own, and draining is deliberate
+        expr: max by (job, kind, service) (p2p_cluster_problems{severity="problem", kind!~"missing|degraded|draining"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "a problem of the kind '{{ $labels.kind }}'{{ with $labels.service }} with the service {{ . }}{{ end }}"
+          description: "What it is, and what to do: p2p_admin status"
       - alert: P2pNodeDegraded
         expr: p2p_node_degraded == 1
         for: 5m

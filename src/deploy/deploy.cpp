@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "deploy/package_versions.hpp"
+#include "framework/health_checker.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/service_actions.hpp"
 #include "hosting/services_folder.hpp"
@@ -13,7 +14,6 @@ namespace p2p {
 namespace {
 
 constexpr std::chrono::minutes longest_reload{15};
-constexpr std::chrono::seconds health_check_limit{5};
 
 /// "main.py:12: SyntaxError: invalid syntax"
 std::string line_of(const FailureReason& reason, const std::string& folder) {
@@ -25,21 +25,11 @@ std::string line_of(const FailureReason& reason, const std::string& folder) {
   return line + reason.message.substr(0, reason.message.find('\n'));
 }
 
-/// A service is healthy unless its health check fails or reports another status.
-Result<void> judge_health(const Result<Value>& health) {
-  if (!health) {
-    const bool has_none = health.error().code() == Errc::method_not_found;
-    return has_none ? Result<void>() : fail(health.error());
-  }
-  const Value& status = (*health)["status"];
-  if (!status.is_string() || status == Value("healthy") || status == Value("ok")) return {};
-  const Value& reason = (*health)["reason"];
-  return fail(Errc::unavailable, status.as_string() + (reason.is_string() ? ": " + reason.as_string() : ""));
-}
-
 ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name) {
   using State = ServiceKeeper::Loaded::State;
   const ServiceSlot* const slot = node.services.find_folder(name);
+  if (slot != nullptr && slot->activity == ServiceSlot::Activity::waiting)
+    return {.state = State::busy, .waits = slot->remote_dependency};
   if (node.services_folder.is_busy(name) || (slot != nullptr && !slot->is_idle()))
     return {.state = State::busy};
   if (slot == nullptr) return {};
@@ -66,12 +56,7 @@ void reload_deployed(NodeContext& node, const std::string& name, ServiceKeeper::
 void check_service_health(NodeContext& node, const std::string& name, ServiceKeeper::Done done) {
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) return done(fail(Errc::service_not_found, "no service " + name));
-  node.peers.call_as_node(
-      {.node = node.facts.node_id,
-       .method = "health_check",
-       .timeout = health_check_limit,
-       .service = slot->service},
-      [done = std::move(done)](const Result<Value>& health) mutable { done(judge_health(health)); });
+  node.health.check(slot->service, std::move(done));
 }
 
 /// Lower is a better source of packages. A node that dials out is the last resort, since its upload is often slow.
@@ -131,6 +116,9 @@ class DeployFeature final : public Feature {
     deployments_.cluster_changed(view);
   }
   [[nodiscard]] std::vector<FeatureProblem> problems() const override { return deployments_.problems(); }
+  [[nodiscard]] std::vector<std::string> expected_services() const override {
+    return deployments_.expected();
+  }
 
  private:
   PackageVersions::Hooks version_hooks() {

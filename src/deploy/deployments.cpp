@@ -124,6 +124,17 @@ std::vector<std::string> Deployments::packages() const {
   return all;
 }
 
+std::vector<std::string> Deployments::expected() const {
+  std::vector<std::string> services;
+  for (const Deployment& deployment : table_.snapshot().deployments) {
+    const bool is_first =
+        deployment.is_rolling() && (!deployment.before || deployment.before->package.empty());
+    if (!is_first && (!deployment.package.empty() || !deployment.canaries.empty()))
+      services.push_back(deployment.service);
+  }
+  return services;
+}
+
 bool Deployments::is_deployed(std::string_view node, std::string_view package) const {
   if (std::ranges::count(node_.leadership.coordinators(), node) > 0) return true;  // they keep copies
   const ClusterViewPtr view = node_.peers.members();

@@ -51,6 +51,8 @@ class Deployments {
   void remove(const std::string& service, const Caller& by, Done done);
   /// What is wrong on this node: edited files, or a table that cannot be written.
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
+  /// The services that are to run somewhere. One whose first rollout is under way is not expected yet.
+  [[nodiscard]] std::vector<std::string> expected() const;
   /// The node `from` has this version of the table. `done` gets the state of the table's services here, and of `also`.
   void report(const std::string& from, std::uint64_t version, const std::string& also, Done done);
 

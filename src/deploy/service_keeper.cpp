@@ -202,6 +202,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
     return now - service.unhealthy_since > unhealthy_grace ? ServiceState::failed : ServiceState::starting;
   };
   report.state = state();
+  if (report.state == ServiceState::starting && report.error.empty()) report.error = loaded.waits;
   if (report.state == ServiceState::running && service.healthy_since != Instant{})
     report.healthy_for = std::chrono::duration_cast<std::chrono::milliseconds>(now - service.healthy_since);
   return report;

@@ -43,6 +43,7 @@ class ServiceKeeper {
     enum class State { absent, busy, running, failed };
     State state = State::absent;
     std::string error{};  ///< also of a new version that was rejected while the one before runs on
+    std::string waits{};  ///< why it cannot start yet, if an administrator has to act
   };
   using Done = std::move_only_function<void(Result<void>)>;
   struct Hooks {

@@ -30,6 +30,7 @@ namespace p2p {
 
 class BaseService;
 class ChannelHost;
+class HealthChecker;
 class ServiceActions;
 class ServiceRegistry;
 class ServicesFolder;
@@ -50,6 +51,7 @@ struct NodeContext {
   NodeAudit& audit;
   NodeView& view;
   ServiceRegistry& services;
+  HealthChecker& health;
   ServicesFolder& services_folder;
   ServiceActions& actions;
   std::span<TraceRing> traces;  ///< one for each loop
@@ -93,6 +95,8 @@ class Feature {
 
   virtual void add_metrics(MetricsText& /*text*/) const {}
   [[nodiscard]] virtual std::vector<FeatureProblem> problems() const { return {}; }
+  /// The folders of the services that should be running somewhere in the cluster.
+  [[nodiscard]] virtual std::vector<std::string> expected_services() const { return {}; }
 
   /// The node begins to stop: end what would make it wait.
   virtual void begin_stop() {}

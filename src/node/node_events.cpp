@@ -1,6 +1,7 @@
 #include "node/node_events.hpp"
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 
@@ -125,6 +126,7 @@ void NodeEvents::compare_services(const ClusterMember& before, const ClusterMemb
 
 void NodeEvents::publish_service_event(std::string_view node, std::string_view service,
                                        std::string_view change, const Value& row, Value more) {
+  if (change == "reloaded" && reloaded_) reloaded_(node, service);
   Value data{{"node_id", node}, {"service", service}, {"change", change}};
   for (Member& member : more.make_object()) data.set(member.first, std::move(member.second));
   events_.publish(EventTopic::services, std::move(data), row, clock_.wall());
@@ -147,6 +149,11 @@ void NodeEvents::publish_and_share(std::string_view service, std::string_view ch
   share_(std::move(text));
 }
 
+void NodeEvents::health_changed(std::string_view service, const std::string& reason, const Value& row) {
+  if (reason.empty()) return publish_and_share(service, "healthy", row, Value::object());
+  publish_and_share(service, "unhealthy", row, Value{{"reason", reason}});
+}
+
 /// Each node is believed what it says of its own services; only members can send events.
 void NodeEvents::on_shared_event(const ClusterView& view, std::string_view text) {
   const Result<Value> event = json::parse(text);
@@ -155,7 +162,8 @@ void NodeEvents::on_shared_event(const ClusterView& view, std::string_view text)
   if (!node.is_string() || !service.is_string() || !is_service_name(service.as_string())) return;
   const ClusterMember* const member = view.find(node.as_string());
   if (member == nullptr || member->is_self) return;
-  if (change != Value("reloaded") && change != Value("failed") && change != Value("pending")) return;
+  constexpr std::array<std::string_view, 5> shared{"reloaded", "failed", "pending", "healthy", "unhealthy"};
+  if (!change.is_string() || std::ranges::count(shared, change.as_string()) == 0) return;
   Value more = Value::object();
   for (const char* name : {"reason", "generation"})
     if (const Value& value = (*event)[name]; !value.is_null()) more.set(name, value);

@@ -1,6 +1,6 @@
 // NodeEvents: creates the events of GET /events. Gossip reports nodes that join, fail or leave. Other changes
 // are found by comparing with the previous state: tags of nodes, states of services. What tags do not say of a service,
-// that it was reloaded or has failed, its node tells the others with an event of gossip.
+// that it was reloaded, has failed or is unhealthy, its node tells the others with an event of gossip.
 //
 // Threads: the main loop.
 #pragma once
@@ -38,6 +38,11 @@ class NodeEvents {
   void drain_changed(bool drain_changed, const Value& row);
   /// The services of this node may have changed; `row` is this node's.
   void services_changed(const ServiceRegistry& services, const Value& row);
+  /// A service of this node has become unhealthy or, without a reason, healthy again.
+  void health_changed(std::string_view service, const std::string& reason, const Value& row);
+  /// `listener` learns of reloads on all nodes.
+  using ReloadListener = std::function<void(std::string_view node, std::string_view service)>;
+  void on_reload(ReloadListener listener) { reloaded_ = std::move(listener); }
 
  private:
   /// The part of a service's state that is compared.
@@ -64,6 +69,7 @@ class NodeEvents {
   const std::function<Value(const ClusterMember&)> row_;
   const Clock& clock_;
   const std::function<void(std::string event)> share_;
+  ReloadListener reloaded_;
   ClusterViewPtr last_ = std::make_shared<const ClusterView>();
   std::map<std::string, Service> services_;  // by folder
 };

@@ -261,6 +261,10 @@ std::string NodeState::metrics(MetricsFormat format) const {
       text.counter("p2p_service_restarts_total",
                    "Restarts of services, by an operator or after a failed start",
                    static_cast<double>(slot->restarts), {{"service", name}});
+  for (const ServiceSlot* slot : parts_.services.running())
+    if (const Health checked = parts_.health.health_of(slot->service); checked != Health::unchecked)
+      text.gauge("p2p_service_healthy", "Whether this node's copy of a service passes its health check",
+                 checked == Health::unhealthy ? 0 : 1, {{"service", slot->service}});
   text.gauge("p2p_services_leaked_generations",
              "Old versions of services whose shared library could not be unloaded",
              static_cast<double>(parts_.services.leaked()));

@@ -231,11 +231,18 @@ std::shared_ptr<const std::string> NodeState::catalogue_text(std::string_view ha
   return connected_.cluster == nullptr ? nullptr : connected_.cluster->catalogue_text(hash);
 }
 
+Value NodeState::with_health(Value services) const {
+  add_catalogue_problems(services, connected_.own_catalogue);
+  for (auto& [name, service] : services.make_object())
+    if (Value checked = parts_.health.describe(name); !checked.is_null())
+      service.set("health", std::move(checked));
+  return services;
+}
+
 Value NodeState::local_services() const {
   Value paths = Value::array();
   for (const std::string& path : parts_.methods.public_paths()) paths.push_back(path);
-  Value services = parts_.services.describe();
-  add_catalogue_problems(services, connected_.own_catalogue);
+  Value services = with_health(parts_.services.describe());
   Value all{{"services", std::move(services)}, {"registry_methods", std::move(paths)}};
   if (Value problems = folder_problems(); problems.size() > 0) all.set("problems", std::move(problems));
   if (Value progress = compiling(); !progress.is_null()) all.set("compiling", std::move(progress));
@@ -256,8 +263,7 @@ Value NodeState::folder_problems() const {
 Value NodeState::local_service(std::string_view name) const {
   Value service = parts_.services.describe(name);
   if (service.is_null()) return service;
-  Value described{{std::string(name), std::move(service)}};
-  add_catalogue_problems(described, connected_.own_catalogue);
+  Value described = with_health(Value{{std::string(name), std::move(service)}});
   service = std::move(described.make_object().front().second);
   Value row{{"name", name}};
   for (Member& member : service.make_object()) row.set(member.first, std::move(member.second));

@@ -12,9 +12,11 @@
 #include "audit/node_audit.hpp"
 #include "bridge/call_router.hpp"
 #include "cache/two_level_cache.hpp"
+#include "cluster/load_balancer.hpp"
 #include "config/live_config.hpp"
 #include "feature/feature.hpp"
 #include "feature/node_facts.hpp"
+#include "framework/health_checker.hpp"
 #include "framework/service_registry.hpp"
 #include "net/http_server.hpp"
 #include "node/loop_pulse.hpp"
@@ -45,6 +47,7 @@ class NodeState final : public NodeView {
     const Log& log;
     const LiveConfig& live;
     ServiceRegistry& services;
+    const HealthChecker& health;
     MethodRegistry& methods;
     CallStatsTable& calls;
     ServiceMetrics& cells;
@@ -65,6 +68,7 @@ class NodeState final : public NodeView {
     const PeerLinks* links = nullptr;
     const CallStatsTable* remote_calls = nullptr;  ///< calls of this node that other nodes run
     PeerUsage* peer_usage = nullptr;
+    LoadBalancer* balancer = nullptr;
   };
 
   explicit NodeState(Parts parts) : parts_(std::move(parts)), events_(epoch_of(parts_.facts.started_wall)) {}
@@ -126,6 +130,7 @@ class NodeState final : public NodeView {
   [[nodiscard]] std::vector<NodeLoad> node_loads() override;
   [[nodiscard]] Value own_load() const override;
   [[nodiscard]] Value own_problems() const override;
+  [[nodiscard]] Value problem_context() const override;
   [[nodiscard]] std::uint64_t running_calls() const override { return activity_.read(clock_.now()).running; }
   [[nodiscard]] LiveEvents& events() override { return events_; }
   [[nodiscard]] NodeAudit& audit() const override { return parts_.audit; }
@@ -143,6 +148,8 @@ class NodeState final : public NodeView {
   [[nodiscard]] ClusterViewPtr cluster() const { return parts_.peers.members(); }
   /// The members, and the machines of the inventory that gossip does not know. Only on the main loop.
   [[nodiscard]] ClusterViewPtr fleet() const { return parts_.peers.machines(); }
+  /// Adds to services, as ServiceRegistry describes them, their health and whether other nodes can call them.
+  [[nodiscard]] Value with_health(Value services) const;
   void add_inventory_facts(Value& row, const ClusterMember* member) const;
   /// As announced to the other nodes.
   [[nodiscard]] DegradedReasons degraded_reasons() const {

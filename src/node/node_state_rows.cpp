@@ -47,6 +47,13 @@ int announced_level(std::string_view tag) {
   return level;
 }
 
+Value ready_check_rows(const std::vector<ReadyCheck>& checks) {
+  Value rows = Value::array();
+  for (const ReadyCheck& check : checks)
+    rows.push_back(Value{{"name", check.name}, {"ok", check.ok}, {"text", check.text}});
+  return rows;
+}
+
 }  // namespace
 
 /// The round-trip time of this node's last probe, in milliseconds.
@@ -167,15 +174,37 @@ Value NodeState::own_load() const {
 }
 
 Value NodeState::own_problems() const {
-  Value services = parts_.services.describe();
-  add_catalogue_problems(services, connected_.own_catalogue);
+  Value services = with_health(parts_.services.describe());
   std::vector<FeatureProblem> of_features;
   for (const auto& feature : parts_.features)
     std::ranges::move(feature->problems(), std::back_inserter(of_features));
-  return OwnProblems{services, parts_.services.folder_problems(),
-                     parts_.audit.writable() ? std::string() : parts_.audit.problem(), parts_.live.refusal(),
-                     std::move(of_features)}
+  return OwnProblems{services,
+                     parts_.services.folder_problems(),
+                     parts_.audit.writable() ? std::string() : parts_.audit.problem(),
+                     parts_.live.refusal(),
+                     std::move(of_features),
+                     connected_.balancer->failing_copies()}
       .document();
+}
+
+Value NodeState::problem_context() const {
+  Array services, expected;
+  const CatalogueViewPtr offers = catalogue();
+  for (const auto& [name, offer] : offers->services()) services.push_back(Value{{"name", name}});
+  for (const CatalogueView::Node& node : offers->nodes())
+    if (node.document != nullptr)
+      for (const auto& [name, reason] : node.document->failed_services)
+        services.push_back(Value{{"name", name}});
+  for (const std::string& name : parts_.services.names()) services.push_back(Value{{"name", name}});
+  for (const auto& feature : parts_.features)
+    std::ranges::move(feature->expected_services(), std::back_inserter(expected));
+  const std::vector<std::string>& seeds = parts_.live.current().coordinators;
+  return Value{{"nodes", known_nodes()},
+               {"cluster", cluster_status()},
+               {"services", std::move(services)},
+               {"ready_checks", ready_check_rows(ready_checks())},
+               {"seeds", Array(seeds.begin(), seeds.end())},
+               {"expected", std::move(expected)}};
 }
 
 std::vector<NodeLoad> NodeState::node_loads() {
@@ -223,13 +252,9 @@ Value NodeState::node_detail(std::string_view node_id) const {
     return node;
   }
   Value node = self();
-  Value checks = Value::array();
-  for (const ReadyCheck& check : ready_checks())
-    checks.push_back(Value{{"name", check.name}, {"ok", check.ok}, {"text", check.text}});
   node.set("running_calls", running_calls());
-  node.set("ready_checks", std::move(checks));
-  Value services = parts_.services.describe();
-  add_catalogue_problems(services, connected_.own_catalogue);
+  node.set("ready_checks", ready_check_rows(ready_checks()));
+  Value services = with_health(parts_.services.describe());
   node.set("service_details", std::move(services));
   return node;
 }

@@ -1,5 +1,7 @@
 #include "node/own_problems.hpp"
 
+#include "service_layer/status/cluster_problems.hpp"
+
 namespace p2p {
 namespace {
 
@@ -16,10 +18,38 @@ Value problem_of(const std::string& name, const Value& service) {
   return problem;
 }
 
+/// `health`: HealthChecker::describe.
+void add_health_rows(const std::string& name, const Value& health, Value& problems, Value& warnings) {
+  if (health["state"] == Value("unhealthy"))
+    problems.push_back(
+        service_problem_row("health", name, health["reason"].as_string()).set("since", health["since"]));
+  if (health["state"] == Value("warning"))
+    warnings.push_back(service_problem_row("health", name, health["reason"].as_string()));
+  if (const Value& timers = health["failing_timers"]; timers.is_array())
+    for (const Value& timer : timers.as_array())
+      problems.push_back(service_problem_row(
+          "timer", name, "the timer " + timer.as_string() + " has failed at least three times in a row"));
+  if (const Value& methods = health["failing_methods"]; methods.is_array())
+    for (const Value& method : methods.as_array())
+      warnings.push_back(service_problem_row(
+          "method", name,
+          "the method " + method.as_string() + " has failed at least half of its calls in the last minute"));
+}
+
+/// A copy that is skipped gets too few calls to notice by itself that they fail.
+Value failing_copy_row(const LoadBalancer::FailingCopy& copy) {
+  const std::size_t slash = copy.path.find('/');
+  return service_problem_row(
+             "method", copy.path.substr(0, slash),
+             "the method " + copy.path.substr(slash + 1) + " keeps failing, so its calls go to other copies")
+      .set("about", copy.node);
+}
+
 }  // namespace
 
 Value OwnProblems::document() const {
-  Value problems = Value::array(), programs = Value::object();
+  Value problems = Value::array(), warnings = Value::array(), running = Value::array(),
+        programs = Value::object();
   if (!audit.empty()) problems.push_back(Value{{"kind", "audit"}, {"reason", audit}});
   if (!config.empty())
     problems.push_back(Value{{"kind", "config"},
@@ -31,10 +61,16 @@ Value OwnProblems::document() const {
     problems.push_back(Value{{"kind", "folder"}, {"reason", problem}});
   for (const auto& [name, service] : services.as_object()) {
     if (Value problem = problem_of(name, service); !problem.is_null()) problems.push_back(std::move(problem));
+    add_health_rows(name, service["health"], problems, warnings);
+    if (service["status"] == Value("running")) running.push_back(service["folder"]);
     if (const Value& program = service["program"]; !program.is_null())
       programs.set(name, Value{{"version", service["info"]["version"]}, {"program", program}});
   }
-  return Value{{"problems", std::move(problems)}, {"programs", std::move(programs)}};
+  for (const LoadBalancer::FailingCopy& copy : failing_copies) warnings.push_back(failing_copy_row(copy));
+  return Value{{"problems", std::move(problems)},
+               {"programs", std::move(programs)},
+               {"warnings", std::move(warnings)},
+               {"running", std::move(running)}};
 }
 
 }  // namespace p2p

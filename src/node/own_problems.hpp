@@ -6,21 +6,24 @@
 #include <string>
 #include <vector>
 
+#include "cluster/load_balancer.hpp"
 #include "feature/feature.hpp"
 
 namespace p2p {
 
 struct OwnProblems {
-  const Value& services;  ///< ServiceRegistry::describe()
+  const Value& services;  ///< as in GET /local/services
   const std::vector<std::string>&
       of_folder;         ///< what is wrong in the services folder and belongs to no service
   std::string audit;     ///< why the audit log cannot be written; empty: it can
   std::string config{};  ///< where the configuration that was refused is wrong; empty: none was
   std::vector<FeatureProblem> of_features{};
+  std::vector<LoadBalancer::FailingCopy> failing_copies{};  ///< on any node
 
-  /// {"problems": [...], "programs": {SERVICE: {"version", "program"}}}. A problem is
+  /// {"problems": [...], "warnings": [...], "running": [FOLDER], "programs": {SERVICE: {"version", "program"}}}. A problem is
   ///   {"kind": "service", "service", "status", "reason", "update", "problem", "step", "waits_long"}, as in GET /services
   ///   {"kind": "folder" | "audit" | "config" | "inventory" | "access", "reason"}
+  ///   {"kind": "health" | "timer", "service", "reason", "detail"}; warnings have the kinds "health" and "method"
   [[nodiscard]] Value document() const;
 };
 

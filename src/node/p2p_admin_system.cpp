@@ -86,6 +86,7 @@ Result<void> P2PAdminSystem::start() {
   p.make_peers();
   p.make_cache(config, *keys);
   p.make_services(config);
+  p.make_health_checker();
   p.make_state();
   if (auto made = p.make_context(config); !made) return made;
   if (auto installed = p.install_access(); !installed) return installed;
@@ -96,7 +97,7 @@ Result<void> P2PAdminSystem::start() {
   if (auto made = p.make_loops(config, *keys); !made) return made;
   p.make_watchdog();
   p.node->connect({p.cluster.get(), &*p.own_catalogue, p.watchdog.get(), &*p.router, &*p.links,
-                   &p.remote_calls, &*p.peer_usage});
+                   &p.remote_calls, &*p.peer_usage, &*p.load_balancer});
   p.access->activate(*keys);
   p.apply(config);
   p.live.on_change([&p](const std::vector<ConfigChange>& changes) { p.config_changed(changes); });

@@ -6,7 +6,7 @@ foreach(name seed rpc error_table json_rpc token secret_rotation auth audit refu
     cache_redis_refusals openapi cluster_logs map copies
     unix_socket host_python host_cpp host_crash host_limits host_hostile host_reload host_packages host_types memory timers
     deploy packages written_settings page monitoring trace_export service_page session browser jobs repeat
-    out_of_memory documents privilege)
+    out_of_memory documents privilege health_checks health_routing)
   add_test(NAME api.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(api.${name} PROPERTIES LABELS api COST 0 TIMEOUT 900   # COST: see cmake/Checks.cmake
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"

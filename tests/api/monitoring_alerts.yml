@@ -19,6 +19,20 @@ tests:
               description: >-
                 The node has stopped, is blocked, or cannot be reached. Ask another node: p2p_admin nodes --status dead;
                 then, on the machine itself: p2p_admin doctor
+  - name: a problem fires once for all coordinators, and a warning does not
+    interval: 1m
+    input_series:
+      - {series: 'p2p_cluster_problems{job="p2p", instance="a:8001", severity="problem", kind="health", service="shop"}', values: '1x20'}
+      - {series: 'p2p_cluster_problems{job="p2p", instance="b:8001", severity="problem", kind="health", service="shop"}', values: '1x20'}
+      - {series: 'p2p_cluster_problems{job="p2p", instance="a:8001", severity="warning", kind="method", service="till"}', values: '1x20'}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: P2pClusterProblem
+        exp_alerts:
+          - exp_labels: {severity: warning, job: p2p, kind: health, service: shop}
+            exp_annotations:
+              summary: a problem of the kind 'health' with the service shop
+              description: "What it is, and what to do: p2p_admin status"
   - name: dead nodes are counted once, though every node sees them
     interval: 1m
     input_series:

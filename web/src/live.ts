@@ -16,7 +16,6 @@ const listInterval = 10_000; // what no event tells: when a node was seen last
 
 export const nodes = signal<Node[] | null>(null);
 export const services = signal<Service[] | null>(null);
-export const serviceProblems = signal<string[]>([]);
 export const events = signal<ClusterEvent[]>([]);
 export interface Sample {
   at: number; // seconds since 1970
@@ -34,9 +33,8 @@ async function loadNodes(): Promise<void> {
   nodes.value = (await getAll<{ nodes: Node[] }>('/cluster/nodes', 'nodes')).nodes;
 }
 async function loadServices(): Promise<void> {
-  const list = await get<{ services: Service[]; problems?: string[] }>('/services?limit=1000');
+  const list = await get<{ services: Service[] }>('/services?limit=1000');
   services.value = list.services;
-  serviceProblems.value = list.problems ?? [];
 }
 
 /** Runs `load` soon, once for all calls in between. Errors are left to the next run: the stream tells of lost nodes. */

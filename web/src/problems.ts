@@ -4,7 +4,7 @@ import { computed, signal } from '@preact/signals';
 import { get, getAll } from './api.ts';
 import { factsPath, factText, listOf, type MachineFacts } from './facts.ts';
 import { failures } from './failures.ts';
-import { nodes, poll, serviceProblems, services } from './live.ts';
+import { events, nodes, poll } from './live.ts';
 import { isOff } from './model.ts';
 import { link } from './route.ts';
 import { texts } from './texts.ts';
@@ -15,25 +15,15 @@ const t = texts({
     dead: '{name} is dead, last seen {when}',
     left: '{name} has left the cluster, last seen {when}',
     suspected: '{name} is not responding, last seen {when}',
-    degraded: '{name} is degraded: {why}',
-    reports: '{name} reports: {why}',
-    draining: '{name} is drained and does not accept new calls',
-    service: 'Service {name} on {where}: {why}',
-    folder: 'Services folder: {why}',
-    versions: 'Nodes run different versions: {why}',
-    mixed: 'Nodes run different versions of the service {name}: {why}',
+    warning: 'Warning: {text}',
+    unread: 'The list of problems could not be read: {why}',
   },
   ru: {
     dead: '{name} не работает, последний ответ {when}',
     left: '{name} остановлен, последний ответ {when}',
     suspected: '{name} не отвечает, последний ответ {when}',
-    degraded: 'У {name} проблема: {why}',
-    reports: '{name} сообщает: {why}',
-    draining: '{name} выведен из работы и не принимает новых вызовов',
-    service: 'Сервис {name} на {where}: {why}',
-    folder: 'Папка сервисов: {why}',
-    versions: 'На узлах разные версии: {why}',
-    mixed: 'На узлах разные версии сервиса {name}: {why}',
+    warning: 'Предупреждение: {text}',
+    unread: 'Не удалось получить список проблем: {why}',
   },
 });
 
@@ -50,24 +40,47 @@ export interface Trouble {
   stale?: string | undefined;
 }
 
+/** A row of `summary` in /cluster/problems. */
 interface Reported {
+  severity: 'problem' | 'warning';
   kind: string;
-  reason: string;
+  text: string;
+  short_text?: string;
+  service?: string;
   nodes: string[];
 }
 
 const reportInterval = 30_000; // each request for problems is a call on every node
+const eventDelay = 1000; // after an event, so that a burst of them makes one request
 
-/** What only the nodes themselves know, and no event tells: a refused configuration, an unsaved or diverged table. */
-const reported = signal<Reported[]>([]);
+/** Null until the node has answered. */
+export const reported = signal<Reported[] | null>(null);
+const reportError = signal<string | null>(null);
 /** The facts that say what needs attention on each machine. */
 export const conditions = signal<MachineFacts[] | null>(null);
 export const conditionsError = signal<unknown>(null);
 
-poll(reportInterval, async () => {
-  const { problems: all } = await get<{ problems: Reported[] }>('/cluster/problems');
-  reported.value = all.filter(({ kind }) => ['config', 'inventory', 'access', 'coordinators', 'history', 'hubs', 'network'].includes(kind));
-});
+async function loadProblems(): Promise<void> {
+  try {
+    reported.value = (await get<{ summary: Reported[] }>('/cluster/problems')).summary;
+    reportError.value = null;
+  } catch (error) {
+    reportError.value = error instanceof Error ? error.message : String(error);
+  }
+}
+poll(reportInterval, loadProblems);
+
+// No event tells that a node has finished starting, or that a failed service was removed from another node.
+const states = computed(() => JSON.stringify([nodes.value?.map((node) => node.state), failures.value]));
+let pending = 0;
+for (const source of [events, states])
+  source.subscribe(() => {
+    if (pending || !nodes.peek()) return;
+    pending = setTimeout(() => {
+      pending = 0;
+      void loadProblems();
+    }, eventDelay + 10 * (nodes.peek()?.length ?? 0));
+  });
 
 export interface Quorum {
   state: 'starting' | 'ok' | 'no_majority';
@@ -111,27 +124,26 @@ export const machineTroubles = computed<Trouble[]>(() =>
   }),
 );
 
-/** As `p2p_admin status` counts them: a pending reboot is not a problem. */
+function missingMachine(name: string, otherwise: string): Trouble {
+  const node = nodes.value?.find((one) => one.node_id === name);
+  const text = node && node.status !== 'alive' ? t(node.status, { name, when: ago(node.last_seen) }) : otherwise;
+  return { level: 'bad', place: 'nodes', topic: 'missing', text, href: link(['nodes', name]) };
+}
+
+function troublesOf({ severity, kind, service, nodes: where, ...row }: Reported): Trouble[] {
+  const text = row.short_text ?? row.text;
+  if (kind === 'missing') return where.map((name) => missingMachine(name, text));
+  const place = service || kind === 'folder' ? 'services' : 'nodes';
+  const href = link([place, ...(service ? [service] : place === 'nodes' && where.length === 1 ? where : [])]);
+  if (severity === 'warning') return [{ level: 'warn', place, href, text: t('warning', { text }) }];
+  const topic = ({ disk: 'disks', unit: 'units' } as Record<string, Topic>)[kind];
+  const hasOwnList = topic && machineTroubles.value.some((one) => one.topic === topic);
+  return [{ level: 'bad', place, href, text, ...(hasOwnList ? { topic } : {}) }];
+}
+
+/** The node's list, as `p2p_admin status` shows it. */
 export const problems = computed<Trouble[]>(() => {
-  const found = machineTroubles.value.filter((one) => one.topic !== 'reboots');
-  const add = (level: Trouble['level'], place: Trouble['place'], text: string, ...parts: string[]) =>
-    found.push({ level, place, text, href: link([place, ...parts]) });
-  for (const node of nodes.value ?? []) {
-    const name = node.node_id;
-    if (node.roaming && node.status !== 'alive') continue;
-    if (node.status === 'dead' ? node.ephemeral : node.status === 'left' && !node.in_inventory) continue;
-    if (node.status !== 'alive') found.push({ level: 'bad', place: 'nodes', topic: 'missing', text: t(node.status, { name, when: ago(node.last_seen) }), href: link(['nodes', name]) });
-    else if (node.degraded) add('warn', 'nodes', t('degraded', { name, why: node.degraded }), name);
-    else if (node.state === 'draining') add('warn', 'nodes', t('draining', { name }), name);
-  }
-  for (const { kind, reason: why, nodes: where } of reported.value)
-    for (const name of where) add('warn', 'nodes', t(kind === 'coordinators' ? 'reports' : 'degraded', { name, why }), name);
-  for (const { service, nodes: where, reason: why } of failures.value)
-    add('bad', 'services', t('service', { name: service, where: where.join(', '), why }), service);
-  for (const why of serviceProblems.value) add('warn', 'services', t('folder', { why }));
-  for (const { name, versions } of services.value ?? [])
-    if (versions) add('warn', 'services', t('mixed', { name, why: versions.join(', ') }), name);
-  const versions = new Set((nodes.value ?? []).filter((node) => node.status === 'alive').map((n) => n.metadata.version));
-  if (versions.size > 1) add('warn', 'nodes', t('versions', { why: [...versions].join(', ') }));
-  return found.sort((a, b) => Number(a.level === 'warn') - Number(b.level === 'warn'));
+  const found = (reported.value ?? []).flatMap(troublesOf);
+  if (reportError.value !== null) found.unshift({ level: 'bad', place: 'nodes', href: link(['nodes']), text: t('unread', { why: reportError.value }) });
+  return found;
 });

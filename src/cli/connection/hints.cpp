@@ -8,9 +8,9 @@
 #include "cli/command_line/suggestions.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/lists.hpp"
-#include "cli/output/problem_texts.hpp"
 #include "model/method_path.hpp"
 #include "pki/certificate_identity.hpp"
+#include "service_layer/status/problem_texts.hpp"
 
 namespace p2p {
 namespace {

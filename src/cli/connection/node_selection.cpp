@@ -13,9 +13,9 @@
 #include "cli/connection/hints.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/lists.hpp"
-#include "cli/output/problem_texts.hpp"
 #include "fleet/broadcast.hpp"
 #include "model/protocol_level.hpp"
+#include "service_layer/status/problem_texts.hpp"
 
 namespace p2p {
 namespace {

@@ -1,8 +1,6 @@
 // Cells: formats one JSON value for a table: 12%, 0.4 ms, 34s ago, 60s, web-1, -.
 #pragma once
 
-#include <limits>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,6 +9,7 @@
 
 #include "base/clock.hpp"
 #include "cli/output/terminal.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 
@@ -31,10 +30,7 @@ enum class Cell {
 
 /// `-` for null. Control characters are escaped, because services can put any text into a value.
 [[nodiscard]] std::string cell_text(Cell cell, const Value& value, WallTime now);
-[[nodiscard]] std::string cell_text(const Value& value);  ///< as Cell::text
 
-/// A string as it is, a list joined with commas, an object as key=value pairs. Not escaped.
-[[nodiscard]] std::string plain_text(const Value& value);
 /// Escapes control characters, except line feeds and tabs.
 [[nodiscard]] std::string escape_control_in_lines(std::string_view text);
 
@@ -44,31 +40,14 @@ enum class Cell {
 /// green, yellow or red for the known states; none for other words.
 [[nodiscard]] Colour colour_of_state(std::string_view state);
 
-[[nodiscard]] std::string text_of_duration(
-    std::chrono::milliseconds span);                                  ///< rounded: "34s", "5m", "3h", "12d"
-[[nodiscard]] std::string text_of_milliseconds(double milliseconds);  ///< "0.4 ms", "12 ms", "3.1 s"
-[[nodiscard]] std::string text_of_bytes(double bytes);                ///< "512 B", "1.5 GiB"
+[[nodiscard]] std::string text_of_milliseconds(double milliseconds);           ///< "0.4 ms", "12 ms", "3.1 s"
+[[nodiscard]] std::string text_of_bytes(double bytes);                         ///< "512 B", "1.5 GiB"
 [[nodiscard]] std::string quantity(std::size_t count, std::string_view noun);  ///< "1 node", "3 nodes"
-
-[[nodiscard]] std::string first_line(std::string_view text);
-
-/// One line saying why a service does not run or was not updated. `reason` is a string, or an object with
-/// step, file, line, column and message: "compile: hello/main.cpp:3:1: expected ';'". Empty for null.
-[[nodiscard]] std::string text_of_reason(const Value& reason);
-
-/// Parses "2026-11-22T05:52:35.637Z", also with microseconds, which it drops; none for anything else.
-[[nodiscard]] std::optional<WallTime> parse_wall_time(std::string_view text);
 
 /// The number of characters (UTF-8 code points); each is taken as one column wide.
 [[nodiscard]] std::size_t text_width(std::string_view text);
 /// Cut to `width` characters; ends with ... when something was cut.
 [[nodiscard]] std::string cut_to(std::string_view text, std::size_t width);
-
-inline constexpr std::size_t all_names = std::numeric_limits<std::size_t>::max();
-inline constexpr std::size_t names_on_screen = 3;
-/// "web-1, web-2, web-3 and 97 more".
-[[nodiscard]] std::string names_text(const std::vector<std::string>& names,
-                                     std::size_t most = names_on_screen);
 
 /// The string as it is, without escaping; empty for any other kind of value.
 [[nodiscard]] std::string string_or_empty(const Value& value);

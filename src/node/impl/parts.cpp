@@ -128,6 +128,7 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
                       succeeded ? "ok" : "failed");
   };
   hooks.any_changed = [this] {
+    if (health) health->update();
     if (node_events) node_events->services_changed(*services, node->self());
     if (own_catalogue) own_catalogue->schedule_update();  // a page was added
   };
@@ -167,9 +168,18 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
   actions.emplace(loop, *services, *folder);
 }
 
+void P2PAdminSystem::Parts::make_health_checker() {
+  HealthChecker::Hooks hooks;
+  hooks.changed = [this] { own_catalogue->schedule_update(); };
+  hooks.announce = [this](const std::string& service, const std::string& reason) {
+    node_events->health_changed(service, reason, node->self());
+  };
+  health.emplace(*services, random, log, std::move(hooks));
+}
+
 void P2PAdminSystem::Parts::make_state() {
-  node.emplace(NodeState::Parts{facts, loop, log, live, *services, methods, calls, cells, counters, *results,
-                                *audit, *peers, *leadership, features,
+  node.emplace(NodeState::Parts{facts, loop, log, live, *services, *health, methods, calls, cells, counters,
+                                *results, *audit, *peers, *leadership, features,
                                 [this] { return folder->first_scan_done(); }});
   node_events.emplace(
       node->events(), facts.node_id, [this](const ClusterMember& member) { return node->row_of(member); },
@@ -177,6 +187,9 @@ void P2PAdminSystem::Parts::make_state() {
       [this](std::string event) {
         if (cluster) cluster->send_event(std::string(NodeEvents::shared_event), std::move(event));
       });
+  node_events->on_reload([this](std::string_view at, std::string_view service) {
+    if (load_balancer) load_balancer->forget_failures(at, service);
+  });
 }
 
 void P2PAdminSystem::Parts::make_catalogue() {
@@ -189,6 +202,7 @@ void P2PAdminSystem::Parts::make_catalogue() {
     const ServiceSlot* slot = services->find(service);
     return slot != nullptr && slot->has_page;
   };
+  details.unhealthy_reason = [this](std::string_view service) { return health->announced_reason(service); };
   details.timeout_ms = [this](const MethodEntry& method) { return runner->timeout_of(method) / 1'000'000; };
   own_catalogue.emplace(
       methods, loop, log, std::move(details), [this] { return cluster->catalogue()->nodes().size(); },

@@ -28,6 +28,7 @@
 #include "cluster/load_balancer.hpp"
 #include "config/live_config.hpp"
 #include "feature/feature.hpp"
+#include "framework/health_checker.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/service_actions.hpp"
 #include "hosting/services_folder.hpp"
@@ -142,6 +143,7 @@ struct P2PAdminSystem::Parts {
   std::optional<InvalidationSender> invalidation_sender;
   std::optional<ServiceDependencies> dependencies;
   std::optional<ServiceRegistry> services;
+  std::optional<HealthChecker> health;
   std::optional<ServicesFolder> folder;
   std::optional<ServiceActions> actions;
   std::unique_ptr<NodeCluster> cluster;
@@ -168,6 +170,7 @@ struct P2PAdminSystem::Parts {
   void on_redis_invalidation(const Value& message);
   void make_services(const Config& config);
   void offer_builtin();
+  void make_health_checker();
   void make_state();
   [[nodiscard]] Result<void> make_context(const Config& config);
   [[nodiscard]] Result<void> install_access();

@@ -11,6 +11,7 @@
 #include "hubs/hubs_feature.hpp"
 #include "jobs/jobs_feature.hpp"
 #include "node/impl/parts.hpp"
+#include "node/problem_metrics.hpp"
 #include "node/reachability_feature.hpp"
 #include "node/system_settings.hpp"
 #include "records/records.hpp"
@@ -39,9 +40,19 @@ Result<void> P2PAdminSystem::Parts::install_features() {
   };
   const auto records = [this](NodeContext& given) { return install_records(given, loop); };
   const auto exec = [this](NodeContext& given) { return install_exec(given, loop); };
-  const std::vector<std::function<Installed(NodeContext&)>> all{
-      records,         install_jobs,   install_gateway, install_files,   install_shell, exec,
-      install_control, install_deploy, install_facts,   install_history, reachability,  hubs};
+  const std::vector<std::function<Installed(NodeContext&)>> all{records,
+                                                                install_jobs,
+                                                                install_gateway,
+                                                                install_files,
+                                                                install_shell,
+                                                                exec,
+                                                                install_control,
+                                                                install_deploy,
+                                                                install_facts,
+                                                                install_history,
+                                                                reachability,
+                                                                hubs,
+                                                                install_problem_metrics};
   for (const auto& install : all) {
     Installed feature = install(*context);
     if (!feature) return fail(std::move(feature.error()));
@@ -78,6 +89,7 @@ Result<void> P2PAdminSystem::Parts::make_context(const Config& config) {
       .audit = *audit,
       .view = *node,
       .services = *services,
+      .health = *health,
       .services_folder = *folder,
       .actions = *actions,
       .traces = traces,

@@ -35,6 +35,7 @@ void P2PAdminSystem::Parts::apply(const Config& config) {
                           config.http.body};
   apply_limits(limits, server, *rpc, *runner, *layer);
   for (const auto& side : sides) side->set_limits(limits);
+  health->set_default_interval(config.health_interval);
   request_rates.set_limit(config.rate_per_user);
   watchdog->set_drain_timeout(config.drain_timeout);
   audit_log->set_limits({.age = config.audit_max_age, .bytes = config.audit_max_size});
@@ -225,6 +226,7 @@ void P2PAdminSystem::Parts::tick() {
   facts.hostname = host_name();
   log.tick();
   node->tick();
+  health->update();
   live.tick();
   for (const auto& feature : features) feature->tick();
   prepare_links();

@@ -18,6 +18,7 @@ void P2PAdminSystem::Parts::stop() {
   if (std::exchange(stopping, true)) return;
   watchdog->begin_stopping();
   node->set_stopping();
+  health->stop();
   cluster->set_draining(true);
   refuse_calls(true);
   for (const auto& feature : features) feature->begin_stop();

@@ -18,14 +18,24 @@ CallOptions cluster_read_options(const Request& request) {
 void read_nodes(ApiContext& api, const Request& request, std::string_view method, Value params,
                 std::vector<std::string> nodes, std::function<void(FanOutRow& row)> on_row,
                 std::function<void(Array accounts)> done, std::chrono::milliseconds timeout) {
+  read_nodes(api.node.peers(), cluster_read_origin(request, method), method, std::move(params),
+             std::move(nodes), std::move(on_row), std::move(done), timeout);
+}
+
+BroadcastOrigin cluster_read_origin(const Request& request, std::string_view method) {
+  return {cluster_reader(request, method), request.http.client_name().text(), cluster_read_options(request)};
+}
+
+void read_nodes(const Peers& peers, BroadcastOrigin origin, std::string_view method, Value params,
+                std::vector<std::string> nodes, std::function<void(FanOutRow& row)> on_row,
+                std::function<void(Array accounts)> done, std::chrono::milliseconds timeout) {
   BroadcastOptions options;
   options.method = "system/" + std::string(method);
   options.params = std::move(params);
   options.node_timeout = timeout;
   const auto accounts = std::make_shared<Array>(nodes.size());
-  api.node.peers().call_all(
-      std::move(options), std::move(nodes),
-      {cluster_reader(request, method), request.http.client_name().text(), cluster_read_options(request)},
+  peers.call_all(
+      std::move(options), std::move(nodes), std::move(origin),
       [accounts, on_row = std::move(on_row)](FanOutRow& row) {
         Value& account = (*accounts)[row.index];
         account = Value{{"node_id", row.node}, {"outcome", row.outcome}};

@@ -30,4 +30,11 @@ void read_nodes(ApiContext& api, const Request& request, std::string_view method
                 std::function<void(Array accounts)> done,
                 std::chrono::milliseconds timeout = cluster_read_timeout);
 
+/// The same for any caller. `cluster_read_origin` is that of a request.
+void read_nodes(const Peers& peers, BroadcastOrigin origin, std::string_view method, Value params,
+                std::vector<std::string> nodes, std::function<void(FanOutRow& row)> on_row,
+                std::function<void(Array accounts)> done,
+                std::chrono::milliseconds timeout = cluster_read_timeout);
+[[nodiscard]] BroadcastOrigin cluster_read_origin(const Request& request, std::string_view method);
+
 }  // namespace p2p

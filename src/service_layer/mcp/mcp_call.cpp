@@ -7,11 +7,13 @@
 
 #include <p2p/detail/nearest.hpp>
 
+#include "service_layer/lists/read_nodes.hpp"
 #include "service_layer/lists/where.hpp"
 #include "service_layer/mcp/mcp_reply.hpp"
 #include "service_layer/mcp/mcp_tools.hpp"
 #include "service_layer/rpc/broadcasts.hpp"
 #include "service_layer/rpc/rpc_exchange.hpp"
+#include "service_layer/status/problem_routes.hpp"
 
 namespace p2p {
 namespace {
@@ -213,6 +215,13 @@ void run_route(ApiContext& api, const Request& request, McpReply reply, const Ro
   handler(plain, *exchange);
 }
 
+void list_problems(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  read_problems(api.node, api.clock, cluster_read_origin(request, "get_problems"), {},
+                [respond = responder(api, request, exchange)](const Value& document) {
+                  respond(Value{{"problems", document["summary"]}});
+                });
+}
+
 /// What an assistant needs to choose a node.
 Value short_node_rows(const Value& nodes) {
   Value rows = Value::array();
@@ -302,6 +311,9 @@ void call_tool(ApiContext& api, const Request& request, McpReply reply, Value pa
                      [&](const Request& plain, HttpExchange& route) {
                        respond_json(api, plain, route, short_node_rows(api.node.cluster_nodes()["nodes"]));
                      });
+  if (name == Value(mcp::list_problems_tool))
+    return run_route(api, request, std::move(reply), policies::read_cluster,
+                     std::bind_front(&list_problems, std::ref(api)));
   if (name == Value(mcp::broadcast_tool))
     return run_route(api, request, std::move(reply), broadcast_with_rules,
                      [&](const Request& plain, HttpExchange& route) {

@@ -27,6 +27,16 @@ Value describe_list_nodes() {
                {"annotations", Value{{"readOnlyHint", true}, {"destructiveHint", false}}}};
 }
 
+Value describe_list_problems() {
+  Value tool = describe_list_nodes();
+  tool.set("name", list_problems_tool)
+      .set("description",
+           "Lists what is wrong with the cluster, such as missing machines, failed or unhealthy services and "
+           "full "
+           "disks; an empty list means that all is healthy");
+  return tool;
+}
+
 Value describe_broadcast() {
   return Value{
       {"name", broadcast_tool},
@@ -119,7 +129,8 @@ Result<Value> list_tools(const CatalogueView& view, const Rights& rights, const 
   Value tools = Value::array();
   auto next = view.methods().begin();
   if (cursor.empty()) {
-    if (check_access(policies::read_cluster, *caller)) tools.push_back(describe_list_nodes());
+    if (check_access(policies::read_cluster, *caller))
+      tools = Value::array({describe_list_nodes(), describe_list_problems()});
     if (check_access(broadcast_with_rules, *caller, rights.actions_held(*caller)))
       tools.push_back(describe_broadcast());
   } else {

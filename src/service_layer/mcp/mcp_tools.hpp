@@ -1,5 +1,5 @@
 // The tools of the Model Context Protocol: each public method of the cluster that the caller may call by a role
-// or a rule, and two for the cluster itself, `list_nodes` and `broadcast`.
+// or a rule, and three for the cluster itself: `list_nodes`, `list_problems` and `broadcast`.
 //
 // A tool is named SERVICE-METHOD. No method has a hyphen in its name, so the last one separates the two; a dot
 // or a slash would do as well, but many assistants refuse them.
@@ -19,7 +19,8 @@
 
 namespace p2p::mcp {
 
-inline constexpr std::string_view list_nodes_tool = "list_nodes", broadcast_tool = "broadcast";
+inline constexpr std::string_view list_nodes_tool = "list_nodes", list_problems_tool = "list_problems",
+                                  broadcast_tool = "broadcast";
 /// The argument with which each tool of a method takes the node that is to run it.
 inline constexpr std::string_view node_argument = "_node";
 /// Tools of one page. Many clients read the first page only; a tool has about 1 KiB.

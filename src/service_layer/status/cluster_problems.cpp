@@ -14,6 +14,12 @@ void add_node(Value& row, const std::string& node) {
   row.set("nodes", std::move(nodes));
 }
 
+void insert_names(std::set<std::string>& names, const Value& list) {
+  if (!list.is_array()) return;
+  for (const Value& name : list.as_array())
+    if (name.is_string()) names.insert(name.as_string());
+}
+
 /// The same failure has another build log on each node.
 Value without_log(Value reason) {
   if (reason.is_object())
@@ -31,6 +37,10 @@ std::string text_of_problem(Value problem) {
 
 }  // namespace
 
+Value service_problem_row(std::string_view kind, const std::string& service, const std::string& detail) {
+  return {{"kind", kind}, {"service", service}, {"reason", service + ": " + detail}, {"detail", detail}};
+}
+
 void ClusterProblems::add(const std::string& node, const Value& report) {
   if (report["problems"].is_array())
     for (const Value& problem : report["problems"].as_array()) {
@@ -41,6 +51,49 @@ void ClusterProblems::add(const std::string& node, const Value& report) {
   if (report["programs"].is_object())
     for (const auto& [service, version] : report["programs"].as_object())
       if (version.is_object()) add_version(programs_[service], version, node);
+  add_warnings(node, report["warnings"]);
+  add_running(report);
+}
+
+/// A warning with the member `about` concerns that node, and several nodes may report it.
+void ClusterProblems::add_warnings(const std::string& node, const Value& warnings) {
+  if (!warnings.is_array()) return;
+  for (Value warning : warnings.as_array()) {
+    if (!warning.is_object()) continue;
+    const std::string about = warning["about"].is_string() ? warning["about"].as_string() : node;
+    std::erase_if(warning.make_object(), [](const Member& member) { return member.first == "about"; });
+    Value& row = warnings_.try_emplace(json::dump(warning), warning).first->second;
+    if (!row["nodes"].is_array() || std::ranges::count(row["nodes"].as_array(), Value(about)) == 0)
+      add_node(row, about);
+  }
+}
+
+void ClusterProblems::add_running(const Value& report) {
+  insert_names(running_, report["running"]);
+  if (report["running"].is_array() || !report["programs"].is_object()) return;
+  for (const auto& [service, program] : report["programs"].as_object())
+    if (!program["version"].is_null()) running_on_older_.insert(service);
+}
+
+void ClusterProblems::expect_running(const Value& folders, const Value& rows) {
+  std::set<std::string> expected;
+  insert_names(expected, folders);
+  // A service may have another name than its folder, so an unknown one on an older node may be any of them.
+  if (!std::ranges::includes(expected, running_on_older_)) return;
+  for (const Value& row : rows.as_array())  // of nodes that have not answered, and during a reload
+    if (row["status"] == Value("alive")) insert_names(running_, row["services"]);
+  for (const std::string& folder : expected) {
+    if (running_.contains(folder)) continue;
+    Value row = service_problem_row("deployment", folder, "it is deployed, but runs on no node");
+    row.set("nodes", Value::array());
+    problems_.emplace(json::dump(row), row);
+  }
+}
+
+Value ClusterProblems::take_warnings() {
+  Value warnings = Value::array();
+  for (auto& [text, warning] : warnings_) warnings.push_back(std::move(warning));
+  return warnings;
 }
 
 void ClusterProblems::add_version(Versions& versions, Value version, const std::string& node) {
@@ -50,6 +103,11 @@ void ClusterProblems::add_version(Versions& versions, Value version, const std::
 
 void ClusterProblems::append_difference(Value& problems, Versions versions, const std::string& service) {
   if (versions.size() < 2) return;
+  // A copy that has failed has no version, which is no difference if it has the same files.
+  const Value &first = versions.begin()->second, &last = versions.rbegin()->second;
+  if (versions.size() == 2 && first["program"] == last["program"] &&
+      (first["version"].is_null() || last["version"].is_null()))
+    return;
   Array sorted;
   for (auto& [text, version] : versions) sorted.push_back(std::move(version));
   std::ranges::sort(sorted, std::greater(), [](const Value& version) {

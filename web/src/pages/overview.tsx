@@ -9,7 +9,7 @@ import { TrafficChart } from '../parts/traffic.tsx';
 import { StaleMark } from '../parts/fact.tsx';
 import { MissingFacts } from '../parts/missing.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
-import { conditions, conditionsError, loadConditions, machineTroubles, problems, quorum, type Topic, type Trouble } from '../problems.ts';
+import { conditions, conditionsError, loadConditions, machineTroubles, problems, quorum, reported, type Topic, type Trouble } from '../problems.ts';
 import { link } from '../route.ts';
 import { ownRules } from '../rules.ts';
 import { session } from '../session.ts';
@@ -105,7 +105,7 @@ function Machines() {
 
 function OtherProblems() {
   const all = problems.value.filter((one) => !one.topic);
-  if (problems.value.length === 0 && conditions.value && conditionsError.value === null) return <p class="note ok">{t('well')}</p>;
+  if (problems.value.length === 0 && reported.value && conditions.value && conditionsError.value === null) return <p class="note ok">{t('well')}</p>;
   if (all.length === 0) return null;
   return (
     <section class={`note ${all[0]!.level}`} aria-labelledby="problems">

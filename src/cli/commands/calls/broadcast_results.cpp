@@ -8,8 +8,8 @@
 #include "base/json.hpp"
 #include "base/log.hpp"
 #include "cli/output/cells.hpp"
-#include "cli/output/problem_texts.hpp"
 #include "model/error_table.hpp"
+#include "service_layer/status/problem_texts.hpp"
 
 namespace p2p {
 namespace {

@@ -7,7 +7,7 @@
 #include "cli/connection/hints.hpp"
 #include "cli/output/details.hpp"
 #include "cli/output/lists.hpp"
-#include "cli/output/problem_texts.hpp"
+#include "service_layer/status/problem_list.hpp"
 
 namespace p2p {
 namespace {
@@ -98,15 +98,14 @@ void add_problems_of_others(const Invocation& args, const CliContext& cli, P2PCl
   const Result<Value> nodes = found ? client.get("/cluster/nodes") : fail(found.error());
   if (!nodes || !(*found)["problems"].is_array() || !(*nodes)["nodes"].is_array())
     return;  // an older node does not know them
-  ProblemTexts texts{.nodes = (*nodes)["nodes"], .skips_own = true};
-  if (cli.terminal.info().out_is_terminal) texts.max_names = names_on_screen;
-  for (const Value& service : services["services"].as_array())
-    texts.services.push_back(cell_text(service["name"]));
-  Value of_services = Value::array(), lines = Value::array();
-  for (const Value& problem : (*found)["problems"].as_array())
-    if (!problem["service"].is_null() || problem["kind"] == Value("folder")) of_services.push_back(problem);
-  for (const Problem& problem : texts.of_cluster(Value{{"problems", std::move(of_services)}}))
-    lines.push_back(problem.what + "   (" + problem.hint + ')');
+  const Value status{
+      {"nodes", (*nodes)["nodes"]}, {"services", services["services"]}, {"cluster_problems", *found}};
+  const std::size_t max_names = cli.terminal.info().out_is_terminal ? names_on_screen : all_names;
+  Value lines = Value::array();
+  for (const Problem& problem : problems_of(status, cli.clock.wall(), max_names))
+    if ((!problem.service.empty() || problem.kind == "folder") && !problem.is_warning &&
+        !is_in_own_documents(problem, status["nodes"]))
+      lines.push_back(problem.what + "   (" + problem.hint + ')');
   services.set("problems_of_others", std::move(lines));
 }
 

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <iterator>
 #include <span>
 
 #include <fmt/format.h>
@@ -16,7 +15,6 @@
 #include "cli/output/watch.hpp"
 #include "client/metrics_snapshot.hpp"
 #include "client/response_error.hpp"
-#include "net/host_port.hpp"
 
 namespace p2p {
 namespace {
@@ -69,39 +67,13 @@ std::string cache_text(const Value& figures) {
   return text;
 }
 
-/// ": REASON" for a node that is degraded or starting; empty when unknown.
-std::string state_reason(const Value& status, const Value& node) {
-  if (node["state"] == Value("degraded") && node["degraded"].is_string())
-    return ": " + cell_text(node["degraded"]);
-  if (node["state"] != Value("starting") || node["self"] != Value(true)) return {};
-  if (status["ready_checks"].is_array())
-    for (const Value& check : status["ready_checks"].as_array())
-      if (check["ok"] == Value(false) && check["text"].is_string()) return ": " + cell_text(check["text"]);
-  return {};
-}
-
-/// The command that starts a coordinator at the first address the node tries to join.
-std::string coordinator_line(const Value& status) {
-  constexpr std::uint16_t usual = 8001;
-  const Value& seed = status["seeds"].size() > 0 ? status["seeds"][0] : status["seeds"];
-  const auto at = split_host_port(seed.is_string() ? seed.as_string() : "", usual);
-  if (!at) return "p2p_admin coordinator";
-  const auto address = Endpoint::parse(at->host, at->port);
-  const bool is_local = at->host == "localhost" || (address && address->is_loopback());
-  return (is_local ? "" : "on " + cell_text(Value(at->host)) + ": ") + "p2p_admin coordinator" +
-         (at->port == usual ? "" : fmt::format(" --port {}", at->port));
-}
-
-/// Of the connected node, from its list of services: for one that does not know those of the others.
-void add_service_problems(const Value& status, const std::vector<std::string>& names,
-                          std::vector<Problem>& problems) {
-  for (const Value& service : status["services"].as_array()) {
-    const std::string name = cell_text(service["name"]), problem = service_problem(service, names);
-    if (!problem.empty()) problems.push_back({"service " + name + problem, "p2p_admin services " + name});
-  }
-  const Value& of_folder = status["folder_problems"];
-  for (std::size_t i = 0; i < of_folder.size(); ++i)
-    problems.push_back({text_of_reason(of_folder[i]), "p2p_admin services"});
+/// A list that could not be read must not look like an empty one.
+std::vector<Problem> shown_problems(const Value& status, WallTime now, std::size_t max_names = all_names) {
+  std::vector<Problem> problems = problems_of(status, now, max_names);
+  if (const Value& error = status["problems_error"]; !error.is_null())
+    problems.insert(problems.begin(), {"the problems of the cluster could not be read: " + cell_text(error),
+                                       "p2p_admin doctor"});
+  return problems;
 }
 
 /// As many problems as leave room for the rest of the page on a terminal.
@@ -114,8 +86,10 @@ std::string problems_text(const std::vector<Problem>& problems, const Terminal& 
                                        lines_of_problem));
   std::string text;
   for (const Problem& problem : std::span(problems).first(shown))
-    text += fmt::format("{} {}\n         {}\n", terminal.paint_out(Colour::red, "problem:"), problem.what,
-                        problem.hint);
+    text += fmt::format("{} {}\n         {}\n",
+                        problem.is_warning ? terminal.paint_out(Colour::yellow, "warning:")
+                                           : terminal.paint_out(Colour::red, "problem:"),
+                        problem.what, problem.hint);
   if (shown < problems.size())
     text +=
         fmt::format("and {} more; to see all of them: p2p_admin status | less\n", problems.size() - shown);
@@ -160,9 +134,12 @@ class StatusFetcher {
     constexpr std::chrono::seconds interval{5};
     if (!problems_at_ || clock_.now() - *problems_at_ >= interval) {
       problems_at_ = clock_.now();
-      cluster_problems_ = client_.get("/cluster/problems").value_or(Value());
+      cluster_problems_ = client_.get("/cluster/problems");
     }
-    if (!cluster_problems_.is_null()) status.set("cluster_problems", cluster_problems_);
+    if (cluster_problems_)
+      status.set("cluster_problems", *cluster_problems_);
+    else if (cluster_problems_.error().code() != Errc::not_found)
+      status.set("problems_error", cluster_problems_.error().message());
   }
   /// For a node that is not ready or not joined: the failed checks and the coordinators it tries to join.
   /// Skipped when the token may not read them.
@@ -198,22 +175,25 @@ class StatusFetcher {
   P2PClient& client_;
   const Clock& clock_;
   std::optional<Instant> last_, problems_at_;
-  Value cluster_problems_;
+  Result<Value> cluster_problems_;
   double last_total_ = 0;
 };
 
 /// Adds the list of problems to the document for -o json.
 Value with_problems(Value status, WallTime now) {
-  Value problems = Value::array();
-  for (const Problem& problem : problems_of(status, now))
-    problems.push_back(Value{{"problem", problem.what}, {"hint", problem.hint}});
+  Value problems = Value::array(), warnings = Value::array();
+  for (const Problem& problem : shown_problems(status, now))
+    (problem.is_warning ? warnings : problems)
+        .push_back(Value{{problem.is_warning ? "warning" : "problem", problem.what}, {"hint", problem.hint}});
   std::erase_if(status.make_object(),
                 [](const Member& member) { return member.first == "cluster_problems"; });
-  status.set("problems", std::move(problems));
+  status.set("problems", std::move(problems)).set("warnings", std::move(warnings));
   return status;
 }
 
 Result<int> show_status(const Invocation& args, CliContext& cli) {
+  if (args.has("check") && args.has("watch"))
+    return fail(Errc::invalid_params, "--check and --watch cannot be combined; use one of them");
   Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, !args.has("watch"));
   if (!session) return fail(session.error());
   StatusFetcher fetcher((*session)->client(), cli.clock);
@@ -225,39 +205,18 @@ Result<int> show_status(const Invocation& args, CliContext& cli) {
     print_document(cli.terminal, cli.output, with_problems(*status, cli.clock.wall()));
   else
     cli.terminal.out(draw(*status));
-  return 0;
+  const bool is_healthy =
+      std::ranges::all_of(shown_problems(*status, cli.clock.wall()), &Problem::is_warning);
+  return args.has("check") && !is_healthy ? 1 : 0;
 }
 
 }  // namespace
-
-std::vector<Problem> problems_of(const Value& status, WallTime now, std::size_t max_names) {
-  ProblemTexts texts{.nodes = status["nodes"], .max_names = max_names};
-  for (const Value& service : status["services"].as_array())
-    texts.services.push_back(cell_text(service["name"]));
-  std::vector<Problem> problems =
-      texts.of_nodes(now, [&](const Value& node) { return state_reason(status, node); });
-  if (const Value& of_all = status["cluster_problems"]; of_all.is_object())
-    std::ranges::move(texts.of_cluster(of_all), std::back_inserter(problems));
-  else
-    add_service_problems(status, texts.services, problems);
-  const bool dials_out = std::ranges::any_of(status["nodes"].as_array(), [](const Value& node) {
-    return node["self"] == Value(true) && node["dial_out"] == Value(true);
-  });
-  if (status["cluster"]["network_health"]["coordinator_available"] == Value(false))
-    problems.push_back(dials_out ? Problem{"no coordinator is reachable through a hub", "p2p_admin doctor"}
-                                 : Problem{"no coordinator is reachable", coordinator_line(status)});
-  if (status["cluster"]["network_health"]["detached"] == Value(true))
-    problems.push_back(
-        {"this node has lost contact with many nodes: they are off, or the network is partitioned",
-         "p2p_admin nodes"});
-  return problems;
-}
 
 std::string status_page(const Value& status, WallTime now, const Terminal& terminal) {
   const Value& health = status["health"];
   const bool is_on_screen = terminal.info().out_is_terminal;
   std::string text =
-      problems_text(problems_of(status, now, is_on_screen ? names_on_screen : all_names), terminal);
+      problems_text(shown_problems(status, now, is_on_screen ? names_on_screen : all_names), terminal);
   text +=
       fmt::format("node      {} {}: {}, {}, version {}, up {}\n", cell_text(health["node_id"]),
                   own_place(status), cell_text(health["role"]),
@@ -280,8 +239,10 @@ Command status_command() {
   return {.name = "status",
           .purpose = "show the cluster's problems, health, nodes, services and traffic",
           .run = &show_status,
+          .options = {{.names = "--check",
+                       .purpose = "exit with status 1 if there is a problem; warnings do not count"}},
           .option_sets = request_options | watch_options,
-          .examples = {"p2p_admin status", "p2p_admin status --watch"},
+          .examples = {"p2p_admin status", "p2p_admin status --watch", "p2p_admin status --check"},
           .any_node = true};
 }
 

@@ -9,6 +9,7 @@
 #include "cli/commands/doctor/tunnels.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/quorum_text.hpp"
+#include "service_layer/status/problem_list.hpp"
 
 namespace p2p {
 namespace {
@@ -56,19 +57,21 @@ void report_finding(const Finding& finding, const Array& rows, std::size_t max_n
                 is_off ? hint_for_off_node(nodes[i], rows) : "p2p_admin nodes " + nodes[i]);
 }
 
-/// What the other nodes report about themselves. The connected one has been checked more closely.
-void check_problems_of_others(P2PClient& node, const Value& nodes, std::size_t max_names,
-                              DoctorReport& report) {
+/// The node's list of problems, without those that other checks report in more detail.
+void check_problems(P2PClient& node, const Value& nodes, WallTime now, std::size_t max_names,
+                    DoctorReport& report) {
   const auto found = node.get("/cluster/problems");
-  if (!found || !(*found)["problems"].is_array() || !nodes.is_array())
-    return;  // an older node does not know them
-  Value of_services = Value::array();
-  for (const Value& problem : (*found)["problems"].as_array())
-    if (problem["kind"] != Value("versions") || !problem["service"].is_null()) of_services.push_back(problem);
-  const ProblemTexts texts{.nodes = nodes, .max_names = max_names, .skips_own = true};
+  if (!found && found.error().code() != Errc::not_found)  // an older node does not know them
+    report.warn("cluster", "its problems could not be read: " + found.error().message(), "p2p_admin status");
+  if (!found || !nodes.is_array()) return;
   for (Problem& problem :
-       texts.of_cluster(Value{{"problems", std::move(of_services)}, {"nodes", (*found)["nodes"]}}))
-    report.warn("cluster", std::move(problem.what), std::move(problem.hint));
+       problems_of(Value{{"nodes", nodes}, {"cluster_problems", *found}}, now, max_names)) {
+    const bool is_about_members = problem.kind == "missing" || problem.kind == "degraded" ||
+                                  problem.kind == "contact" ||
+                                  (problem.kind == "versions" && problem.service.empty());
+    if (!is_about_members && !is_in_own_documents(problem, nodes))
+      report.warn("cluster", std::move(problem.what), std::move(problem.hint));
+  }
 }
 
 void check_quorum(P2PClient& node, const Value& nodes, DoctorReport& report) {
@@ -149,7 +152,9 @@ bool check_cluster(P2PClient& node, DoctorReport& report, std::size_t max_names)
     return true;  // it knows nothing about the other nodes
   report_members(*nodes, *status, report, max_names);
   check_quorum(node, (*nodes)["nodes"], report);
-  check_problems_of_others(node, (*nodes)["nodes"], max_names, report);
+  check_problems(node, (*nodes)["nodes"],
+                 parse_wall_time(string_or_empty((*status)["timestamp"])).value_or(WallTime()), max_names,
+                 report);
   check_network(node, *nodes, report);
   return true;
 }

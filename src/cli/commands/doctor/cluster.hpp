@@ -4,8 +4,8 @@
 
 #include "cli/commands/doctor/report.hpp"
 #include "cli/output/cells.hpp"
-#include "cli/output/problem_texts.hpp"
 #include "client/p2p_client.hpp"
+#include "service_layer/status/problem_texts.hpp"
 
 namespace p2p {
 

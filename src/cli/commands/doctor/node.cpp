@@ -8,9 +8,9 @@
 #include "base/json.hpp"
 #include "base/transient_error.hpp"
 #include "cli/output/cells.hpp"
-#include "cli/output/problem_texts.hpp"
 #include "client/p2p_client.hpp"
 #include "node/version.hpp"
+#include "service_layer/status/problem_texts.hpp"
 
 namespace p2p {
 namespace {

@@ -25,9 +25,9 @@ bool is_id(std::string_view text) {
 }
 
 Colour colour_of_change(std::string_view change) {
-  for (const char* good : {"joined", "alive", "ready", "loaded", "reloaded"})
+  for (const char* good : {"joined", "alive", "ready", "loaded", "reloaded", "healthy"})
     if (change == good) return Colour::green;
-  for (const char* bad : {"dead", "failed"})
+  for (const char* bad : {"dead", "failed", "unhealthy"})
     if (change == bad) return Colour::red;
   return Colour::yellow;
 }

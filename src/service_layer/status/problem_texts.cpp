@@ -1,14 +1,15 @@
-#include "cli/output/problem_texts.hpp"
+#include "service_layer/status/problem_texts.hpp"
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string_view>
 
 #include <fmt/format.h>
+#include <p2p/detail/nearest.hpp>
 
 #include "base/log.hpp"
-#include "cli/command_line/suggestions.hpp"
-#include "cli/output/cells.hpp"
+#include "model/service_health.hpp"
 
 namespace p2p {
 namespace {
@@ -26,7 +27,7 @@ bool has(const Value& list, const Value& item) {
 
 /// The word for what is wrong with a node; empty: nothing.
 std::string condition_of(const Value& node) {
-  const std::string condition = cell_text(Cell::node_condition, node, {});
+  const std::string condition = cell_text(node_condition_of(node));
   if (is_off_as_expected(node)) return {};
   for (const char* bad : {"dead", "left", "suspected", "degraded", "starting", "draining"})
     if (condition == bad) return condition;
@@ -68,8 +69,8 @@ std::string coord_option(const Value& nodes, const Value& ids) {
   for (const Value& row : nodes.as_array()) {
     if (!has(ids, row["node_id"])) continue;
     if (row["self"] == Value(true)) return {};
-    if (option.empty() && row["status"] == Value("alive"))
-      option = " --coord " + cell_text(Cell::address, row, {});
+    if (option.empty() && row["status"] == Value("alive") && !row["via"].is_array())
+      option = " --coord " + escape_control(node_address_text(row));
   }
   return option;
 }
@@ -86,7 +87,7 @@ std::string service_problem(const Value& service, const std::vector<std::string>
 }
 
 std::vector<Problem> ProblemTexts::of_nodes(
-    WallTime now, const std::function<std::string(const Value& node)>& reason) const {
+    const std::function<std::string(const Value& node)>& reason) const {
   std::vector<NodeGroup> groups;
   for (const Value& node : nodes.as_array()) {
     const std::string condition = condition_of(node);
@@ -100,21 +101,28 @@ std::vector<Problem> ProblemTexts::of_nodes(
   std::vector<Problem> problems;
   for (const auto& [condition, why, members] : groups) {
     const bool is_silent = condition == "dead" || condition == "left" || condition == "suspected";
+    const std::string kind = is_silent ? "missing" : condition;
     std::vector<std::string> names;
     for (const Value* node : members) names.push_back(cell_text((*node)["node_id"]));
     if (members.size() > names_on_screen) {
       problems.push_back(
           {fmt::format("{} nodes {}{}: {}", members.size(), condition_phrase(condition, true), why,
                        names_text(names, max_names)),
-           condition == "starting" ? "p2p_admin nodes" : "p2p_admin nodes --status " + condition});
+           condition == "starting" ? "p2p_admin nodes" : "p2p_admin nodes --status " + condition,
+           kind,
+           {},
+           names});
       continue;
     }
     for (std::size_t i = 0; i < members.size(); ++i)
       problems.push_back(
           {fmt::format(
                "node {} {}{}", names[i], condition_phrase(condition, false),
-               is_silent ? ", last seen " + cell_text(Cell::ago, (*members[i])["last_seen"], now) : why),
-           "p2p_admin nodes " + names[i]});
+               is_silent ? ", last seen " + elapsed_text((*members[i])["last_seen"], now, " ago") : why),
+           "p2p_admin nodes " + names[i],
+           kind,
+           {},
+           {names[i]}});
   }
   return problems;
 }
@@ -123,17 +131,10 @@ std::vector<Problem> ProblemTexts::of_nodes(
 std::string ProblemTexts::place(const Value& ids) const {
   const auto living = std::ranges::count_if(
       nodes.as_array(), [](const Value& node) { return node["status"] == Value("alive"); });
-  if (nodes.size() < 2) return {};
+  if (nodes.size() < 2 || ids.size() == 0) return {};
   if (ids.size() > names_on_screen && std::cmp_equal(ids.size(), living))
     return fmt::format(" on all {} nodes", ids.size());
   return " on " + names_text(texts_of(ids), max_names);
-}
-
-bool ProblemTexts::is_own(const Value& ids) const {
-  if (ids.size() != 1) return false;
-  return std::ranges::any_of(nodes.as_array(), [&](const Value& node) {
-    return node["self"] == Value(true) && node["node_id"] == ids[0];
-  });
 }
 
 Problem ProblemTexts::text_of_versions(const Value& problem) const {
@@ -164,6 +165,9 @@ Problem ProblemTexts::text_of(const Value& problem) const {
             "p2p_admin services " + name + coord};
   }
   const std::string reason = text_of_reason(problem["reason"]);
+  if (const std::string name = cell_text(problem["service"]); problem["detail"].is_string())
+    return {name + on + ": " + text_of_reason(problem["detail"]),
+            kind == "deployment" ? "p2p_admin deploy ls" : "p2p_admin services " + name};
   if (const std::string_view logger = logger_of(kind); !logger.empty())
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
             "p2p_admin logs --logger " + std::string(logger) +
@@ -181,38 +185,75 @@ Problem ProblemTexts::text_of(const Value& problem) const {
   return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin services" + coord};
 }
 
-std::vector<Problem> ProblemTexts::of_cluster(const Value& response) const {
-  std::vector<Problem> problems;
-  if (response["problems"].is_array())
-    for (const Value& problem : response["problems"].as_array()) {
-      if (problem["versions"].is_array())
-        problems.push_back(text_of_versions(problem));
-      else if (!skips_own || !is_own(problem["nodes"]) || problem["kind"] == Value("coordinators") ||
-               !logger_of(cell_text(problem["kind"])).empty())
-        problems.push_back(text_of(problem));
-    }
-  if (!response["nodes"].is_array()) return problems;
+/// "shop: 1 of 2 copies unhealthy (web-3, for 4m): no database"
+Problem ProblemTexts::text_of_health(const std::string& service, const Array& rows) const {
+  std::set<std::string> copies, reasons;
+  for (const Value& row : rows) {
+    for (std::string& id : texts_of(row["nodes"])) copies.insert(std::move(id));
+    reasons.insert(text_of_reason(row["detail"]));
+  }
+  const std::vector<std::string> unhealthy(copies.begin(), copies.end());
+  for (const Value& node : nodes.as_array())
+    if (node["status"] == Value("alive") && has(node["services"], service))
+      copies.insert(cell_text(node["node_id"]));
+  const Value& oldest =
+      *std::ranges::min_element(rows, {}, [](const Value& row) { return cell_text(row["since"]); });
+  std::string text =
+      fmt::format("{}: {} of {} {} unhealthy ({}, for {}): {}", service, unhealthy.size(), copies.size(),
+                  copies.size() == 1 ? "copy" : "copies", names_text(unhealthy, max_names),
+                  elapsed_text(oldest["since"], now, ""), text_of_reason(oldest["detail"]));
+  if (reasons.size() > 1) text += ", and other reasons";
+  if (are_checks_ignored(unhealthy.size(), copies.size()))
+    text += "; checks are ignored, because too few copies are healthy, so calls still go to all";
+  return {std::move(text), "p2p_admin services " + service, "health", service, unhealthy};
+}
+
+/// Without nodes whose condition is a problem already, and those that are too old to know their problems.
+void ProblemTexts::add_silent_nodes(const Value& accounts, std::vector<Problem>& problems) const {
+  if (!accounts.is_array()) return;
+  std::set<std::string> known;
+  for (const Value& row : nodes.as_array())
+    if (!condition_of(row).empty() || is_off_as_expected(row)) known.insert(cell_text(row["node_id"]));
   std::map<std::string, std::vector<std::string>> silent;  // by cause
-  for (const Value& account : response["nodes"].as_array()) {
+  for (const Value& account : accounts.as_array()) {
     const std::string outcome = cell_text(account["outcome"]), node = cell_text(account["node_id"]);
-    const bool is_known = std::ranges::any_of(nodes.as_array(), [&](const Value& row) {
-      return row["node_id"] == account["node_id"] && (!condition_of(row).empty() || is_off_as_expected(row));
-    });
-    const bool is_silent = outcome == "timeout" || outcome == "unreachable" || outcome == "denied";
-    if (is_silent && !is_known)
+    if (outcome != "ok" && outcome != "no_such_method" && !known.contains(node))
       silent[account["error"].is_null() ? outcome : cell_text(account["error"]["message"])].push_back(node);
   }
-  for (const auto& [cause, ids] : silent)
-    problems.push_back(ids.size() == 1
-                           ? Problem{fmt::format("node {} did not report its problems: {}", ids[0], cause),
-                                     "p2p_admin nodes " + ids[0]}
-                           : Problem{fmt::format("nodes {} did not report their problems: {}",
-                                                 names_text(ids, max_names), cause),
-                                     "p2p_admin nodes"});
+  for (const auto& [cause, ids] : silent) {
+    const bool is_one = ids.size() == 1;
+    problems.push_back({fmt::format("{} {} did not report {} problems: {}", is_one ? "node" : "nodes",
+                                    names_text(ids, max_names), is_one ? "its" : "their", cause),
+                        is_one ? "p2p_admin nodes " + ids[0] : "p2p_admin nodes", "silent", "", ids});
+  }
+}
+
+std::vector<Problem> ProblemTexts::of_cluster(const Value& response) const {
+  std::vector<Problem> problems;
+  const auto add = [&](const Value& row, bool is_warning) {
+    Problem& problem =
+        problems.emplace_back(row["versions"].is_array() ? text_of_versions(row) : text_of(row));
+    problem.kind = cell_text(row["kind"]);
+    if (row["service"].is_string()) problem.service = cell_text(row["service"]);
+    problem.nodes = texts_of(row["nodes"]);
+    problem.is_warning = is_warning;
+  };
+  std::map<std::string, Array> unhealthy;  // by service
+  if (response["problems"].is_array())
+    for (const Value& row : response["problems"].as_array()) {
+      if (row["kind"] == Value("health"))
+        unhealthy[cell_text(row["service"])].push_back(row);
+      else
+        add(row, false);
+    }
+  for (const auto& [service, rows] : unhealthy) problems.push_back(text_of_health(service, rows));
+  add_silent_nodes(response["nodes"], problems);
+  if (response["warnings"].is_array())
+    for (const Value& row : response["warnings"].as_array()) add(row, true);
   return problems;
 }
 
-std::string long_wait_text(const std::string& step, std::vector<std::string> names) {
+std::string long_wait_text(const std::string& step, const std::vector<std::string>& names) {
   constexpr std::string_view begin = "wait for ";
   if (!step.starts_with(begin)) return "has waited for over 30 s: " + escape_control(step);
   const std::string dependency = step.substr(begin.size());
@@ -220,8 +261,8 @@ std::string long_wait_text(const std::string& step, std::vector<std::string> nam
   if (names.empty()) return text;
   text += ", ";
   if (std::ranges::find(names, dependency) != names.end()) return text + "which is not running";
-  const std::string near = did_you_mean(close_words(dependency, std::move(names)));
-  return text + "which does not exist" + (near.empty() ? "" : "; " + near);
+  const std::string near = nearest(dependency, names);
+  return text + "which does not exist" + (near.empty() ? "" : "; did you mean " + near + '?');
 }
 
 }  // namespace p2p

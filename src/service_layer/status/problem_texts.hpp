@@ -11,12 +11,15 @@
 #include <p2p/value.hpp>
 
 #include "base/clock.hpp"
-#include "cli/output/cells.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 
 struct Problem {
   std::string what, hint;
+  std::string kind{}, service{};
+  std::vector<std::string> nodes{};
+  bool is_warning = false;  ///< shown, but fails no check
 };
 
 /// Whether this row of /cluster/nodes is of a node that is off without being missing: it is ephemeral or roaming, or it has left and
@@ -37,11 +40,11 @@ struct ProblemTexts {
   const Value& nodes;                 ///< rows of /cluster/nodes
   std::size_t max_names = all_names;  ///< of nodes in a sentence
   std::vector<std::string> services{};
-  bool skips_own = false;  ///< leaves out problems of services and files that only the connected node has
+  WallTime now{};
 
   /// Nodes that are missing, suspected, degraded, draining or starting. `reason` of a row, with its colon; empty: unknown.
   [[nodiscard]] std::vector<Problem> of_nodes(
-      WallTime now, const std::function<std::string(const Value& node)>& reason) const;
+      const std::function<std::string(const Value& node)>& reason) const;
   /// Of the response of GET /cluster/problems.
   [[nodiscard]] std::vector<Problem> of_cluster(const Value& response) const;
 
@@ -49,11 +52,12 @@ struct ProblemTexts {
   [[nodiscard]] Problem text_of(const Value& problem) const;
   [[nodiscard]] Problem text_of_versions(const Value& problem) const;
   [[nodiscard]] std::string place(const Value& ids) const;
-  [[nodiscard]] bool is_own(const Value& ids) const;
+  [[nodiscard]] Problem text_of_health(const std::string& service, const Array& rows) const;
+  void add_silent_nodes(const Value& accounts, std::vector<Problem>& problems) const;
 };
 
 /// The message for a service that has waited long for a dependency. Its name is often misspelt, so similar names are
 /// suggested. `step` as the node reports it: "wait for shop". `names`: all services of the node; empty: not known.
-[[nodiscard]] std::string long_wait_text(const std::string& step, std::vector<std::string> names);
+[[nodiscard]] std::string long_wait_text(const std::string& step, const std::vector<std::string>& names);
 
 }  // namespace p2p

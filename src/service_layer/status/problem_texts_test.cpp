@@ -1,4 +1,4 @@
-#include "cli/output/problem_texts.hpp"
+#include "service_layer/status/problem_texts.hpp"
 
 #include <gtest/gtest.h>
 
@@ -51,7 +51,6 @@ TEST(ProblemTexts, of_a_single_node_do_not_name_it) {
     {"kind":"service","service":"shop","status":"stopped","nodes":["a"]}]})");
   EXPECT_EQ(lines(ProblemTexts{.nodes = nodes}.of_cluster(found)),
             (Lines{"x -> p2p_admin services", "service shop: stopped -> p2p_admin services shop"}));
-  EXPECT_TRUE((ProblemTexts{.nodes = nodes, .skips_own = true}.of_cluster(found).empty()));
 }
 
 TEST(ProblemTexts, tell_where_versions_and_files_differ) {
@@ -89,9 +88,9 @@ TEST(ProblemTexts, many_nodes_with_the_same_problem_are_one_sentence) {
     if (i >= 40) ids.push_back(id);
   }
   const auto why = [](const Value&) { return std::string(); };
-  EXPECT_EQ(lines(ProblemTexts{.nodes = nodes, .max_names = 3}.of_nodes({}, why)),
+  EXPECT_EQ(lines(ProblemTexts{.nodes = nodes, .max_names = 3}.of_nodes(why)),
             Lines{"40 nodes are dead: n0, n1, n2 and 37 more -> p2p_admin nodes --status dead"});
-  const std::string whole = ProblemTexts{.nodes = nodes}.of_nodes({}, why).front().what;
+  const std::string whole = ProblemTexts{.nodes = nodes}.of_nodes(why).front().what;
   EXPECT_TRUE(whole.ends_with("n38, n39")) << whole;
   const Value failed{{"kind", "service"}, {"service", "shop"}, {"status", "failed"}, {"nodes", ids}};
   EXPECT_EQ((ProblemTexts{.nodes = nodes, .max_names = 3}

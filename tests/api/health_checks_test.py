@@ -1,0 +1,113 @@
+"""Health checks run continuously, and every interface shows the same problems."""
+
+import json
+
+import node as harness
+from events_test import stream
+from health_kit import QUICK_CHECKS, UNHEALTHY, HealthCase
+from hosts import python_service
+from wire import until
+
+
+class Checks(HealthCase):
+    def wait_health(self, node, state):
+        return node.wait_service("shop", lambda service: service.get("health", {}).get("state") == state)
+
+    def wait_more_checks(self, node):
+        before = len(self.lines(node, "checks"))
+        until(lambda: len(self.lines(node, "checks")) >= before + 15, "more checks")
+
+    def announced(self, node):
+        return self.rows(node)[node.id]["catalog"]
+
+    def test_an_unhealthy_copy_is_a_problem_everywhere_and_is_announced_once(self):
+        self.start(QUICK_CHECKS)
+        until(lambda: self.cli("status", "--check")[0] == 0, "no problems")
+        with stream(self.entry, "topics=services") as events:
+            self.file(self.bad, "health").write_text(UNHEALTHY)
+            text = f"shop: 1 of 2 copies unhealthy ({self.bad.id}, for "
+            self.wait_listed(text)
+            self.assertEqual([self.cli("status", *words)[0] for words in ([], ["--check"], ["--check", "-o", "json"])], [0, 1, 1])
+            self.assertIn(text, self.cli("doctor")[1])
+            self.assertRegex(self.cli("services", "shop")[1], f"{self.bad.id}.* unhealthy")
+            tool = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "list_problems"}}
+            self.assertIn(text, self.entry.post("/mcp", tool, "viewer").json["result"]["content"][0]["text"])
+            self.assertEqual(self.good.metric("p2p_service_healthy", service="shop"), 1)
+            self.assertIn(b'p2p_service_healthy{service="shop"} 0', self.bad.request("GET", "/metrics").body)
+            until(lambda: self.entry.metric("p2p_cluster_problems", kind="health", service="shop"), "the metric", 45)
+            self.assertEqual(self.bad.request("GET", "/readyz").status, 200)
+            first = self.announced(self.bad)
+            self.wait_more_checks(self.bad)
+            self.assertEqual(self.announced(self.bad), first)
+            self.file(self.bad, "health").unlink()
+            changes = []
+            while "healthy" not in changes:
+                changes.append(json.loads(events.block().get("data", "{}")).get("change"))
+        self.assertEqual(changes.count("unhealthy"), 1)
+        self.assertEqual(self.cli("status", "--check")[0], 0)
+
+    def test_healthy_copies_and_warnings_cause_no_gossip_and_no_statistics(self):
+        self.start(QUICK_CHECKS + '[methods.health_check]\nrole = "operator"\ncache_ttl = 600\n')
+        self.wait_health(self.bad, "healthy")
+        first = self.announced(self.bad)
+        self.file(self.bad, "health").write_text('{"status": "running"}')
+        self.wait_listed(f'shop on {self.bad.id}: its status is "running"', "warning")
+        self.wait_more_checks(self.bad)
+        self.assertEqual((self.announced(self.bad), self.skipped(self.entry)), (first, {}))
+        self.assertEqual(self.cli("status", "--check")[0], 0)
+        self.assertEqual(self.bad.metric("p2p_rpc_requests_total", service="shop"), 0)
+        self.assertNotIn("health_check", json.dumps([self.bad.audit(), self.bad.get("/traces").json]))
+
+    def test_checks_that_hang_do_not_pile_up(self):
+        self.start(QUICK_CHECKS)
+        pid = self.bad.call("shop/pid")
+        self.file(self.bad, "hangs").touch()
+        self.wait_listed("did not return within 2s")
+        begun = self.lines(self.bad, "checks")
+        for _ in range(2):
+            self.wait_more_checks(self.good)
+        self.assertEqual(self.lines(self.bad, "checks"), begun)
+        self.file(self.bad, "hangs").unlink()
+        self.wait_health(self.bad, "healthy")
+        self.assertEqual(self.bad.call("shop/pid"), pid)
+
+    def test_a_new_version_is_checked_only_when_it_runs_and_starts_afresh(self):
+        self.start(QUICK_CHECKS)
+        self.file(self.bad, "health").write_text(f"os.getpid() != {self.bad.call('shop/pid')}")
+        self.wait_health(self.bad, "unhealthy")
+        old = self.bad.service("shop")["generation"]
+        self.file(self.bad, "slow").touch()
+        main = self.folders.services / "shop" / "main.py"
+        harness.replace(main, main.read_text() + "# version 2\n")
+        self.wait_more_checks(self.good)
+        self.file(self.bad, "slow").unlink()
+        self.bad.wait_service("shop", lambda service: service["generation"] > old)
+        self.assertNotEqual(self.bad.service("shop").get("health", {}).get("state"), "unhealthy")
+        until(lambda: not self.skipped(self.entry), "it gets calls again")
+        self.assertEqual(set(self.lines(self.bad, "checks")), {"True"})
+
+    def test_a_failing_timer_is_a_problem_that_steers_nothing(self):
+        self.start('[health]\ninterval = "0s"\n')
+        self.file(self.bad, "timer").touch()
+        self.wait_listed("sweep has failed at least three times")
+        self.assertEqual(self.skipped(self.entry), {})
+        self.file(self.bad, "timer").unlink()
+        until(lambda: self.cli("status", "--check")[0] == 0, "the problem ends")
+        self.assertEqual(self.lines(self.bad, "checks"), [], "an interval of 0s")
+
+    def test_a_deployed_service_that_runs_nowhere_is_a_problem(self):
+        self.start()
+        folder = self.folders.path / "till"
+        for name, text in python_service().items():
+            harness.write(folder / name, text)
+        self.assertEqual(self.cli("deploy", folder, "--role", "worker", "--batch", "2", "--healthy-for", "1s")[0], 0)
+        self.good.stop()
+        self.assertNotIn("till", self.cli("status")[1])
+        self.bad.stop()
+        self.wait_listed("till: it is deployed, but runs on no node")
+        self.cli("deploy", "rm", "till", "--yes")
+        self.assertNotIn("till", self.cli("status")[1])
+
+
+if __name__ == "__main__":
+    harness.main()
