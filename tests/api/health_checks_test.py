@@ -98,6 +98,7 @@ class Checks(HealthCase):
     def test_a_deployed_service_that_runs_nowhere_is_a_problem(self):
         self.start()
         folder = self.folders.path / "till"
+        folder.mkdir(mode=0o755)
         for name, text in python_service().items():
             harness.write(folder / name, text)
         self.assertEqual(self.cli("deploy", folder, "--role", "worker", "--batch", "2", "--healthy-for", "1s")[0], 0)

@@ -28,7 +28,7 @@ EXPORT_SERVICE(Run)
 READER = """
     @method()
     async def read(self) -> list:
-        return [item async for item in self.proxy.shop.stock.stream()]
+        return [item async for item in self.proxy.shop.stock()]
 """
 
 
@@ -37,6 +37,7 @@ class Routing(HealthCase):
         answered = self.answers(node, 1000, **more)[self.good.id]
         print(f"{self.id()}: {answered} of 1000 through {node.id}")
         self.assertGreaterEqual(answered, least)
+        self.answers(self.entry, 8, target=self.bad.id)  # a slow first call may have spared it enough failures
 
     def test_a_broken_copy_is_avoided_and_shown_until_it_is_repaired(self):
         self.start(QUICK_CHECKS)
