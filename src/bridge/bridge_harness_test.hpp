@@ -111,7 +111,7 @@ class FakePlacement final : public Placement {
                 "no node offers " + path.text());
   }
   void call_started(std::string_view node) override { ++under_way[std::string(node)]; }
-  void call_ended(std::string_view node, const MethodPath&, const CallOutcome& outcome) override {
+  void call_ended(std::string_view node, const MethodPath&, const EndedCall& outcome) override {
     --under_way[std::string(node)];
     outcomes += std::string(node) + (outcome.is_node_failure         ? " failed; "
                                      : outcome.duration.count() == 0 ? " given up; "

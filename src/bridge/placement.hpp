@@ -49,7 +49,7 @@ struct ChoiceLimits {
 /// Whether this node runs the method, and whether its calls may go elsewhere now.
 enum class OwnCopy : std::uint8_t { none, always, preferred };
 
-struct CallOutcome {
+struct EndedCall {
   std::chrono::nanoseconds duration{0};  ///< zero: the call was cancelled, which says nothing about the node
   const Error* error = nullptr;
   bool is_node_failure = false;   ///< `error` is due to neither the method nor the caller's short timeout
@@ -64,7 +64,7 @@ class Placement {
   [[nodiscard]] virtual Result<std::string> choose(const Target& target, const MethodPath& path,
                                                    const ChoiceLimits& limits) = 0;
   virtual void call_started(std::string_view node) = 0;
-  virtual void call_ended(std::string_view node, const MethodPath& path, const CallOutcome& outcome) = 0;
+  virtual void call_ended(std::string_view node, const MethodPath& path, const EndedCall& outcome) = 0;
   /// Calls nothing and changes nothing.
   [[nodiscard]] virtual Explanation explain(const Target& target, const MethodPath& path, OwnCopy own) = 0;
 

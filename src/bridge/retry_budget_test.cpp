@@ -13,12 +13,12 @@ int taken(RetryBudget& budget, Instant now) {
   return count;
 }
 
-TEST(RetryBudget, is_at_least_three) {
+TEST(RetryBudget, is_at_least_ten) {
   RetryBudget budget;
   const Instant now(1h);
-  EXPECT_EQ(taken(budget, now), 3);
+  EXPECT_EQ(taken(budget, now), 10);
   EXPECT_EQ(taken(budget, now + 9s), 0);
-  EXPECT_EQ(taken(budget, now + 10s), 3);
+  EXPECT_EQ(taken(budget, now + 10s), 10);
 }
 
 TEST(RetryBudget, is_a_tenth_of_the_calls_of_the_last_ten_seconds) {
@@ -26,7 +26,7 @@ TEST(RetryBudget, is_a_tenth_of_the_calls_of_the_last_ten_seconds) {
   const Instant now(1h);
   for (int i = 0; i < 1000; ++i) budget.count_call(now + std::chrono::milliseconds(i * 9));
   EXPECT_EQ(taken(budget, now + 9s), 100);
-  EXPECT_EQ(taken(budget, now + 1000s), 3) << "all of them are long ago";
+  EXPECT_EQ(taken(budget, now + 1000s), 10) << "all of them are long ago";
 }
 
 }  // namespace

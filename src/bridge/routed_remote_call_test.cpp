@@ -167,12 +167,12 @@ TEST_F(RoutedRemoteCallTest, no_retry_for_a_named_node_or_inside_another_retry) 
 }
 
 TEST_F(RoutedRemoteCallTest, the_retry_budget_limits_retries) {
-  std::array<FakeCall, 5> receivers;
+  std::array<FakeCall, 12> receivers;
   for (FakeCall& receiver : receivers) {
     call(receiver);
     respond(fail(refused()));
   }
-  EXPECT_EQ(std::ranges::count(receivers, 1, &FakeCall::responses), 2) << "the budget is three";
+  EXPECT_EQ(std::ranges::count(receivers, 1, &FakeCall::responses), 2) << "the budget is ten";
   node_.runner.fail_all();
 }
 
@@ -238,7 +238,11 @@ TEST_F(RoutedRemoteCallTest, cancelling_the_call_cancels_it_on_the_other_node) {
   node_.executor.advance(1100ms);
   EXPECT_EQ(late.error->code(), Errc::timeout);
   EXPECT_EQ(remote_.sent[1].cancelled, Stop::timeout);
-  EXPECT_EQ(placement_.outcomes, "web-1 given up; web-1 failed; ");
+  EXPECT_EQ(placement_.outcomes, "web-1 given up; web-1 ok; ") << "the caller has shortened the timeout";
+  FakeCall patient;
+  call(patient);
+  node_.executor.advance(31s);
+  EXPECT_TRUE(placement_.outcomes.ends_with("web-1 failed; "));
 }
 
 TEST_F(RoutedRemoteCallTest, cancelling_between_two_attempts_prevents_the_second) {

@@ -301,7 +301,7 @@ Error LoadBalancer::all_paused_error(const Target& target, std::string_view path
 
 void LoadBalancer::call_started(std::string_view node) { ++load(node).in_flight; }
 
-void LoadBalancer::record_latency(NodeLoad& node, const CallOutcome& outcome, Instant now) {
+void LoadBalancer::record_latency(NodeLoad& node, const EndedCall& outcome, Instant now) {
   const auto duration = static_cast<double>(outcome.duration.count());
   const bool has_failed = outcome.error != nullptr || outcome.reported_failure;
   // A call that fails fast must not make the node look fast.
@@ -313,7 +313,7 @@ void LoadBalancer::record_latency(NodeLoad& node, const CallOutcome& outcome, In
   average_latency_ns_ += 0.05 * (node.latency_ns - average_latency_ns_);
 }
 
-void LoadBalancer::call_ended(std::string_view node, const MethodPath& path, const CallOutcome& outcome) {
+void LoadBalancer::call_ended(std::string_view node, const MethodPath& path, const EndedCall& outcome) {
   NodeLoad& node_load = load(node);
   if (node_load.in_flight > 0) --node_load.in_flight;
   const Instant now = clock_.now();

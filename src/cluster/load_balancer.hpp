@@ -54,7 +54,7 @@ class LoadBalancer final : public Placement {
   [[nodiscard]] Result<std::string> choose(const Target& target, const MethodPath& path,
                                            const ChoiceLimits& limits) override;
   void call_started(std::string_view node) override;
-  void call_ended(std::string_view node, const MethodPath& path, const CallOutcome& outcome) override;
+  void call_ended(std::string_view node, const MethodPath& path, const EndedCall& outcome) override;
   [[nodiscard]] Explanation explain(const Target& target, const MethodPath& path, OwnCopy own) override;
 
   /// That node has loaded the service again, so its failures no longer count.
@@ -125,7 +125,7 @@ class LoadBalancer final : public Placement {
                                                  std::string_view path, const ChoiceLimits& limits);
   [[nodiscard]] CandidateNodes within_limits(const CandidateNodes& all, const Target& target,
                                              std::string_view path, const ChoiceLimits& limits);
-  void record_latency(NodeLoad& node, const CallOutcome& outcome, Instant now);
+  void record_latency(NodeLoad& node, const EndedCall& outcome, Instant now);
 
   // In load_balancer_health.cpp.
   [[nodiscard]] Copies sort_by_health(const Loads& candidates, std::string_view path) const;
@@ -135,7 +135,7 @@ class LoadBalancer final : public Placement {
   [[nodiscard]] std::string version_of(std::string_view node, std::string_view path) const;
   [[nodiscard]] std::vector<Explanation::Excluded> skipped_copies(const Target& target,
                                                                   const MethodPath& path, OwnCopy own);
-  void record_rate(NodeLoad& node, const MethodPath& path, const CallOutcome& outcome, Instant now);
+  void record_rate(NodeLoad& node, const MethodPath& path, const EndedCall& outcome, Instant now);
   void forget_old_versions();
 
   Sources sources_;

@@ -53,7 +53,7 @@ LoadBalancer::NodeLoad* LoadBalancer::choose_working(const Loads& candidates, st
   return least_loaded(copies.working, path, limits.failed_node);
 }
 
-void LoadBalancer::record_rate(NodeLoad& node, const MethodPath& path, const CallOutcome& outcome,
+void LoadBalancer::record_rate(NodeLoad& node, const MethodPath& path, const EndedCall& outcome,
                                Instant now) {
   const std::string text = path.text();
   if (outcome.error != nullptr && counts_against_copy(outcome.error->code())) {

@@ -321,7 +321,7 @@ class BrokenCopyTest : public LoadBalancerTest {
   }
   Counts run(int calls, std::size_t callers = 4, std::uint32_t bad_percent = 0) {
     Counts counts;
-    std::multimap<Instant, std::pair<std::string, CallOutcome>> running;
+    std::multimap<Instant, std::pair<std::string, EndedCall>> running;
     while (calls > 0 || !running.empty()) {
       for (; calls > 0 && running.size() < callers; --calls) {
         const std::string node = choose();
@@ -329,7 +329,7 @@ class BrokenCopyTest : public LoadBalancerTest {
         counts.valid += is_valid ? 1 : 0;
         counts.succeeded += works ? 1 : 0;
         ++counts.by_node[node];
-        const CallOutcome outcome{works ? 100ms : failure_time_, works ? nullptr : &raised_};
+        const EndedCall outcome{works ? 100ms : failure_time_, works ? nullptr : &raised_};
         balancer_.call_started(node);
         running.emplace(clock_.now() + outcome.duration, std::pair(node, outcome));
       }

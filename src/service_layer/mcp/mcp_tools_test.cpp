@@ -59,12 +59,13 @@ TEST(McpTools, a_rule_adds_the_tools_that_it_allows_on_a_node_that_has_them) {
                         [](const Rights::Nodes& ids) { return std::vector<RuleMachine>{{ids.at(0)}}; });
     return tool_names(tools_for(view, caller, "", rights).value());
   };
-  EXPECT_EQ(names(user, "call:shop/w*", "a"), "list_nodes broadcast shop-wipe ");
-  EXPECT_EQ(names(user, "call:shop/w*", "b"), "list_nodes broadcast ");
-  EXPECT_EQ(names(user, "call:system/*", "b"), "list_nodes broadcast ");
-  EXPECT_EQ(names(user, "unit:nginx", "b"), "list_nodes broadcast system-service_action ");
-  EXPECT_EQ(names(viewing, "call:shop/*", "a"), "list_nodes ") << "a token with only her name";
-  EXPECT_EQ(names(operating, "logs", "a"), "list_nodes broadcast shop-put system-service_action ");
+  EXPECT_EQ(names(user, "call:shop/w*", "a"), "list_nodes list_problems broadcast shop-wipe ");
+  EXPECT_EQ(names(user, "call:shop/w*", "b"), "list_nodes list_problems broadcast ");
+  EXPECT_EQ(names(user, "call:system/*", "b"), "list_nodes list_problems broadcast ");
+  EXPECT_EQ(names(user, "unit:nginx", "b"), "list_nodes list_problems broadcast system-service_action ");
+  EXPECT_EQ(names(viewing, "call:shop/*", "a"), "list_nodes list_problems ") << "a token with only her name";
+  EXPECT_EQ(names(operating, "logs", "a"),
+            "list_nodes list_problems broadcast shop-put system-service_action ");
 }
 
 TEST(McpTools, a_name_leads_back_to_its_method_even_with_hyphens_and_underscores) {
@@ -80,8 +81,9 @@ TEST(McpTools, a_caller_sees_the_tools_that_its_role_and_scopes_permit) {
   const CatalogueView view(
       {node_with("a", {offered_method("shop", "get", {.role = Role::viewer}), offered_method("shop", "put"),
                        offered_method("shop", "wipe", {.role = Role::admin})})});
-  EXPECT_EQ(tool_names(*tools_for(view, viewing, "")), "list_nodes shop-get ");
-  EXPECT_EQ(tool_names(*tools_for(view, operating, "")), "list_nodes broadcast shop-get shop-put ");
+  EXPECT_EQ(tool_names(*tools_for(view, viewing, "")), "list_nodes list_problems shop-get ");
+  EXPECT_EQ(tool_names(*tools_for(view, operating, "")),
+            "list_nodes list_problems broadcast shop-get shop-put ");
   Caller narrow = operating;
   narrow.scopes = {{"rpc:shop/put"}};
   EXPECT_EQ(tool_names(*tools_for(view, narrow, "")), "shop-put ");
@@ -125,8 +127,8 @@ TEST(McpTools, nodes_that_return_different_things_promise_no_result_schema) {
   newer.result = R"({"type":"object","required":["b"]})";
   const CatalogueView view({node_with("a", {offered_method("shop", "get")}), node_with("b", {newer})});
   const Value page = *tools_for(view, operating, "");
-  EXPECT_EQ(page["tools"][2]["name"], Value("shop-get"));
-  EXPECT_EQ(page["tools"][2].find("outputSchema"), nullptr);
+  EXPECT_EQ(page["tools"][3]["name"], Value("shop-get"));
+  EXPECT_EQ(page["tools"][3].find("outputSchema"), nullptr);
 }
 
 TEST(McpTools, pages_have_each_tool_once) {
@@ -143,7 +145,7 @@ TEST(McpTools, pages_have_each_tool_once) {
     tools += (*page)["tools"].size();
     cursor = (*page)["nextCursor"].is_string() ? (*page)["nextCursor"].as_string() : "";
   } while (!cursor.empty() && ++pages < 10);
-  EXPECT_EQ(tools, 2 * mcp::page_size + 2) << "with list_nodes and broadcast";
+  EXPECT_EQ(tools, 2 * mcp::page_size + 3) << "with list_nodes, list_problems and broadcast";
   EXPECT_FALSE(tools_for(view, operating, "page 2"));
 }
 
