@@ -55,6 +55,8 @@ struct EndedCall {
   bool is_node_failure = false;   ///< `error` is due to neither the method nor the caller's short timeout
   bool reported_failure = false;  ///< the result means failure, by the method's option `failed_if`
   std::string_view caller{};      ///< as in ChoiceLimits
+  /// False: no other copy could have got the call, so its error compares nothing.
+  bool had_choice = true;
 };
 
 class Placement {

@@ -224,8 +224,11 @@ bool RoutedRemoteCall::was_deadline_shortened() const {
 void RoutedRemoteCall::report_outcome(const Error* error) {
   const bool is_of_node = error != nullptr && !is_here() && is_node_failure(*error) &&
                           (error->code() != Errc::timeout || !was_deadline_shortened());
-  router_.parts_.placement.call_ended(node_, request_.call.path,
-                                      {elapsed(), error, is_of_node, reported_failure_, caller_id()});
+  const bool had_choice = error == nullptr || (target_.kind != Target::Kind::node &&
+                                               router_.parts_.placement.choose(target_, request_.call.path,
+                                                                               choice_limits(node_)));
+  router_.parts_.placement.call_ended(
+      node_, request_.call.path, {elapsed(), error, is_of_node, reported_failure_, caller_id(), had_choice});
 }
 
 void RoutedRemoteCall::record_stats(std::optional<Errc> failure) {

@@ -29,7 +29,8 @@ LoadBalancer::Copies LoadBalancer::sort_by_health(const Loads& candidates, std::
     copies.unhealthy.clear();
     passing = candidates;
   }
-  std::erase_if(passing, [&](const NodeLoad* each) { return is_breaker_open(*each, path); });
+  std::erase_if(passing,
+                [&](const NodeLoad* each) { return each->unreachable.is_open(clock_.coarse_now()); });
   for (const NodeLoad* each : passing) copies.best_rate = std::max(copies.best_rate, rate_of(*each, path));
   for (NodeLoad* each : passing)
     (SuccessRate::is_skipped(rate_of(*each, path), copies.best_rate) ? copies.failing : copies.working)
@@ -47,16 +48,18 @@ LoadBalancer::NodeLoad* LoadBalancer::choose_working(const Loads& candidates, st
     for (const Loads* nodes : {&copies.failing, &copies.working})
       for (NodeLoad* each : *nodes) {
         const auto copy = method->second.find(each->node);
-        if (copy != method->second.end() && copy->second.rate.take_trial(copies.best_rate, clock_.now()))
+        if (copy != method->second.end() && !is_breaker_open(*each, path) &&
+            copy->second.rate.take_trial(copies.best_rate, clock_.now()))
           return each;
       }
-  return least_loaded(copies.working, path, limits.failed_node);
+  NodeLoad* const chosen = least_loaded(copies.working, path, limits.failed_node);
+  return chosen != nullptr ? chosen : paused_for_others(copies.working, path, limits);
 }
 
 void LoadBalancer::record_rate(NodeLoad& node, const MethodPath& path, const EndedCall& outcome,
                                Instant now) {
   const std::string text = path.text();
-  if (outcome.error != nullptr && counts_against_copy(outcome.error->code())) {
+  if (outcome.error != nullptr && outcome.had_choice && counts_against_copy(outcome.error->code())) {
     std::string version = version_of(node.node, text);
     if (version.empty()) return;  // callers can invent names
     const auto copy = rates_[text].try_emplace(node.node, CopyRate{.version = std::move(version)}).first;

@@ -430,6 +430,10 @@ TEST_F(LoadBalancerTest, an_open_breaker_refuses_only_the_callers_whose_calls_fa
   for (int i = 0; i < 5; ++i) balancer_.call_ended("web-1", path_, {1s, &late, true, false, "ann"});
   EXPECT_FALSE(balancer_.choose(Target{}, path_, {.caller = "ann"}));
   EXPECT_TRUE(balancer_.choose(Target{}, path_, {.caller = "bob"}));
+  add("web-2");
+  unhealthy_ = {"web-2"};
+  see();
+  EXPECT_EQ(*balancer_.choose(Target{}, path_, {.caller = "bob"}), "web-1") << "rather than a broken copy";
 }
 
 }  // namespace
