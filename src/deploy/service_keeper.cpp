@@ -37,6 +37,7 @@ void ServiceKeeper::keep(const std::vector<Order>& orders) {
       service.is_repeated =
           !is_new && order.is_deploying && order.wanted == Wanted{Kind::package, service.installed};
       service.wanted = order.wanted;
+      service.healthy_since = {};  // the checks of an earlier rollout do not count
       service.wanted_since = service.next_try = loop_.clock().now();
       service.tries = 0;
       service.is_final = false;
