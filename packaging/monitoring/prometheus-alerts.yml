@@ -33,8 +33,9 @@ groups:
           description: >-
             The machine is in the inventory, but it is dead or was shut down. Start it again, or remove it:
             p2p_admin forget {{ $labels.node_id }}
-      - alert: P2pClusterProblem   # missing and degraded nodes have alerts of their own, and draining is deliberate
+      - alert: P2pClusterProblem
         expr: max by (job, kind, service) (p2p_cluster_problems{severity="problem", kind!~"missing|degraded|draining"}) > 0
+        # Missing and degraded nodes have alerts of their own, and draining is deliberate.
         for: 5m
         labels: {severity: warning}
         annotations:

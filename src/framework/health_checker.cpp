@@ -10,7 +10,9 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::milliseconds first_check_delay{1000};
+// Short, so that a restart does not make a broken copy look healthy for a whole interval.
+constexpr std::chrono::milliseconds first_check_delay{500};
+constexpr std::chrono::minutes crash_is_recent{1};
 
 /// Null also when the service uses the name for a method that needs arguments or returns a stream.
 const MethodEntry* check_method_of(const Generation& generation) {
@@ -46,7 +48,7 @@ struct HealthChecker::Copy final : CallReceiver {
   /// A check that has timed out may ignore its cancellation, or may have left a job on the thread pool.
   [[nodiscard]] bool is_stuck(const LiveService& live) const {
     return (record != nullptr && record->serial == serial) ||
-           (has_timed_out && live.runtime().blocking_jobs() > blocking_jobs);
+           (has_timed_out && live.runtime().has_check_job());
   }
 
   HealthChecker& owner;
@@ -65,7 +67,6 @@ struct HealthChecker::Copy final : CallReceiver {
   std::chrono::milliseconds timeout{0};
   CallRecord* record = nullptr;
   std::uint64_t serial = 0;
-  std::size_t blocking_jobs = 0;  // before it began
 };
 
 HealthChecker::HealthChecker(ServiceRegistry& services, Random& random, Log& log, Hooks hooks)
@@ -164,7 +165,6 @@ void HealthChecker::start(Copy& copy) {
   copy.is_checking = true;
   copy.started = loop_.clock().now();
   copy.timeout = live.settings().health.timeout;
-  copy.blocking_jobs = live.runtime().blocking_jobs();
   CallRequest request;
   request.caller = live.runtime().identity();
   request.options.timeout_ns = std::chrono::nanoseconds(copy.timeout).count();
@@ -174,8 +174,9 @@ void HealthChecker::start(Copy& copy) {
 
 void HealthChecker::finish(Copy& copy, const CheckResult& result) {
   if (slot_of(copy) == nullptr) return cancel(copy);
-  schedule(copy, copy.interval);
   if (copy.interval.count() > 0 && copy.state.add(result, loop_.clock().wall())) report_change(copy);
+  const bool is_unconfirmed = copy.state.health() == Health::unchecked && result.health == Health::unhealthy;
+  schedule(copy, is_unconfirmed ? std::min(copy.interval, first_check_delay) : copy.interval);
   for (Done& done : std::exchange(copy.waiting, {})) done(verdict_for_rollout(result));
 }
 
@@ -222,6 +223,9 @@ Value HealthChecker::describe(std::string_view service) const {
   Value health{{"state", health_name(copy->state.health())}};
   if (!copy->state.reason().empty()) health.set("reason", copy->state.reason());
   if (copy->state.health() != Health::unchecked) health.set("since", rfc3339(copy->state.since()));
+  if (const std::vector<Instant>& crashes = slot_of(*copy)->failures;
+      crashes.size() > 1 && loop_.clock().now() - crashes.back() < crash_is_recent)
+    health.set("keeps_restarting", true);
   Array timers, methods;
   for (const auto& [name, failures] : slot_of(*copy)->running->timer_failures())
     if (failures >= timer_failure_limit) timers.emplace_back(name);

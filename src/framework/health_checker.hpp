@@ -49,7 +49,7 @@ class HealthChecker {
   [[nodiscard]] Health health_of(std::string_view service) const;
   /// Empty unless the service is unhealthy.
   [[nodiscard]] std::string announced_reason(std::string_view service) const;
-  /// {"state", "reason", "since", "failing_timers", "failing_methods"}; null when the service is not running.
+  /// {"state", "reason", "since", "keeps_restarting", "failing_timers", "failing_methods"}; null when the service is not running.
   [[nodiscard]] Value describe(std::string_view service) const;
 
  private:

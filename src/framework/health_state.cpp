@@ -72,8 +72,10 @@ bool HealthState::add(const CheckResult& result, WallTime now) {
     return false;
   }
   const bool has_passed = result.health != Health::unhealthy;
-  const bool is_confirmed = previous == result.health || (has_passed && health_ == Health::unchecked) ||
-                            (has_passed && health_ == Health::unhealthy && previous != Health::unhealthy);
+  const bool is_confirmed =
+      previous == result.health || (has_passed && health_ == Health::unchecked) ||
+      (has_passed && health_ == Health::unhealthy && previous != Health::unhealthy) ||
+      (result.health == Health::warning && health_ == Health::healthy && previous == Health::unhealthy);
   if (!is_confirmed) return false;
   health_ = result.health;
   since_ = now;

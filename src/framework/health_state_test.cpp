@@ -44,6 +44,13 @@ TEST(HealthState, is_unhealthy_from_two_failures_in_a_row_until_two_passes) {
   }
 }
 
+TEST(HealthState, does_not_stay_healthy_while_failures_and_warnings_alternate) {
+  HealthState state;
+  for (const Health health : {Health::healthy, Health::unhealthy, Health::warning})
+    state.add({health, "why"}, {});
+  EXPECT_EQ(state.health(), Health::warning);
+}
+
 TEST(FailureWindow, needs_half_of_twenty_calls_within_a_minute) {
   FailureWindow window;
   const auto at = [](int second) { return Instant(std::chrono::seconds(second)); };

@@ -3,6 +3,8 @@
 #include <limits>
 #include <optional>
 
+#include "model/service_health.hpp"
+
 namespace p2p {
 namespace {
 
@@ -82,9 +84,12 @@ void ServiceRuntime::resume_soon(detail::Waiting& waiting) {
 
 bool ServiceRuntime::run_blocking(void (*work)(void*), void (*done)(void*), void* data) {
   Executor& loop = dependencies_.current_runner().executor();
+  const CallStats::Method* const method = dependencies_.current_runner().work().current_method();
+  const bool is_of_check = method != nullptr && method->method == health_check_method;
   ++*blocking_jobs_;
   const bool accepted = loop.run_blocking_for(
-      BlockingFor::service, [&loop, work, done, data, jobs = blocking_jobs_, trace = LogScope::current()] {
+      BlockingFor::service, [&loop, work, done, data, jobs = blocking_jobs_,
+                             check = is_of_check ? check_jobs_ : nullptr, trace = LogScope::current()] {
         const LogScope scope(trace);
         work(data);
         loop.post([done, data, jobs] {

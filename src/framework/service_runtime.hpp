@@ -61,6 +61,8 @@ class ServiceRuntime final : public detail::Runtime {
   void stop_tasks(Job done);
   /// Jobs of this generation on the thread pool: its code must stay loaded while there are any.
   [[nodiscard]] std::size_t blocking_jobs() const noexcept { return blocking_jobs_->load(); }
+  /// Whether health_check has started one of them.
+  [[nodiscard]] bool has_check_job() const noexcept { return check_jobs_.use_count() > 1; }
   [[nodiscard]] const TimerFailures& timer_failures() const noexcept { return timer_failures_; }
   /// While timers are held, none of them begins a run.
   void hold_timers(bool held) noexcept { are_timers_held_ = held; }
@@ -131,7 +133,8 @@ class ServiceRuntime final : public detail::Runtime {
   Instant started_;
   std::list<std::unique_ptr<ServiceTask>> tasks_;
   std::shared_ptr<std::atomic<std::size_t>> blocking_jobs_ =
-      std::make_shared<std::atomic<std::size_t>>(0);  // shared with the jobs
+      std::make_shared<std::atomic<std::size_t>>(0);                        // shared with the jobs
+  const std::shared_ptr<const void> check_jobs_ = std::make_shared<int>();  // each such job has a copy
   Job on_tasks_ended_;
   std::atomic<bool> stopping_{false};
 };

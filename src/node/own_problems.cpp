@@ -25,6 +25,10 @@ void add_health_rows(const std::string& name, const Value& health, Value& proble
         service_problem_row("health", name, health["reason"].as_string()).set("since", health["since"]));
   if (health["state"] == Value("warning"))
     warnings.push_back(service_problem_row("health", name, health["reason"].as_string()));
+  if (health["keeps_restarting"] == Value(true))
+    problems.push_back(service_problem_row(
+        "restarts", name,
+        "it has failed and was restarted several times, most recently within the last minute"));
   if (const Value& timers = health["failing_timers"]; timers.is_array())
     for (const Value& timer : timers.as_array())
       problems.push_back(service_problem_row(

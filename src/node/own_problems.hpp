@@ -23,7 +23,7 @@ struct OwnProblems {
   /// {"problems": [...], "warnings": [...], "running": [FOLDER], "programs": {SERVICE: {"version", "program"}}}. A problem is
   ///   {"kind": "service", "service", "status", "reason", "update", "problem", "step", "waits_long"}, as in GET /services
   ///   {"kind": "folder" | "audit" | "config" | "inventory" | "access", "reason"}
-  ///   {"kind": "health" | "timer", "service", "reason", "detail"}; warnings have the kinds "health" and "method"
+  ///   {"kind": "health" | "timer" | "restarts", "service", "reason", "detail"}; warnings have the kinds "health" and "method"
   [[nodiscard]] Value document() const;
 };
 

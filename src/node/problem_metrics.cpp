@@ -34,7 +34,7 @@ class ProblemMetrics final : public Feature {
   static constexpr std::chrono::minutes longest_age{10};
 
   void count(const Value& document) {
-    counts_.clear();
+    counts_ = {{{"problem", "", ""}, 0}};  // so that an empty list differs from one that was not read
     for (const Value& row : document["summary"].as_array())
       ++counts_[{row["severity"].as_string(), row["kind"].as_string(), row["service"].get<std::string>("")}];
   }

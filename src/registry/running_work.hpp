@@ -86,6 +86,10 @@ class RunningWork {
     task_.store(nullptr, std::memory_order_release);
   }
 
+  /// The method of the current step, or null. Only on the loop itself.
+  [[nodiscard]] const CallStats::Method* current_method() const noexcept {
+    return method_.load(std::memory_order_relaxed);
+  }
   /// Nothing when the loop runs no service code, or changes too quickly to be read.
   [[nodiscard]] std::optional<Activity> sample() const;
 

@@ -1,10 +1,12 @@
 """Health checks run continuously, and every interface shows the same problems."""
 
 import json
+import os
+import signal
 
 import node as harness
 from events_test import stream
-from health_kit import QUICK_CHECKS, UNHEALTHY, HealthCase
+from health_kit import QUICK_CHECKS, SHOP, UNHEALTHY, HealthCase
 from hosts import python_service
 from wire import until
 
@@ -94,6 +96,29 @@ class Checks(HealthCase):
         self.file(self.bad, "timer").unlink()
         until(lambda: self.cli("status", "--check")[0] == 0, "the problem ends")
         self.assertEqual(self.lines(self.bad, "checks"), [], "an interval of 0s")
+
+    def test_a_service_that_keeps_crashing_is_a_problem_while_it_runs(self):
+        self.start()
+        for _ in range(2):
+            pid = self.bad.call("shop/pid", target="local")
+            os.kill(pid, signal.SIGKILL)
+            until(lambda pid=pid: self.bad.call("shop/pid", target="local") != pid, "it is restarted", 60)
+        self.wait_listed("was restarted several times")
+
+    def test_the_same_version_is_checked_anew_when_it_is_deployed_again(self):
+        self.entry = self.coordinator()
+        folder = self.folders.path / "shop"
+        folder.mkdir(mode=0o755)
+        harness.write(folder / "main.py", python_service(SHOP)["main.py"])
+        self.assertEqual(self.cli("deploy", folder, "--healthy-for", "2s")[0], 0)
+        self.file(self.entry, "health").write_text("False")
+        self.assertEqual(self.cli("deploy", folder, "--healthy-for", "2s")[0], 7)
+
+    def test_a_copy_whose_tags_are_full_is_callable_and_announces_its_health(self):
+        self.start(QUICK_CHECKS, args=["--tag", "a=" + "x" * 346])  # the longest that is accepted
+        self.file(self.bad, "health").write_text("False")
+        until(lambda: self.skipped(self.entry) == {self.bad.id: "unhealthy"}, "it is announced")
+        self.assertEqual(self.answers(self.entry, 20), {self.good.id: 20})
 
     def test_a_deployed_service_that_runs_nowhere_is_a_problem(self):
         self.start()

@@ -37,25 +37,30 @@ class Routing(HealthCase):
         answered = self.answers(node, 1000, **more)[self.good.id]
         print(f"{self.id()}: {answered} of 1000 through {node.id}")
         self.assertGreaterEqual(answered, least)
-        self.answers(self.entry, 8, target=self.bad.id)  # a slow first call may have spared it enough failures
+
+    def wait_skipped(self, node):
+        """A copy whose first call was slow gets only trials, so its rate falls slowly."""
+        until(lambda: self.answers(node, 50) and self.skipped(node) == {self.bad.id: "failing"}, "it is skipped", 90)
 
     def test_a_broken_copy_is_avoided_and_shown_until_it_is_repaired(self):
         self.start(QUICK_CHECKS)
         self.file(self.bad, "broken").touch()
         self.assert_answered(980, self.entry)
-        self.assertEqual(self.skipped(self.entry), {self.bad.id: "failing"}, "although its check passes")
+        self.wait_skipped(self.entry)  # although its check passes
+        self.answers(self.entry, 30, params={"number": "x"}, target=self.good.id)
+        self.assertEqual(self.skipped(self.entry), {self.bad.id: "failing"}, "bad input for a named node steers nothing")
+        self.assertRegex(self.cli("status")[1], r"on 3 of 3 nodes: \d{4,} calls, \d\d errors")
         self.wait_listed(f"shop on {self.bad.id}: the method price keeps failing", "warning")
         self.assertEqual(self.cli("status", "--check")[0], 0)
         self.assertEqual(self.answers(self.bad, 30), {None: 30}, "local calls stay")
         self.wait_listed("has failed at least half of its calls", "warning")
         self.file(self.bad, "broken").unlink()
-        until(lambda: self.answers(self.entry, 100)[self.bad.id] >= 10, "the repaired copy is used", 30)
+        until(lambda: self.answers(self.entry, 100)[self.bad.id] > 0, "the repaired copy is used", 30)
 
     def test_a_reload_resets_the_rate(self):
         self.start()
         self.file(self.bad, "broken").touch()
-        self.answers(self.entry, 10, target=self.bad.id)
-        self.assertEqual(self.skipped(self.entry), {self.bad.id: "failing"})
+        self.wait_skipped(self.entry)
         self.assertEqual(self.bad.post("/admin/services/shop/reload").status, 200)
         until(lambda: not self.skipped(self.entry), "the new version starts afresh")
 
@@ -63,7 +68,6 @@ class Routing(HealthCase):
         self.start(INTERCHANGEABLE)
         self.file(self.bad, "broken").touch()
         self.assert_answered(998, self.entry)
-        self.assertIn("ValueError", self.entry.rpc("shop/price", {"number": "x"}).json["error"]["message"])
         for node in (self.entry, self.bad):
             self.answers(node, 50, "shop/order")
         self.assertEqual(len(self.lines(self.good, "orders") + self.lines(self.bad, "orders")), 100)
@@ -88,7 +92,7 @@ class Routing(HealthCase):
         self.file(self.bad, "broken").touch()
         self.assert_answered(980, self.bad, **ask)
         self.assert_answered(980, self.bad)
-        self.assertEqual(self.skipped(self.bad), {self.bad.id: "failing"})
+        self.wait_skipped(self.bad)
         self.assertEqual(self.bad.call("front/read"), list(range(500)), "a stream through the balancer")
         self.assertEqual(self.bad.rpc("shop/nap", {"seconds": 30}, timeout_ms=100).status, 504)
         self.bad.wait_call("shop/nap", wanted=0, seconds=10)

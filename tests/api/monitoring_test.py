@@ -70,7 +70,8 @@ class Names(RedisCase):
             node.call("counted/get", {"key": str(len(seen))})
             seen.append(1)
             text = node.request("GET", "/metrics").body.decode()
-            return known_in(text) if "p2p_redis_trouble{" in text and "p2p_service_reloads_total{" in text else None
+            late = ("p2p_redis_trouble{", "p2p_service_reloads_total{", "p2p_cluster_problems{")
+            return known_in(text) if all(name in text for name in late) else None
 
         seen = []
         metrics = until(known, "Redis refuses, and a reload is counted", 60) | ELSEWHERE

@@ -142,7 +142,7 @@ class Acts(CliCase):
         there = f"--coord {LOOP}:{other.port}"
         done = self.works("services", "spin")
         self.assertRegex(done.out, r"(?m)^nodes +spins$")
-        self.assertEqual(done.err, f"the service is not on this node; for details: p2p_admin services spin {there}\n")
+        self.assertEqual(done.err, f"for its methods and settings, ask a node that runs it: p2p_admin services spin {there}\n")
         self.works(*done.err.split("p2p_admin ")[1].split())
         line = self.works("methods", "spin.turn").lines[-1]
         self.assertEqual(line, "  try: p2p_admin call spin.turn")

@@ -183,7 +183,7 @@ class Looking(CliCase):
         self.assertRegex(done.out, rf"(?m)^node      {self.node.id} on 127\.0\.0\.1:{self.node.port}: coordinator, ready")
         self.assertRegex(done.out, r"(?m)^services  3: 1 failed, 2 running$")
         document = self.works("status", "-o", "json").json
-        self.assertEqual(set(document), {"health", "cluster", "nodes", "services", "figures", "problems"})
+        self.assertEqual(set(document), {"health", "cluster", "nodes", "services", "figures", "problems", "warnings"})
         self.assertEqual(document["problems"][0]["hint"], "p2p_admin services broken")
         self.assertTrue(document["problems"][0]["problem"].startswith("service broken: failed, "))
 

@@ -49,6 +49,14 @@ class Mixed(Cluster):
         new, old = (self.hub, self.web) if self.hub.program == NEW else (self.web, self.hub)
         self.assertRegex(new.run("services", "probe"), rf"(?m)^{old.name} +running +not checked ")
 
+    def test_the_earlier_release_calls_an_unhealthy_interchangeable_copy_and_shows_its_problem(self):
+        new, old = (self.hub, self.web) if self.hub.program == NEW else (self.web, self.hub)
+        code = versioned("one")["main.py"] + "\n    async def health_check(self):\n        return False\n"
+        self.addCleanup(shutil.rmtree, put(new, "services/sick", {"main.py": code, "service.toml": "interchangeable = true\n"}))
+        until(lambda: "sick: its health check returned false" in old.run("status"), lambda: old.run("status"), 60)
+        until(lambda: rows(old)[new.name]["catalog"] == rows(new)[new.name]["catalog"], "it is announced", 60)
+        wait_result(old, "sick.version", "one", on="auto")
+
     def test_a_stream_arrives_complete_and_in_order(self):
         self.each_pair(lambda here, there: self.assertEqual(
             lines(here.run("call", "probe.count", "to=500", "--target", there.name, "-o", "ndjson")), list(range(500))))

@@ -79,12 +79,15 @@ void ClusterProblems::expect_running(const Value& folders, const Value& rows) {
   std::set<std::string> expected;
   insert_names(expected, folders);
   // A service may have another name than its folder, so an unknown one on an older node may be any of them.
-  if (!std::ranges::includes(expected, running_on_older_)) return;
+  const bool is_certain = std::ranges::includes(expected, running_on_older_);
   for (const Value& row : rows.as_array())  // of nodes that have not answered, and during a reload
     if (row["status"] == Value("alive")) insert_names(running_, row["services"]);
   for (const std::string& folder : expected) {
     if (running_.contains(folder)) continue;
-    Value row = service_problem_row("deployment", folder, "it is deployed, but runs on no node");
+    Value row = service_problem_row("deployment", folder,
+                                    is_certain ? "it is deployed, but runs on no node"
+                                               : "it is deployed, but runs on no node, unless a node of an "
+                                                 "earlier release runs it under another name");
     row.set("nodes", Value::array());
     problems_.emplace(json::dump(row), row);
   }

@@ -203,7 +203,12 @@ Problem ProblemTexts::text_of_health(const std::string& service, const Array& ro
                   copies.size() == 1 ? "copy" : "copies", names_text(unhealthy, max_names),
                   elapsed_text(oldest["since"], now, ""), text_of_reason(oldest["detail"]));
   if (reasons.size() > 1) text += ", and other reasons";
-  if (are_checks_ignored(unhealthy.size(), copies.size()))
+  for (const Value& node : nodes.as_array())  // these get no calls in any case
+    if (node["state"] == Value("draining") || node["state"] == Value("degraded"))
+      copies.erase(cell_text(node["node_id"]));
+  const auto is_callable = [&](const std::string& id) { return copies.contains(id); };
+  if (are_checks_ignored(static_cast<std::size_t>(std::ranges::count_if(unhealthy, is_callable)),
+                         copies.size()))
     text += "; checks are ignored, because too few copies are healthy, so calls still go to all";
   return {std::move(text), "p2p_admin services " + service, "health", service, unhealthy};
 }

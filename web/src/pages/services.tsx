@@ -90,7 +90,7 @@ function order(service: Service, what: Order): void {
     title: t(what),
     effect: t(`${what}Effect`),
     nodes: service.nodes,
-    command: `p2p_admin service ${what} ${service.name}`,
+    command: `p2p_admin service ${what} ${service.name}${service.nodes.map((node) => ` --node ${node}`).join('')}`,
     run: async () => {
       const selected = service.nodes.map((node) => `node=${encodeURIComponent(node)}`).join('&');
       await post(`${path`/admin/services/${service.name}/${what}`}?${selected}`);

@@ -57,8 +57,8 @@ Result<Value> find_in_cluster(CliContext& cli, P2PClient& client, const std::str
   Value row = error.code() == Errc::service_not_found ? row_of_cluster(client, name) : Value();
   if (row.is_null()) return fail(with_service_hint(client, name, with_node_hint(client, name, error)));
   if (const std::string coord = coord_option_for(client, row["nodes"]); !coord.empty())
-    cli.terminal.note("the service is not on this node; for details: p2p_admin services " + name + coord +
-                      '\n');
+    cli.terminal.note("for its methods and settings, ask a node that runs it: p2p_admin services " + name +
+                      coord + '\n');
   return row;
 }
 

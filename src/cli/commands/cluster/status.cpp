@@ -52,6 +52,20 @@ std::string traffic_text(const Value& status) {
   return text;
 }
 
+/// `totals`: the response of GET /cluster/services.
+std::string cluster_traffic_text(const Value& totals) {
+  std::size_t calls = 0, errors = 0, counted = 0;
+  for (const Value& service : totals["services"].as_array()) {
+    calls += static_cast<std::size_t>(number(service["calls"]));
+    errors += static_cast<std::size_t>(number(service["errors"]));
+  }
+  const Value& accounts = totals["nodes"];
+  for (std::size_t i = 0; i < accounts.size(); ++i)
+    if (accounts[i]["outcome"] == Value("ok")) ++counted;
+  return fmt::format("on {} of {}: {}, {}", counted, quantity(accounts.size(), "node"),
+                     quantity(calls, "call"), quantity(errors, "error"));
+}
+
 std::string cache_text(const Value& figures) {
   const double memory = number(figures["hits"]), shared = number(figures["redis"]["hits"]);
   const double total = memory + number(figures["misses"]);
@@ -99,7 +113,8 @@ std::string problems_text(const std::vector<Problem>& problems, const Terminal& 
 /// Fetches the data for the screen. Keeps the previous sample, so that --watch shows current rates.
 class StatusFetcher {
  public:
-  StatusFetcher(P2PClient& client, const Clock& clock) : client_(client), clock_(clock) {}
+  StatusFetcher(P2PClient& client, const Clock& clock, bool is_for_people)
+      : client_(client), clock_(clock), is_for_people_(is_for_people) {}
 
   Result<Value> fetch() {
     Result<Value> health = client_.health();
@@ -135,7 +150,10 @@ class StatusFetcher {
     if (!problems_at_ || clock_.now() - *problems_at_ >= interval) {
       problems_at_ = clock_.now();
       cluster_problems_ = client_.get("/cluster/problems");
+      if (is_for_people_ && status["nodes"].size() > 1)
+        totals_ = client_.get("/cluster/services").value_or(Value());
     }
+    if (!totals_.is_null()) status.set("service_totals", totals_);
     if (cluster_problems_)
       status.set("cluster_problems", *cluster_problems_);
     else if (cluster_problems_.error().code() != Errc::not_found)
@@ -174,6 +192,8 @@ class StatusFetcher {
 
   P2PClient& client_;
   const Clock& clock_;
+  const bool is_for_people_;
+  Value totals_;
   std::optional<Instant> last_, problems_at_;
   Result<Value> cluster_problems_;
   double last_total_ = 0;
@@ -196,7 +216,7 @@ Result<int> show_status(const Invocation& args, CliContext& cli) {
     return fail(Errc::invalid_params, "--check and --watch cannot be combined; use one of them");
   Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, !args.has("watch"));
   if (!session) return fail(session.error());
-  StatusFetcher fetcher((*session)->client(), cli.clock);
+  StatusFetcher fetcher((*session)->client(), cli.clock, !is_machine_readable(cli.output));
   const auto draw = [&](const Value& status) { return status_page(status, cli.clock.wall(), cli.terminal); };
   if (args.has("watch")) return watch_screen(cli, **session, [&] { return fetcher.fetch(); }, draw);
   const Result<Value> status = fetcher.fetch();
@@ -229,7 +249,10 @@ std::string status_page(const Value& status, WallTime now, const Terminal& termi
   const std::string services = tally(status["services"], "status");
   text +=
       fmt::format("services  {}{}{}\n", status["services"].size(), services.empty() ? "" : ": ", services);
-  text += "traffic   " + traffic_text(status) + '\n';
+  text += "traffic   " + std::string(status["nodes"].size() > 1 ? "on this node: " : "") +
+          traffic_text(status) + '\n';
+  if (const Value& totals = status["service_totals"]; totals["services"].is_array())
+    text += "          " + cluster_traffic_text(totals) + '\n';
   if (status["cluster"]["cache"].is_object())
     text += "cache     " + cache_text(status["cluster"]["cache"]) + '\n';
   return text;
