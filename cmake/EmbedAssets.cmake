@@ -2,7 +2,7 @@
 #
 # Gives <target> files as a browser gets them, compressed, as
 #
-#     namespace p2p { extern const EmbeddedFile <symbol>[]; }     // see src/service_layer/pages/page_files.hpp
+#     namespace p2p { extern const EmbeddedFile <symbol>[]; }     // see src/api/service_layer/pages/page_files.hpp
 #
 # in the order of FILES; the last row is empty. The assembler includes the bytes (.incbin), so the compiler reads none.
 # A changed file is compressed anew.

@@ -10,7 +10,7 @@
 #   share/ansible/collections/  the Ansible collection p2p_admin.cluster
 #   share/p2p_admin/monitoring/  a dashboard for Grafana, alerts for Prometheus
 #
-# src/cli/settings/environment.cpp finds these places from the program's own.
+# src/programs/cli/settings/environment.cpp finds these places from the program's own.
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   return()
 endif()

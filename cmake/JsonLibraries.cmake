@@ -1,4 +1,4 @@
-# What reads and writes JSON text: the libraries, and P2P_JSON_SOURCES, the files of src/base that the SDK compiles too.
+# What reads and writes JSON text: the libraries, and P2P_JSON_SOURCES, the files of src/core/base that the SDK compiles too.
 find_package(fmt REQUIRED)
 find_package(simdjson REQUIRED)   # with a version, its package would accept only that minor version
 if(simdjson_VERSION VERSION_LESS 3)
@@ -14,4 +14,4 @@ find_package(Boost 1.81 REQUIRED COMPONENTS json)
 
 set(P2P_JSON_SOURCES json.cpp json_assembler.cpp json_builder.cpp json_index.cpp json_reader.cpp json_repeated_keys.cpp
   json_write.cpp memory_budget.cpp returned_memory.cpp utf8.cpp)
-list(TRANSFORM P2P_JSON_SOURCES PREPEND ${p2p_admin_SOURCE_DIR}/src/base/)
+list(TRANSFORM P2P_JSON_SOURCES PREPEND ${p2p_admin_SOURCE_DIR}/src/core/base/)

@@ -19,7 +19,7 @@ foreach(package p2p-admin p2p-admin-dev)
 endforeach()
 
 # The node refuses a state directory of a newer format; the package refuses to replace the program that can read it.
-file(STRINGS ${PROJECT_SOURCE_DIR}/src/state/cluster_keys.cpp line REGEX "^constexpr std::int64_t format = ")
+file(STRINGS ${PROJECT_SOURCE_DIR}/src/core/state/cluster_keys.cpp line REGEX "^constexpr std::int64_t format = ")
 string(REGEX MATCH "newest_format = ([0-9]+)" line "${line}")
 set(P2P_STATE_FORMAT ${CMAKE_MATCH_1})
 configure_file(${packaging}/preinst.in ${texts}/control/preinst @ONLY)

@@ -23,7 +23,8 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 FOLDERS = ("src", "sdk/cpp/include", "services/system", "tests", "bench")
-INCLUDED_FROM = ("src", "sdk/cpp/include", "services", ".")
+GROUPS = [f"src/{group}" for group in json.loads((ROOT / "src/floorplan.json").read_text(encoding="utf-8"))["groups"]]
+INCLUDED_FROM = ("src", *GROUPS, "sdk/cpp/include", "services", ".")
 INCLUDE = re.compile(r'^#include [<"]([^>"]+)[>"]', re.MULTILINE)
 # What the build tells headers of tests.
 DEFINED = ("P2P_GOLDEN_DIR", "P2P_GOSSIP_VECTORS", "P2P_TEST_SDK_INCLUDE", "P2P_TEST_SDK_LIBRARY")
@@ -32,7 +33,7 @@ DEFINED = ("P2P_GOLDEN_DIR", "P2P_GOSSIP_VECTORS", "P2P_TEST_SDK_INCLUDE", "P2P_
 def compiler_of(tree: pathlib.Path) -> list[str]:
     """The compiler and those of its flags that decide what a header means."""
     entries = json.loads((tree / "compile_commands.json").read_text(encoding="utf-8"))
-    command = next(entry["command"] for entry in entries if "/src/cli/" in entry["file"])
+    command = next(entry["command"] for entry in entries if "/src/programs/cli/" in entry["file"])
     words = shlex.split(command)
     kept = [word for word in words if re.match(r"-(D|I|W|std=|isystem)", word) and word != "-Winvalid-pch"]
     compiler = next(word for word in words if "clang++" in word)

@@ -19,7 +19,7 @@ MACROS = re.compile(r"[A-Z_0-9]+|TEST(_[FP])?")
 
 def batch_of(path: pathlib.PurePath) -> tuple[str, bool]:
     """What may be compiled together: the files of a folder of src, or of any other folder; tests by themselves."""
-    folder = "/".join(path.parts[:2]) if path.parts[0] == "src" else str(path.parent)
+    folder = "/".join(path.parent.parts[:3]) if path.parts[0] == "src" else str(path.parent)
     return folder, path.name.endswith("_test.cpp")
 
 

@@ -17,7 +17,7 @@ if(PROJECT_IS_TOP_LEVEL)
   if(kind STREQUAL SHARED)   # otherwise the program brings them
     target_sources(p2psdk PRIVATE ${P2P_JSON_SOURCES})
   endif()
-  target_include_directories(p2psdk PRIVATE ${PROJECT_SOURCE_DIR}/src)
+  target_include_directories(p2psdk PRIVATE ${PROJECT_SOURCE_DIR}/src/core)
   target_link_libraries(p2psdk PRIVATE Boost::json fmt::fmt simdjson::simdjson)
 endif()
 target_compile_features(p2psdk PUBLIC cxx_std_23)

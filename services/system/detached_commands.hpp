@@ -1,5 +1,5 @@
 // DetachedCommands: the commands of jobs that do not end with this node: those that run under another account or read
-// input, and reboots. The node implements it (src/jobs); the methods of `system` for commands pass requests on to it.
+// input, and reboots. The node implements it (src/features/jobs); the methods of `system` for commands pass requests on to it.
 //
 // Threads: the main loop. A callback may run before the function returns.
 #pragma once

@@ -1,5 +1,5 @@
 // MachineLoad: the counters of the machine, which the service `system` reports to its node every few seconds. The node
-// keeps its history from them (src/history).
+// keeps its history from them (src/features/history).
 //
 // Threads: the main loop.
 #pragma once

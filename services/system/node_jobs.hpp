@@ -1,5 +1,5 @@
 // NodeJobs: the jobs that this node keeps: commands on many nodes, for POST /jobs. The node implements it
-// (src/jobs/jobs.hpp); the service `system` reads it for the methods with which other nodes get at these jobs.
+// (src/features/jobs/jobs.hpp); the service `system` reads it for the methods with which other nodes get at these jobs.
 //
 // A job is the document of GET /jobs/{id}.
 //

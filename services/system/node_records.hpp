@@ -1,9 +1,9 @@
 // NodeRecords: what a node has recorded about itself: its log, its audit log, its last calls and the counters
-// of its calls. The node implements it (src/records/own_records.hpp); the service `system` reads it for the
+// of its calls. The node implements it (src/features/records/own_records.hpp); the service `system` reads it for the
 // methods with which other nodes get at these records.
 //
 // Each row has a `position`, a text that only its node understands. `before` reads on behind a page that may have rows
-// of other nodes too: it is the text of PageEnd (src/records/cluster_cursor.hpp), empty for the first page.
+// of other nodes too: it is the text of PageEnd (src/features/records/cluster_cursor.hpp), empty for the first page.
 //
 // Threads: the main loop, unless a function says otherwise.
 #pragma once
@@ -105,7 +105,7 @@ class NodeRecords {
   [[nodiscard]] virtual std::vector<p2p::Value> read_calls(const CallFilter& filter) const = 0;
   /// How busy the node is: its figures in the event `samples` of GET /events.
   [[nodiscard]] virtual p2p::Value load() const = 0;
-  /// What the node knows to be wrong with itself, and the versions of its services (src/node/own_problems.hpp).
+  /// What the node knows to be wrong with itself, and the versions of its services (src/programs/node/own_problems.hpp).
   [[nodiscard]] virtual p2p::Value problems() const = 0;
 
  protected:

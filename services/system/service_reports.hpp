@@ -1,4 +1,4 @@
-// ServiceReports: what a node reports about its own services. The node implements it (src/control/own_copies.hpp), and
+// ServiceReports: what a node reports about its own services. The node implements it (src/features/control/own_copies.hpp), and
 // the service `system` offers it to other nodes.
 //
 // Threads: the main loop.
@@ -15,7 +15,7 @@ class ServiceReports {
  public:
   /// The state and the metrics of this service, or of all if the name is empty, as an object by name.
   [[nodiscard]] virtual p2p::Value copies(const std::string& service) const = 0;
-  /// The result of CallHistory::read (src/control/call_history.hpp).
+  /// The result of CallHistory::read (src/features/control/call_history.hpp).
   [[nodiscard]] virtual p2p::Value activity(const std::string& service, std::int64_t steps,
                                             std::int64_t width) const = 0;
 

@@ -1,7 +1,7 @@
 // SpawnedProcess: starts a program isolated from the node: a session of its own, only the three standard
 // streams, no terminal, default signal handling, and the given environment.
 //
-// The node's own ChildProcess (src/net) cannot serve here: a service uses nothing but the SDK, and these
+// The node's own ChildProcess (src/core/net) cannot serve here: a service uses nothing but the SDK, and these
 // programs are awaited by a thread, start only when their guard knows them, and in a folder that is open.
 #pragma once
 

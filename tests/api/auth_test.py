@@ -301,7 +301,7 @@ class Matrix(NodeCase):
             )
 
     def test_every_route_of_the_policy_is_tested(self):
-        source = pathlib.Path(__file__).parents[2] / "src/node/route_roles_test.cpp"  # has a row for each route
+        source = pathlib.Path(__file__).parents[2] / "src/programs/node/route_roles_test.cpp"  # has a row for each route
         patterns = set(re.findall(r'\{"[A-Z]+", "(/[^"\s]*)"', source.read_text()))
         self.assertGreater(len(patterns), 15)
         fits = [re.compile(re.sub(r"\{[^}]*\}", "[^/]+", pattern) + "$") for pattern in patterns]

@@ -1,5 +1,5 @@
 # Sessions with the command line: each file runs the program as a person or a script would, against a real node or a
-# server that says what the test wants. The texts it must print lie in golden/; src/cli's unit tests read them too.
+# server that says what the test wants. The texts it must print lie in golden/; src/programs/cli's unit tests read them too.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 set(seconds 300)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")

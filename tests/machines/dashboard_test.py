@@ -30,7 +30,7 @@ ExecStart=/bin/sh -c 'echo "<3>shop: <b>cannot</b> reach the database"; echo "sh
 
 
 def history_file():
-    """Six days in the format of src/history/minute_record.hpp, during which the machine was off for the third."""
+    """Six days in the format of src/features/history/minute_record.hpp, during which the machine was off for the third."""
     now, slots = int(time.time() // 60), [bytes(76)] * WEEK
     for age in (*range(5, 3 * 1440), *range(4 * 1440, 6 * 1440)):
         load = 1.2 + math.sin(age / 229)

@@ -44,7 +44,7 @@ function find<T>(items: T[], glob: string, name: (item: T) => string, host: (ite
   return new Set(inDomain.map(host)).size === 1 ? inDomain : [];
 }
 
-/** The globs that a pattern stands for; null when a range is invalid. src/bridge/name_ranges.hpp has the rules. */
+/** The globs that a pattern stands for; null when a range is invalid. src/calls/bridge/name_ranges.hpp has the rules. */
 function expandRanges(pattern: string): string[] | null {
   let globs = [''];
   for (const part of pattern.split(/(\[[^\]]*\])/)) {

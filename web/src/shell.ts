@@ -1,5 +1,5 @@
 // Connects a terminal to a shell on a node, and reconnects when the connection is lost. Both sides count bytes, so that
-// none is lost or repeated; src/shell/shell_stream.hpp in the repository has the same rules and limits.
+// none is lost or repeated; src/features/shell/shell_stream.hpp in the repository has the same rules and limits.
 import { signal } from '@preact/signals';
 import type { Terminal } from '@xterm/xterm';
 

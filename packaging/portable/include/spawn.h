@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "../../../src/base/close_on_exec.hpp"
+#include "../../../src/core/base/close_on_exec.hpp"
 
 namespace p2p::old_glibc {
 

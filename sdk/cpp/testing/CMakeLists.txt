@@ -2,13 +2,13 @@
 #
 # It reads service.toml and the defaults of parameters with the node's own parsers. A project that fetches the SDK gets this
 # folder with its first p2p_add_service_test, so that it needs their libraries only then.
-set(base ${p2p_admin_SOURCE_DIR}/src/base)
+set(base ${p2p_admin_SOURCE_DIR}/src/core/base)
 add_library(p2ptesting SHARED replaced_calls.cpp service_harness.cpp simulated_loop.cpp simulated_node.cpp
   ${base}/json_write.cpp ${base}/text_encoding.cpp ${base}/toml.cpp ${base}/utf8.cpp)
 add_library(p2p::testing ALIAS p2ptesting)
 get_directory_property(version DIRECTORY ${p2p_admin_SOURCE_DIR} DEFINITION PROJECT_VERSION)
 target_compile_definitions(p2ptesting PRIVATE "P2P_TESTING_VERSION=\"${version}\"")
-target_include_directories(p2ptesting PRIVATE ${p2p_admin_SOURCE_DIR}/src)
+target_include_directories(p2ptesting PRIVATE ${p2p_admin_SOURCE_DIR}/src/core)
 target_compile_options(p2ptesting PRIVATE -fvisibility=hidden ${P2P_COLD_FLAGS})
 target_link_libraries(p2ptesting PUBLIC p2psdk PRIVATE fmt::fmt)
 # A test links libp2psdk.so itself, so this library needs no path to it.

@@ -25,7 +25,7 @@ std::string selector_of(const PendingCall& call) {
   return select["nodes"].is_string() ? select["nodes"].as_string() : "";
 }
 
-/// As in src/fleet/fan_out.cpp.
+/// As in src/mesh/fleet/fan_out.cpp.
 std::string_view broadcast_outcome(const Error& error) {
   switch (error.code()) {
     case Errc::timeout: return "timeout";

@@ -13,7 +13,7 @@ from .nearest import did_you_mean
 from .node import Node, Params
 from .rpc_error import Errc, RpcError
 
-OUTCOMES: dict[int, str] = {  # of a broadcast, as in src/fleet/fan_out.cpp
+OUTCOMES: dict[int, str] = {  # of a broadcast, as in src/mesh/fleet/fan_out.cpp
     Errc.timeout: "timeout",
     Errc.node_not_found: "unreachable",
     Errc.node_unreachable: "unreachable",

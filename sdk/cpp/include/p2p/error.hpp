@@ -5,7 +5,7 @@
 //   try { co_await proxy["prices"]["get"]("item"_a = "tea"); }
 //   catch (const Error& error) { if (error.code() == Errc::timeout) ... }
 //
-// Any other exception that leaves a method reaches the caller as method_failed. src/model/error_table.hpp
+// Any other exception that leaves a method reaches the caller as method_failed. src/core/model/error_table.hpp
 // maps the codes to HTTP, JSON-RPC and the command line.
 //
 // Lifetime: an Error may be thrown in one library and caught in another, also after the first was unloaded.

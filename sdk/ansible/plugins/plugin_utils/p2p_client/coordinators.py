@@ -1,4 +1,4 @@
-"""The addresses of the cluster's coordinators. The command line shares the file (src/cli/connection/saved_tokens.cpp).
+"""The addresses of the cluster's coordinators. The command line shares the file (src/programs/cli/connection/saved_tokens.cpp).
 
 Threads: any.
 """

@@ -1,4 +1,4 @@
-"""Connects to the node at one address, as src/cli/connection/transport.cpp does: to a node of this machine in network mode
+"""Connects to one address, as src/programs/cli/connection/transport.cpp does: to a node of this machine in network mode
 over its Unix socket, over TLS if the cluster's CA is known, and otherwise over plain HTTP."""
 
 from __future__ import annotations

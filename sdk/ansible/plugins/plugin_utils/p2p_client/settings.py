@@ -1,4 +1,4 @@
-"""Finds the cluster and the credentials as the command line does (src/cli/connection/node_session.cpp): from arguments,
+"""Finds the cluster and the credentials as the command line does (src/programs/cli/connection/node_session.cpp): from arguments,
 then the environment, then the current context, and otherwise on this machine."""
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
 // Runtime: the interface between a service and the node. The node creates one for each service object;
-// libp2psdk.so and the services use no other symbol of the node. src/framework implements it for services in
+// libp2psdk.so and the services use no other symbol of the node. src/runtime/framework implements it for services in
 // the node's process, p2p_service_host for those in a process of their own.
 //
 // The vtable is part of the ABI: new functions replace reserved ones, and none changes its place.

@@ -1,4 +1,4 @@
-// Placement: chooses the node that runs a call. Implemented by LoadBalancer (src/cluster), which is told
+// Placement: chooses the node that runs a call. Implemented by LoadBalancer (src/mesh/cluster), which is told
 // about the start and end of each call to choose better.
 //
 // Threads: the home loop.

@@ -2,7 +2,7 @@
 // keys, what was revoked, which nodes were removed, and the keys that verify tokens and encrypt gossip.
 //
 // It is written by the coordinator alone, one version after another; the signature and the files are the
-// business of AccessStore (src/node), and access_merge.hpp combines tables that have diverged. Here it is only a value:
+// business of AccessStore (src/programs/node), and access_merge.hpp combines tables that have diverged. Here it is only a value:
 //
 //   AccessTable next = table;
 //   next.begin_version(writer);

@@ -10,7 +10,7 @@ namespace p2p {
 namespace {
 
 /// Whether a repetition must not run the request again. The body of a refusal says whether it may have run
-/// (src/model/may_have_run.hpp); within a text, the quotes would be escaped.
+/// (src/core/model/may_have_run.hpp); within a text, the quotes would be escaped.
 bool is_final(const HttpResponse& response) {
   if (response.asks_to_repeat) return false;
   switch (response.status) {

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view reference_head = R"(# Commands
 
-<!-- Generated from the commands in src/cli. To update it, run p2p_cli_test with P2P_GOLDEN_WRITE=1. -->
+<!-- Generated from the commands in src/programs/cli. To update it, run p2p_cli_test with P2P_GOLDEN_WRITE=1. -->
 
 This page describes every command of `p2p_admin`. `p2p_admin help COMMAND` prints the same information.
 Options that several commands accept are described once, under [Shared options](#shared-options).

@@ -1,4 +1,4 @@
-// NodeView: the state of the node as routes and features read it. Implemented by NodeState (src/node).
+// NodeView: the state of the node as routes and features read it. Implemented by NodeState (src/programs/node).
 //
 // Threads: the main loop, unless a function says "any thread": side loops call those.
 #pragma once
@@ -80,7 +80,7 @@ class NodeView {
   [[nodiscard]] virtual std::vector<NodeLoad> node_loads() = 0;
   /// This node's figures in the event `samples`.
   [[nodiscard]] virtual Value own_load() const = 0;
-  /// What this node knows to be wrong with itself (src/node/own_problems.hpp).
+  /// What this node knows to be wrong with itself (src/programs/node/own_problems.hpp).
   [[nodiscard]] virtual Value own_problems() const = 0;
   /// What `problems_of` needs besides the nodes' reports, and "expected": the folders of the deployed services.
   [[nodiscard]] virtual Value problem_context() const = 0;

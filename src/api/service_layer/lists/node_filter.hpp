@@ -1,5 +1,5 @@
 // NodeFilter: the node filters that every list understands, read from the query: node= (glob), role=,
-// label=key=value, tag=key=value, service=, status=, where= (where.hpp). NodeSelector (src/bridge) says how they match.
+// label=key=value, tag=key=value, service=, status=, where= (where.hpp). NodeSelector (src/calls/bridge) says how they match.
 #pragma once
 
 #include <string>

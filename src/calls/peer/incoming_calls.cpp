@@ -15,7 +15,7 @@ namespace {
 
 // Bytes of a stream's items that the caller has not read.
 constexpr std::size_t max_unread_bytes = 4 * 1024 * 1024;
-// As for requests from outside (token_leeway in src/auth/jwt.hpp): what one node accepts, the next one must not refuse.
+// As for requests from outside (token_leeway in src/trust/auth/jwt.hpp): what one node accepts, the next one must not refuse.
 constexpr std::chrono::seconds expiry_leeway{30};
 constexpr json::Limits params_limits{.depth = 64, .values = 1'000'000, .string = max_frame_size};
 

@@ -1,4 +1,4 @@
-// RemoteCaller: calls a method on another node. Implemented by PeerLinks (src/peer), over its connection to
+// RemoteCaller: calls a method on another node. Implemented by PeerLinks (src/calls/peer), over its connection to
 // that node.
 //
 // Threads: the home loop.

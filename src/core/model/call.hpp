@@ -2,7 +2,7 @@
 //
 // CallOptions travel whole: from the request to the calls that it causes, to the home loop and to other
 // nodes. A new option needs a member here, its wire encoding if it concerns other nodes (CallFrame in
-// src/peer), and the place that uses it. (The SDK's detail::CallOptions are what a service's code sets for
+// src/calls/peer), and the place that uses it. (The SDK's detail::CallOptions are what a service's code sets for
 // one call.)
 #pragma once
 
