@@ -111,10 +111,13 @@ TEST_F(ServiceRuntimeTest, a_reload_waits_for_a_running_timer_and_holds_it_until
   old.busy = 2_s;
   node.executor.advance(10s);
   int ended_at_start = 0;
-  node.offer("a", "a2", PlannedServicesTest::initialize([&](Planned& self) -> Task<> {
+  const auto fail_later = [](Planned& self) -> Task<> {
+    co_await self.sleep(20_s);
+    throw std::runtime_error("no database");
+  };
+  node.offer("a", "a2", PlannedServicesTest::initialize([&](Planned& self) {
                ended_at_start = old.ended;
-               co_await self.sleep(20_s);
-               throw std::runtime_error("no database");
+               return fail_later(self);
              }));
   node.executor.advance(21s);
   EXPECT_EQ(ended_at_start, 2);
