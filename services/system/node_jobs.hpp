@@ -66,6 +66,9 @@ class NodeJobs {
   [[nodiscard]] virtual p2p::Value request_of(const std::string& job) const = 0;
   [[nodiscard]] virtual std::shared_ptr<JobRows> read(const std::string& job, JobQuery query) = 0;
   virtual p2p::Value cancel(const std::string& job) = 0;
+  /// `options`: the body of POST /jobs/{id}/retry.
+  virtual void retry(const p2p::Context& call, const std::string& job, const p2p::Value& options,
+                     DetachedCommands::Reply reply) = 0;
   /// Calls `end` if the token behind `call` is revoked while the result exists. The calls of a job have none, since the job
   /// stops its commands itself.
   [[nodiscard]] virtual std::shared_ptr<const void> when_revoked(const p2p::Context& call,

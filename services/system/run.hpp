@@ -173,6 +173,11 @@ class Run : public p2p::BaseService {
                  role = "admin", idempotent = true);
   Task<Value> cancel_job(std::string job);
 
+  SERVICE_METHOD(retry_job, (job, options),
+                 description = "Runs a job of this node again where no attempt has succeeded", public = true,
+                 role = "admin", broadcastable = false, secret = "options");
+  Task<Value> retry_job(std::string job, Value options);
+
   // ---- processes
 
   SERVICE_METHOD(

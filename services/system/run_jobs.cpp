@@ -321,6 +321,12 @@ Task<Value> Run::cancel_job(std::string job) {
   co_return jobs().cancel(job);
 }
 
+Task<Value> Run::retry_job(std::string job, Value options) {
+  const Context& call = co_await this_call();
+  co_return co_await await_reply(
+      [&](DetachedCommands::Reply reply) { jobs().retry(call, job, options, std::move(reply)); });
+}
+
 Task<Value> Run::get_job(std::string job, bool with_request) {
   jobs().check_visible(co_await this_call(), job);
   Value document = jobs().find(job);

@@ -85,6 +85,7 @@ ROUTES = [
     ("GET", "/jobs", "admin"),
     ("GET", "/jobs/nothing", "admin"),
     ("GET", "/jobs/nothing/output", "admin"),
+    ("POST", "/jobs/nothing/retry", "admin"),
     ("DELETE", "/jobs/nothing", "admin"),
     ("GET", "/deployments", "operator"),
     ("POST", "/deployments", "admin"),

@@ -45,7 +45,7 @@ RULES = {
     "call": ["call:system/get_process_*"],
     "deploy": ["deploy:greeter"],
 }
-OWN_JOBS = {"list_jobs", "get_job", "read_job", "cancel_job"}
+OWN_JOBS = {"list_jobs", "get_job", "read_job", "cancel_job", "retry_job"}
 METHODS = {"run": OWN_JOBS, "reboot": OWN_JOBS, "logs": {"read_journal"}, "unit": {"service_action"},
            "call": {"get_process_info"}}
 CHANNELS = {"run": {"input", "exec"}, "shell": {"shell", "recording"}, "cp": {"files"}, "forward": {"forward"}}

@@ -31,6 +31,7 @@ namespace p2p {
 class BaseService;
 class ChannelHost;
 class HealthChecker;
+class JobSubmitter;
 class ServiceActions;
 class ServiceRegistry;
 class ServicesFolder;
@@ -65,6 +66,10 @@ struct NodeContext {
   std::function<void(std::string id, std::move_only_function<void(Result<void>)> done)> forget_machine{};
   /// A machine that has joined, but is not listed because it has not come online.
   std::function<std::optional<ClusterMember>(const std::string& id)> unlisted_machine{};
+  /// The ids of the hubs.
+  std::function<std::vector<std::string>()> hubs{};
+  /// Starts jobs (job_spec.hpp). It is set for the features that are installed after `jobs`.
+  JobSubmitter* jobs = nullptr;
 
   void add_routes(const std::vector<Route>& routes) const {
     api.routes.insert(api.routes.end(), routes.begin(), routes.end());

@@ -19,8 +19,9 @@ namespace p2p {
 }
 
 [[nodiscard]] inline bool is_maintenance(const MethodPath& path) noexcept {
-  constexpr std::array<std::string_view, 6> methods{"start_command",     "execute_command", "service_action",
-                                                    "terminate_process", "list_services",   "list_processes"};
+  constexpr std::array<std::string_view, 7> methods{"start_command",     "execute_command", "service_action",
+                                                    "terminate_process", "list_services",   "list_processes",
+                                                    "retry_job"};
   return is_job_follow_up(path) ||
          (path.service == "system" && std::ranges::find(methods, path.method) != methods.end());
 }

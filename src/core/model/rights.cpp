@@ -124,10 +124,12 @@ Result<CallerPtr> Rights::admit_call(const CallerPtr& caller, const MethodPath& 
     return admit(caller, {.action = Action::unit, .object = params["service_name"].as_string()}, nodes);
   if (is("start_command") && !caller->job.empty() && params["job"] == Value(caller->job))
     return admit_job(caller, string_param(params, "user"), params["reboot"], nodes);
-  if (is("list_jobs") || is("get_job") || is("read_job") ||
-      is("cancel_job")) {  // these show only her own jobs
-    const Result<CallerPtr> by_reboot = admit(caller, {.action = Action::reboot, .is_follow_up = true}, {});
-    return by_reboot ? by_reboot : admit(caller, {.action = Action::run, .is_follow_up = true}, {});
+  if (is("list_jobs") || is("get_job") || is("read_job") || is("cancel_job") ||
+      is("retry_job")) {  // these show only her own jobs
+    for (const Action action : {Action::reboot, Action::run, Action::unit})
+      if (Result<CallerPtr> admitted = admit(caller, {.action = action, .is_follow_up = true}, {}))
+        return admitted;
+    return admit(caller, {.action = Action::run, .is_follow_up = true}, {});
   }
   return fail(role_too_low(*caller, path, needed));
 }

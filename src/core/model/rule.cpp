@@ -134,8 +134,8 @@ bool read_rule_ports(const Value& list, std::vector<std::uint16_t>& ports) {
 }  // namespace
 
 bool has_own_action(const MethodPath& path) {
-  constexpr std::array<std::string_view, 4> methods{"start_command", "execute_command", "service_action",
-                                                    "read_journal"};
+  constexpr std::array<std::string_view, 5> methods{"start_command", "execute_command", "service_action",
+                                                    "read_journal", "retry_job"};
   return is_job_follow_up(path) ||
          (path.service == "system" && std::ranges::find(methods, path.method) != methods.end());
 }

@@ -3,3 +3,6 @@ target_include_directories(p2p_jobs PUBLIC ${PROJECT_SOURCE_DIR}/services)   # <
 if(BUILD_TESTING)
   target_link_libraries(p2p_jobs_test PRIVATE p2p_system)
 endif()
+if(BUILD_TESTING)
+  target_compile_definitions(p2p_jobs_test PRIVATE P2P_SAVED_JOBS="${PROJECT_SOURCE_DIR}/tests/releases/jobs_of_1.2.0.jsonl")
+endif()

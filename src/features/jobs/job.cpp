@@ -3,15 +3,16 @@
 #include <algorithm>
 #include <array>
 
+#include "jobs/job_kind.hpp"
+#include "jobs/job_output_rows.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
 
+constexpr std::size_t max_shown_command = 4096, max_title = 300;
 constexpr std::array<std::string_view, 7> node_statuses{"waiting",   "running",     "done",   "failed",
                                                         "cancelled", "unreachable", "skipped"};
-constexpr std::array<std::string_view, 5> job_statuses{"running", "done", "failed", "cancelled",
-                                                       "interrupted"};
 
 template <std::size_t N>
 std::size_t index_of(const std::array<std::string_view, N>& names, const Value& name) {
@@ -33,6 +34,12 @@ Certainty certainty_of(const Value& row, JobNodeStatus status) {
   return has_not_run ? Certainty::not_run : Certainty::ran;
 }
 
+Value outcomes_value(const std::map<std::string, std::string>& outcomes) {
+  Value members = Value::object();
+  for (const auto& [node, outcome] : outcomes) members.make_object().push_back({node, outcome});
+  return members;
+}
+
 void read_node(const Value& row, JobNode& node) {
   node.status = static_cast<JobNodeStatus>(index_of(node_statuses, row["status"]));
   node.certainty = certainty_of(row, node.status);
@@ -43,6 +50,7 @@ void read_node(const Value& row, JobNode& node) {
   node.protocol_level = std::max<std::int64_t>(1, number_of(row["protocol_level"]));
   node.output_bytes = unsigned_in(row["output_bytes"]);
   if (row["waited_for"] == Value(true)) node.absence = Absence::off;  // until the job has looked again
+  node.call = row["call"];
   node.has_dropped_output = row["output_dropped"] == Value(true);
 }
 
@@ -81,6 +89,10 @@ Value JobNode::to_value() const {
   if (absence != Absence::none) document.set("waited_for", true);
   if (is_awaited()) document.set("offline", true);
   if (is_beside_job) document.set("beside_job", true);
+  if (goes_alone) document.set("alone", true);
+  if (status == JobNodeStatus::waiting && !waits_for.empty() && !is_awaited())
+    document.set("waits_for", waits_for);
+  if (!call.is_null()) document.set("call", call);
   if (has_dropped_output) document.set("output_dropped", true);
   if (accepts_input && !has_ended()) document.set("accepts_input", true);
   return document;
@@ -90,7 +102,7 @@ Value JobRecord::to_value(bool with_nodes) const {
   const auto count = [&](auto is) { return std::ranges::count_if(nodes, is); };
   Value document{
       {"job_id", id},
-      {"command", request.text()},
+      {"command", text()},
       {"status", job_statuses[static_cast<std::size_t>(status)]},
       {"node_id", node_id},
       {"by", by.subject},
@@ -101,41 +113,63 @@ Value JobRecord::to_value(bool with_nodes) const {
       {"failed_count", count([](const JobNode& each) { return each.has_failed(); })},
       {"unknown_count", count([](const JobNode& each) { return each.outcome() == "unknown"; })},
       {"stopped_by", stopped_by.empty() ? Value() : Value(stopped_by)},
-      {"retry_of", request.body["retry_of"]},
+      {"retry_of", spec.retry_of.empty() ? Value() : Value(spec.retry_of)},
       {"protocol_level", protocol_level}};
-  request.add_mode(document);
-  if (request.wait_offline().count() > 0)
+  describe(document);
+  if (spec.wait_offline)
     document.set("wait_offline_until", rfc3339(awaits_until()))
         .set("offline_count", count([](const JobNode& each) { return each.is_awaited(); }));
   if (takeovers > 0) document.set("takeovers", takeovers);
   if (!by.rules.empty()) document.set("rules", Array(by.rules.begin(), by.rules.end()));
-  if (request.is_reboot()) document.set("timeout_ms", request.timeout().count());
+  if (attempt > 0) document.set("attempt", attempt);
+  if (!successor.empty()) document.set("successor", successor);
+  if (with_nodes && !earlier_outcomes.empty())
+    document.set("earlier_outcomes", outcomes_value(earlier_outcomes));
   if (!with_nodes) return document;
   Value rows = Value::array();
   for (const JobNode& each : nodes) rows.push_back(each.to_value());
   return std::move(document.set("nodes", std::move(rows)));
 }
 
-Value JobRecord::to_plan() const {
-  Value rows = Value::array();
-  for (const JobNode& each : nodes) rows.push_back(each.to_value());
-  Value plan{
-      {"dry_run", true},
-      {"command", request.text()},
-      {"total_count", nodes.size()},
-      {"batch_size", batch_size()},
-      {"max_failures",
-       request.nodes.max_failures ? Value(request.nodes.max_failures->limit(reachable_count())) : Value()},
-      {"nodes", std::move(rows)}};
-  request.add_mode(plan);
-  if (request.is_reboot() && !nodes.empty() && nodes.back().id == node_id) plan.set("last", node_id);
-  return plan;
+std::string JobRecord::text() const { return kind_of(spec).text(spec).substr(0, max_shown_command); }
+
+void JobRecord::add_options(Value& document) const {
+  if (!spec.first.empty()) document.set("first", string_array(spec.first));
+  if (spec.wait_offline) document.set("wait_offline_ms", spec.wait_offline->count());
+  if (spec.allows_outage) document.set("allow_outage", true);
+}
+
+void JobRecord::describe(Value& document) const {
+  const JobKind& kind = kind_of(spec);
+  std::string title = shortened(kind.title(spec), max_title);
+  std::ranges::replace(title, '\n', ' ');
+  document.set("kind", kind.name()).set("title", std::move(title));
+  if (!spec.name.empty()) document.set("name", spec.name);
+  if (spec.is_attached) document.set("attached", true);
+  kind.describe(*this, document);
+  add_options(document);
+}
+
+Value JobRecord::audit_params() const {
+  Value params{{"nodes", nodes.size()}};
+  add_options(params);
+  kind_of(spec).audit(spec, params);
+  if (spec.env.size() > 0) params.set("env", env_names(spec));
+  return params;
+}
+
+std::vector<std::string> JobRecord::node_ids() const {
+  std::vector<std::string> ids;
+  ids.reserve(nodes.size());
+  for (const JobNode& node : nodes) ids.push_back(node.id);
+  return ids;
 }
 
 Value JobRecord::to_saved() const {
   Value rows = Value::array();
   for (const JobNode& each : nodes) {
     Value row = each.to_value();
+    if (each.tunnels > 0) row.set("tunnels", each.tunnels);
     if (each.lines > 0) row.set("lines", each.lines);
     if (!each.instance.empty()) row.set("instance", each.instance);
     rows.push_back(std::move(row));
@@ -144,7 +178,9 @@ Value JobRecord::to_saved() const {
   for (const Scope& scope : by.scopes) scopes.push_back(scope.text);
   return to_value(false)
       .set("nodes", std::move(rows))
-      .set("request", request.body)
+      .set("request", saved_request(spec))
+      .set("earlier_outcomes", outcomes_value(earlier_outcomes))
+      .set("restarts_nodes", traits_of(spec).restarts_nodes)
       .set("started_seconds", started_seconds)
       .set("cancelled", is_cancelled)
       .set("log_end", log_end)
@@ -159,11 +195,8 @@ Value JobRecord::to_saved() const {
 }
 
 Result<JobRecord> JobRecord::from_saved(const Value& saved) {
-  // The nodes are saved, and an earlier release may have accepted a selector that is refused today.
-  Value body = saved["request"];
-  if (body.is_object()) body.set("select", nullptr);
-  Result<JobRequest> request = JobRequest::read(std::move(body));
-  if (!request) return fail(request.error());
+  Result<JobSpec> spec = read_job_spec(saved["request"]);
+  if (!spec) return fail(spec.error());
   JobRecord job;
   job.id = text_in(saved["job_id"]);
   job.node_id = text_in(saved["node_id"]);
@@ -176,8 +209,15 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   job.takeovers = unsigned_in(saved["takeovers"]);
   job.started_seconds = number_of(saved["started_seconds"]);
   job.status = static_cast<JobStatus>(index_of(job_statuses, saved["status"]));
-  job.request = *std::move(request);
-  job.request.body = saved["request"];
+  job.spec = *std::move(spec);
+  job.spec.name = text_in(saved["name"]);
+  job.spec.is_attached = saved["attached"] == Value(true);
+  job.spec.allows_outage = saved["allow_outage"] == Value(true);
+  job.attempt = unsigned_in(saved["attempt"]);
+  job.successor = text_in(saved["successor"]);
+  if (const Value& earlier = saved["earlier_outcomes"]; earlier.is_object())
+    for (const auto& [node, outcome] : earlier.as_object())
+      job.earlier_outcomes.emplace(node, text_in(outcome));
   const Value& caller = saved["caller"];
   job.by.subject = text_in(caller["subject"]);
   job.by.role = role_of(text_in(caller["role"]));
@@ -200,6 +240,9 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
     node.lines = unsigned_in(row["lines"]);
     node.instance = text_in(row["instance"]);
     node.is_beside_job = row["beside_job"] == Value(true);
+    node.goes_alone = row["alone"] == Value(true) || node.is_beside_job ||
+                      (node.id == job.node_id && traits_of(job.spec).restarts_nodes);
+    node.tunnels = unsigned_in(row["tunnels"]);
   }
   return job;
 }
@@ -210,20 +253,20 @@ void JobRecord::apply_row(const Value& row) {
 }
 
 std::size_t JobRecord::reachable_count() const {
-  if (request.wait_offline().count() > 0) return nodes.size();
+  if (spec.wait_offline) return nodes.size();
   return static_cast<std::size_t>(
       std::ranges::count_if(nodes, [](const JobNode& each) { return each.certainty != Certainty::was_off; }));
 }
 
 std::size_t JobRecord::batch_size() const {
-  if (request.has_batch) return request.nodes.batch_size(reachable_count());
+  if (spec.batch) return spec.batch->resolve(reachable_count(), 1);
   return std::max<std::size_t>(1, reachable_count());
 }
 
 std::vector<std::size_t> JobRecord::apply_stop_rules() {
   const auto failed = static_cast<std::size_t>(std::ranges::count_if(
       nodes, [](const JobNode& each) { return each.has_failed() && each.certainty != Certainty::was_off; }));
-  if (stopped_by.empty() && failed > request.nodes.allowed_failures(reachable_count()))
+  if (stopped_by.empty() && spec.max_failures && failed > spec.max_failures->limit(reachable_count()))
     stopped_by = "max_failures";
   std::vector<std::size_t> changed;
   if (stopped_by.empty()) return changed;
@@ -246,9 +289,8 @@ void JobRecord::give_up(JobNode& node, std::string_view why) {
 }
 
 std::optional<std::size_t> JobRecord::next_of_first() const {
-  const Value& first = request.body["first"];
-  for (std::size_t i = 0; i < first.size(); ++i) {
-    const auto node = std::ranges::find(nodes, text_in(first[i]), &JobNode::id);
+  for (const std::string& first : spec.first) {
+    const auto node = std::ranges::find(nodes, first, &JobNode::id);
     if (node != nodes.end() && !node->has_ended() && !node->is_awaited())
       return static_cast<std::size_t>(node - nodes.begin());
   }
@@ -260,8 +302,11 @@ std::vector<std::size_t> JobRecord::due() const {
   if (!stopped_by.empty()) return all;
   auto running =
       static_cast<std::size_t>(std::ranges::count(nodes, JobNodeStatus::running, &JobNode::status));
-  // A machine that is still down may be lost, which must stop the job before further machines go down.
-  if (request.is_reboot() && running > 0) return all;
+  const auto runs_alone = [](const JobNode& node) {
+    return node.status == JobNodeStatus::running && node.goes_alone;
+  };
+  if (running > 0 && (traits_of(spec).completes_batches || std::ranges::any_of(nodes, runs_alone)))
+    return all;
   if (const std::optional<std::size_t> alone = next_of_first()) {
     if (running == 0) all.push_back(*alone);
     return all;
@@ -269,8 +314,9 @@ std::vector<std::size_t> JobRecord::due() const {
   const std::size_t at_once = batch_size();
   for (std::size_t i = 0; i < nodes.size() && running < at_once; ++i) {
     if (nodes[i].status != JobNodeStatus::waiting || nodes[i].is_awaited()) continue;
-    if (goes_last(nodes[i]) && running > 0) continue;
+    if (nodes[i].goes_alone && running > 0) continue;
     all.push_back(i);
+    if (nodes[i].goes_alone) break;
     ++running;
   }
   return all;
@@ -279,9 +325,9 @@ std::vector<std::size_t> JobRecord::due() const {
 bool JobRecord::is_over() const noexcept { return std::ranges::all_of(nodes, &JobNode::has_ended); }
 
 bool JobRecord::only_awaits_machines() const noexcept {
-  return request.wait_offline().count() > 0 && !is_over() &&
-         std::ranges::all_of(nodes,
-                             [](const JobNode& each) { return each.has_ended() || each.is_awaited(); });
+  return spec.wait_offline && !is_over() && std::ranges::all_of(nodes, [](const JobNode& each) {
+           return each.has_ended() || each.is_awaited();
+         });
 }
 
 bool JobRecord::has_undelivered_cancel() const noexcept {

@@ -1,9 +1,11 @@
-// JobRecord: a shell command or a script on chosen nodes, and how far it is on each of them. The document of GET /jobs/{id}.
+// JobRecord: a JobSpec on chosen nodes, and how far it is on each of them. The document of GET /jobs/{id}.
 //
 // Data and rules without I/O. Threads: one.
 #pragma once
 
+#include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,6 +19,8 @@ namespace p2p {
 
 enum class JobNodeStatus { waiting, running, done, failed, cancelled, unreachable, skipped };
 enum class JobStatus { running, done, failed, cancelled, interrupted };
+inline constexpr std::array<std::string_view, 5> job_statuses{"running", "done", "failed", "cancelled",
+                                                              "interrupted"};
 
 /// What is known about a command that has not succeeded. The status alone does not tell whether it is safe to run it again.
 enum class Certainty {
@@ -46,7 +50,11 @@ struct JobNode {
   std::uint64_t lines = 0;          ///< the same in lines, for protocol level 1
   bool has_dropped_output = false;  ///< part of its output never reached the job's log
   bool accepts_input = false;       ///< its command can be reached by a channel of the kind `input`
-  bool is_beside_job = false;       ///< of a reboot: another node on the machine that stores the job
+  bool is_beside_job = false;       ///< of a restart: another node on the machine that stores the job
+  bool goes_alone = false;          ///< by the restart rule
+  std::size_t tunnels = 0;          ///< of a hub, before its restart
+  std::string waits_for{};          ///< why it has not started although it is its turn
+  Value call{};                     ///< of work that is one call: its row, as in a broadcast
   Absence absence = Absence::none;
   std::string instance{};  ///< of a shared job: the start of the node to which its command was sent
 
@@ -67,20 +75,27 @@ struct JobNode {
 struct JobRecord {
   std::string id, node_id, started_at, ended_at;
   std::int64_t started_seconds = 0;  ///< since 1970
-  JobRequest request;
+  JobSpec spec;
   Caller by;
   JobStatus status = JobStatus::running;
-  std::string stopped_by;     ///< "max_failures", "cancel", "write_failed"; empty: nothing
+  std::string stopped_by;     ///< "max_failures", "cancel", "client", "write_failed"; empty: nothing
   bool is_cancelled = false;  ///< also when something else had stopped it before
   std::uint64_t log_end = 0;  ///< of its log when it was saved; a shorter log has lost rows in a crash
   std::vector<JobNode> nodes;
   /// The ControlStore's group, as long as other coordinators could continue the job (shared_jobs.hpp).
   std::string group;
   std::uint64_t takeovers = 0;  ///< how often one has
+  /// Of a retry: what the next one must know of earlier attempts, which may be deleted or on another coordinator by then.
+  std::map<std::string, std::string> earlier_outcomes;
+  std::uint64_t attempt = 0;  ///< orders the retries of a job
+  std::string successor;      ///< a later attempt that another coordinator has taken over
 
   [[nodiscard]] Value to_value(bool with_nodes) const;
-  /// The response to a dry run: the nodes, and in which batches they would begin.
-  [[nodiscard]] Value to_plan() const;
+  /// Adds the members that the document and the plan share.
+  void describe(Value& document) const;
+  /// For lists: the beginning of the command or script.
+  [[nodiscard]] std::string text() const;
+  [[nodiscard]] Value audit_params() const;
   /// What is saved, and read again after a restart.
   [[nodiscard]] Value to_saved() const;
   [[nodiscard]] static Result<JobRecord> from_saved(const Value& saved);
@@ -98,7 +113,7 @@ struct JobRecord {
   [[nodiscard]] bool only_awaits_machines() const noexcept;
   /// No command starts on a machine that was off after this time.
   [[nodiscard]] WallTime awaits_until() const {
-    return WallTime(std::chrono::seconds(started_seconds + 1)) + request.wait_offline();
+    return WallTime(std::chrono::seconds(started_seconds + 1)) + wait_offline();
   }
   /// Whether a node that may still run the command has to be told of the cancel.
   [[nodiscard]] bool has_undelivered_cancel() const noexcept;
@@ -107,17 +122,26 @@ struct JobRecord {
   /// Applies a row {"node": ...} of the output, unless what was saved is newer.
   void apply_row(const Value& node);
 
- private:
+  [[nodiscard]] std::vector<std::string> node_ids() const;
+  [[nodiscard]] const std::string& first_attempt() const {
+    return spec.retry_of.empty() ? id : spec.retry_of;
+  }
+  /// These two are zero without a limit, and for a job that does not wait.
+  [[nodiscard]] std::chrono::milliseconds timeout() const {
+    return spec.timeout.value_or(std::chrono::seconds(0));
+  }
+  [[nodiscard]] std::chrono::milliseconds wait_offline() const {
+    return spec.wait_offline.value_or(std::chrono::seconds(0));
+  }
   /// Machines that were off are neither failures nor part of a batch, so percentages do not include them, unless
   /// the job waits for them.
   [[nodiscard]] std::size_t reachable_count() const;
   [[nodiscard]] std::size_t batch_size() const;
+
+ private:
+  void add_options(Value& document) const;
   /// The first node of the request's `first` that is running or could start. While there is one, no other node starts.
   [[nodiscard]] std::optional<std::size_t> next_of_first() const;
-  /// The job's own machine is rebooted last and alone, because the job stands still meanwhile.
-  [[nodiscard]] bool goes_last(const JobNode& node) const {
-    return request.is_reboot() && (node.id == node_id || node.is_beside_job);
-  }
 };
 
 /// The node at which a job was started; empty when this is no id of a job.

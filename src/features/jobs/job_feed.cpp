@@ -59,6 +59,11 @@ void JobFeed::forget_follower(const std::string& name) {
   std::erase_if(followers_, [&](const Follower& each) { return each.name == name; });
 }
 
+bool JobFeed::is_followed() const {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(followers_, [](const Follower& each) { return each.connected != nullptr; });
+}
+
 std::optional<std::uint64_t> JobFeed::slowest_position(Instant now) {
   const std::lock_guard lock(mutex_);
   for (Follower& each : followers_)

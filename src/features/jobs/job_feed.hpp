@@ -47,6 +47,8 @@ class JobFeed {
   void remove_follower(const void* follower, bool has_read_all);
   /// The follower with this name will not return.
   void forget_follower(const std::string& name);
+  /// Whether a follower is connected at the moment.
+  [[nodiscard]] bool is_followed() const;
   /// The position of the follower that is furthest behind; none without followers.
   [[nodiscard]] std::optional<std::uint64_t> slowest_position(Instant now);
 

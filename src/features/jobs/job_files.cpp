@@ -35,6 +35,9 @@ void apply_logged_row(const Value& row, JobRecord& job, std::map<std::string, Lo
 /// output of a running command is read again from where the log ends.
 void apply_log(JobRecord& job, const JobLog& log) {
   std::map<std::string, LoggedOutput> outputs;
+  std::vector<JobNode*> started;
+  for (JobNode& node : job.nodes)
+    if (node.status == JobNodeStatus::running) started.push_back(&node);
   for (std::uint64_t at = 0;;) {
     const Result<JobLog::Part> part = log.read(at, at);
     if (!part || part->rows.empty()) break;
@@ -44,6 +47,8 @@ void apply_log(JobRecord& job, const JobLog& log) {
       if (const Result<Value> row = json::parse(next->line, saved_limits))
         apply_logged_row(*row, job, outputs);
   }
+  for (JobNode* node : started)  // the log may end with a row from before the start
+    if (node->status == JobNodeStatus::waiting) node->status = JobNodeStatus::running;
   for (JobNode& node : job.nodes) {
     if (log.begin() > log.origin() && !outputs.contains(node.id)) continue;
     const LoggedOutput& logged = outputs[node.id];

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/may_have_run.hpp"
 #include "service_layer/lists/read_nodes.hpp"
 
 namespace p2p {
@@ -18,6 +19,7 @@ struct KeeperSearch {
   /// After an election, this node may not have read the record of a new job yet.
   static constexpr std::chrono::seconds time_for_record{3}, time_for_takeover{20};
   static constexpr std::chrono::milliseconds pause{250};
+  static constexpr int max_moves = 8;
 
   const Jobs& jobs;
   ApiContext& api;
@@ -29,6 +31,7 @@ struct KeeperSearch {
   Instant began = api.clock.now();
   std::vector<std::string> nodes{};
   std::optional<Error> error{};  ///< not_found only if all have said so
+  int moves = 0;                 ///< from one attempt of a job to a later one
 
   static void begin(const std::shared_ptr<KeeperSearch>& search) {
     search->nodes = possible_keepers(search->jobs, search->api, search->job);
@@ -44,6 +47,15 @@ struct KeeperSearch {
     call.caller = search->caller;
     call.options = search->options;
     search->api.node.peers().call(std::move(call), search->peer, [search, index](Result<Value> result) {
+      if (!result && search->method == "retry_job") {
+        const Error& refusal = result.error();
+        if (const Value& next = refusal.detail()["successor"];
+            next.is_string() && ++search->moves <= max_moves) {
+          search->params.set("job", search->job = next.as_string());
+          return begin(search);
+        }
+        if (may_have_run(refusal).value_or(false)) return search->done(std::move(result));
+      }
       if (result || (result.error().code() != Errc::not_found && !is_keeper_away(result.error())))
         return search->done(std::move(result));
       if (!search->error || search->error->code() == Errc::not_found)
@@ -127,11 +139,36 @@ void call_keeper(const Jobs& jobs, ApiContext& api, const Request& request, cons
                      Value{{"hint", "GET /jobs lists the jobs; an id looks like k7m2xq-web-1"}}));
   if (auto allowed = api.node.leadership().check_may_order(); !allowed && origin != api.settings.self.node_id)
     return done(fail(allowed.error()));
+  const bool is_retry = std::string_view(method) == "retry_job";  // the new job needs the scopes of the token
   KeeperSearch::begin(std::make_shared<KeeperSearch>(
       jobs, api, std::string(job), method, request.http.client_name().text(),
-      std::move(params.set("job", job)), cluster_reader(request, method),
-      std::string_view(method) == "cancel_job" ? request.call_options() : cluster_read_options(request),
+      std::move(params.set("job", job)),
+      is_retry ? with_job_method(*request.caller, method) : cluster_reader(request, method),
+      is_retry || std::string_view(method) == "cancel_job" ? request.call_options()
+                                                           : cluster_read_options(request),
       std::move(done)));
+}
+
+CallerPtr with_job_method(const Caller& by, std::string_view method) {
+  auto caller = std::make_shared<Caller>(by);
+  if (!by.scopes.empty()) caller->scopes.push_back({"rpc:system/" + std::string(method)});
+  return caller;
+}
+
+void ask_keepers(Peers& peers, const Leadership& leadership, const Caller& by, std::string_view method,
+                 Value params, std::function<void(Result<KeeperResponses>)> done) {
+  std::vector<std::string> nodes =
+      leadership.is_networked() ? leadership.other_coordinators() : peers.live_others();
+  if (nodes.empty()) return done(KeeperResponses());
+  BroadcastOrigin origin{with_job_method(by, method), "job"};
+  origin.options.idempotent = true;
+  const auto found = std::make_shared<KeeperResponses>();
+  read_nodes(
+      peers, std::move(origin), method, std::move(params), std::move(nodes),
+      [found](FanOutRow& row) {
+        row.ok() ? found->results.push_back(std::move(row.result)) : found->silent.push_back(row.node);
+      },
+      [found, done = std::move(done)](const Array&) { done(std::move(*found)); });
 }
 
 void cancel_at_keeper(const Jobs& jobs, ApiContext& api, const Request& request, NodeDone done) {

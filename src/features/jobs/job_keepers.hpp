@@ -24,4 +24,14 @@ void call_keeper(const Jobs& jobs, ApiContext& api, const Request& request, cons
 /// `done` gets the job's document when no node can start further commands of it.
 void cancel_at_keeper(const Jobs& jobs, ApiContext& api, const Request& request, NodeDone done);
 
+struct KeeperResponses {
+  Array results;
+  std::vector<std::string> silent;  ///< the nodes that have given none
+};
+/// Calls a method of `system` that only reads, on all other nodes that may keep jobs for the cluster.
+void ask_keepers(Peers& peers, const Leadership& leadership, const Caller& by, std::string_view method,
+                 Value params, std::function<void(Result<KeeperResponses>)> done);
+/// The caller, who may also call this method of `system`. The scopes for the request must have been checked.
+[[nodiscard]] CallerPtr with_job_method(const Caller& by, std::string_view method);
+
 }  // namespace p2p

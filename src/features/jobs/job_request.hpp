@@ -1,42 +1,47 @@
-// JobRequest: the body of POST /jobs, checked. No I/O. Threads: one.
+// The JSON form of a JobSpec: the body of POST /jobs, and the member `request` of a saved job. No I/O. Threads: any.
 #pragma once
 
 #include <chrono>
+#include <span>
 #include <string>
+#include <vector>
 
-#include "base/result.hpp"
-#include "fleet/broadcast_options.hpp"
+#include "feature/job_spec.hpp"
 
 namespace p2p {
 
-struct JobRequest {
-  Value body;              ///< as it was sent, with the defaults of a reboot; the values in `env` are null
-  BroadcastOptions nodes;  ///< select, batch, batch_wait, max_failures, dry_run
-  bool has_batch = false;  ///< without it, all nodes begin at once
-  /// `env` as it was sent. It exists only in memory, so it is null after a restart.
-  Value env_values{};
+/// The result has passed `complete_job_spec`. invalid_request and invalid_params name the member.
+[[nodiscard]] Result<JobSpec> read_job_spec(const Value& body);
+/// Checks the values, and adds the defaults of the job's kind. The planner checks the selection.
+[[nodiscard]] Result<void> complete_job_spec(JobSpec& spec);
+/// Without the values of `env`. Release 1.2.0 ignores a saved job whose request has a member that it does not know, so
+/// `name`, `attached` and `allow_outage` are left out, and saved beside it.
+[[nodiscard]] Value saved_request(const JobSpec& spec);
 
-  /// invalid_request and invalid_params name the member.
-  [[nodiscard]] static Result<JobRequest> read(Value body);
-  /// The account of `as`; empty: the node's own.
-  [[nodiscard]] std::string user() const;
-  [[nodiscard]] bool has_input() const { return body["stdin"] == Value(true); }
-  [[nodiscard]] bool is_reboot() const { return !body["reboot"].is_null(); }
-  /// How long the job waits for machines that are off; zero: not at all.
-  [[nodiscard]] std::chrono::milliseconds wait_offline() const;
-  /// The members `as`, `stdin`, `first`, `reboot` and `wait_offline_ms`, as far as they are set.
-  void add_mode(Value& document) const;
-  /// The command, or the whole script.
-  [[nodiscard]] std::string source() const;
-  /// For lists: the beginning of `source`.
-  [[nodiscard]] std::string text() const;
-  /// The names in `env`, as a list.
-  [[nodiscard]] Value env_names() const;
-  /// For the audit record: the command or the script, its `args`, and the names in `env`.
-  [[nodiscard]] Value audit_params() const;
-  /// For each node; zero: none.
-  [[nodiscard]] std::chrono::milliseconds timeout() const;
-};
+/// The names in `env`, as a list.
+[[nodiscard]] Value env_names(const JobSpec& spec);
+/// `env` with null for each value.
+[[nodiscard]] Value env_without_values(const JobSpec& spec);
+
+// ---------------------------------------------------------------- for readers of requests
+
+[[nodiscard]] inline std::unexpected<Error> invalid_job(std::string message) {
+  return fail(Errc::invalid_params, std::move(message));
+}
+/// invalid_request unless `object` is one, and has only these members.
+[[nodiscard]] Result<void> check_known_members(const Value& object, std::span<const std::string_view> known);
+/// A command line or a script: neither blank nor with a NUL byte.
+[[nodiscard]] Result<void> check_shell_text(const std::string& text, const std::string& member);
+/// These two leave `to` alone if the member is null.
+[[nodiscard]] Result<void> read_job_flag(const Value& object, const std::string& member, bool& to);
+[[nodiscard]] Result<void> read_job_texts(const Value& object, const std::string& member,
+                                          std::vector<std::string>& to);
+/// Another type than a whole number gives a negative time, which every check refuses.
+[[nodiscard]] std::optional<std::chrono::milliseconds> time_in(const Value& value);
+
+inline constexpr std::size_t max_job_command = std::size_t{96}
+                                               << 10;  ///< what the kernel takes as one argument
+inline constexpr std::size_t max_first_nodes = 64;
 
 /// The text; empty when it is none.
 [[nodiscard]] inline std::string text_in(const Value& value) {
@@ -48,6 +53,10 @@ struct JobRequest {
   return value.kind() == Value::Kind::integer && value.as_int() > 0
              ? static_cast<std::uint64_t>(value.as_int())
              : 0;
+}
+
+[[nodiscard]] inline Value string_array(const std::vector<std::string>& texts) {
+  return Value(Array(texts.begin(), texts.end()));
 }
 
 }  // namespace p2p

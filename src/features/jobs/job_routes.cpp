@@ -1,15 +1,14 @@
-// /jobs: commands on many nodes. A job is kept by the node where it was started, whose id is a part of the job's id, or by a
+// /jobs: work on many nodes. A job is kept by the node where it was started, whose id is a part of the job's id, or by a
 // coordinator that has taken it over. Every node passes requests for it on, as calls of the service `system` with the rights of the user.
 #include <algorithm>
 #include <functional>
 
-#include "fleet/broadcast.hpp"
 #include "jobs/job_follow.hpp"
 #include "jobs/job_keepers.hpp"
+#include "jobs/job_list.hpp"
 #include "jobs/jobs_feature.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/lists/read_nodes.hpp"
-#include "service_layer/lists/where.hpp"
 
 namespace p2p {
 namespace {
@@ -45,33 +44,60 @@ class ReadRecord {
   bool starts_over_ = false, reads_nothing_ = false;
 };
 
-void start_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  Result<Value> body = json::parse(request.http.body, api.settings.json);
-  if (!body) return respond_error(api, request, exchange, body.error());
-  const bool is_only_here = (*body)["select"]["nodes"] == Value::array({api.settings.self.node_id});
-  if (auto allowed = api.node.leadership().check_may_order(); !allowed && !is_only_here)
-    return respond_error(api, request, exchange, allowed.error());
-  const auto record = [&api, event = make_audit_event(request, "job.start", {})](
-                          const Value& job, Value what_runs,
-                          std::function<void(Result<void>)> recorded) mutable {
-    const auto refusal = [&api] {
-      return fail(api.node.audit().cannot_record("the job was not started on any node"));
-    };
-    if (!api.node.audit().writable()) return recorded(refusal());
-    event.object = job["job_id"].as_string();
-    if (const Value& rules = job["rules"]; !rules.is_null()) {
-      auto admitted = std::make_shared<Caller>(*event.caller);
-      admitted->rules = rules.get<std::vector<std::string>>();
-      event.caller = std::move(admitted);
-    }
-    event.outcome = "started";
-    event.params = Value{{"nodes", job["total_count"]}};
-    for (Member& member : what_runs.make_object()) event.params.set(member.first, std::move(member.second));
-    api.node.audit().record(event, [refusal, recorded = std::move(recorded)](bool written) {
-      recorded(written ? Result<void>() : refusal());
-    });
-  };
-  jobs.start({*std::move(body), *request.caller, request.trace, record, responder(api, request, exchange)});
+/// Scopes for commands are checked for each job, since a unit job needs none.
+constexpr RoutePolicy job_policy{.min_role = Role::admin,
+                                 .scope = policies::run_jobs.scope,
+                                 .rules = actions_of(Action::run, Action::reboot, Action::unit)};
+
+struct ClientWatch final : HttpExchangeListener {
+  void on_client_disconnected() override { is_gone = true; }
+  bool is_gone = false;
+};
+
+/// Runs `handler` unless the scopes of the token rule out the job in the path, or all jobs.
+RouteHandler within_scopes(const Jobs& jobs, RouteHandler handler) {
+  return
+      [&jobs, handler = std::move(handler)](ApiContext& api, const Request& request, HttpExchange& exchange) {
+        const Result<void> all = check_command_scopes(*request.caller);
+        if (!all && !has_unit_scope(*request.caller))
+          return respond_error(api, request, exchange, all.error());
+        if (all || request.path_params[0].empty()) return handler(api, request, exchange);
+        call_keeper(jobs, api, request, "get_job", Value::object(),
+                    [&api, &exchange, handler, all,
+                     copy = std::make_unique<WholeRequestCopy>(request)](const Result<Value>& job) {
+                      if (job && is_visible_to_token(*copy->request.caller, *job))
+                        return handler(api, copy->request, exchange);
+                      respond_error(api, copy->request, exchange, job ? all.error() : job.error());
+                    });
+      };
+}
+
+void start_job(JobIntake& intake, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const Result<Value> body = json::parse(request.http.body, api.settings.json);
+  Result<JobSpec> spec = body ? read_job_spec(*body) : fail(body.error());
+  if (!spec) return respond_error(api, request, exchange, spec.error());
+  const auto client = std::make_shared<ClientWatch>();
+  exchange.set_listener(client.get());
+  intake.submit(*std::move(spec),
+                {request.caller, text_in((*body)["key"]), make_audit_event(request, {}, {}),
+                 [client] { return client->is_gone; }},
+                [&exchange, respond = responder(api, request, exchange)](const Result<Value>& job) {
+                  exchange.set_listener(nullptr);
+                  respond(job);
+                });
+}
+
+void retry_job(Jobs& jobs, JobIntake& intake, ApiContext& api, const Request& request,
+               HttpExchange& exchange) {
+  const Result<Value> body = read_body(api, request);
+  const Result<JobRetryOptions> options = body ? JobRetryOptions::read(*body) : fail(body.error());
+  if (!options) return respond_error(api, request, exchange, options.error());
+  const std::string id(request.path_params[0]);
+  if (const JobRecord* const job = jobs.record_of(id); job == nullptr || !job->successor.empty())
+    return call_keeper(jobs, api, request, "retry_job", Value{{"options", *body}},
+                       responder(api, request, exchange));
+  intake.retry(id, *options, {.by = request.caller, .request = make_audit_event(request, {}, {})},
+               responder(api, request, exchange));
 }
 
 bool is_on(std::string_view flag) { return flag == "1" || flag == "true"; }
@@ -89,52 +115,6 @@ void cancel_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchang
   event.outcome = "started";
   api.node.audit().record(event);
   cancel_at_keeper(jobs, api, request, responder(api, request, exchange));
-}
-
-/// Running jobs are always listed, however old they are: the list is how users find them again.
-void keep_newest(Array& jobs, std::size_t limit) {
-  std::ranges::sort(jobs, std::greater(), [](const Value& job) {
-    return std::pair(job["started_at"].get<std::string>(), job["job_id"].get<std::string>());
-  });
-  const auto is_running = [](const Value& job) { return job["status"] == Value("running"); };
-  std::size_t room =
-      limit - std::min(limit, static_cast<std::size_t>(std::ranges::count_if(jobs, is_running)));
-  Array kept;
-  for (Value& job : jobs) {
-    if (!is_running(job) && room == 0) continue;
-    if (!is_running(job)) --room;
-    kept.push_back(std::move(job));
-  }
-  jobs = std::move(kept);
-}
-
-void list_jobs(ApiContext& api, const Request& request, HttpExchange& exchange) {
-  const auto query = parse_query(api, request, exchange);
-  if (!query) return;
-  const Result<std::size_t> limit = query->count("limit", 100, 1000);
-  if (!limit) return respond_error(api, request, exchange, limit.error());
-  struct Found {
-    Array jobs;
-    std::size_t total = 0;
-  };
-  const auto found = std::make_shared<Found>();
-  BroadcastOptions all;
-  all.include_self = true;
-  all.include_left = true;
-  read_nodes(
-      api, request, "list_jobs", query->has("node") ? Value{{"node", query->get("node")}} : Value::object(),
-      choose_nodes(all, api.node.known_nodes(), {}).ids,
-      [found, limit = *limit](FanOutRow& row) {
-        if (!row.ok() || !row.result.is_array()) return;
-        found->total += row.result.size();
-        std::ranges::move(row.result.make_array(), std::back_inserter(found->jobs));
-        keep_newest(found->jobs, limit);  // many nodes may have some hundred each
-      },
-      [found, respond = responder(api, request, exchange)](Array accounts) {
-        respond(Value{{"jobs", Value(std::move(found->jobs))},
-                      {"total", found->total},
-                      {"nodes", Value(std::move(accounts))}});
-      });
 }
 
 /// The rows, and where to read on.
@@ -215,41 +195,54 @@ void job_output(Jobs& jobs, ApiContext& api, const Request& request, HttpExchang
 
 }  // namespace
 
-std::vector<Route> job_routes(Jobs& jobs) {
+std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake) {
   // clang-format off
-  return {
-      {.verb = "POST", .pattern = "/jobs", .handler = with_where(bound(&start_job, jobs)), .policy = policies::run_jobs,
-       .doc = {.id = "startJob", .tag = "Administration", .summary = "Run a shell command on many nodes",
+  std::vector<Route> routes{
+      {.verb = "POST", .pattern = "/jobs", .handler = bound(&start_job, intake), .policy = job_policy,
+       .doc = {.id = "startJob", .tag = "Administration", .summary = "Start or plan a job on many nodes",
                .description = "The job is saved to disk before the response is sent, and continues if the "
                               "client disconnects.",
                .body = "JobRequest", .example = R"({"command": "uptime"})", .response = "Job",
                .errors = {Errc::invalid_params, Errc::node_not_found, Errc::overloaded, Errc::unavailable,
+                          Errc::conflict, Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/jobs/{id}/retry",
+       .handler = std::bind_front(&retry_job, std::ref(jobs), std::ref(intake)), .policy = job_policy,
+       .doc = {.id = "retryJob", .tag = "Administration", .summary = "Run a job again where no attempt has succeeded",
+               .description = "Returns the new job or its plan. `job_id` is null if there is nothing to retry.",
+               .parameters = {{"id", "job_id"}}, .body = "JobRetry", .example = R"({"dry_run": true})",
+               .response = R"({"type": "object", "required": ["total_count", "nodes", "left_unknown"], "properties": {
+                 "job_id": {"type": ["string", "null"]}, "total_count": {"type": "integer"},
+                 "nodes": {"type": "array", "items": {"type": "object"}},
+                 "left_unknown": {"type": "array", "items": {"type": "string"}}}})",
+               .errors = {Errc::not_found, Errc::conflict, Errc::invalid_params, Errc::overloaded, Errc::unavailable,
                           Errc::audit_unavailable}}},
-      {.verb = "GET", .pattern = "/jobs", .handler = &list_jobs, .policy = policies::run_jobs,
-       .query = {"limit", "node"},
+      {.verb = "GET", .pattern = "/jobs", .handler = &respond_job_list, .policy = job_policy,
+       .query = {"limit", "node", "state", "kind", "since"},
        .doc = {.id = "listJobs", .tag = "Administration",
                .summary = "List the jobs of all nodes, newest first",
-               .parameters = {{"node", "jobs_node"}},
+               .parameters = {{"node", "jobs_node"}, {"state", "jobs_state"}, {"kind", "jobs_kind"}},
                .response = R"({"type": "object", "required": ["jobs", "total", "nodes"], "properties": {
                  "jobs": {"type": "array", "items": {"$ref": "#/components/schemas/Job"}},
                  "total": {"type": "integer"}, "nodes": {"$ref": "#/components/schemas/ReadNodes"}}})"}},
-      {.verb = "GET", .pattern = "/jobs/{id}", .handler = bound(&show_job, jobs), .policy = policies::run_jobs,
+      {.verb = "GET", .pattern = "/jobs/{id}", .handler = bound(&show_job, jobs), .policy = job_policy,
        .query = {"request"},
        .doc = {.id = "getJob", .tag = "Administration", .summary = "Get a job and the progress of each node",
                .parameters = {{"id", "job_id"}, {"request", "job_request"}}, .response = "Job",
                .errors = {Errc::not_found, Errc::node_not_found}}},
-      {.verb = "GET", .pattern = "/jobs/{id}/output", .handler = bound(&job_output, jobs), .policy = policies::run_jobs,
+      {.verb = "GET", .pattern = "/jobs/{id}/output", .handler = bound(&job_output, jobs), .policy = job_policy,
        .query = {"after", "node", "follow", "format", "reader"},
        .doc = {.id = "getJobOutput", .tag = "Administration", .summary = "Get a job's output",
                .parameters = {{"id", "job_id"}, {"node", "job_node"}, {"format", "job_format"},
                               {"reader", "job_reader"}},
                .response = "JobOutput", .streams = true, .errors = {Errc::not_found, Errc::node_not_found}}},
-      {.verb = "DELETE", .pattern = "/jobs/{id}", .handler = bound(&cancel_job, jobs), .policy = policies::run_jobs,
+      {.verb = "DELETE", .pattern = "/jobs/{id}", .handler = bound(&cancel_job, jobs), .policy = job_policy,
        .doc = {.id = "cancelJob", .tag = "Administration", .summary = "Cancel a job on all nodes",
                .parameters = {{"id", "job_id"}}, .response = "Job",
                .errors = {Errc::not_found, Errc::node_not_found}}},
   };
   // clang-format on
+  for (Route& route : routes) route.handler = within_scopes(jobs, std::move(route.handler));
+  return routes;
 }
 
 }  // namespace p2p

@@ -23,13 +23,6 @@ constexpr std::size_t max_error = 2000;  // bytes
 constexpr std::chrono::seconds time_for_first_follower{10}, write_retry_interval{2};
 constexpr std::chrono::milliseconds room_check_interval{10};
 
-std::chrono::milliseconds time_to_return_for(const JobRequest& request) {
-  if (const std::uint64_t given = unsigned_in(request.body["time_to_return_ms"]); given > 0)
-    return std::chrono::milliseconds(given);
-  if (request.is_reboot()) return request.timeout();
-  return request.user().empty() ? std::chrono::seconds(0) : RemoteCommand::grace_for_detached;
-}
-
 /// The job watches the credential itself, and must be able to stop its commands once that is revoked.
 CallerPtr caller_of_job(const JobRecord& job) {
   Caller caller = job.by;
@@ -45,6 +38,7 @@ JobRun::JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_p
     : calls_(calls),
       files_(std::move(files)),
       job_(std::move(job)),
+      traits_(traits_of(job_.spec)),
       log_(std::move(log)),
       feed_(std::make_shared<JobFeed>(log_)),
       hooks_(std::move(hooks)),
@@ -72,7 +66,7 @@ void JobRun::resume() {
   for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
     if (job_.nodes[i].status != JobNodeStatus::running && job_.nodes[i].certainty != Certainty::lost)
       continue;
-    RemoteCommand& command = make_command(i);
+    MachineCall& command = make_command(i);
     if (job_.is_cancelled) command.cancel();
     command.resume();
   }
@@ -84,7 +78,7 @@ void JobRun::resume() {
 }
 
 void JobRun::fail_nodes_without_env() {
-  if (job_.request.env_names().size() == 0 || !job_.stopped_by.empty()) return;
+  if (job_.spec.env.size() == 0 || !job_.stopped_by.empty()) return;
   for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
     if (job_.nodes[i].status != JobNodeStatus::waiting) continue;
     job_.nodes[i].leave_out(JobNodeStatus::failed,
@@ -104,6 +98,20 @@ void JobRun::cancel() {
   if (!job_.ended_at.empty() && !job_.has_undelivered_cancel()) return;
   needs_save_ = true;
   step();
+}
+
+void JobRun::tick() {
+  if (is_suspended_ || on_first_save_ || !job_.ended_at.empty()) return;
+  if (!job_.spec.wait_offline && holds_.empty() && restarted_hubs_.empty() && !unfollowed_since_) return;
+  look_for_absent();
+  check_tunnels();
+  step();
+}
+
+bool JobRun::save_successor(const std::string& id) {
+  if (std::exchange(job_.successor, id) != id) needs_save_ = true;
+  flush();
+  return !is_writing_ && write_error_.empty();
 }
 
 void JobRun::on_revoked() {
@@ -130,7 +138,7 @@ Value JobRun::document(bool with_nodes) const {
   const bool has_lost_rows = !is_writing_ && log_->end() < job_.log_end;
   document.set("output_complete", log_->begin() == log_->origin() && !has_lost_rows &&
                                       std::ranges::none_of(job_.nodes, &JobNode::has_dropped_output));
-  if (Value names = job_.request.env_names(); names.size() > 0) document.set("env", std::move(names));
+  if (job_.spec.env.size() > 0) document.set("env", env_names(job_.spec));
   if (is_running() && job_.is_cancelled && !job_.group.empty() && !is_cancel_shared_)
     document.set("cancel_pending", true);
   if (!write_error_.empty()) document.set("write_error", write_error_);
@@ -151,7 +159,7 @@ void JobRun::after(Executor::TimerId& timer, std::chrono::milliseconds pause, st
 void JobRun::step() {
   if (is_suspended_) return;
   for (const std::size_t skipped : job_.apply_stop_rules()) changed(skipped);
-  const auto wait = job_.request.nodes.batch_wait;
+  const auto wait = job_.spec.batch_wait;
   if (wait.count() == 0)
     mark_due();
   else if (!job_.due().empty())
@@ -161,13 +169,17 @@ void JobRun::step() {
     });
   if (job_.is_over()) {
     job_.end(rfc3339(calls_.loop.clock().wall()));
-    job_.request.env_values = Value();
+    job_.spec.env = env_without_values(job_.spec);
   }
   flush();
 }
 
 void JobRun::mark_due() {
-  for (const std::size_t index : job_.due()) {
+  std::vector<std::size_t> due = job_.due();
+  std::erase_if(
+      due, [this](std::size_t index) { return holds_.contains(index) && now() < holds_[index].next_try; });
+  if (due.empty() || waits_for_client()) return;
+  for (const std::size_t index : hold_by_restart_rule(std::move(due))) {
     if (refuse_late_start(index)) continue;
     job_.nodes[index].status = JobNodeStatus::running;
     job_.nodes[index].protocol_level = calls_.protocol_level(job_.nodes[index].id);
@@ -178,24 +190,12 @@ void JobRun::mark_due() {
 }
 
 Value JobRun::start_params(std::size_t index) const {
-  Value params{{"job", job_.id}};
-  const auto copy = [&](std::initializer_list<const char*> names) {
-    for (const char* name : names)
-      if (const Value& value = job_.request.body[name]; !value.is_null()) params.set(name, value);
-  };
-  copy({"timeout_ms", "working_dir"});
-  // The audit log of this node has the text already, with the start of the job_.
-  if (job_.nodes[index].id != job_.node_id) copy({"command", "script", "script_base64", "arguments"});
-  if (const std::string user = job_.request.user(); !user.empty()) params.set("user", user);
-  if (job_.request.has_input()) params.set("input", true);
-  copy({"reboot"});
-  if (!job_.request.env_values.is_null()) params.set("env", job_.request.env_values);
-  return params;
+  return kind_of(job_.spec).call_params(job_, job_.nodes[index]);
 }
 
-/// The job may have been stopped while the record was written.
+/// The job may have been stopped while the record was written, and another coordinator may have begun a restart.
 void JobRun::send_starts(const std::vector<std::size_t>& nodes) {
-  for (const std::size_t index : nodes) {
+  for (const std::size_t index : hold_by_restart_rule(nodes)) {
     if (job_.stopped_by.empty()) {
       add_state_row(job_.nodes[index], pending_);
       make_command(index).start(start_params(index));
@@ -206,12 +206,13 @@ void JobRun::send_starts(const std::vector<std::size_t>& nodes) {
   }
 }
 
-RemoteCommand& JobRun::make_command(std::size_t index) {
+MachineCall& JobRun::make_command(std::size_t index) {
   RemoteCommandListener& listener = *this;
-  commands_[index] = std::make_unique<RemoteCommand>(
+  commands_[index] = kind_of(job_.spec).make_call(
       calls_,
-      RemoteCommand::Where{job_.id, index, by_, job_.request.timeout(), wait_for_nodes_until_,
-                           time_to_return_for(job_.request), job_.request.wait_offline().count() > 0},
+      MachineCall::Where{job_.id, index, by_, job_.timeout(), wait_for_nodes_until_,
+                         job_.spec.time_to_return.value_or(traits_.time_to_return),
+                         job_.spec.wait_offline.has_value()},
       recalls_.contains(index) ? recalls_[index].read : job_.nodes[index], listener);
   return *commands_[index];
 }
@@ -231,18 +232,26 @@ void JobRun::on_output(std::size_t index, const Value& item) {
 void JobRun::on_end(std::size_t index, CommandEnd end) {
   if (recalls_.contains(index)) return end_recall(index);
   if (end.was_never_sent && await_again(index)) return step();
+  if (end.is_busy)
+    queue_busy(index, end.error);
+  else if (!await_tunnels(index, end))
+    record_end(index, std::move(end));
+  step();
+}
+
+void JobRun::record_end(std::size_t index, CommandEnd end) {
   JobNode& node = job_.nodes[index];
   node.status = end.status;
   node.certainty = end.certainty;
   node.return_code = end.return_code;
   node.duration_ms = end.duration_ms;
-  if (end.certainty == Certainty::lost && job_.request.is_reboot() && !job_.is_cancelled)
-    end.error = "the machine did not return within the time limit after its reboot; check it on its console";
+  node.call = std::move(end.call);
+  if (end.certainty == Certainty::lost && !traits_.lost_error.empty() && !job_.is_cancelled)
+    end.error = traits_.lost_error;
   node.error = shortened(std::move(end.error), max_error);
-  if (!job_.request.user().empty() || job_.request.has_input()) unreleased_.push_back(index);
+  if (traits_.runs_in_task) unreleased_.push_back(index);
   if (!end.note.empty()) add_notice_row(node.id, shortened(std::move(end.note), max_error), pending_);
   changed(index);
-  step();
 }
 
 /// A job that has ended does not run again: there the outcome stays unknown until the command's end.
@@ -256,7 +265,7 @@ void JobRun::on_found(std::size_t index) {
 }
 
 void JobRun::on_started(std::size_t index) {
-  if (!job_.request.has_input() || recalls_.contains(index)) return;
+  if (!traits_.has_input || recalls_.contains(index)) return;
   job_.nodes[index].accepts_input = true;
   add_state_row(job_.nodes[index], pending_);
   flush();
@@ -264,11 +273,7 @@ void JobRun::on_started(std::size_t index) {
 
 void JobRun::on_away(std::size_t index) {
   if (recalls_.contains(index)) return end_recall(index);
-  add_notice_row(job_.nodes[index].id,
-                 job_.request.is_reboot() ? "waiting for the machine to return from its reboot"
-                                          : "the node does not respond; the job waits for it, because the "
-                                            "command keeps running even if the node has stopped",
-                 pending_);
+  add_notice_row(job_.nodes[index].id, traits_.away_notice, pending_);
   flush();
 }
 
@@ -361,8 +366,9 @@ void JobRun::on_write_error(const Written& written) {
   }
   bool has_unstarted = false;
   for (std::size_t i = 0; i < job_.nodes.size(); ++i)
-    has_unstarted = has_unstarted || (!job_.nodes[i].has_ended() &&
-                                      (commands_[i] == nullptr || job_.nodes[i].absence != Absence::none));
+    has_unstarted =
+        has_unstarted || (!job_.nodes[i].has_ended() && (commands_[i] == nullptr || holds_.contains(i) ||
+                                                         job_.nodes[i].absence != Absence::none));
   if (written.record || !has_unstarted || !job_.stopped_by.empty()) return;
   job_.stopped_by = "write_failed";
   if (error.detail()["is_marked"] != Value(true))

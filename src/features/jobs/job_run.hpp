@@ -20,7 +20,9 @@
 #include "jobs/job.hpp"
 #include "jobs/job_feed.hpp"
 #include "jobs/job_files.hpp"
+#include "jobs/job_kind.hpp"
 #include "jobs/remote_command.hpp"
+#include "jobs/restart_rule.hpp"
 #include "jobs/shared_jobs.hpp"
 
 namespace p2p {
@@ -36,6 +38,9 @@ class JobRun final : private RemoteCommandListener {
     /// may still use one that has returned.
     std::function<bool(const std::string& node)> is_forgotten{};
     std::function<Result<void>(const JobRecord&, const std::string& node)> check_rights{};
+    /// For the restart rule.
+    std::function<const JobMachines&()> machines{};
+    std::function<RestartingNodes(const std::string& except_job)> restarting{};
     SharedJobs* shared = nullptr;  ///< required for a job with a `group`
   };
   JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_ptr<JobLog> log, Hooks hooks);
@@ -52,12 +57,15 @@ class JobRun final : private RemoteCommandListener {
   /// Looks for the machines that the job waits for. Call it once a second.
   void tick();
   void cancel();
+  /// Sets JobRecord::successor. Call it until it returns true, which means that it is on disk.
+  [[nodiscard]] bool save_successor(const std::string& id);
   /// The node stops: lets go of the commands, which continue.
   void suspend();
   /// Removes its files, on the pool.
   void remove_files();
 
   [[nodiscard]] const JobRecord& job() const noexcept { return job_; }
+  [[nodiscard]] const JobTraits& traits() const noexcept { return traits_; }
   /// It counts as running until readers can find all of its output.
   [[nodiscard]] bool is_running() const noexcept { return !is_end_published_; }
   [[nodiscard]] bool is_writing() const noexcept { return is_writing_; }
@@ -77,12 +85,22 @@ class JobRun final : private RemoteCommandListener {
     bool is_over = false;
   };
 
+  struct Hold {
+    Instant since{}, next_try{};
+    std::chrono::milliseconds longest_wait{};
+  };
+  struct RestartedHub {
+    CommandEnd end;
+    Instant deadline;
+  };
+
   void on_revoked();
   void fail_nodes_without_env();
   void step();
   void mark_due();
   void send_starts(const std::vector<std::size_t>& nodes);
-  RemoteCommand& make_command(std::size_t index);
+  MachineCall& make_command(std::size_t index);
+  void record_end(std::size_t index, CommandEnd end);
   void changed(std::size_t index);
   void flush();
   void on_written(const Written& written, const std::vector<std::size_t>& starts);
@@ -94,7 +112,19 @@ class JobRun final : private RemoteCommandListener {
   void after(Executor::TimerId& timer, std::chrono::milliseconds pause, std::function<void()> action);
   [[nodiscard]] Instant now() const { return calls_.loop.clock().now(); }
 
+  // job_run_waiting.cpp
+  void hold(std::size_t index, const StartObstacle& obstacle);
+  void queue_busy(std::size_t index, const std::string& refusal);
+  [[nodiscard]] bool follows_restart_rule() const {
+    return traits_.restarts_nodes && !job_.spec.allows_outage;
+  }
+  [[nodiscard]] std::vector<std::size_t> hold_by_restart_rule(std::vector<std::size_t> nodes);
+  [[nodiscard]] bool waits_for_client();
+  [[nodiscard]] bool await_tunnels(std::size_t index, const CommandEnd& end);
+  void check_tunnels();
+
   // job_run_offline.cpp
+  void look_for_absent();
   [[nodiscard]] bool await_again(std::size_t index);
   [[nodiscard]] bool refuse_late_start(std::size_t index);
   void give_up_on(std::size_t index, const std::string& why);
@@ -119,19 +149,24 @@ class JobRun final : private RemoteCommandListener {
   CommandCalls& calls_;
   const JobFiles files_;
   JobRecord job_;
+  const JobTraits traits_;
   const std::shared_ptr<JobLog> log_;
   const std::shared_ptr<JobFeed> feed_;
   const Hooks hooks_;
   const CallerPtr by_;
   const Revocations::Watch revocation_;
   std::function<void(Result<void>)> on_first_save_;
-  std::vector<std::unique_ptr<RemoteCommand>> commands_;  // by node; null before its command starts
-  std::vector<std::size_t> unsent_;                       // marked as running, but that is not saved yet
+  std::vector<std::unique_ptr<MachineCall>> commands_;  // by node; null before its command starts
+  std::vector<std::size_t> unsent_;                     // marked as running, but that is not saved yet
   std::vector<std::size_t> unreleased_;  // ended in a task, which waits until that has been saved
   std::vector<std::size_t> releasable_;  // the same, saved here but perhaps not at the other coordinators
   std::vector<std::size_t>
       unshared_;  // marked as running and saved, but the other coordinators do not know yet
   std::map<std::size_t, Recall> recalls_;
+  std::map<std::size_t, Hold> holds_;
+  std::uint64_t hold_count_ = 0;  // after each, the other coordinators must learn which nodes really run
+  std::map<std::size_t, RestartedHub> restarted_hubs_;  // they wait for their tunnels
+  std::optional<Instant> unfollowed_since_;
   std::map<std::size_t, Instant>
       retry_at_;  // for nodes that gossip shows as alive, but that a start has not reached
   SharedJobs::Known known_ = SharedJobs::Known::stored;

@@ -10,9 +10,7 @@ constexpr std::chrono::seconds pause_after_unreachable_start{10};
 
 }  // namespace
 
-void JobRun::tick() {
-  if (job_.request.wait_offline().count() == 0 || is_suspended_ || on_first_save_ || !job_.ended_at.empty())
-    return;
+void JobRun::look_for_absent() {
   const bool has_expired = calls_.loop.clock().wall() >= job_.awaits_until();
   std::erase_if(retry_at_, [this](const auto& each) { return each.second <= now(); });
   for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
@@ -23,7 +21,7 @@ void JobRun::tick() {
     if (has_expired) {
       give_up_on(i, (node.is_awaited() ? "the machine did not return within "
                                        : "the machine has returned, but its batch did not begin within ") +
-                        rounded_text(job_.request.wait_offline()));
+                        rounded_text(job_.wait_offline()));
     } else if (hooks_.is_forgotten(node.id)) {
       give_up_on(i, "the machine was off, and has been removed from the inventory");
     } else if (absence != node.absence) {
@@ -31,7 +29,6 @@ void JobRun::tick() {
       add_state_row(node, pending_);
     }
   }
-  step();
 }
 
 void JobRun::give_up_on(std::size_t index, const std::string& why) {
@@ -42,8 +39,7 @@ void JobRun::give_up_on(std::size_t index, const std::string& why) {
 
 /// For a machine that has gone off before its turn. False when the job does not wait for it.
 bool JobRun::await_again(std::size_t index) {
-  if (job_.request.wait_offline().count() == 0 || calls_.loop.clock().wall() >= job_.awaits_until())
-    return false;
+  if (!job_.spec.wait_offline || calls_.loop.clock().wall() >= job_.awaits_until()) return false;
   job_.nodes[index].status = JobNodeStatus::waiting;
   job_.nodes[index].absence = Absence::off;
   retry_at_[index] = now() + pause_after_unreachable_start;

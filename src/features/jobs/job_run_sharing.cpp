@@ -17,7 +17,8 @@ constexpr int failed_shares_before_notice = 6;  // an election takes less
 std::string JobRun::stop_state() const {
   const auto ended = job_.only_awaits_machines() ? std::ranges::count_if(job_.nodes, &JobNode::has_ended) : 0;
   return job_.stopped_by + (job_.is_cancelled ? " cancelled" : "") +
-         (ended > 0 ? " " + std::to_string(ended) : "");
+         (ended > 0 ? " " + std::to_string(ended) : "") +
+         (hold_count_ > 0 ? " holds " + std::to_string(hold_count_) : "");
 }
 
 void JobRun::share() {
@@ -121,10 +122,10 @@ void JobRun::take_over(const std::string& from, bool is_recent) {
     }
     node.output_bytes = node.lines = 0;
     add_state_row(node, pending_);
-    RemoteCommand& command = make_command(i);
+    MachineCall& command = make_command(i);
     if (job_.is_cancelled) command.cancel();
     const bool is_startable = is_recent && !node.has_ended() && job_.stopped_by.empty() &&
-                              job_.request.env_names().size() == 0 &&
+                              job_.spec.env.size() == 0 &&
                               node.instance == hooks_.shared->instance_of(node.id);
     is_startable ? command.take_over(start_params(i), std::max(age, {})) : command.resume();
   }
@@ -140,7 +141,7 @@ void JobRun::end_recall(std::size_t index) {
   JobNode& node = job_.nodes[index];
   node.has_dropped_output = node.has_dropped_output || recall.read.has_dropped_output ||
                             recall.read.output_bytes < node.output_bytes;
-  if (!job_.request.user().empty() || job_.request.has_input()) unreleased_.push_back(index);
+  if (traits_.runs_in_task) unreleased_.push_back(index);
   needs_save_ = true;
   step();
 }

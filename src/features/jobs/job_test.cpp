@@ -1,7 +1,10 @@
 #include "jobs/job.hpp"
 
+#include <fstream>
+
 #include <gtest/gtest.h>
 
+#include "base/json.hpp"
 #include "jobs/jobs_feature.hpp"
 
 namespace p2p {
@@ -12,7 +15,7 @@ JobRecord job_on(int nodes, Value options = Value::object()) {
   JobRecord job;
   job.id = "k7m2xq-web-1";
   job.node_id = "web-1";
-  job.request = JobRequest::read(std::move(options)).value();
+  job.spec = read_job_spec(options).value();
   for (int i = 1; i <= nodes; ++i) job.nodes.push_back({.id = "web-" + std::to_string(i)});
   return job;
 }
@@ -22,7 +25,7 @@ void begin(JobRecord& job) {
 }
 
 std::string wrong(const Value& body) {
-  const Result<JobRequest> request = JobRequest::read(body);
+  const Result<JobSpec> request = read_job_spec(body);
   return request ? "accepted" : request.error().message();
 }
 
@@ -105,7 +108,7 @@ TEST(Job, is_interrupted_when_it_is_unknown_how_a_command_ended) {
 
 TEST(Job, keeps_its_nodes_if_an_earlier_release_saved_it_with_an_empty_list) {
   JobRecord job = job_on(2, {{"batch", 1}});
-  job.request.body.set("select", Value{{"nodes", Value::array()}});
+  job.spec.select = Value{{"nodes", Value::array()}};
   const Result<JobRecord> read = JobRecord::from_saved(job.to_saved());
   ASSERT_TRUE(read) << read.error().message();
   EXPECT_EQ(read->nodes.size(), 2U);
@@ -129,11 +132,23 @@ TEST(Job, is_the_same_after_it_was_saved) {
   EXPECT_TRUE(read->due().empty()) << "the first node still runs";
 }
 
+TEST(Job, of_release_1_2_0_is_saved_again_with_every_member_and_no_new_one_in_its_request) {
+  std::ifstream file(P2P_SAVED_JOBS);
+  std::string kinds;
+  for (std::string line; std::getline(file, line);) {
+    const Value before = json::parse(line).value(), after = JobRecord::from_saved(before).value().to_saved();
+    for (const auto& [member, value] : before.as_object())
+      EXPECT_TRUE(member == "protocol_level" || after[member] == value) << member << " in " << line;
+    kinds += text_in(after["kind"]) + ' ';
+  }
+  EXPECT_EQ(kinds, "command command command reboot upgrade ");
+}
+
 TEST(JobEnd, its_audit_record_says_where_the_command_failed) {
   JobRecord job;
   job.id = "k7m2xq-web-1";
   job.by.subject = "alice";
-  job.request = *JobRequest::read(Value{{"command", "uptime"}});
+  job.spec = *read_job_spec(Value{{"command", "uptime"}});
   job.nodes = {{.id = "web-1", .status = JobNodeStatus::done},
                {.id = "web-2", .status = JobNodeStatus::failed}};
   job.end("2026-12-24T17:42:44.000Z");
@@ -145,7 +160,7 @@ TEST(JobEnd, its_audit_record_says_where_the_command_failed) {
 
 TEST(JobRecord, a_reboot_begins_a_batch_only_when_the_last_one_is_complete) {
   JobRecord job;
-  job.request = JobRequest::read(Value{{"reboot", Value::object()}, {"batch", 2}}).value();
+  job.spec = read_job_spec(Value{{"reboot", Value::object()}, {"batch", 2}}).value();
   job.nodes = {
       {.id = "a", .status = JobNodeStatus::done}, {.id = "b", .status = JobNodeStatus::running}, {.id = "c"}};
   EXPECT_TRUE(job.due().empty());
@@ -156,8 +171,8 @@ TEST(JobRecord, a_reboot_begins_a_batch_only_when_the_last_one_is_complete) {
 TEST(JobRecord, a_reboot_takes_the_jobs_own_machine_last_and_alone) {
   JobRecord job;
   job.node_id = "ctl";
-  job.request = JobRequest::read(Value{{"reboot", Value::object()}, {"batch", 3}}).value();
-  job.nodes = {{.id = "web-1"}, {.id = "ctl"}};
+  job.spec = read_job_spec(Value{{"reboot", Value::object()}, {"batch", 3}}).value();
+  job.nodes = {{.id = "web-1"}, {.id = "ctl", .goes_alone = true}};
   EXPECT_EQ(job.due(), std::vector<std::size_t>{0});
   job.nodes[0].status = JobNodeStatus::running;
   EXPECT_TRUE(job.due().empty());

@@ -1,12 +1,9 @@
 #include "jobs/jobs.hpp"
 
 #include <algorithm>
+#include <ranges>
 
-#include <system/command_environment.hpp>
-
-#include "fleet/broadcast.hpp"
 #include "jobs/job_reading.hpp"
-#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 
 namespace p2p {
@@ -20,10 +17,6 @@ CallerPtr caller_behind(const Context& call) {
   return static_cast<const CallRecord*>(call.owner)->identity();
 }
 
-Error no_such_job(const std::string& job) {
-  return {Errc::not_found, "no job " + job.substr(0, 300), Value{{"hint", "p2p_admin jobs"}}};
-}
-
 Error not_started(const Error& why) {
   return {Errc::unavailable,
           "the job was not started on any node, because it cannot be saved: " + why.message(),
@@ -32,22 +25,23 @@ Error not_started(const Error& why) {
 
 }  // namespace
 
+Error no_such_job(const std::string& job) {
+  return {Errc::not_found, "no job " + job.substr(0, 300), Value{{"hint", "p2p_admin jobs"}}};
+}
+
 Jobs::Jobs(Parts parts, std::string node_id, std::string folder)
     : parts_(std::move(parts)),
       node_id_(std::move(node_id)),
       folder_(std::move(folder)),
       files_(JobFiles::open(parts_.state, folder_)),
-      calls_{parts_.loop, parts_.peers, [this](const std::string& node) { return known(node).is_up; },
-             [this](const std::string& node) { return known(node).protocol_level; },
-             [this](const std::string& node) { return known(node).dials_out; }} {
-  const auto own_copy = [this](const std::string& id) {
-    const JobRun* const run = find_run(id);
-    return run == nullptr ? nullptr : &run->job();
-  };
+      calls_{parts_.loop, parts_.peers, [this](const std::string& node) { return machines()[node].is_up; },
+             [this](const std::string& node) { return machines()[node].protocol_level; },
+             [this](const std::string& node) { return machines()[node].dials_out; }} {
   if (parts_.leadership != nullptr)
     shared_.emplace(
         parts_.peers, *parts_.leadership,
-        SharedJobs::Hooks{own_copy, std::bind_front(&Jobs::adopt, this), std::bind_front(&Jobs::drop, this)});
+        SharedJobs::Hooks{std::bind_front(&Jobs::record_of, this), std::bind_front(&Jobs::adopt, this),
+                          std::bind_front(&Jobs::drop, this)});
   if (!files_) {
     parts_.log.error("Jobs",
                      "jobs cannot be stored: {}; new jobs are refused until this is fixed; check that the "
@@ -64,7 +58,10 @@ JobRun& Jobs::add(JobRecord job, std::shared_ptr<JobLog> log) {
   JobRun::Hooks hooks;
   hooks.on_ended = [this](const JobRecord& ended) {
     if (parts_.record_end) parts_.record_end(ended);
-    later([this] { remove_old(); });
+    later([this, id = ended.id] {
+      if (end_listeners_.contains(id) && has(id)) tell_end(id, find(id));
+      remove_old();
+    });
   };
   hooks.on_write_error = [this, id = job.id](const Error& error) {
     parts_.log.error("Jobs", "job {} cannot be saved: {}", id, error.message());
@@ -75,10 +72,12 @@ JobRun& Jobs::add(JobRecord job, std::shared_ptr<JobLog> log) {
   };
   // In local mode there is no inventory, and gossip forgets a node that is off.
   hooks.is_forgotten = [this](const std::string& node) {
-    return parts_.leadership != nullptr && parts_.leadership->is_networked() && !known(node).is_up &&
-           !known(node).is_expected;
+    return parts_.leadership != nullptr && parts_.leadership->is_networked() && !machines()[node].is_up &&
+           !machines()[node].is_expected;
   };
   hooks.check_rights = std::bind_front(&Jobs::check_rights, this);
+  hooks.machines = std::bind_front(&Jobs::machines, this);
+  hooks.restarting = std::bind_front(&Jobs::restarting, this);
   hooks.shared = shared_ ? &*shared_ : nullptr;
   return runs_.emplace_front(calls_, *files_, std::move(job), std::move(log), std::move(hooks));
 }
@@ -114,6 +113,11 @@ void Jobs::drop(const std::string& id, const std::string& keeper) {
   JobRun& run = run_of(id);
   run.suspend();
   if (run.is_writing()) return;
+  for (JobRun& earlier : runs_)
+    if (&earlier != &run && earlier.job().first_attempt() == run.job().spec.retry_of &&
+        !earlier.save_successor(id))
+      return;
+  tell_end(id, fail(Errc::unavailable, keeper + " has taken over job " + id + "; try again"));
   parts_.log.warn("Jobs",
                   "{} has continued job {} while this node was away, so this node removes its own copy of "
                   "the job and its output",
@@ -129,11 +133,20 @@ void Jobs::remove_old() {
   std::multimap<std::string_view, std::list<JobRun>::iterator, std::greater<>> ended;
   for (auto run = runs_.begin(); run != runs_.end(); ++run)
     if (!run->is_running() && run->job().group.empty()) ended.emplace(run->job().ended_at, run);
-  std::size_t count = 0;
-  std::uint64_t bytes = 0;
+  std::map<std::string_view, std::pair<std::size_t, std::uint64_t>> used;  // by quota
+  const auto latest =
+      std::ranges::find_if(runs_, [](const JobRun& run) { return run.traits().keeps_latest; });
+  std::map<std::string, std::uint64_t>
+      oldest_attempts;  // without its later attempts, a retry would repeat their work
+  for (const JobRun& run : runs_) {
+    std::uint64_t& oldest = oldest_attempts.try_emplace(run.job().first_attempt(), UINT64_MAX).first->second;
+    oldest = std::min(oldest, run.job().attempt);
+  }
   for (const auto& [time, run] : ended) {
+    auto& [count, bytes] = used[run->traits().quota];
     bytes += run->feed()->log->bytes();
     if (++count <= max_kept && (count == 1 || bytes <= max_kept_bytes)) continue;
+    if (run == latest || run->job().attempt > oldest_attempts[run->job().first_attempt()]) continue;
     if (run->feed()->slowest_position(parts_.loop.clock().now()) ||
         (run->job().has_undelivered_cancel() && count <= 2 * max_kept))
       continue;
@@ -158,137 +171,89 @@ Result<void> Jobs::check_room(const JobRecord& job) {
   if (is_stopping_) return fail(Errc::unavailable, "the node is stopping");
   if (!files_) files_ = JobFiles::open(parts_.state, folder_);  // the disk may have been full at the start
   if (!files_) return fail(not_started(files_.error()));
-  const auto may_wait = [](const JobRun& run) {
-    return run.is_running() && run.job().request.wait_offline().count() > 0;
-  };
-  if (job.request.wait_offline().count() > 0 &&
+  const auto may_wait = [](const JobRun& run) { return run.is_running() && run.job().spec.wait_offline; };
+  if (job.spec.wait_offline &&
       std::ranges::count_if(runs_, may_wait) >= static_cast<std::ptrdiff_t>(max_waiting))
     return fail(
         Errc::overloaded,
         std::to_string(max_waiting) +
             " jobs on this node already wait for machines that are off, which is the limit; cancel one",
         Value{{"hint", "p2p_admin jobs"}, {"retry_after", 60}});
-  const auto is_busy = [](const JobRun& run) {
-    return run.is_running() && !run.job().only_awaits_machines();
+  const std::string_view quota = traits_of(job.spec).quota;
+  const auto is_busy = [&](const JobRun& run) {
+    return run.is_running() && run.traits().quota == quota && !run.job().only_awaits_machines();
   };
   if (std::ranges::count_if(runs_, is_busy) < static_cast<std::ptrdiff_t>(max_running)) return {};
-  return fail(
-      Errc::overloaded,
-      std::to_string(max_running) +
-          " jobs are already running on this node, which is the limit; try again when one has finished",
-      Value{{"hint", "p2p_admin jobs"}, {"retry_after", 60}});
+  return fail(Errc::overloaded,
+              std::to_string(max_running) + ' ' + std::string(quota) +
+                  "s are already running on this node, which is the limit; try again when one has finished",
+              Value{{"hint", "p2p_admin jobs"}, {"retry_after", 60}});
 }
 
-Result<JobRecord> Jobs::plan(JobStart& start) {
-  Result<JobRequest> request = JobRequest::read(std::move(start.body));
-  if (!request) return fail(request.error());
-  if (std::string missing = system_service::missing_value_error(request->body["env"], request->env_values);
-      !missing.empty())
-    return fail(Errc::invalid_params, std::move(missing));
-  // One node has all attempts, so that none is overlooked while another node is down.
-  const std::string first = text_in(request->body["retry_of"]), keeper = first.substr(first.find('-') + 1);
-  if (!first.empty() && keeper != node_id_ && !has(first))
-    return fail(Errc::conflict, "retry_of: a job can be retried only on the node that stores it, " + keeper,
-                Value{{"keeper", keeper}});
-  BroadcastOptions options = request->nodes;
-  options.include_left = true;
-  if (options.select.empty()) options.include_self = true;
-  const Value rows = parts_.known_nodes();
-  remember_nodes(rows);
-  JobRecord job;
-  for (const std::string& id : choose_nodes(options, rows, start.chance).ids) {
-    JobNode& node = job.nodes.emplace_back(JobNode{.id = id, .protocol_level = known(id).protocol_level});
-    const std::string& status = known(id).off_status;
-    if (!status.empty() && request->wait_offline().count() > 0) {
-      node.absence = Absence::off;
-    } else if (!status.empty()) {
-      node.leave_out(JobNodeStatus::unreachable, "not run: the machine is off (" + status + ')');
-      node.certainty = Certainty::was_off;
-    }
-  }
-  if (job.nodes.empty())
-    return fail(Errc::node_not_found, "no node matches", Value{{"hint", "p2p_admin nodes"}});
-  if (request->is_reboot()) order_for_reboot(job.nodes);
+Result<std::shared_ptr<JobRecord>> Jobs::reserve(JobRecord job) {
+  if (auto room = check_room(job); !room) return fail(room.error());
   job.id = new_id();
   job.node_id = node_id_;
   if (shared_) job.group = shared_->group();
   const WallTime now = parts_.loop.clock().wall();
   job.started_at = rfc3339(now);
   job.started_seconds = std::chrono::floor<std::chrono::seconds>(now).time_since_epoch().count();
-  job.request = *std::move(request);
-  const Result<CallerPtr> by = admit(start.by, job);
-  if (!by) return fail(by.error());
-  job.by = **by;
-  job.by.expires = WallTime::max();  // it continues when the token of its user has expired
-  if (!job.by.scopes.empty())        // those of the route were checked
-    job.by.scopes = {{"rpc:system/start_command"},
-                     {"rpc:system/read_command"},
-                     {"rpc:system/follow_command"},
-                     {"rpc:system/stop_command"}};
-  return job;
+  for (const JobRun& run : runs_)
+    if (run.job().first_attempt() == job.spec.retry_of)
+      job.attempt = std::max(job.attempt, run.job().attempt + 1);
+  auto held = std::make_shared<JobRecord>(std::move(job));
+  std::erase_if(reserved_, [](const auto& each) { return each.expired(); });
+  reserved_.push_back(held);
+  return held;
 }
 
-Result<CallerPtr> Jobs::admit(const Caller& by, const JobRecord& job) const {
-  CallerPtr caller = std::make_shared<const Caller>(by);
-  if (by.role == Role::admin) return caller;
-  if (const std::string first = text_in(job.request.body["retry_of"]);
-      !first.empty() && !is_job_of(by, first))
-    return fail(no_such_job(first));
-  Rights::Nodes nodes;
-  for (const JobNode& node : job.nodes) nodes.push_back(node.id);
-  return parts_.peers.rights().admit_job(caller, job.request.user(), job.request.body["reboot"], nodes);
+std::vector<std::shared_ptr<const JobRecord>> Jobs::reserved() const {
+  std::vector<std::shared_ptr<const JobRecord>> jobs;
+  for (const auto& each : reserved_)
+    if (auto job = each.lock()) jobs.push_back(std::move(job));
+  return jobs;
+}
+
+std::vector<Value> Jobs::attempts_of(const std::string& first) const {
+  std::multimap<std::uint64_t, Value> ordered;
+  for (const JobRun& run : std::views::reverse(runs_))
+    if (run.job().first_attempt() == first) ordered.emplace(run.job().attempt, run.document(true));
+  for (const auto& job : reserved())
+    if (job->first_attempt() == first) ordered.emplace(job->attempt, job->to_value(true));
+  const auto documents = std::views::values(ordered);
+  return std::vector<Value>(documents.begin(), documents.end());
+}
+
+RestartingNodes Jobs::restarting(const std::string& except_job) {
+  RestartingNodes nodes = shared_ ? shared_->restarting() : RestartingNodes();
+  for (const JobRun& run : runs_) {
+    if (!run.is_running() || !run.traits().restarts_nodes || run.job().id == except_job) continue;
+    for (const JobNode& node : run.job().nodes)
+      if (node.status == JobNodeStatus::running) nodes.emplace(node.id, run.job().id);
+  }
+  return nodes;
+}
+
+void Jobs::when_ended(const std::string& job, NodeDone done) { end_listeners_.emplace(job, std::move(done)); }
+
+void Jobs::tell_end(const std::string& job, Result<Value> document) {
+  if (auto listener = end_listeners_.extract(job)) listener.mapped()(std::move(document));
 }
 
 Result<void> Jobs::check_rights(const JobRecord& job, const std::string& node) const {
   if (parts_.peers.revocations().is_revoked(job.by))
     return fail(Errc::forbidden, "the access of " + job.by.subject + " was revoked");
-  const std::string account = job.request.user();
   if (job.by.role == Role::admin ||
       (job.by.credential &&
-       parts_.peers.rights().confirms(*job.by.credential, {.action = Action::run, .account = account}, node)))
+       parts_.peers.rights().confirms(*job.by.credential, traits_of(job.spec).right, node)))
     return {};
   return fail(Errc::forbidden,
               "the rules of " + job.by.subject + " no longer allow this command on this machine");
 }
 
-/// The job stands still while its machine is down, so the nodes of that machine go last, and the job's own node last of all.
-void Jobs::order_for_reboot(std::vector<JobNode>& nodes) {
-  const std::string here = known(node_id_).address;
-  const auto is_elsewhere = [&](const JobNode& node) {
-    return here.empty() || known(node.id).address != here;
-  };
-  if (std::ranges::any_of(nodes, is_elsewhere))
-    for (JobNode& node : nodes) node.is_beside_job = node.id != node_id_ && !is_elsewhere(node);
-  const auto turn = [this](const JobNode& node) {
-    return node.id == node_id_ ? 2 : node.is_beside_job ? 1 : 0;
-  };
-  std::vector<JobNode> ordered;
-  for (const int each : {0, 1, 2})
-    std::ranges::copy_if(nodes, std::back_inserter(ordered),
-                         [&](const JobNode& node) { return turn(node) == each; });
-  nodes = std::move(ordered);
-}
-
-void Jobs::start(JobStart start) {
-  Result<JobRecord> job = plan(start);
-  if (!job) return start.done(fail(job.error()));
-  if (job->request.nodes.dry_run) return start.done(job->to_plan());
-  if (auto room = check_room(*job); !room) return start.done(fail(room.error()));
-  const Value document = job->to_value(false);
-  Value what_runs = job->request.audit_params();
-  start.record(document, std::move(what_runs),
-               [this, alive = std::weak_ptr(alive_), job = *std::move(job),
-                done = std::move(start.done)](const Result<void>& recorded) mutable {
-                 if (!recorded) return done(fail(recorded.error()));
-                 if (alive.expired() || is_stopping_)
-                   return done(fail(Errc::unavailable, "the node is stopping"));
-                 if (parts_.peers.revocations().is_revoked(job.by))
-                   return done(fail(Errc::unauthenticated, "revoked"));
-                 save_and_start(std::move(job), std::move(done));
-               });
-}
-
-void Jobs::save_and_start(JobRecord job, std::function<void(Result<Value>)> done) {
+void Jobs::start(JobRecord job, std::function<void(Result<Value>)> done) {
+  if (is_stopping_) return done(fail(Errc::unavailable, "the node is stopping"));
+  if (parts_.peers.revocations().is_revoked(job.by)) return done(fail(Errc::unauthenticated, "revoked"));
   auto log = files_->new_log(job.id);
   JobRun& run = add(std::move(job), std::move(log));
   run.start([this, &run, done = std::move(done)](const Result<void>& saved) {
@@ -309,6 +274,7 @@ void Jobs::stop() {
   for (JobRun& run : runs_) {
     run.suspend();
     run.feed()->stop();
+    tell_end(run.job().id, fail(Errc::unavailable, "the node is stopping"));
   }
 }
 
@@ -328,6 +294,25 @@ bool Jobs::is_job_of(const Caller& user, const std::string& job) const {
   });
 }
 
+bool Jobs::may_see(const Caller& user, const std::string& job) const {
+  if (user.role != Role::admin && !is_job_of(user, job)) return false;
+  return check_command_scopes(user) || (has(job) && is_visible_to_token(user, run_of(job).document(false)));
+}
+
+const JobRecord* Jobs::record_of(const std::string& job) const {
+  const JobRun* const run = find_run(job);
+  return run == nullptr ? nullptr : &run->job();
+}
+
+void Jobs::retry(const Context& call, const std::string& job, const Value& options,
+                 system_service::DetachedCommands::Reply reply) {
+  // The rule that has admitted this call may be another one than the job needs.
+  auto by = std::make_shared<Caller>(*caller_behind(call));
+  by->rules.clear();
+  if (by->credential) by->credential->rules.clear();
+  parts_.retry(job, options, std::move(by), std::move(reply));
+}
+
 bool Jobs::is_by_rule(const Context& call) const { return !caller_behind(call)->rules.empty(); }
 
 void Jobs::check_visible(const Context& call, const std::string& job) const {
@@ -340,6 +325,9 @@ std::vector<Value> Jobs::list_visible(const Context& call, const std::string& no
 
 std::vector<Value> Jobs::list(const Caller& caller, const std::string& node) const {
   std::vector<Value> all;
+  for (const auto& job : reserved())  // for a rival at another coordinator
+    if (traits_of(job->spec).has_rivals && caller.rules.empty() && node.empty())
+      all.push_back(job->to_value(false));
   for (const JobRun& run : runs_) {
     const JobRecord& job = run.job();
     if (!caller.rules.empty() && !is_same_user(caller, job.by.subject, job.by.user_id)) continue;
@@ -353,7 +341,7 @@ std::vector<Value> Jobs::list(const Caller& caller, const std::string& node) con
 
 Value Jobs::find(const std::string& job) const { return run_of(job).document(true); }
 
-Value Jobs::request_of(const std::string& job) const { return run_of(job).job().request.body; }
+Value Jobs::request_of(const std::string& job) const { return saved_request(run_of(job).job().spec); }
 
 std::shared_ptr<system_service::JobRows> Jobs::read(const std::string& job, system_service::JobQuery query) {
   return std::make_shared<JobReading>(run_of(job).feed(), std::move(query));
@@ -393,24 +381,22 @@ void Jobs::reopen_commands() {
   for (const auto& [instance, hooks] : hooks_) hooks.set_closed(false);
 }
 
-void Jobs::remember_nodes(const Value& rows) {
-  nodes_.clear();
-  nodes_read_at_ = parts_.loop.clock().now();
-  for (const Value& row : rows.as_array())
-    nodes_[text_in(row["node_id"])] = {
-        .is_up = !is_off(row),
-        .off_status = is_off(row) ? text_in(row["status"]) : std::string(),
-        .protocol_level = protocol_level_of(row),
-        .address = row["dial_out"] == Value(true) ? "" : text_in(row["address"]),
-        .dials_out = row["dial_out"] == Value(true),
-        .is_expected = row["in_inventory"] != Value(false) || row["ephemeral"] == Value(true)};
+Value Jobs::read_machines() {
+  JobMachines::Voters voters;
+  if (const Leadership* const leadership = parts_.leadership;
+      leadership != nullptr && leadership->store().is_shared())
+    for (const std::string& id : leadership->coordinators())
+      voters.emplace(id, id == node_id_ || leadership->store().reaches(id));
+  Value rows = parts_.known_nodes();
+  machines_ = JobMachines(rows, parts_.hubs ? parts_.hubs() : std::vector<std::string>(), std::move(voters));
+  machines_valid_until_ = parts_.loop.clock().now() + max_age_of_nodes;
+  return rows;
 }
 
 /// Many commands ask in the same moment, and each would cost the rows of all nodes.
-const Jobs::KnownNode& Jobs::known(const std::string& node) {
-  if (nodes_.empty() || parts_.loop.clock().now() - nodes_read_at_ >= max_age_of_nodes)
-    remember_nodes(parts_.known_nodes());
-  return nodes_[node];
+const JobMachines& Jobs::machines() {
+  if (parts_.loop.clock().now() >= machines_valid_until_) read_machines();
+  return machines_;
 }
 
 }  // namespace p2p

@@ -18,28 +18,20 @@
 
 #include "base/log.hpp"
 #include "base/random.hpp"
+#include "jobs/job_plan.hpp"
 #include "jobs/job_run.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
 
-/// A request to start a job.
-struct JobStart {
-  Value body;
-  Caller by;
-  TraceId chance{};  ///< the seed for a random choice
-  /// Writes the audit record of the job with this document. Nothing is started unless it reports success.
-  std::function<void(const Value& job, Value what_runs, std::function<void(Result<void>)> recorded)> record;
-  /// Gets the job's document once the job is on disk, or the plan of a dry run. After an error nothing was started.
-  std::function<void(Result<Value> job)> done;
-};
+[[nodiscard]] Error no_such_job(const std::string& job);
 
 class Jobs final : public system_service::NodeJobs {
  public:
   static constexpr std::size_t max_running = 32;  ///< each costs memory, and a call on each of its nodes
   /// Jobs with `wait_offline_ms` that have not ended. While they only wait, they do not count for `max_running`.
   static constexpr std::size_t max_waiting = 200;
-  static constexpr std::size_t max_kept = 200;  ///< ended ones
+  static constexpr std::size_t max_kept = 200;  ///< ended ones; all limits apply to each JobTraits::quota
   static constexpr std::uint64_t max_kept_bytes =
       std::uint64_t{256} * 1024 * 1024;  ///< of their output, on disk
 
@@ -54,6 +46,9 @@ class Jobs final : public system_service::NodeJobs {
     system_service::DetachedCommands* detached = nullptr;
     const Leadership* leadership = nullptr;  ///< without it, jobs are not shared
     std::function<void(const JobRecord& job, const std::string& from)> record_takeover{};
+    std::function<std::vector<std::string>()> hubs{};
+    /// JobIntake::retry, with the body of the request.
+    std::function<void(const std::string& job, const Value& options, CallerPtr by, NodeDone done)> retry{};
   };
   /// `folder`: for the jobs, in the state directory. Reads those that are there.
   Jobs(Parts parts, std::string node_id, std::string folder);
@@ -65,9 +60,16 @@ class Jobs final : public system_service::NodeJobs {
   void resume();
   /// Call it once a second.
   void tick();
-  /// Starts the job that is the body of POST /jobs. Errors: of the body; node_not_found when no node matches; overloaded;
-  /// unavailable when it cannot be saved.
-  void start(JobStart start);
+  /// Gives a planned job its id. It counts as running while the result exists. overloaded; unavailable.
+  [[nodiscard]] Result<std::shared_ptr<JobRecord>> reserve(JobRecord job);
+  /// Starts a job that was reserved. `done` gets its document once it is on disk; after an error nothing was started.
+  void start(JobRecord job, std::function<void(Result<Value>)> done);
+  /// `done` gets the document of a running job at its end, or an error if this node will not see that.
+  void when_ended(const std::string& job, NodeDone done);
+  /// At most a second old. Valid until the next call of either function.
+  [[nodiscard]] const JobMachines& machines();
+  /// Renews them, and returns their rows.
+  Value read_machines();
   /// The node begins to stop: ends all readers. The commands continue, and so do the jobs after the next start.
   void stop();
   /// Before an operator restarts `system`: conflict while it runs a command of an administrator. Otherwise its present
@@ -79,6 +81,16 @@ class Jobs final : public system_service::NodeJobs {
   [[nodiscard]] bool is_shared(std::string_view job) const { return shared_ && shared_->has(job); }
   /// Whether this node keeps the job, and `user` has started it.
   [[nodiscard]] bool is_job_of(const Caller& user, const std::string& job) const;
+  /// A user with rules sees her own jobs, and a token for units the unit jobs of its user.
+  [[nodiscard]] bool may_see(const Caller& user, const std::string& job) const;
+  /// Null when this node does not keep it.
+  [[nodiscard]] const JobRecord* record_of(const std::string& job) const;
+  /// The document of another coordinator's running job; null if there is none.
+  [[nodiscard]] Value shared_document(const std::string& job) const {
+    return shared_ ? shared_->document(job) : Value();
+  }
+  /// The documents of a job and its retries, as far as this node keeps them, the oldest first.
+  [[nodiscard]] std::vector<Value> attempts_of(const std::string& first) const;
 
   /// All of them, or only her own for a caller whom a rule has admitted.
   [[nodiscard]] std::vector<Value> list(const Caller& caller = {}, const std::string& node = {}) const;
@@ -87,6 +99,8 @@ class Jobs final : public system_service::NodeJobs {
   [[nodiscard]] std::shared_ptr<system_service::JobRows> read(const std::string& job,
                                                               system_service::JobQuery query) override;
   Value cancel(const std::string& job) override;
+  void retry(const Context& call, const std::string& job, const Value& options,
+             system_service::DetachedCommands::Reply reply) override;
   [[nodiscard]] std::shared_ptr<const void> when_revoked(const Context& call,
                                                          std::function<void()> end) override;
   [[nodiscard]] bool is_revocable(const Context& call) const override;
@@ -98,21 +112,8 @@ class Jobs final : public system_service::NodeJobs {
   void remove_hooks(const void* instance) override { hooks_.erase(instance); }
 
  private:
-  struct KnownNode {
-    bool is_up = false;
-    std::string off_status;  // "dead" or "left"; empty when it is up or unknown
-    std::int64_t protocol_level = 1;
-    std::string address{};  // empty if it dials out: other machines may have the same one
-    bool dials_out = false;
-    bool is_expected = false;  ///< it has not been forgotten
-  };
-
-  void order_for_reboot(std::vector<JobNode>& nodes);
   [[nodiscard]] Result<void> check_room(const JobRecord& job);
   [[nodiscard]] Result<void> check_rights(const JobRecord& job, const std::string& node) const;
-  [[nodiscard]] Result<JobRecord> plan(JobStart& start);
-  [[nodiscard]] Result<CallerPtr> admit(const Caller& by, const JobRecord& job) const;
-  void save_and_start(JobRecord job, std::function<void(Result<Value>)> done);
   JobRun& add(JobRecord job, std::shared_ptr<JobLog> log);
   void adopt(JobRecord job, const std::string& from, bool is_recent);
   void drop(const std::string& id, const std::string& keeper);
@@ -121,16 +122,19 @@ class Jobs final : public system_service::NodeJobs {
   void later(std::function<void()> action);
   [[nodiscard]] JobRun& run_of(const std::string& job) const;
   [[nodiscard]] std::string new_id();
-  void remember_nodes(const Value& rows);
-  [[nodiscard]] const KnownNode& known(const std::string& node);
+  [[nodiscard]] RestartingNodes restarting(const std::string& except_job);
+  [[nodiscard]] std::vector<std::shared_ptr<const JobRecord>> reserved() const;
+  void tell_end(const std::string& job, Result<Value> document);
 
   const Parts parts_;
   const std::string node_id_, folder_;
   Result<JobFiles> files_;
   CommandCalls calls_;
   std::optional<SharedJobs> shared_;
-  std::map<std::string, KnownNode> nodes_;
-  Instant nodes_read_at_{};
+  JobMachines machines_;
+  Instant machines_valid_until_{};
+  std::vector<std::weak_ptr<const JobRecord>> reserved_;
+  std::map<std::string, NodeDone> end_listeners_;
   mutable std::list<JobRun> runs_;                             // the newest first
   std::map<const void*, system_service::CommandHooks> hooks_;  // by instance of `system`
   bool is_stopping_ = false;

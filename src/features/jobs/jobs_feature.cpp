@@ -3,9 +3,27 @@
 #include "hosting/service_actions.hpp"
 #include "jobs/node_detached.hpp"
 #include "model/rights.hpp"
+#include "service_layer/lists/selection.hpp"
 
 namespace p2p {
 namespace {
+
+void record_job_start(NodeAudit& audit, const AuditEvent& event, JobIntake::Recorded done) {
+  const auto refusal = [&audit] { return fail(audit.cannot_record("the job was not started on any node")); };
+  if (!audit.writable()) return done(refusal());
+  audit.record(
+      event, [refusal, done = std::move(done)](bool written) { done(written ? Result<void>() : refusal()); });
+}
+
+void resolve_job_where(const NodeContext& node, const Caller& by, Value select, NodeDone done) {
+  resolve_selection(node.api, node.view, by, std::move(select),
+                    [done = std::move(done)](const Result<ResolvedSelection>& resolved) mutable {
+                      if (!resolved) return done(fail(resolved.error()));
+                      Value document{{"select", resolved->select}};
+                      resolved->match.report_in(document);
+                      done(std::move(document));
+                    });
+}
 
 class JobsFeature final : public Feature {
  public:
@@ -17,9 +35,14 @@ class JobsFeature final : public Feature {
                &node.leadership,
                [&node](const JobRecord& job, const std::string& from) {
                  node.audit.record_own("job.takeover", job.id + " from " + from);
-               }},
-              node.facts.node_id, node.home + "/jobs") {
-    node.add_routes(job_routes(jobs_));
+               },
+               [&node] { return node.hubs(); }, std::bind_front(&JobsFeature::retry, this)},
+              node.facts.node_id, node.home + "/jobs"),
+        intake_({jobs_, node.peers, node.leadership, node.state, node.home + "/job-keys.json",
+                 std::bind_front(&record_job_start, std::ref(node.audit)),
+                 std::bind_front(&resolve_job_where, std::cref(node))}) {
+    node.jobs = &intake_;
+    node.add_routes(job_routes(jobs_, intake_));
     node.channels.add({.name = "input",
                        .open = std::bind_front(&NodeDetached::open_input, &detached_),
                        .admit = std::bind_front(&JobsFeature::admit_input, this, std::cref(node.peers))});
@@ -32,10 +55,17 @@ class JobsFeature final : public Feature {
   void tick() override {
     detached_.tick();
     jobs_.tick();
+    intake_.tick();
   }
   void begin_stop() override { jobs_.stop(); }
 
  private:
+  void retry(const std::string& job, const Value& body, CallerPtr by, NodeDone done) {
+    const Result<JobRetryOptions> options = JobRetryOptions::read(body);
+    options ? intake_.retry(job, *options, {.by = std::move(by)}, std::move(done))
+            : done(fail(options.error()));
+  }
+
   /// Only the node that keeps a job knows whose it is, so a user with a rule must be connected to that node.
   [[nodiscard]] Result<CallerPtr> admit_input(const Peers& peers, const ChannelRequest& request) const {
     Result<CallerPtr> admitted =
@@ -47,6 +77,7 @@ class JobsFeature final : public Feature {
 
   NodeDetached detached_;
   Jobs jobs_;
+  JobIntake intake_;
 };
 
 }  // namespace

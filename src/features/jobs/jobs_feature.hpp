@@ -1,15 +1,15 @@
-// The feature `jobs` runs a shell command on many nodes. The node that receives the request keeps the job and its output
+// The feature `jobs` runs commands, reboots, unit changes and upgrades on many nodes. The node that receives the request keeps the job and its output
 // on disk, and drives the commands through the methods of the service `system` on the selected nodes.
 #pragma once
 
 #include "feature/feature.hpp"
-#include "jobs/jobs.hpp"
+#include "jobs/job_intake.hpp"
 
 namespace p2p {
 
 [[nodiscard]] Installed install_jobs(NodeContext& node);
 
-[[nodiscard]] std::vector<Route> job_routes(Jobs& jobs);
+[[nodiscard]] std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake);
 /// The audit record job.end, which says how the command ended; the record of its start cannot.
 [[nodiscard]] AuditRecord job_end_record(const JobRecord& job);
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "bridge/bridge_harness_test.hpp"
+#include "jobs/job_intake.hpp"
 #include "state/state_test_kit.hpp"
 #include "testing/capture_log.hpp"
 
@@ -17,15 +18,19 @@ class JobsTest : public testing::Test {
   JobsTest() { open(); }
   /// Calls that nobody waits for keep themselves alive until they end.
   ~JobsTest() override {
+    intake_.reset();
     jobs_.reset();
     cluster_.node.runner.fail_all();
     executor_.run_ready();
   }
 
   void open() {
+    intake_.reset();
     jobs_.reset();
     jobs_.emplace(Jobs::Parts{executor_, peers_, *state_, log_, random_, [this] { return cluster_.rows; }},
                   "node-1", "jobs");
+    intake_.emplace(JobIntake::Parts{*jobs_, peers_, leadership_, *state_, "keys",
+                                     [this](const AuditEvent&, const auto& done) { done(recorded_); }});
   }
   void begin(Value body, const Result<void>& recorded = {}) {
     Caller ann;
@@ -33,11 +38,9 @@ class JobsTest : public testing::Test {
     ann.role = Role::admin;
     ann.credential = TokenOrigin{"ann", "token-of-ann"};
     response_ = Value();
-    jobs_->start({std::move(body.set("command", "uptime")),
-                  ann,
-                  {},
-                  [recorded](const Value&, const Value&, const auto& done) { done(recorded); },
-                  [this](Result<Value> job) { response_ = std::move(job); }});
+    recorded_ = recorded;
+    intake_->submit(read_job_spec(body.set("command", "uptime")).value(), {std::make_shared<Caller>(ann)},
+                    [this](Result<Value> job) { response_ = std::move(job); });
   }
   std::string start(const char* nodes = "web-1") {
     begin(Value{{"select", Value{{"nodes", nodes}}}, {"batch", 1}});
@@ -66,17 +69,20 @@ class JobsTest : public testing::Test {
   CaptureLog log_;
   SystemRandom random_;
   Result<Value> response_;
+  Result<void> recorded_;
+  Leadership leadership_{peers_};
   std::optional<Jobs> jobs_;
+  std::optional<JobIntake> intake_;
 };
 
 TEST_F(JobsTest, the_oldest_that_have_ended_are_removed_with_their_files) {
   const std::string running = start(), first = start();
   for (std::size_t i = 0; i <= Jobs::max_kept; ++i) {
-    respond(fail(Errc::overloaded, "no place"));
+    respond(fail(Errc::method_failed, "no shell"));
     (void)start();
   }
   executor_.advance(11s);  // until then their first followers are expected
-  respond(fail(Errc::overloaded, "no place"));
+  respond(fail(Errc::method_failed, "no shell"));
   EXPECT_EQ(jobs_->list().size(), Jobs::max_kept + 1) << "and the one that runs";
   EXPECT_EQ(status_of(running), "running");
   EXPECT_THROW((void)jobs_->find(first), Error);
@@ -88,13 +94,13 @@ TEST_F(JobsTest, a_job_that_has_ended_last_is_kept_although_it_has_started_first
   const std::string slow = start();
   for (std::size_t i = 0; i <= Jobs::max_kept; ++i) {
     (void)start();
-    respond(fail(Errc::overloaded, "no place"));
+    respond(fail(Errc::method_failed, "no shell"));
   }
   executor_.advance(11s);
   (void)jobs_->cancel(slow);
   executor_.advance(60s);
   (void)start();
-  respond(fail(Errc::overloaded, "no place"));
+  respond(fail(Errc::method_failed, "no shell"));
   EXPECT_EQ(status_of(slow), "cancelled");
 }
 
@@ -121,7 +127,7 @@ TEST_F(JobsTest, a_start_that_cannot_be_saved_is_not_sent_even_after_a_restart) 
   const std::string job = start("web-*");
   {
     const test_state::Blocked full(folder_.path() / "state/jobs" / (job + ".json"));
-    respond(fail(Errc::overloaded, "no place"));
+    respond(fail(Errc::method_failed, "no shell"));
     EXPECT_EQ(jobs_->find(job)["stopped_by"], Value("write_failed"));
     EXPECT_EQ(jobs_->find(job)["nodes"][1]["outcome"], Value("not_run"));
     open();
@@ -148,7 +154,7 @@ TEST_F(JobsTest, the_end_of_a_job_is_saved_once_the_disk_has_room) {
   const std::string job = start();
   {
     const test_state::Blocked full(folder_.path() / "state/jobs" / (job + ".json"));
-    respond(fail(Errc::overloaded, "no place"));
+    respond(fail(Errc::method_failed, "no shell"));
     executor_.advance(60s);
     settle();
   }

@@ -48,7 +48,8 @@ CommandEnd refused_start(const Error& error) {
           .error = error.code() == Errc::method_not_found
                        ? "the node runs an earlier release that does not support jobs; upgrade it"
                        : error.message(),
-          .was_never_sent = is_unreachable(error)};
+          .was_never_sent = is_unreachable(error),
+          .is_busy = error.code() == Errc::overloaded};
 }
 
 CommandEnd reported_end(const Value& ended) {
@@ -326,7 +327,10 @@ void RemoteCommand::retry() {
 
 void RemoteCommand::end(CommandEnd end) {
   // A start that is still in the network is refused then.
-  if (end.certainty == Certainty::not_run && !start_error_.empty()) send_stop();
+  if (end.certainty == Certainty::not_run && !start_error_.empty()) {
+    send_stop();
+    end.is_busy = false;
+  }
   state_ = State::ended;
   params_ = Value();
   listener_.on_end(where_.index, std::move(end));

@@ -12,57 +12,15 @@
 // Threads: the main loop. Lifetime: destroying it leaves the command alone. The listener may not destroy it.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
-#include "base/executor.hpp"
-#include "fleet/peers.hpp"
-#include "jobs/job.hpp"
+#include "jobs/machine_call.hpp"
 
 namespace p2p {
 
-struct CommandEnd {
-  JobNodeStatus status = JobNodeStatus::failed;
-  Certainty certainty = Certainty::ran;
-  std::string error{};
-  std::string note{};  ///< for the job's output
-  std::optional<std::int64_t> return_code{};
-  std::int64_t duration_ms = 0;
-  bool was_never_sent = false;  ///< the node was unreachable, and would still accept the command
-};
-
-class RemoteCommandListener {
- public:
-  /// The result of system.read_command, or for protocol level 1 an item of system.follow_command.
-  virtual void on_output(std::size_t index, const Value& item) = 0;
-  /// With Certainty::lost it is not final: `on_found` or another `on_end` may follow.
-  virtual void on_end(std::size_t index, CommandEnd end) = 0;
-  /// A lost node responds again, and has the command.
-  virtual void on_found(std::size_t index) = 0;
-  /// The other node has confirmed that it has the command. It may be called again after a restart.
-  virtual void on_started(std::size_t /*index*/) {}
-  /// The node has become unreachable, and is waited for as long as Where::time_to_return says.
-  virtual void on_away(std::size_t /*index*/) {}
-  /// How many bytes of output it takes now. After 0, RemoteCommand::proceed continues.
-  [[nodiscard]] virtual std::size_t room() = 0;
-
- protected:
-  ~RemoteCommandListener() = default;
-};
-
-/// What commands on other nodes need, for all jobs.
-struct CommandCalls {
-  Executor& loop;
-  Peers& peers;
-  /// Whether gossip knows the node as alive or suspected.
-  std::function<bool(const std::string& node)> is_up;
-  std::function<std::int64_t(const std::string& node)> protocol_level;
-  std::function<bool(const std::string& node)> dials_out = [](const std::string&) { return false; };
-};
-
-class RemoteCommand final : private RpcCall {
+class RemoteCommand final : public MachineCall, private RpcCall {
  public:
   /// How long a node may be unreachable until its command counts as lost. The short time applies when gossip has declared
   /// it dead, the command's time limit has passed, or the job is cancelled.
@@ -75,35 +33,18 @@ class RemoteCommand final : private RpcCall {
   /// For a node that dials out, whose network often fails while the node and its command keep running.
   static constexpr std::chrono::minutes grace_for_dial_out{10};
 
-  struct Where {
-    std::string job;
-    std::size_t index = 0;  ///< for the listener
-    CallerPtr by;
-    std::chrono::milliseconds timeout{0};  ///< of the command; zero: none
-    Instant wait_until{};                  ///< before this, an unreachable node is waited for in any case
-    /// Replaces both graces until the command is overdue or cancelled; zero: none.
-    std::chrono::milliseconds time_to_return{0};
-    /// The node must respond before the start is sent. If it has just vanished, the start would have an unknown outcome.
-    bool probes_first = false;
-  };
   /// `node` tells its id, its protocol level and how far its output was read.
   RemoteCommand(CommandCalls& calls, Where where, const JobNode& node, RemoteCommandListener& listener);
-  RemoteCommand(const RemoteCommand&) = delete;
-  RemoteCommand& operator=(const RemoteCommand&) = delete;
-  ~RemoteCommand();
+  ~RemoteCommand() override;
 
   /// `params` of system.start_command.
-  void start(Value params);
-  /// Continues with a command whose start was recorded before this node restarted. It is never started again.
-  void resume();
-  /// Continues with a command that a lost coordinator may have started within `age`. It is started only if the other node
-  /// remembers all commands of that time, and not this one.
-  void take_over(Value params, std::chrono::milliseconds age);
-  void cancel();
-  /// Its end has been saved: the other node need not keep it.
-  void release();
-  /// The listener has room again.
-  void proceed();
+  void start(Value params) override;
+  void resume() override;
+  /// It is started only if the other node remembers all commands of that time, and not this one.
+  void take_over(Value params, std::chrono::milliseconds age) override;
+  void cancel() override;
+  void release() override;
+  void proceed() override;
 
  private:
   enum class State { probing, starting, reading, waiting_for_room, pausing, ended };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/json.hpp"
+#include "jobs/job_kind.hpp"
 
 namespace p2p {
 namespace {
@@ -61,7 +62,23 @@ const SharedJobs::Header* SharedJobs::header_of(const std::string& id) {
   const Value record = stored_record(store_, id);
   header = {stored->second.revision, unsigned_in(record["takeovers"]), text_in(record["node_id"]),
             !record["ended_at"].is_null()};
+  if (record["restarts_nodes"] == Value(true))
+    for (const Value& node : record["nodes"].as_array())
+      if (node["status"] == Value("running")) header.restarting.push_back(text_in(node["node_id"]));
   return &header;
+}
+
+Value SharedJobs::document(const std::string& id) const {
+  const Result<JobRecord> job = JobRecord::from_saved(stored_record(store_, id));
+  return job ? job->to_value(true) : Value();
+}
+
+RestartingNodes SharedJobs::restarting() {
+  RestartingNodes nodes;
+  for (const std::string& id : stored_ids())
+    if (const Header& header = *header_of(id); header.keeper != peers_.self())
+      for (const std::string& node : header.restarting) nodes.emplace(node, id);
+  return nodes;
 }
 
 Result<void> SharedJobs::check_none_runs() {
@@ -77,6 +94,12 @@ void SharedJobs::share(const JobRecord& job, Known known, std::function<void(Out
     return peers_.loop().post(
         [done = std::move(done),
          outcome = store_.group() != job.group ? Outcome::missing : Outcome::no_majority] { done(outcome); });
+  // Of two coordinators that mark a restart at the same time, at least one then sees that of the other.
+  if (traits_of(job.spec).restarts_nodes)
+    done = [&store = store_, next = std::move(done)](Outcome outcome) {
+      if (outcome != Outcome::stored) return next(outcome);
+      store.catch_up([next](bool is_current) { next(is_current ? Outcome::stored : Outcome::unconfirmed); });
+    };
   const bool is_obsolete = !job.ended_at.empty() && job.takeovers == 0;
   store_.catch_up([this, alive = std::weak_ptr(alive_), id = job.id, takeovers = job.takeovers, known,
                    done = std::move(done),

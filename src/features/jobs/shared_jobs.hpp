@@ -17,7 +17,7 @@
 #include <string>
 
 #include "fleet/leadership.hpp"
-#include "jobs/job.hpp"
+#include "jobs/restart_rule.hpp"
 
 namespace p2p {
 
@@ -47,6 +47,10 @@ class SharedJobs {
   [[nodiscard]] std::string group() const { return std::string(store_.group()); }
   /// Whether the store had a record of the job when this node last read it.
   [[nodiscard]] bool has(std::string_view id) const;
+  /// The job as the store has it; null if it has none.
+  [[nodiscard]] Value document(const std::string& id) const;
+  /// By the jobs of other coordinators.
+  [[nodiscard]] RestartingNodes restarting();
   /// Differs after each start of that node.
   [[nodiscard]] std::string instance_of(const std::string& node) const;
 
@@ -60,6 +64,7 @@ class SharedJobs {
     std::uint64_t revision = 0, takeovers = 0;
     std::string keeper;
     bool has_ended = false;
+    std::vector<std::string> restarting{};
   };
 
   /// Null when the store has no record of the job.

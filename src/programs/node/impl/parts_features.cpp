@@ -38,6 +38,12 @@ Result<void> P2PAdminSystem::Parts::install_features() {
                          [this] { return std::pair(access->tls()->server(), access->tls()->client()); },
                          std::bind_front(&AccessFeature::change_table, access)});
   };
+  context->hubs = [this] {
+    std::vector<std::string> ids;
+    if (const AccessTablePtr table = access->table())
+      for (const auto& hub : table->hub_list.members) ids.push_back(hub.node_id);
+    return ids;
+  };
   const auto records = [this](NodeContext& given) { return install_records(given, loop); };
   const auto exec = [this](NodeContext& given) { return install_exec(given, loop); };
   const std::vector<std::function<Installed(NodeContext&)>> all{records,

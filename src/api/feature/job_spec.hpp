@@ -1,0 +1,88 @@
+// JobSpec: what a job is to do, on which machines, and at what pace. A feature starts one with its JobSubmitter:
+//
+//   JobSpec spec{.work = CommandJob{.text = "fstrim -a"}, .select = Value{{"labels", "env=prod"}}};
+//   node.jobs->submit(std::move(spec), {.by = owner, .key = "trim " + due_time}, [](Result<Value> job) { ... });
+//
+// Threads: the main loop.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "fleet/fan_out.hpp"
+#include "model/audit_event.hpp"
+
+namespace p2p {
+
+struct CommandJob {
+  enum class Form { line, script, exact_script };  ///< the last one arrives byte for byte
+  Form form = Form::line;
+  std::string text{};
+  std::vector<std::string> arguments{};  ///< of a script
+  std::optional<std::string> working_dir{};
+  std::optional<std::string> account{};  ///< none: the node's own
+  bool has_input = false;
+};
+
+struct RebootJob {
+  std::optional<std::string> check{};  ///< a command line that must succeed after the boot
+  std::optional<bool> if_needed{};
+};
+
+struct UnitJob {
+  std::string name{}, action{};
+};
+
+struct UpgradeJob {
+  std::string action = "install";       ///< or "rollback" or "finish"; the node itself also uses "check"
+  std::vector<std::string> packages{};  ///< their hashes
+  std::vector<std::string> previous{};  ///< the hashes of rpms that are installed now
+  std::chrono::seconds healthy_for{60}, timeout{300};
+  std::chrono::seconds keep{};  ///< how long a machine offers the packages to others
+  bool checks_machines = true;  ///< only a dry run may go without
+  bool is_prepared = false;     ///< the machines are checked, and their order is chosen
+};
+
+/// What is left unset gets the default of the job's kind.
+struct JobSpec {
+  std::variant<CommandJob, RebootJob, UnitJob, UpgradeJob> work{};
+  Value select{};  ///< as in POST /jobs; null: all machines
+  std::optional<Amount> batch{}, max_failures{};
+  std::chrono::milliseconds batch_wait{};
+  std::vector<std::string> first{};                           ///< these go one at a time, before the batches
+  std::optional<std::chrono::milliseconds> timeout{};         ///< for each machine; zero: none
+  std::optional<std::chrono::milliseconds> wait_offline{};    ///< for machines that are off
+  std::optional<std::chrono::milliseconds> time_to_return{};  ///< for one that vanishes during its turn
+  Value env{};                                                ///< an object, whose values are never stored
+  std::string name{};                                         ///< for lists
+  std::string retry_of{};                                     ///< the id of the first attempt
+  bool is_dry_run = false;
+  bool is_attached = false;    ///< further machines start only while someone follows the job
+  bool allows_outage = false;  ///< overrides the checks of the restart rule
+  Value spelled_out{};  ///< members of the request with an empty value, which clients expect to read back
+};
+
+/// Who submits a job, and how.
+struct JobOrigin {
+  CallerPtr by;
+  /// The same key of the same user returns the same job for at least a day, also after a restart or a takeover.
+  std::string key{};
+  AuditEvent request{};                  ///< the peer and trace for the audit record
+  std::function<bool()> is_abandoned{};  ///< asked after a long preparation; then the job does not start
+};
+
+class JobSubmitter {
+ public:
+  /// `done` gets the document of GET /jobs/{id} once the job is on disk, or the plan of a dry run. After an error this call
+  /// has not started the job. `done` may run inside the call.
+  virtual void submit(JobSpec spec, JobOrigin origin, NodeDone done) = 0;
+
+ protected:
+  ~JobSubmitter() = default;
+};
+
+}  // namespace p2p

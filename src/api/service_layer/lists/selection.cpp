@@ -1,0 +1,68 @@
+#include "service_layer/lists/selection.hpp"
+
+#include <set>
+#include <utility>
+
+#include "fleet/broadcast_options.hpp"
+
+namespace p2p {
+namespace {
+
+/// The result of ApiSettings::match_facts, with remarks only about the nodes that `others` selects.
+FactMatch fact_match_of(const Value& found, const NodeSelector& others, const Value& rows) {
+  const NodeSelector select = others.resolved(rows);
+  std::set<std::string> selected;
+  for (const Value& row : rows.as_array())
+    if (select.matches(row)) selected.insert(row["node_id"].as_string());
+  const auto items = [&](const char* name) {
+    return found[name].is_array() ? found[name].as_array() : Array();
+  };
+  const auto is_selected = [&](const Value& id) {
+    return id.is_string() && selected.contains(id.as_string());
+  };
+  FactMatch match;
+  for (const Value& id : items("matching"))
+    if (id.is_string()) match.ids.push_back(id.as_string());
+  for (const Value& entry : items("lacking"))
+    if (is_selected(entry["node_id"])) match.lacking.push_back(entry);
+  for (const Value& id : items("stale"))
+    if (is_selected(id)) match.stale.push_back(id);
+  return match;
+}
+
+}  // namespace
+
+void match_conditions(const ApiSettings& settings, NodeView& node, const Caller& by,
+                      std::vector<std::string> conditions, NodeSelector others,
+                      std::move_only_function<void(Result<FactMatch>)> done) {
+  if (auto allowed = check_access(policies::read_cluster, by); !allowed) return done(fail(allowed.error()));
+  if (!settings.match_facts)
+    return done(
+        fail(Errc::unavailable,
+             "where: this node cannot select machines by their facts; select them by name or by label"));
+  settings.match_facts(std::move(conditions), [&node, others = std::move(others),
+                                               done = std::move(done)](const Result<Value>& found) mutable {
+    found ? done(fact_match_of(*found, others, node.known_nodes())) : done(fail(found.error()));
+  });
+}
+
+void resolve_selection(const ApiSettings& settings, NodeView& node, const Caller& by, Value select,
+                       std::move_only_function<void(Result<ResolvedSelection>)> done) {
+  Result<std::vector<std::string>> conditions = read_selector_values("where", std::as_const(select)["where"]);
+  if (!conditions) return done(fail(conditions.error()));
+  std::erase_if(select.make_object(), [](const Member& member) { return member.first == "where"; });
+  Result<NodeSelector> others = read_selector(select);
+  if (!others) return done(fail(others.error()));
+  if (conditions->empty() || others->among)
+    return done(fail(Errc::invalid_params,
+                     "select.where: expected at least one condition, such as os.id=debian; it "
+                     "cannot be combined with the field select.among"));
+  match_conditions(settings, node, by, *std::move(conditions), *std::move(others),
+                   [select = std::move(select), done = std::move(done)](Result<FactMatch> match) mutable {
+                     if (!match) return done(fail(match.error()));
+                     select.set("among", Array(match->ids.begin(), match->ids.end()));
+                     done(ResolvedSelection{std::move(select), *std::move(match)});
+                   });
+}
+
+}  // namespace p2p

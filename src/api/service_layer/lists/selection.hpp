@@ -1,0 +1,26 @@
+// Resolves the conditions of the selector `where` to node ids, with or without an HTTP request. Threads: the main loop.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "bridge/node_selector.hpp"
+#include "service_layer/api_context.hpp"
+
+namespace p2p {
+
+/// The remarks in the match are only about the nodes that `others` selects.
+void match_conditions(const ApiSettings& settings, NodeView& node, const Caller& by,
+                      std::vector<std::string> conditions, NodeSelector others,
+                      std::move_only_function<void(Result<FactMatch>)> done);
+
+struct ResolvedSelection {
+  Value select;  ///< with `among` instead of `where`
+  FactMatch match;
+};
+/// The same for the member `select` of a request, which has `where`.
+void resolve_selection(const ApiSettings& settings, NodeView& node, const Caller& by, Value select,
+                       std::move_only_function<void(Result<ResolvedSelection>)> done);
+
+}  // namespace p2p

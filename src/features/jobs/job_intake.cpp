@@ -1,0 +1,300 @@
+#include "jobs/job_intake.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <system/command_environment.hpp>
+
+#include "base/digest.hpp"
+#include "base/json.hpp"
+#include "jobs/job_keepers.hpp"
+#include "model/value_text.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_job_key = 255;
+
+std::string short_hash(const Value& value) { return hex(as_text(sha256(json::dump(value)))).substr(0, 32); }
+
+}  // namespace
+
+/// One call of `submit`. Each waiting step keeps it alive.
+class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
+ public:
+  Submission(JobIntake& intake, JobSpec spec, std::vector<std::string> nodes, JobOrigin origin, NodeDone done)
+      : intake_(intake),
+        parts_(intake.parts_),
+        jobs_(parts_.jobs),
+        spec_(std::move(spec)),
+        nodes_(std::move(nodes)),
+        origin_(std::move(origin)),
+        done_(std::move(done)) {}
+
+  void begin() {
+    if (auto valid = check_request(); !valid) return finish(fail(valid.error()));
+    if (origin_.key.empty() || spec_.is_dry_run) return select();
+    const std::string key = short_hash(Value::array({origin_.by->subject, origin_.by->user_id, origin_.key}));
+    if (const auto [busy, is_first] = intake_.busy_keys_.try_emplace(key); !is_first)
+      return busy->second.push_back([self = shared_from_this()] { self->begin(); });
+    key_ = key;
+    request_hash_ = short_hash(saved_request(spec_));
+    intake_.keys_.find(key_, then([this](const auto& claim) { claim ? repeat(*claim) : select(); }));
+  }
+
+ private:
+  /// Another coordinator claims a key a moment before it has the job.
+  static constexpr int max_lookups = 8;
+  static constexpr std::chrono::milliseconds pause_between_lookups{250};
+
+  /// The callback that runs `step` with the value of a Result, or ends the submission with its error.
+  template <class Step>
+  struct Continuation {
+    std::shared_ptr<Submission> self;
+    std::weak_ptr<const void> alive;
+    Step step;
+
+    template <class T>
+    void operator()(Result<T> result) const {
+      if (alive.expired()) return;
+      if (!result) return self->finish(fail(result.error()));
+      if constexpr (std::is_void_v<T>)
+        step();
+      else
+        step(*std::move(result));
+    }
+  };
+  template <class Step>
+  Continuation<Step> then(Step step) {
+    return {shared_from_this(), intake_.alive_, std::move(step)};
+  }
+
+  void finish(Result<Value> result) {
+    reserved_.reset();
+    if (result && !warnings_.empty()) remarks_.set("warnings", string_array(warnings_));
+    if (result)
+      for (const auto& [member, value] : remarks_.as_object()) result->set(member, value);
+    const auto waiting = intake_.busy_keys_.extract(key_);
+    done_(std::move(result));
+    if (waiting)
+      for (const std::function<void()>& next : waiting.mapped()) next();
+  }
+
+  [[nodiscard]] Result<void> check_request() {
+    if (auto completed = complete_job_spec(spec_); !completed) return completed;
+    const Leadership& leadership = parts_.leadership;
+    if (origin_.key.size() > max_job_key) return invalid_job("key: longer than 255 bytes");
+    if (!origin_.key.empty() && leadership.is_standby() && !leadership.store().is_shared())
+      return leadership.check_may_write();  // of two coordinators, only the writer knows the keys
+    if (auto allowed = leadership.check_may_order();
+        !allowed && std::as_const(spec_.select)["nodes"] != Value::array({parts_.peers.self()}))
+      return allowed;
+    if (std::string missing = system_service::missing_value_error(spec_.env, spec_.env);
+        !missing.empty() && !spec_.is_dry_run)
+      return invalid_job(std::move(missing));
+    return {};
+  }
+
+  void repeat(const JobKeys::Claim& claim) {
+    reserved_.reset();
+    if (auto allowed = kind_of(spec_).admit(spec_, parts_.peers.rights(), origin_.by, {}); !allowed)
+      return finish(fail(allowed.error()));
+    if (claim.request != request_hash_)
+      return finish(fail(Errc::conflict,
+                         "key: it has started job " + claim.job + " with another request; use a new key",
+                         Value{{"job_id", claim.job}}));
+    remarks_ = Value{{"repeated", true}};
+    if (jobs_.has(claim.job)) return finish(jobs_.find(claim.job));
+    ask_keepers(parts_.peers, parts_.leadership, *origin_.by, "get_job", Value{{"job", claim.job}},
+                then([this, claim](const KeeperResponses& found) {
+                  if (!found.results.empty()) return finish(found.results.front());
+                  if (Value shared = jobs_.shared_document(claim.job); !shared.is_null())
+                    return finish(std::move(shared));
+                  look_again(claim);
+                }));
+  }
+
+  void look_again(const JobKeys::Claim& claim) {
+    if (++lookups_ == max_lookups)
+      return finish(fail(Errc::conflict,
+                         "key: it was used for job " + claim.job +
+                             ", which no reachable node stores; nothing was started again",
+                         Value{{"job_id", claim.job},
+                               {"reason", "key_used"},
+                               {"hint", "`p2p_admin audit` shows whether that job has run"}}));
+    Executor& loop = parts_.peers.loop();
+    loop.post_at(loop.clock().now() + pause_between_lookups,
+                 [next = then([this, claim] { repeat(claim); })] { next(Result<void>()); });
+  }
+
+  void select() {
+    if (std::as_const(spec_.select)["where"].is_null()) return plan();
+    parts_.resolve_where(*origin_.by, spec_.select, then([this](const Value& resolved) {
+      spec_.select = resolved["select"];
+      remarks_.set("lacking", resolved["lacking"]).set("stale_facts", resolved["stale_facts"]);
+      plan();
+    }));
+  }
+
+  void plan() {
+    Result<JobRecord> job = authorised_plan();
+    if (!job) return finish(fail(job.error()));
+    if (kind_of(spec_).needs_preparation(spec_)) return prepare(*job);
+    std::ranges::move(plan_warnings(*job, jobs_.machines()), std::back_inserter(warnings_));
+    if (spec_.is_dry_run) return finish(plan_document(*job));
+    Result<std::shared_ptr<JobRecord>> reserved = jobs_.reserve(*std::move(job));
+    if (!reserved) return finish(fail(reserved.error()));
+    reserved_ = *std::move(reserved);
+    if (!traits_of(spec_).has_rivals) return claim_key();
+    list_others(then([this](const Value& others) {
+      then([this] { claim_key(); })(kind_of(spec_).check_rivals(spec_, others));
+    }));
+  }
+
+  [[nodiscard]] Result<JobRecord> authorised_plan() {
+    const Value rows = jobs_.read_machines();
+    Result<std::vector<std::string>> selected = nodes_.empty() ? select_job_nodes(spec_, rows) : nodes_;
+    if (!selected) return fail(selected.error());
+    nodes_ = *std::move(selected);
+    const Result<CallerPtr> by = kind_of(spec_).admit(spec_, parts_.peers.rights(), origin_.by, nodes_);
+    if (!by) return fail(by.error());
+    JobRecord job = plan_job(spec_, nodes_, jobs_.machines());
+    job.by = **by;
+    job.by.expires = WallTime::max();  // it continues when the token of its user has expired
+    if (auto linked = spec_.retry_of.empty() ? Result<void>() : link_to_attempts(job); !linked)
+      return fail(linked.error());
+    return job;
+  }
+
+  /// Clients of release 1.2.0 choose the nodes of a retry themselves, so the choice is checked here.
+  [[nodiscard]] Result<void> link_to_attempts(JobRecord& job) const {
+    const std::string &first = spec_.retry_of, keeper = first.substr(first.find('-') + 1);
+    const std::vector<Value> attempts = jobs_.attempts_of(first);
+    if (attempts.empty() && keeper != parts_.peers.self())
+      return fail(Errc::conflict, "retry_of: a job can be retried only on the node that stores it, " + keeper,
+                  Value{{"keeper", keeper}});
+    const auto is_own = [this](const Value& each) {
+      return jobs_.may_see(*origin_.by, text_in(each["job_id"]));
+    };
+    if (!jobs_.may_see(*origin_.by, first) && std::ranges::none_of(attempts, is_own))
+      return fail(no_such_job(first));
+    Result<RetryNodes> known = intake_.outcomes_of(first);
+    if (!known) return fail(known.error());
+    const std::set<std::string> chosen(nodes_.begin(), nodes_.end());
+    std::erase_if(known->succeeded, [&](const std::string& id) { return !chosen.contains(id); });
+    if (!known->succeeded.empty())
+      return fail(Errc::conflict,
+                  "retry_of: nothing was started, because the job has already succeeded on " +
+                      names_text(known->succeeded, 10),
+                  Value{{"hint", "p2p_admin jobs retry " + first}});
+    for (const std::string& id : known->unknown) job.earlier_outcomes.emplace(id, "unknown");
+    for (const std::string& id : known->again)
+      if (!chosen.contains(id)) job.earlier_outcomes.emplace(id, "failed");
+    return {};
+  }
+
+  void prepare(const JobRecord& job) {
+    const auto self = shared_from_this();
+    kind_of(spec_).prepare(
+        job, jobs_.machines(),
+        {std::bind_front(&Submission::list_others, self), std::bind_front(&Submission::cancel_other, self),
+         std::bind_front(&Submission::run_other, self)},
+        then([this](PreparedJob prepared) {
+          if (origin_.is_abandoned && origin_.is_abandoned())
+            return finish(fail(Errc::cancelled, "the job was not started, because its client has gone"));
+          spec_ = std::move(prepared.spec);
+          for (const auto& [member, value] : prepared.remarks.as_object()) remarks_.set(member, value);
+          plan();
+        }));
+  }
+
+  void list_others(NodeDone done) {
+    ask_keepers(
+        parts_.peers, parts_.leadership, *origin_.by, "list_jobs", Value::object(),
+        then([this, reply = std::make_shared<NodeDone>(std::move(done))](const KeeperResponses& found) {
+          Array all = jobs_.list();
+          for (const Value& list : found.results)
+            if (list.is_array()) std::ranges::copy(list.as_array(), std::back_inserter(all));
+          std::erase_if(
+              all, [this](const Value& job) { return reserved_ && job["job_id"] == Value(reserved_->id); });
+          for (const std::string& node : found.silent)
+            if (std::string text =
+                    "the jobs of " + node + " could not be read, and are not taken into account";
+                std::ranges::count(warnings_, text) == 0)
+              warnings_.push_back(std::move(text));
+          (*reply)(Value(std::move(all)));
+        }));
+  }
+
+  void cancel_other(const Value& job, NodeDone done) const {
+    CallRequest call;
+    call.path = {"system", "cancel_job"};
+    call.target = text_in(job["node_id"]);
+    call.params = Value{{"job", job["job_id"]}};
+    call.caller = with_job_method(*origin_.by, "cancel_job");
+    parts_.peers.call(std::move(call), origin_.request.peer, std::move(done));
+  }
+
+  void run_other(JobSpec spec, NodeDone done) {
+    JobOrigin origin{.by = origin_.by, .request = origin_.request};
+    origin.request.call = 0;  // the request continues
+    intake_.submit(std::move(spec), std::move(origin),
+                   [&jobs = jobs_, done = std::move(done)](Result<Value> job) mutable {
+                     job ? jobs.when_ended(text_in((*job)["job_id"]), std::move(done)) : done(std::move(job));
+                   });
+  }
+
+  void claim_key() {
+    if (key_.empty()) return record_start();
+    intake_.keys_.claim(key_, {reserved_->id, request_hash_}, then([this](const auto& claim) {
+                          if (claim && claim->job != reserved_->id) return repeat(*claim);
+                          done_ = [this, done = std::move(done_)](Result<Value> job) mutable {
+                            if (!job) intake_.keys_.release(key_);
+                            done(std::move(job));
+                          };
+                          record_start();
+                        }));
+  }
+
+  void record_start() {
+    AuditEvent event = origin_.request;
+    event.caller = std::make_shared<const Caller>(reserved_->by);
+    event.action = "job.start";
+    event.object = reserved_->id;
+    event.outcome = "started";
+    event.params = reserved_->audit_params();
+    parts_.record(event, then([this] {
+                    JobRecord job = std::move(*std::exchange(reserved_, nullptr));
+                    jobs_.start(std::move(job), then([this](Value started) { finish(std::move(started)); }));
+                  }));
+  }
+
+  JobIntake& intake_;
+  const Parts& parts_;
+  Jobs& jobs_;
+  JobSpec spec_;
+  std::vector<std::string> nodes_;  // empty until they are selected
+  const JobOrigin origin_;
+  NodeDone done_;
+  std::string key_, request_hash_;
+  int lookups_ = 0;
+  std::shared_ptr<JobRecord> reserved_;
+  Value remarks_ = Value::object();  // further members of the response
+  std::vector<std::string> warnings_;
+};
+
+JobIntake::JobIntake(Parts parts)
+    : parts_(std::move(parts)),
+      keys_(parts_.state, parts_.key_file, parts_.leadership.store(), parts_.peers.loop().clock(),
+            [&jobs = parts_.jobs](const std::string& job) { return jobs.has(job) || jobs.is_shared(job); }) {}
+
+void JobIntake::submit(JobSpec spec, JobOrigin origin, NodeDone done) {
+  start(std::move(spec), {}, std::move(origin), std::move(done));
+}
+
+void JobIntake::start(JobSpec spec, std::vector<std::string> nodes, JobOrigin origin, NodeDone done) {
+  std::make_shared<Submission>(*this, std::move(spec), std::move(nodes), std::move(origin), std::move(done))
+      ->begin();
+}
+
+}  // namespace p2p

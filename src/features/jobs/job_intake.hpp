@@ -1,0 +1,68 @@
+// JobIntake: the one way to start a job, for HTTP, MCP and other features.
+//
+//   key ─▶ select ─▶ plan and authorise ─▶ prepare ─▶ reserve ─▶ audit ─▶ save ─▶ JobRun
+//
+// A job is reserved before it waits for anything that follows, so a simultaneous retry or upgrade sees it.
+//
+// Threads:  the main loop.
+// Lifetime: all constructor arguments outlive it. After its destruction no callback runs.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "jobs/job_keys.hpp"
+#include "jobs/jobs.hpp"
+
+namespace p2p {
+
+/// The body of POST /jobs/{id}/retry.
+struct JobRetryOptions {
+  std::optional<std::vector<std::string>> among{};  ///< the nodes of the plan that the user has confirmed
+  Value env{};
+  bool includes_unknown = false, has_input = false;
+  bool is_dry_run = false, is_attached = false, allows_outage = false;
+
+  [[nodiscard]] static Result<JobRetryOptions> read(const Value& body);
+};
+
+class JobIntake final : public JobSubmitter {
+ public:
+  using Recorded = std::function<void(Result<void>)>;
+  struct Parts {
+    Jobs& jobs;
+    Peers& peers;
+    const Leadership& leadership;
+    const StateDir& state;
+    std::string key_file;
+    /// Writes an audit record durably.
+    std::function<void(const AuditEvent& event, Recorded done)> record;
+    /// Replaces `where` in a selection. `done` gets {"select", "lacking", "stale_facts"}.
+    std::function<void(const Caller& by, Value select, NodeDone done)> resolve_where{};
+  };
+  explicit JobIntake(Parts parts);
+
+  void submit(JobSpec spec, JobOrigin origin, NodeDone done) override;
+  /// Runs a job of this node again where no attempt has succeeded. conflict while one is running, and with the detail
+  /// `successor` if a later attempt has moved to another coordinator, which must be asked instead.
+  void retry(const std::string& job, const JobRetryOptions& options, JobOrigin origin, NodeDone done);
+  /// Call it once a second.
+  void tick() { keys_.tick(); }
+
+ private:
+  class Submission;
+
+  /// `nodes`: if not empty, they replace the selection.
+  void start(JobSpec spec, std::vector<std::string> nodes, JobOrigin origin, NodeDone done);
+  [[nodiscard]] Result<RetryNodes> outcomes_of(const std::string& first) const;
+
+  const Parts parts_;
+  JobKeys keys_;
+  std::map<std::string, std::vector<std::function<void()>>> busy_keys_;  // with the submissions that wait
+  const std::shared_ptr<const void> alive_ = std::make_shared<int>();
+};
+
+}  // namespace p2p

@@ -1,0 +1,66 @@
+#include "jobs/job_kind.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "auth/policy.hpp"
+#include "jobs/remote_command.hpp"
+
+namespace p2p {
+
+std::span<const JobKind* const> job_kinds() {
+  static const std::array kinds{&command_kind(), &reboot_kind(), &unit_kind(), &upgrade_kind()};
+  static_assert(kinds.size() == std::variant_size_v<decltype(JobSpec::work)>);
+  return kinds;
+}
+
+Result<void> check_command_scopes(const Caller& caller) {
+  return check_access(policies::run_jobs, caller, policies::run_jobs.rules);
+}
+
+bool has_unit_scope(const Caller& caller) {
+  const auto permits = [&](const Scope& scope) {
+    return caller.may_call({"system", "service_action"}, scope.text.substr(scope.text.find('@') + 1));
+  };
+  return caller.has_scope(policies::run_jobs.scope) &&
+         (caller.scopes.empty() || std::ranges::any_of(caller.scopes, permits));
+}
+
+bool is_visible_to_token(const Caller& caller, const Value& job) {
+  return check_command_scopes(caller) ||
+         (has_unit_scope(caller) && job["kind"] == Value(unit_kind().name()) &&
+          job["by"] == Value(caller.subject));
+}
+
+Result<CallerPtr> JobKind::admit(const JobSpec& spec, const Rights& rights, const CallerPtr& by,
+                                 const Rights::Nodes& nodes) const {
+  if (auto permitted = check_command_scopes(*by); !permitted) return fail(permitted.error());
+  auto narrowed = std::make_shared<Caller>(*by);
+  if (!by->scopes.empty())
+    narrowed->scopes = {{"rpc:system/start_command"},
+                        {"rpc:system/read_command"},
+                        {"rpc:system/follow_command"},
+                        {"rpc:system/stop_command"}};
+  return rights.admit(narrowed, traits(spec).right, nodes);
+}
+
+std::unique_ptr<MachineCall> JobKind::make_call(CommandCalls& calls, MachineCall::Where where,
+                                                const JobNode& node, RemoteCommandListener& listener) const {
+  return std::make_unique<RemoteCommand>(calls, std::move(where), node, listener);
+}
+
+Value JobKind::call_params(const JobRecord& job, const JobNode& node) const {
+  constexpr std::array<std::string_view, 4> texts{"command", "script", "script_base64", "arguments"};
+  Value params{{"job", job.id}}, request = Value::object();
+  if (job.spec.timeout) params.set("timeout_ms", job.spec.timeout->count());
+  write(job.spec, request);
+  for (auto& [member, value] : request.make_object()) {
+    // The audit log of the job's own node has the text already, with the start of the job.
+    if (node.id == job.node_id && std::ranges::count(texts, member) > 0) continue;
+    params.set(member == "as" ? "user" : member == "stdin" ? "input" : member, std::move(value));
+  }
+  if (job.spec.env.size() > 0) params.set("env", job.spec.env);
+  return params;
+}
+
+}  // namespace p2p

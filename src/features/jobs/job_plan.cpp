@@ -1,0 +1,121 @@
+#include "jobs/job_plan.hpp"
+
+#include <algorithm>
+#include <map>
+
+#include "fleet/broadcast.hpp"
+#include "jobs/job_kind.hpp"
+#include "jobs/restart_rule.hpp"
+
+namespace p2p {
+namespace {
+
+Value planned_batches(const JobRecord& job) {
+  Array batches;
+  const auto can_start = [](const JobNode& node) { return !node.has_ended() && !node.is_awaited(); };
+  std::vector<std::string> first;
+  for (const std::string& id : job.spec.first) {
+    const auto node = std::ranges::find(job.nodes, id, &JobNode::id);
+    if (node == job.nodes.end() || !can_start(*node) || std::ranges::count(first, id) > 0) continue;
+    first.push_back(id);
+    batches.push_back(Value::array({id}));
+  }
+  const std::size_t size = job.batch_size();
+  std::size_t room = 0;
+  for (const JobNode& node : job.nodes) {
+    if (!can_start(node) || std::ranges::count(first, node.id) > 0) continue;
+    if (room == 0 || node.goes_alone) {
+      batches.push_back(Value::array());
+      room = node.goes_alone ? 1 : size;
+    }
+    batches.back().push_back(node.id);
+    --room;
+  }
+  return Value(std::move(batches));
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> select_job_nodes(const JobSpec& spec, const Value& rows) {
+  Result<BroadcastOptions> options =
+      BroadcastOptions::read(Value{{"method", "job"}, {"select", spec.select}});
+  if (!options) return fail(options.error());
+  options->include_left = true;
+  if (options->select.empty()) options->include_self = true;
+  std::vector<std::string> ids = choose_nodes(*options, rows, {}).ids;
+  if (ids.empty()) return fail(Errc::node_not_found, "no node matches", Value{{"hint", "p2p_admin nodes"}});
+  return ids;
+}
+
+Value selection_of(const std::vector<std::string>& nodes) {
+  return Value{{nodes.size() <= NodeSelector::max_terms ? "nodes" : "among", string_array(nodes)}};
+}
+
+JobRecord plan_job(JobSpec spec, const std::vector<std::string>& nodes, const JobMachines& machines) {
+  JobRecord job;
+  job.node_id = machines.self();
+  job.spec = std::move(spec);
+  for (const std::string& id : nodes) {
+    JobNode& node = job.nodes.emplace_back(JobNode{.id = id, .protocol_level = machines[id].protocol_level});
+    const std::string& status = machines[id].off_status;
+    if (!status.empty() && job.spec.wait_offline) {
+      node.absence = Absence::off;
+    } else if (!status.empty()) {
+      node.leave_out(JobNodeStatus::unreachable, "not run: the machine is off (" + status + ')');
+      node.certainty = Certainty::was_off;
+    }
+  }
+  if (traits_of(job.spec).restarts_nodes) order_for_restart(job.nodes, machines);
+  return job;
+}
+
+std::vector<std::string> plan_warnings(const JobRecord& job, const JobMachines& machines) {
+  std::vector<std::string> warnings;
+  if (!traits_of(job.spec).restarts_nodes || job.spec.allows_outage) return warnings;
+  for (const JobNode& node : job.nodes)
+    if (const auto obstacle = node.has_ended() ? std::nullopt : obstacle_to_restart(node.id, machines, {}))
+      warnings.push_back(node.id + " will not restart while " + obstacle->why + "; " + obstacle->remedy);
+  return warnings;
+}
+
+Value plan_document(const JobRecord& job) {
+  Value rows = Value::array();
+  for (const JobNode& each : job.nodes) rows.push_back(each.to_value());
+  const std::optional<Amount>& failures = job.spec.max_failures;
+  Value plan{{"dry_run", true},
+             {"command", job.text()},
+             {"total_count", job.nodes.size()},
+             {"batch_size", job.batch_size()},
+             {"max_failures", failures ? Value(failures->limit(job.reachable_count())) : Value()},
+             {"nodes", std::move(rows)},
+             {"batches", planned_batches(job)},
+             {"warnings", Value::array()},
+             {"request", saved_request(job.spec)}};
+  job.describe(plan);
+  if (!job.nodes.empty() && job.nodes.back().goes_alone && job.nodes.back().id == job.node_id &&
+      std::ranges::count(job.spec.first, job.node_id) == 0)
+    plan.set("last", job.node_id);
+  return plan;
+}
+
+/// An attempt that did not run on a node says nothing new about it, and a success is final.
+Result<RetryNodes> nodes_to_retry(std::span<const Value> attempts) {
+  std::map<std::string, std::string> outcomes;
+  for (const Value& job : attempts) {
+    if (const std::string id = text_in(job["job_id"]); job["status"] == Value("running"))
+      return fail(Errc::conflict, "jobs retry: job " + id + " is still running",
+                  Value{{"job_id", id}, {"hint", "wait for it to finish: p2p_admin jobs attach " + id}});
+    if (const Value& earlier = job["earlier_outcomes"]; earlier.is_object())
+      for (const auto& [id, outcome] : earlier.as_object()) outcomes.try_emplace(id, text_in(outcome));
+    for (const Value& node : job["nodes"].as_array()) {
+      std::string& known = outcomes[text_in(node["node_id"])];
+      if (known != "ok" && node["outcome"] != Value("not_run")) known = text_in(node["outcome"]);
+    }
+  }
+  RetryNodes nodes;
+  for (const auto& [id, outcome] : outcomes)
+    (outcome == "ok" ? nodes.succeeded : outcome == "unknown" ? nodes.unknown : nodes.again).push_back(id);
+  return nodes;
+}
+
+}  // namespace p2p

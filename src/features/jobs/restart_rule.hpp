@@ -1,0 +1,47 @@
+// The restart rule, for all jobs that restart nodes:
+//
+// * The machines of coordinators and hubs go one at a time, also across jobs.
+// * Of three or more coordinators, one restarts only if a majority remains.
+// * A hub and a machine that dials out do not restart together, and a hub has finished when its tunnels are back.
+//
+// No I/O. Threads: any.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "jobs/job.hpp"
+#include "jobs/job_machines.hpp"
+
+namespace p2p {
+
+/// For a coordinator to rejoin the others, and for machines to dial a hub again.
+inline constexpr std::chrono::minutes time_to_reconnect{2};
+
+/// Why a machine cannot start now, and how long that is worth waiting for.
+struct StartObstacle {
+  std::string why;
+  std::chrono::milliseconds longest_wait = std::chrono::hours(1);
+  std::string remedy{};
+};
+
+/// The nodes that other jobs are restarting, each with its job.
+using RestartingNodes = std::map<std::string, std::string>;
+
+/// The selected coordinators, with the job's own one last, and then the hubs. A worker stands in for one on its machine that
+/// is not selected.
+[[nodiscard]] std::vector<std::string> central_nodes(const std::vector<std::string>& selected,
+                                                     const JobMachines& machines);
+
+/// Marks the nodes that go alone, and puts them after the others. The job stands still while its own machine is down, so
+/// that goes last.
+void order_for_restart(std::vector<JobNode>& nodes, const JobMachines& machines);
+
+[[nodiscard]] std::optional<StartObstacle> obstacle_to_restart(const std::string& node,
+                                                               const JobMachines& machines,
+                                                               const RestartingNodes& restarting);
+
+}  // namespace p2p
