@@ -1,5 +1,6 @@
 """/jobs: commands on many nodes, and what happens to them when nodes and connections are lost."""
 
+import concurrent.futures
 import json
 
 from cluster_kit import QUICK, ClusterCase
@@ -129,16 +130,45 @@ class Jobs(ClusterCase):
         document = self.wait_end(self.start("true", select={"nodes": [worker.id]}))
         self.assertEqual(document["status"], "done", document)
 
-    def test_a_node_runs_only_a_few_commands_at_once_and_says_so(self):
-        jobs = [self.start("exec sleep 600", select={"nodes": [self.others[0].id]}) for _ in range(8)]
-        until(lambda: all(self.job(job)["nodes"][0]["status"] == "running" for job in jobs), "eight run")
-        until(lambda: self.others[0].get("/debug/registry").status == 200, "it responds")
-        document = self.wait_end(self.start("true", select={"nodes": [self.others[0].id]}))
-        self.assertEqual(document["status"], "failed")
-        self.assertIn("8 job commands are already running on this node", document["nodes"][0]["error"])
+    def test_a_busy_machine_queues_a_job_until_its_time_limit(self):
+        there, ran = {"nodes": [self.others[0].id]}, self.folders.path / "ran"
+        jobs = [self.start("echo begun; exec sleep 600", select=there) for _ in range(8)]
+        until(lambda: all(self.output(job) for job in jobs), "eight run")
+        queued = self.start(f"echo x >> {ran}", select=there)
+        [impatient] = self.wait_end(self.start(f"echo y >> {ran}", select=there, timeout_ms=500))["nodes"]
+        self.assertEqual(impatient["outcome"], "not_run")
+        self.assertIn("8 job commands are already running on this node", impatient["error"])
+        until(lambda: "busy" in self.job(queued)["nodes"][0].get("waits_for", ""), "it is queued")
         for job in jobs:
             self.assertEqual(self.first.request("DELETE", f"/jobs/{job}", token=self.first.token()).status, 200)
             self.assertEqual(self.wait_end(job)["status"], "cancelled")
+        self.assertEqual((self.wait_end(queued)["status"], ran.read_text()), ("done", "x\n"))
+
+    def test_of_200_pairs_of_simultaneous_retries_none_runs_twice(self):
+        folder, runs = self.folders.path, self.folders.path / "runs"
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for wave in range(25):
+                jobs = [self.start(f"test -e ready{wave} && echo $N >> runs", working_dir=str(folder), env={"N": "-"},
+                                   select={"nodes": [self.others[1].id]}) for _ in range(8)]
+                for job in jobs:
+                    self.wait_end(job)
+                (folder / f"ready{wave}").touch()
+                for job in jobs:
+                    concurrent.futures.wait([pool.submit(node.post, f"/jobs/{job}/retry", {"env": {"N": job}})
+                                             for node in (self.first, self.others[0])])
+                until(lambda: self.first.get("/jobs?state=running").json["total"] == 0, "their end")
+                self.assertCountEqual(runs.read_text().split(), jobs)
+                runs.unlink()
+
+    def test_a_retry_shows_its_plan_and_needs_the_variables_again(self):
+        job = self.wait_end(self.start("false", env={"A": "b"}, batch=2))["job_id"]
+        plan = self.others[0].post(f"/jobs/{job}/retry", {"dry_run": True}).json
+        self.assertEqual(([len(batch) for batch in plan["batches"]], plan["request"]["env"]), ([2, 1], {"A": None}))
+        for body in ({}, {"env": {"A": "b", "PATH": "/"}}, {"env": {"A": "b"}, "stdin": True}, {"unknown": 1}):
+            self.assertEqual(self.first.post(f"/jobs/{job}/retry", body).code, "invalid_params", body)
+        for query, total in (("state=failed,done", 1), ("state=done", 0), ("kind=unit", 0), ("since=1h", 1),
+                             ("since=2200-01-01", 0), ("state=broken", None)):
+            self.assertEqual(self.first.get(f"/jobs?{query}").json.get("total"), total, query)
 
     def test_only_administrators_may_and_errors_name_the_member(self):
         for role in ("viewer", "operator"):

@@ -55,10 +55,11 @@ class Privilege(ClusterCase):
         for scopes in (["rpc:system/service_action", "read:cluster", "admin:broadcast"], ["admin:broadcast"],
                        ["admin:broadcast", "rpc:system/execute_command@other"], ["rpc:system/execute_command"]):
             token = self.first.token(scopes=scopes)
-            for verb, path, body in (("POST", "/jobs", {"command": f"touch {ran}"}), ("GET", "/jobs", None),
+            for verb, path, body in (("POST", "/jobs", {"command": f"touch {ran}"}), ("POST", f"/jobs/{job}/retry", {}),
                                      ("POST", "/jobs", {"script": f"touch {ran}"}), ("DELETE", f"/jobs/{job}", None),
                                      ("GET", f"/jobs/{job}?request=1", None), ("GET", f"/jobs/{job}/output", None)):
                 self.assertEqual(self.first.request(verb, path, body, token).status, 403, (scopes, verb, path))
+            self.assertEqual(self.first.request("GET", "/jobs", None, token).json.get("jobs", []), [])
         self.assertFalse(ran.exists())
         for scopes in (["admin:broadcast", "rpc:system/execute_command"], ["admin:broadcast", "rpc:*"], ["admin:*"]):
             token = self.first.token(scopes=[*scopes, "read:cluster"])

@@ -136,7 +136,8 @@ TEST(Job, of_release_1_2_0_is_saved_again_with_every_member_and_no_new_one_in_it
   std::ifstream file(P2P_SAVED_JOBS);
   std::string kinds;
   for (std::string line; std::getline(file, line);) {
-    const Value before = json::parse(line).value(), after = JobRecord::from_saved(before).value().to_saved();
+    const Value before = json::parse(line).value(),
+                after = json::parse(json::dump(JobRecord::from_saved(before).value().to_saved())).value();
     for (const auto& [member, value] : before.as_object())
       EXPECT_TRUE(member == "protocol_level" || after[member] == value) << member << " in " << line;
     kinds += text_in(after["kind"]) + ' ';

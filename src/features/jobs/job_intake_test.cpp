@@ -1,0 +1,249 @@
+#include "jobs/job_intake.hpp"
+
+#include <gmock/gmock.h>
+
+#include "bridge/bridge_harness_test.hpp"
+#include "feature/feature.hpp"
+#include "state/state_test_kit.hpp"
+#include "testing/capture_log.hpp"
+
+namespace p2p {
+namespace {
+
+using namespace std::chrono_literals;
+
+class MemoryStore final : public ControlStore {
+ public:
+  [[nodiscard]] std::string_view group() const override { return "three"; }
+  [[nodiscard]] bool has_majority() const override { return true; }
+  [[nodiscard]] const StoredDocuments& documents() const override { return records_; }
+  void replace(const std::string& name, std::optional<std::string> text, Confirmed done) override {
+    records_.erase(name);
+    if (text) records_[name] = {*text, ++revision_};
+    done(true);
+  }
+
+ private:
+  StoredDocuments records_;
+  std::uint64_t revision_ = 0;
+};
+
+/// A coordinator with a disk of its own, and workers whose responses the test makes up.
+struct TestKeeper {
+  explicit TestKeeper(const std::string& id = "node-1", ControlStore* store = nullptr)
+      : peers(loop, id,
+              {.members = [] { return std::make_shared<const ClusterView>(); }, .rpc = &cluster.node.rpc}) {
+    if (store != nullptr) leadership.use_store(*store);
+    for (Value& row : cluster.rows.make_array()) row.set("metadata", Value{{"protocol_level", 9}});
+    restart();
+  }
+  ~TestKeeper() {
+    intake.reset();
+    jobs.reset();
+    cluster.node.runner.fail_all();
+    loop.run_ready();
+  }
+
+  void restart() {
+    intake.reset();
+    jobs.emplace(Jobs::Parts{.loop = loop,
+                             .peers = peers,
+                             .state = *state,
+                             .log = log,
+                             .random = random,
+                             .known_nodes = [this] { return cluster.rows; },
+                             .leadership = &leadership,
+                             .hubs = [] { return std::vector<std::string>{"web-1"}; }},
+                 peers.self(), "jobs");
+    intake.emplace(
+        JobIntake::Parts{*jobs, peers, leadership, *state, "keys",
+                         [this](const AuditEvent&, const auto& done) { loop.post([done] { done({}); }); }});
+    jobs->resume();
+  }
+  void pass(std::chrono::seconds time = 1s) {
+    for (; time > 0s; --time) {
+      loop.advance(1s);
+      jobs->tick();
+      settle();
+    }
+  }
+  void settle() {
+    for (int i = 0; i < 6; ++i) {
+      loop.run_ready();
+      loop.run_pool();
+    }
+  }
+  Result<Value> submit(JobSpec spec, const std::string& key = {}) {
+    Result<Value> job;
+    if (spec.select.is_null()) spec.select = selection_of({"web-1"});
+    intake->submit(std::move(spec), {admin, key},
+                   [&job](Result<Value> started) { job = std::move(started); });
+    pass();
+    return job;
+  }
+  void respond(Result<Value> result) {
+    cluster.remote.respond(std::move(result));
+    settle();
+  }
+  void succeed() {
+    respond(Value{{"started", true}});
+    respond(Value{{"ended", Value{{"status", "done"}}}});
+  }
+  /// Of the newest job.
+  [[nodiscard]] Value row(std::size_t index = 0) const {
+    return jobs->find(text_in(jobs->list().at(0)["job_id"]))["nodes"][index];
+  }
+
+  const CallerPtr admin = service_caller("schedule", "cluster", Role::admin);
+  test_state::TempFolder folder;
+  Result<StateDir> state = StateDir::open(folder / "state");
+  FakeCluster cluster;
+  ManualExecutor& loop = cluster.node.executor;
+  Peers peers;
+  Leadership leadership{peers};
+  CaptureLog log;
+  SystemRandom random;
+  std::optional<Jobs> jobs;
+  std::optional<JobIntake> intake;
+};
+
+const JobSpec trim_disks{.work = CommandJob{.text = "fstrim -a"}, .select = selection_of({"web-1"})};
+const JobSpec restart_shop{.work = UnitJob{"shop", "restart"}};
+
+/// Submits the same key at every tick, on whichever coordinator it runs.
+class NightlyTrim final : public Feature {
+ public:
+  NightlyTrim(JobSubmitter& jobs, std::set<std::string>& ids) : jobs_(jobs), ids_(ids) {}
+  void tick() override {
+    jobs_.submit(trim_disks, {service_caller("schedule", "cluster", Role::admin), "trim at 02:30"},
+                 [this](const Result<Value>& job) {
+                   ids_.insert(job ? text_in((*job)["job_id"]) : job.error().message());
+                 });
+  }
+
+ private:
+  JobSubmitter& jobs_;
+  std::set<std::string>& ids_;
+};
+
+TEST(JobIntake, a_feature_that_submits_one_key_across_a_takeover_gets_one_job) {
+  MemoryStore store;
+  std::set<std::string> ids;
+  for (const std::string id : {"first", "second"}) {
+    TestKeeper keeper(id, &store);
+    NightlyTrim feature(*keeper.intake, ids);
+    for (int second = 0; second < 5; ++second) {
+      feature.tick();
+      feature.tick();
+      keeper.pass();
+    }
+    ASSERT_EQ(keeper.jobs->list().size(), 1U);
+    EXPECT_EQ(keeper.cluster.remote.sent.at(0).path,
+              id == "first" ? "system/start_command" : "system/read_command");
+  }
+  EXPECT_THAT(ids, testing::ElementsAre(testing::EndsWith("-first")));
+}
+
+TEST(JobIntake, a_key_survives_a_restart_and_belongs_to_one_request) {
+  TestKeeper keeper;
+  const Value job = keeper.submit(trim_disks, "once").value();
+  keeper.restart();
+  EXPECT_EQ(keeper.submit(trim_disks, "once").value()["job_id"], job["job_id"]);
+  EXPECT_EQ(keeper.submit(restart_shop, "once").error().code(), Errc::conflict);
+}
+
+TEST(JobIntake, of_two_retries_one_starts_although_its_audit_record_is_still_being_written) {
+  TestKeeper keeper;
+  const std::string id = text_in(keeper.submit(trim_disks).value()["job_id"]);
+  keeper.respond(fail(Errc::method_failed, "no shell"));
+  int started = 0;
+  for (int i = 0; i < 2; ++i)
+    keeper.intake->retry(id, {}, {keeper.admin}, [&](const Result<Value>& job) { started += job ? 1 : 0; });
+  keeper.pass();
+  EXPECT_EQ(started, 1);
+  keeper.succeed();
+  JobSpec by_old_client = trim_disks;
+  by_old_client.retry_of = id;
+  EXPECT_THAT(keeper.submit(by_old_client).error().message(),
+              testing::HasSubstr("already succeeded on web-1"));
+}
+
+TEST(JobQueue, a_busy_machine_gets_the_job_later_also_after_a_restart) {
+  TestKeeper keeper;
+  ASSERT_TRUE(keeper.submit(trim_disks));
+  keeper.respond(fail(Errc::overloaded, "no place"));
+  EXPECT_EQ(keeper.row()["waits_for"], Value("the machine is busy (no place)"));
+  keeper.restart();
+  keeper.pass();
+  keeper.succeed();
+  EXPECT_EQ(keeper.row()["outcome"], Value("ok"));
+}
+
+TEST(UnitKind, a_lost_response_is_unknown_and_the_call_is_never_repeated) {
+  const std::function<void(TestKeeper&)> losses[] = {
+      [](TestKeeper& keeper) {
+        keeper.respond(fail(Errc::node_unreachable, "broke", Value{{"sent", true}}));
+      },
+      [](TestKeeper& keeper) { keeper.restart(); },
+      [](TestKeeper& keeper) { (void)keeper.jobs->cancel(text_in(keeper.jobs->list()[0]["job_id"])); }};
+  for (const auto& lose : losses) {
+    TestKeeper keeper;
+    ASSERT_TRUE(keeper.submit(restart_shop));
+    lose(keeper);
+    keeper.pass(10s);
+    EXPECT_EQ(keeper.row()["outcome"], Value("unknown"));
+    EXPECT_EQ(keeper.cluster.remote.sent.size(), 1U);
+  }
+}
+
+TEST(UnitKind, has_limits_of_its_own_and_the_latest_upgrade_outlasts_all_limits) {
+  TestKeeper keeper;
+  const auto run = [&](const JobSpec& spec, std::size_t times = 1) {
+    std::string id;
+    for (; times > 0; --times) {
+      id = text_in(keeper.submit(spec).value()["job_id"]);
+      keeper.respond(fail(Errc::forbidden, "no"));
+    }
+    return id;
+  };
+  const std::string upgrade =
+      run({.work = UpgradeJob{.packages = {std::string(64, 'a')}, .is_prepared = true}});
+  const std::string command = run(trim_disks), unit = run(restart_shop);
+  run(trim_disks, Jobs::max_kept);
+  EXPECT_TRUE(keeper.jobs->has(upgrade) && keeper.jobs->has(unit) && !keeper.jobs->has(command));
+  for (std::size_t i = 0; i < Jobs::max_running; ++i) ASSERT_TRUE(keeper.submit(trim_disks));
+  EXPECT_FALSE(keeper.submit(trim_disks));
+  EXPECT_TRUE(keeper.submit(restart_shop));
+}
+
+TEST(UnitKind, an_attached_job_starts_no_further_machine_without_its_client) {
+  TestKeeper keeper;
+  ASSERT_TRUE(keeper.submit({.work = restart_shop.work,
+                             .select = selection_of({"web-1", "web-2"}),
+                             .batch = Amount{1},
+                             .is_attached = true}));
+  keeper.respond(Value{{"success", true}});
+  keeper.pass(12s);
+  EXPECT_EQ(keeper.jobs->list()[0]["stopped_by"], Value("client"));
+  EXPECT_EQ(keeper.row(1)["outcome"], Value("not_run"));
+  EXPECT_EQ(keeper.cluster.remote.nodes(), "web-1 ");
+}
+
+TEST(RestartRule, a_hub_has_finished_when_its_tunnels_are_back_and_fails_if_they_stay_away) {
+  for (const bool returns : {true, false}) {
+    TestKeeper keeper;
+    Value& behind =
+        keeper.cluster.rows.make_array()[2].set("dial_out", true).set("via", Value::array({"web-1"}));
+    ASSERT_TRUE(keeper.submit({.work = RebootJob()}));
+    behind.set("via", nullptr);
+    keeper.succeed();
+    keeper.pass(30s);
+    EXPECT_EQ(keeper.row()["status"], Value("running"));
+    if (returns) behind.set("via", Value::array({"web-1"}));
+    keeper.pass(returns ? 2s : time_to_reconnect);
+    EXPECT_EQ(keeper.row()["outcome"], Value(returns ? "ok" : "failed"));
+  }
+}
+
+}  // namespace
+}  // namespace p2p

@@ -1,0 +1,20 @@
+// The body of POST /jobs: an accepted one is read back unchanged from its saved form, or the job would be lost in a restart.
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+
+#include "base/json.hpp"
+#include "jobs/job_intake.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace p2p;
+  const Result<Value> body = json::parse({reinterpret_cast<const char*>(data), size});
+  if (!body) return 0;
+  (void)JobRetryOptions::read(*body);
+  const Result<JobSpec> spec = read_job_spec(*body);
+  if (!spec) return 0;
+  (void)plan_document(plan_job(*spec, {"web-1", "web-2"}, {}));
+  const Result<JobSpec> again = read_job_spec(saved_request(*spec));
+  if (!again || saved_request(*again) != saved_request(*spec)) std::abort();
+  return 0;
+}

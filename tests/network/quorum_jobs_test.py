@@ -1,0 +1,64 @@
+"""Retries, idempotency keys and the restart rule with three coordinators."""
+
+import concurrent.futures
+import contextlib
+import http.client
+import signal
+import ssl
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+from quorum import QuorumCase, network_of
+from wire import exchange, until
+
+
+def request(machine, verb, path, body=None):
+    context = ssl.create_default_context()
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    with network_of(machine), contextlib.closing(http.client.HTTPSConnection(machine.address, 8001, context=context)) as to:
+        return exchange(to, verb, path, body, machine.token)
+
+
+class QuorumJobs(QuorumCase):
+    def ended(self, machine, job):
+        until(lambda: request(machine, "GET", f"/jobs/{job}").json.get("ended_at"), self.logs, 60)
+        return job
+
+    def test_no_success_is_repeated_whichever_coordinator_is_asked_and_after_a_takeover(self):
+        self.start_three("web")
+        token = self.hub.run("token", "issue", "--role", "admin").strip()
+        for each in self.hubs:
+            each.token = token
+        home = self.net["web"].home
+        runs, ready, go = home / "runs", home / "ready", home / "go"
+        body = {"command": f"test -e {ready} || exit 1; echo x >> {runs}; until [ -e {go} ]; do sleep 0.1; done",
+                "select": {"nodes": ["web"]}, "key": "migration"}
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            [first] = set(pool.map(lambda each: request(each, "POST", "/jobs", body).json["job_id"], self.hubs))
+            self.ended(self.hub, first)
+            ready.touch()
+            responses = list(pool.map(lambda each: request(each, "POST", f"/jobs/{first}/retry", {}), self.hubs))
+        self.assertEqual(sorted(each.status for each in responses), [200, 409, 409], responses)
+        retry = next(each.json for each in responses if each.status == 200)
+        until(runs.exists, self.logs)
+
+        keeper = self.net[retry["node_id"]]
+        other = self.others(keeper)[0]
+        keeper.stop(signal.SIGKILL)
+        go.touch()
+        self.ended(other, retry["job_id"])
+        self.assertEqual(request(other, "POST", "/jobs", body).json["job_id"], first)
+        plan = request(other, "POST", "/jobs", {"reboot": {}, "batch": "100%", "dry_run": True}).json
+        self.assertEqual(plan["batches"], [["web"], [self.others(keeper)[1].name], [other.name]])
+        self.assertIn("no majority", plan["warnings"][0])
+
+        keeper.start("coordinator")
+        self.wait_for_all()
+        for each in self.hubs:
+            until(lambda each=each: request(each, "POST", f"/jobs/{first}/retry", {}).json.get("total_count") == 0, self.logs)
+        self.assertEqual(runs.read_text(), "x\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
