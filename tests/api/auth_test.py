@@ -184,6 +184,7 @@ DONE = {  # status for allowed callers, where it is not 200
     "/packages/" + 64 * "0" + "/share": 400,
     "/jobs/nothing": 404,
     "/jobs/nothing/output": 404,
+    "/jobs/nothing/retry": 404,
     "/deployments/nothing": 404,
     "/deployments/nothing/rollback": 404,
     "/traces/0af7651916cd43dd8448eb211c80319c": 404,

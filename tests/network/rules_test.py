@@ -46,7 +46,7 @@ RULES = {
     "deploy": ["deploy:greeter"],
 }
 OWN_JOBS = {"list_jobs", "get_job", "read_job", "cancel_job", "retry_job"}
-METHODS = {"run": OWN_JOBS, "reboot": OWN_JOBS, "logs": {"read_journal"}, "unit": {"service_action"},
+METHODS = {"run": OWN_JOBS, "reboot": OWN_JOBS, "logs": {"read_journal"}, "unit": {"service_action", *OWN_JOBS},
            "call": {"get_process_info"}}
 CHANNELS = {"run": {"input", "exec"}, "shell": {"shell", "recording"}, "cp": {"files"}, "forward": {"forward"}}
 CHANNEL_QUERIES = {
