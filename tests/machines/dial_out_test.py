@@ -19,9 +19,9 @@ class DialOut(MachinesTest):
         edge.run("test -e /root/was-here")
         self.assertRegex(edge.run("p2p_admin doctor", code=None).out, "ok +tunnel +connected to the hub web-1")
 
-        before = edge.boot_id()
-        ctl.run("p2p_admin reboot --node edge --yes")
-        self.assertNotEqual(edge.boot_id(), before)
+        before = {edge.boot_id(), hub.boot_id()}
+        ctl.run("p2p_admin reboot --role worker --batch 2 --yes && p2p_admin run --node edge -- true")
+        self.assertFalse(before & {edge.boot_id(), hub.boot_id()})
         hub.power_off()
         hub.boot()
         wait_for("the machine's return", lambda: ctl.succeeds("p2p_admin run --node edge -- true"))
