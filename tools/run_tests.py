@@ -6,10 +6,12 @@
 
 A test that passes the second time counts as passed and stands, with the reason of its first failure, in the list of
 flaky tests: it is printed at the end, or appended to FILE, for a run of several trees. A test that fails twice fails
-the run. More than ten failures are no chance: none is repeated.
+the run. Nothing is repeated after more than ten failures, or after one that a busy machine cannot explain: that of a
+unit test or a simulation, any in a tree with a sanitizer, a sanitizer's report, or a crashed node.
 
 The exit code is ctest's, or 0 when every failure was a flaky one.
 """
+import json
 import os
 import pathlib
 import re
@@ -18,15 +20,24 @@ import subprocess
 import sys
 import tempfile
 import xml.etree.ElementTree as ElementTree
+from typing import NamedTuple
 
 MOST_REPEATED = 10
 LONGEST_REASON = 160
+LONGEST_OUTPUT = 1 << 30   # by default ctest keeps 300 KiB, which could leave out a report
+NEVER_REPEATED_LABELS = "^(unit|simulation)$"
+# A sanitizer's report, or the line of tests/api/crashes.py.
+FATAL_LINE = re.compile(r"(?:WARNING|ERROR|FATAL|SUMMARY): \w+Sanitizer.*|(?<=\d: )runtime error: .*|NODE CRASHED: .*")
 
 # What says why a test failed, the most telling first: an exception of Python, a failure of GoogleTest with its place,
-# the report of a sanitizer, and what ctest says itself.
+# and what ctest says itself.
 REASONS = [re.compile(pattern, re.MULTILINE) for pattern in
-           (r"^(?:\w+\.)*\w*(?:Error|Exception|Expired)\b.*", r"^\S+:\d+: Failure\n.*", r"^.*(?:Sanitizer|runtime error): .*",
-            r"^(?:FAIL|ERROR): .*")]
+           (r"^(?:\w+\.)*\w*(?:Error|Exception|Expired)\b.*", r"^\S+:\d+: Failure\n.*", r"^(?:FAIL|ERROR): .*")]
+
+
+class Failure(NamedTuple):
+    reason: str
+    is_fatal: bool
 
 
 def reason_of(failure: str, output: str) -> str:
@@ -42,15 +53,26 @@ def reason_of(failure: str, output: str) -> str:
     return (last or failure or "no output")[:LONGEST_REASON]
 
 
-def failed_tests(report: pathlib.Path) -> dict[str, str]:
+def failed_tests(report: pathlib.Path) -> dict[str, Failure]:
     """The names of the failed tests in ctest's JUnit report, and the reason of each."""
-    failed: dict[str, str] = {}
+    failed: dict[str, Failure] = {}
     for case in ElementTree.parse(report).getroot().iter("testcase"):
         if case.get("status") == "fail":
             failure = case.find("failure")
-            failed[case.get("name", "")] = reason_of("" if failure is None else failure.get("message", ""),
-                                                     case.findtext("system-out") or "")
+            output = case.findtext("system-out") or ""
+            fatal = FATAL_LINE.search(output)
+            reason = fatal[0] if fatal else reason_of("" if failure is None else failure.get("message", ""), output)
+            failed[case.get("name", "")] = Failure(reason[:LONGEST_REASON], fatal is not None)
     return failed
+
+
+def never_repeated(tree: str, configuration: list[str]) -> set[str]:
+    """The tests whose first failure counts, whatever they print."""
+    cache = pathlib.Path(tree, "CMakeCache.txt")
+    is_sanitized = cache.exists() and re.search(r"(?m)^CMAKE_CXX_FLAGS\w*:.*-fsanitize", cache.read_text(encoding="utf-8"))
+    labels = [] if is_sanitized else ["-L", NEVER_REPEATED_LABELS]
+    listed = subprocess.check_output(["ctest", "--show-only=json-v1", *configuration, *labels], cwd=tree)
+    return {test["name"] for test in json.loads(listed)["tests"]}
 
 
 def sanitizer_settings() -> dict[str, str]:
@@ -63,8 +85,9 @@ def sanitizer_settings() -> dict[str, str]:
     return {name: f"external_symbolizer_path={path}:{value}:{os.environ.get(name, '')}" for name, value in settings.items()}
 
 
-def run_ctest(tree: str, report: pathlib.Path, arguments: list[str]) -> tuple[int, dict[str, str]]:
-    command = ["ctest", "--test-dir", tree, "--output-on-failure", "--no-tests=error", "--output-junit", str(report), *arguments]
+def run_ctest(tree: str, report: pathlib.Path, arguments: list[str]) -> tuple[int, dict[str, Failure]]:
+    command = ["ctest", "--test-dir", tree, "--output-on-failure", "--no-tests=error", "--output-junit", str(report),
+               "--test-output-size-failed", str(LONGEST_OUTPUT), *arguments]
     # Tests see no terminal, wherever this is started: the demo would go on until Ctrl-C.
     code = subprocess.run(command, env=os.environ | sanitizer_settings(), stdin=subprocess.DEVNULL, check=False).returncode
     return code, failed_tests(report) if code != 0 and report.exists() else {}
@@ -83,16 +106,20 @@ def main(arguments: list[str]) -> int:
         print(__doc__)
         return 2
     tree, *selection = arguments
+    strict = never_repeated(tree, chosen_configuration(selection))   # first, because it overwrites ctest's log
     with tempfile.TemporaryDirectory(prefix="run_tests.") as place:
         code, failed = run_ctest(tree, pathlib.Path(place, "first.xml"), selection)
-        if code == 0 or not 0 < len(failed) <= MOST_REPEATED:
+        final = [name for name, failure in failed.items() if failure.is_fatal or name in strict]
+        for name in final:
+            print(f"never retried: {name} ({failed[name].reason})")
+        if code == 0 or final or not 0 < len(failed) <= MOST_REPEATED:
             return code
         print(f"\n{len(failed)} failed; each is run once more, alone", flush=True)
         code, failed_again = run_ctest(tree, pathlib.Path(place, "second.xml"),
                                        [*chosen_configuration(selection), "--rerun-failed"])
     if code != 0 and not failed_again:
         return code
-    flaky = "".join(f"flaky: {name} ({reason})\n" for name, reason in failed.items() if name not in failed_again)
+    flaky = "".join(f"flaky: {name} ({failure.reason})\n" for name, failure in failed.items() if name not in failed_again)
     if flaky_list:
         with flaky_list.open("a", encoding="utf-8") as out:
             out.write(flaky)

@@ -24,6 +24,7 @@ import threading
 import time
 import unittest
 
+from crashes import crash_report
 from kept_builds import KeptBuilds
 from wire import LOOP, Connection, exchange, expect_status, hold_port, read_line, until
 
@@ -140,6 +141,8 @@ def run_program(folders, *words, env=None, seconds=60, stdin=subprocess.DEVNULL)
 
 class Node:
     host = LOOP
+    process = crashed_on_purpose = None
+    earlier_faults = ""
 
     def __init__(
         self,
@@ -174,6 +177,8 @@ class Node:
     # ---- its life
 
     def start(self):
+        if self.process:
+            self.earlier_faults = self.faults()
         self.log_path = self.folders.path / f"log-{time.monotonic_ns()}"
         reading, writing = os.pipe()
         with open(self.log_path, "wb") as log:
@@ -193,7 +198,7 @@ class Node:
         os.close(reading)
         if not line:
             code = self.process.wait(10)
-            raise AssertionError(f"the node ended with {code}:\n{self.log()}")
+            raise AssertionError(f"the node ended with {code}:\n{self.log()}{self.faults()}")
         self.ready = json.loads(line)
         self.id, self.port, self.pid = self.ready["node_id"], self.ready["port"], self.process.pid
 
@@ -206,7 +211,7 @@ class Node:
 
     def ended(self):
         if self.process.poll() is not None:
-            raise AssertionError(f"the node ended with {self.process.returncode}:\n{self.log()[-3000:]}")
+            raise AssertionError(f"the node ended with {self.process.returncode}:\n{self.faults() or self.log()[-3000:]}")
         return False
 
     def signal(self, number=signal.SIGTERM):
@@ -217,6 +222,17 @@ class Node:
         hold_port(self.host, self.port)
         return code
 
+    def wait_crash(self, seconds: float = 30) -> int:
+        """As `wait`, for a crash that the test has caused. Any other crash fails the test."""
+        self.crashed_on_purpose = self.process
+        return self.wait(seconds)
+
+    def faults(self) -> str:
+        """Its crashes and sanitizer reports, also those before a restart."""
+        status = None if self.process is self.crashed_on_purpose else self.process.poll()
+        log = self.log()
+        return self.earlier_faults + crash_report(status, log) + sanitizer_report(log)
+
     def stop(self, seconds=30):
         """SIGTERM, as a service manager sends it; the exit code."""
         self.signal()
@@ -226,7 +242,7 @@ class Node:
         if self.process.poll() is None:
             self.process.kill()
             self.wait()
-        report = sanitizer_report(self.log())
+        report = self.faults()
         if self.own_folders:
             self.folders.close()
         assert not report, report

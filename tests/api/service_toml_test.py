@@ -347,7 +347,7 @@ class Crash(unittest.TestCase):
         node.wait_call("breaking/mark")
         with contextlib.suppress(OSError, http.client.HTTPException):
             node.rpc("breaking/crash", {"how": how})
-        self.assertLess(node.wait(), 0, "by the signal, as ever")
+        self.assertLess(node.wait_crash(), 0, "by the signal, as ever")
         self.assertIn(line, node.log())
 
     @unittest.skipIf(harness.SANITIZED, "the sanitizer tells of it")

@@ -208,7 +208,7 @@ class Broken(Folder):
     def test_a_static_variable_that_throws_ends_the_node_only_once(self):
         node = Node(services={"early": small("x") + "static const int number = std::stoi(\"none\");\n"}, wait=False)
         self.addCleanup(node.close)
-        self.assertEqual(node.wait(90), -signal.SIGABRT)
+        self.assertEqual(node.wait_crash(90), -signal.SIGABRT)
         self.assertRegex(node.log(), "(?s)loading early.*stoi")
         node.start()
         entry = node.wait_service("early", lambda entry: entry["status"] == "failed")

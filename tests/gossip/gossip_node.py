@@ -9,6 +9,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "api"))
+from crashes import crash_report
 from node import PROGRAM, die_with
 from wire import until
 
@@ -101,5 +102,7 @@ class GossipNode:
         self.process.wait(30)
         with contextlib.suppress(OSError):
             self.process.stdin.close()
+        crash = crash_report(self.process.returncode, self.log() if self.err.exists() else "")
+        assert not crash, crash
 
     close = kill

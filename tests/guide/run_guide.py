@@ -59,6 +59,10 @@ import tempfile
 import time
 import tomllib
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "api"))
+from crashes import crash_report  # noqa: E402
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = pathlib.Path(os.environ.get("P2P_ADMIN", ROOT / "build/release/p2p_admin")).resolve()
 QUICK_COMPILER = ROOT / "tests/api/quick_compiler.py"
@@ -227,6 +231,7 @@ class Guide:
         self.ports = free_ports("8001", "8002", "8003")
         self.port = self.ports["8001"]
         self.workers, self.ports_of_workers = [], []
+        self.logs = {}  # of each node's process
         self.shell = Shell(self.folder, self.environment())
         self.node = self.token = self.tls = None
 
@@ -242,10 +247,14 @@ class Guide:
         return clean
 
     def close(self):
-        for node in [*self.workers, *([self.node] if self.node else [])]:
+        """Returns the reports of nodes that have crashed."""
+        crashes = ""
+        for node, log in reversed(self.logs.items()):
             end(node)
+            crashes += crash_report(node.returncode, log.read_text(errors="replace"))
         self.shell.close()
         shutil.rmtree(self.folder, ignore_errors=True)
+        return crashes
 
     def run(self):
         """Raises Wrong with the place. The number of blocks."""
@@ -340,10 +349,12 @@ class Guide:
 
     def launch(self, command, folder, log):
         with open(self.folder / log, "wb") as output:
-            return subprocess.Popen(
+            node = subprocess.Popen(
                 ["bash", "-c", command], cwd=folder, env=self.environment(), stdin=subprocess.DEVNULL,
                 stdout=output, stderr=output,
             )
+        self.logs[node] = self.folder / log
+        return node
 
     def ready(self, node, port):
         self.until(lambda: self.ask("GET", "/readyz", port=port)[0] == 200, "the node is not ready", READY_SECONDS, node)
@@ -541,7 +552,8 @@ def main():
     except Wrong as wrong:
         sys.exit(str(wrong))
     finally:
-        guide.close()
+        if crashes := guide.close():
+            sys.exit(crashes)
     print(f"{asked.guide}: {count} blocks passed")
 
 

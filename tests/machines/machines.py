@@ -30,6 +30,7 @@ import images
 from janitor import remove_cgroup
 
 sys.path.append(str(images.ROOT / "tests/api"))
+from crashes import FAULTS, MARK  # noqa: E402
 from wire import expect_status, until  # noqa: E402
 
 T = TypeVar("T")
@@ -91,6 +92,7 @@ class Machine:
     def __init__(self, name: str, address: str, folder: Path, cgroup: Path, system: Path) -> None:
         self.name, self.address, self._system = name, address, system
         self.returns = True   # set it to False, and the machine stays off after its next reboot
+        self.may_crash = False   # set it if the test crashes its node on purpose
         self.network = NetworkNamespace(cgroup / "network")
         self._folder, self._cgroup = folder, cgroup / "system"
         self._switch = threading.Lock()   # between a test that turns it off and a reboot that turns it on
@@ -159,6 +161,14 @@ class Machine:
     def small_disk(self, path: str, mib: int) -> None:
         """Mounts an empty file system of that size, until the next boot."""
         self.run(f"mkdir -p {shlex.quote(path)} && mount -t tmpfs -o size={mib}m,mode=755 small {shlex.quote(path)}")
+
+    def crashes(self) -> str:
+        """The crashes of nodes in its journal, which cannot be read while it is off."""
+        faults = "|".join(fault.name.removeprefix("SIG") for fault in FAULTS)
+        search = f"journalctl -o cat _PID=1 | grep -E '^p2p-admin@.*Main process exited.*status=[0-9]+/({faults})$'"
+        if self.may_crash or not self.succeeds(search):
+            return ""
+        return f"{MARK}{self.name}: {self.run(search).out}"
 
     def boot_id(self) -> str:
         return self.read(BOOT_ID).strip()
@@ -286,11 +296,13 @@ class Machines:
         return machines
 
     def close(self) -> None:
+        crashes = "".join(machine.crashes() for machine in self._machines)
         for machine in self._machines:
             machine.power_off()
         self._janitor.communicate()
         for network in (self._bridge, *(machine.network for machine in self._machines)):
             network.holder.wait(10)
+        assert not crashes, crashes
         assert not self.folder.exists(), f"{self.folder} could not be removed"
 
     def _plug_in(self, name: str, system: Path) -> Machine:

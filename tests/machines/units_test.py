@@ -101,8 +101,11 @@ class Units(MachinesTest):
         self.ctl.run(f"systemctl restart {UNIT}", code=1)
         self.assertEqual(self.priority_of('"MESSAGE":"error: '), "3")
         self.restore()
+        self.assertEqual(self.ctl.crashes(), "")
+        self.addCleanup(setattr, self.ctl, "may_crash", True)
         self.ctl.run(f"systemctl kill --kill-who=main --signal=SEGV {UNIT}")
         self.assertEqual(self.priority_of("p2p_admin: SIGSEGV"), "3")
+        wait_for("the harness to notice the crash", self.ctl.crashes)
 
     def test_an_out_of_memory_kill_stops_neither_the_node_nor_a_root_command(self):
         for unit in (UNIT, "p2p-admin-root@any"):

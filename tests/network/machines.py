@@ -19,9 +19,11 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from collections.abc import Callable, Iterator
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "api")]
+from crashes import crash_report
 from node import COMPILER, HEALTHY_HOST, PROGRAM, as_files, kept_builds, libc, sanitizer_report
 from wire import expect_status, until
 
@@ -64,6 +66,7 @@ class Machine:
                     **SANITIZER_OPTIONS}
         self.program = PROGRAM
         self.node, self.others, self.log = None, [], self.home / "log"
+        self.started = []  # every node that it has ever run
 
     @property
     def at(self):
@@ -112,11 +115,15 @@ class Machine:
         expect_status(ran.returncode == 0 or ran.stdout, ran)
         return json.loads(ran.stdout)
 
+    def launch(self, args: tuple[object, ...], env: dict[str, str]) -> "subprocess.Popen[bytes]":
+        with self.log.open("ab") as log:
+            self.started.append(subprocess.Popen(self.words(*args), cwd=self.home, env=self.env | env,
+                                                 stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+        return self.started[-1]
+
     def start(self, *args, env=None, ready=True):
         """Starts a node, and waits until it responds to commands of this machine; with `ready`, until it has joined."""
-        with self.log.open("ab") as log:
-            self.node = subprocess.Popen(self.words(*args), cwd=self.home, env=self.env | (env or {}),
-                                         stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.node = self.launch(args, env or {})
         until(self.is_ready if ready else lambda: self.ran("nodes").returncode == 0,
               lambda: f"{self.space} is ready: {self.text()[-3000:]}", 60)
 
@@ -141,6 +148,17 @@ class Machine:
         """Until it knows this address of a node."""
         until(lambda: self.json("nodes", node_id)["address"] == address, lambda: self.run("nodes") + self.text()[-2000:], 60)
 
+    @contextlib.contextmanager
+    def output_rule(self, rule: str) -> Iterator[Callable[[], bool]]:
+        """Applies a rule of nftables to what it sends. Yields whether the rule's `counter` has seen a packet."""
+        nft = (IP, "netns", "exec", self.space, NFT)
+        done(*nft, f"add table ip held; add chain ip held out {{ type filter hook output priority 0; }}; "
+                   f"add rule ip held out {rule}")
+        try:
+            yield lambda: "packets 0 " not in done(*nft, "list table ip held")
+        finally:
+            done(*nft, "delete table ip held")
+
     def forget_state(self):
         self.stop()
         shutil.rmtree(self.state, ignore_errors=True)
@@ -150,9 +168,7 @@ class Machine:
 
     def beside(self, *args):
         """Starts another node of this machine."""
-        with self.log.open("ab") as log:
-            self.others.append(subprocess.Popen(self.words(*args), cwd=self.home, env=self.env, stdin=subprocess.DEVNULL,
-                                                stdout=log, stderr=log))
+        self.others.append(self.launch(args, {}))
         return self.others[-1]
 
     def stop_others(self):
@@ -265,7 +281,8 @@ class Machines:
             with contextlib.suppress(OSError):
                 machine.stop()
                 machine.stop_others()
-                reports += sanitizer_report(machine.text())
+                log = machine.text()
+                reports += "".join(crash_report(node.poll(), log) for node in machine.started) + sanitizer_report(log)
         for space in reversed(self.spaces):
             subprocess.run([IP, "netns", "del", space], capture_output=True, timeout=60, check=False)
         shutil.rmtree(self.folder, ignore_errors=True)

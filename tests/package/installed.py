@@ -11,6 +11,9 @@ import tempfile
 import time
 
 sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "api"))
+from crashes import crash_report  # noqa: E402
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TREE = pathlib.Path(os.environ.get("P2P_TREE", ROOT / "build/release")).resolve()
 CLEAN = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8", "REDIS_URL": ""}
@@ -97,6 +100,8 @@ class Started:
             self.process.terminate()
             self.process.wait(60)
         self.process.stdout.close()
+        crash = crash_report(self.process.returncode, self.log())
+        assert not crash, crash
 
     def run(self, *words, code=0):
         end = words.index("--") if "--" in words else len(words)

@@ -15,9 +15,9 @@ class RunTests(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.tree = pathlib.Path(folder.name)
 
-    def run_tool(self, *scripts, arguments=()):
+    def run_tool(self, *scripts, arguments=(), more=""):
         tests = "".join(f'add_test({name} sh -c [==[{script}]==])\n' for name, script in scripts)
-        (self.tree / "CTestTestfile.cmake").write_text(tests)
+        (self.tree / "CTestTestfile.cmake").write_text(tests + more)
         return subprocess.run([sys.executable, TOOL, *arguments, self.tree, "--parallel", "4"], text=True, capture_output=True,
                               cwd=self.tree, timeout=60)
 
@@ -41,6 +41,25 @@ class RunTests(unittest.TestCase):
         run = self.run_tool(*(self.fails_once(f"t{i}", "ValueError") for i in range(11)))
         self.assertNotEqual(run.returncode, 0)
         self.assertNotIn("flaky", run.stdout)
+
+    def assert_final(self, script: tuple[str, str], more: str = "") -> None:
+        run = self.run_tool(script, more=more)
+        self.assertNotEqual(run.returncode, 0, run.stdout[-1000:])
+        self.assertIn(f"never retried: {script[0]} (", run.stdout)
+
+    def test_a_unit_test_is_not_repeated(self) -> None:
+        self.assert_final(self.fails_once("base", "no"), 'set_tests_properties(base PROPERTIES LABELS "threads;unit")')
+
+    def test_nothing_is_repeated_in_a_tree_with_a_sanitizer(self) -> None:
+        (self.tree / "CMakeCache.txt").write_text("CMAKE_CXX_FLAGS:STRING=-O1 -fsanitize=thread\n")
+        self.assert_final(self.fails_once("api", "TimeoutError"))
+
+    def test_a_sanitizer_report_or_a_crash_is_not_repeated_wherever_it_is_in_the_output(self) -> None:
+        for name, line in {"race": "WARNING: ThreadSanitizer: data race", "heap": "==7==ERROR: AddressSanitizer: SEGV",
+                           "overflow": "a.cpp:3:9: runtime error: signed integer overflow",
+                           "crash": "AssertionError: NODE CRASHED: SIGSEGV"}.items():
+            with self.subTest(name):
+                self.assert_final(self.fails_once(name, f"$(printf '%01000d\\n' $(seq 400))\n{line}\nKeyError: 1"))
 
     def test_several_runs_share_one_list(self):
         for name in ("one", "two"):
