@@ -78,6 +78,24 @@ class CaRotation(QuorumCase):
         until(lambda: "hello" in new.ran("call", "greeter.version", "--target", "local").stdout, new.text, 60)
         until(lambda: new.run("nodes", "--label", "team=shop", "-o", "name").split() == ["new", "web"], new.text)
 
+    def test_a_channel_opens_although_the_rotation_ends_its_token_just_before(self) -> None:
+        self.start_single("web")
+        self.log_in()
+        copied = self.net["web"].home / "copied"
+        self.laptop.run("nodes")
+        old_tokens = {path: path.read_bytes() for path in (self.laptop.home / ".cache").rglob("*") if path.is_file()}
+        self.laptop.run("keys", "rotate", "ca", "--yes")
+        for path, content in old_tokens.items():
+            path.write_bytes(content)
+        # The first connection checks the token, and the second one is the channel.
+        hold_second = "tcp flags == syn limit rate over 1/hour burst 1 packets counter drop"
+        with concurrent.futures.ThreadPoolExecutor() as pool, self.laptop.output_rule(hold_second) as is_held:
+            copying = pool.submit(self.laptop.run, "cp", "/etc/passwd", f"web:{copied}")
+            until(is_held, "cp opens its channel")
+            self.hub.run("keys", "rotate", "ca", "--finish")
+        copying.result()
+        self.assertEqual(copied.read_text(), pathlib.Path("/etc/passwd").read_text())
+
     def test_finish_lists_what_it_cuts_off_and_what_has_moved_keeps_working(self):
         self.start_single("late", "off")
         late, off, sleeper, awake = self.net["late"], self.net["off"], self.hub2, self.hub3
@@ -92,10 +110,14 @@ class CaRotation(QuorumCase):
         self.assertEqual(self.hub.ran("keys", "rotate", "ca", "--yes").returncode, 7)
         self.assertIn("already being replaced", self.hub.run("keys", "rotate", "ca", "--yes", code=1))
         self.assertIn("while the CA is being replaced", self.hub.run("token", "join", "--coordinator", code=1))
-        self.hub.stop()
+        # The laptop restarts too, or its old news that `late` has left could reach the restarted hub after `late` is back.
+        for machine in (self.laptop, self.hub):
+            machine.stop()
         self.hub.start("coordinator")
-        late.start("worker")
+        for machine in (self.laptop, late):
+            machine.start("worker")
         self.hub.wait_nodes("hub", "laptop", "late")
+        until(lambda: "machine late" not in self.hub.run("keys", "rotate", "ca", "--finish", code=2), late.text)
         new_key = self.api_key()
         for key in (old_key, new_key):
             sleeper.run("nodes", env=key)

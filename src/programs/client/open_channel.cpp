@@ -7,8 +7,10 @@
 #include "net/http_fetch.hpp"
 
 namespace p2p {
+namespace {
 
-Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& to) {
+Result<HttpFetchResponse> request_channel(const ChannelAccess& access, const std::string& token,
+                                          const ChannelAddress& to) {
   constexpr std::chrono::seconds time_to_open{30};
   QueryBuilder target("/channels/" + percent_encoded(to.node) + '/' + to.kind);
   if (!to.user.empty()) target.add("as", to.user);
@@ -16,14 +18,25 @@ Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& 
 
   Result<HttpFetchResponse> response;
   Loop loop(*access.clock, nullptr);
-  http_fetch(
-      loop, access.server,
-      {.target = target.text(), .bearer = access.token, .upgrade = "p2p-channel/1", .timeout = time_to_open},
-      [&](Result<HttpFetchResponse> received) {
-        response = std::move(received);
-        loop.stop();
-      });
+  http_fetch(loop, access.server,
+             {.target = target.text(), .bearer = token, .upgrade = "p2p-channel/1", .timeout = time_to_open},
+             [&](Result<HttpFetchResponse> received) {
+               response = std::move(received);
+               loop.stop();
+             });
   loop.run();
+  return response;
+}
+
+}  // namespace
+
+Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& to) {
+  Result<HttpFetchResponse> response = request_channel(access, access.token, to);
+  if (response && response->status == 401 && access.fetch_token) {
+    const Result<std::string> token = access.fetch_token();
+    if (!token) return fail(token.error());
+    response = request_channel(access, *token, to);
+  }
   if (!response) return fail(response.error());
   if (response->status == 101) {
     detect_dead_peer(response->socket);

@@ -6,6 +6,7 @@
 // Threads: any; it blocks. Threads may share a ChannelAccess.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "channel/channel.hpp"
@@ -13,12 +14,14 @@
 
 namespace p2p {
 
-/// From P2PClient::channel_access. It works until its token expires.
+/// From P2PClient::channel_access.
 struct ChannelAccess {
   ServerAddress server;
   std::string address;  ///< as the user knows it
   std::string token;
   const Clock* clock = nullptr;
+  /// Gets a new token from the same node, on the calling thread. Null if the user has given the token.
+  std::function<Result<std::string>()> fetch_token{};
 };
 
 struct ChannelAddress {
@@ -28,6 +31,7 @@ struct ChannelAddress {
 };
 
 /// Gives the node's error when it refuses, and node_unreachable or timeout when there is no response within 30 s.
+/// A refused token is replaced once, because it may have expired, or its key been dropped, since `access` was made.
 [[nodiscard]] Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& to);
 
 }  // namespace p2p

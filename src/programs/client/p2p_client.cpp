@@ -252,6 +252,19 @@ struct P2PClient::Impl final : HttpResponseListener {
     return {};
   }
 
+  /// For ChannelAccess::fetch_token. It shares nothing with this client, which belongs to another thread.
+  [[nodiscard]] std::function<Result<std::string>()> token_source(const ServerAddress& from) const {
+    if (!settings.make_credential && !has_fetched_token) return nullptr;
+    return [from, &clock = loop.clock(), address = settings.address, credential = settings.make_credential,
+            subject = settings.subject, login = settings.login]() -> Result<std::string> {
+      Loop own(clock, nullptr);
+      Impl client(
+          own, {.address = address, .make_credential = credential, .subject = subject, .login = login}, from);
+      if (auto fetched = client.fetch_token(); !fetched) return fail(fetched.error());
+      return std::string(client.settings.token.reveal());
+    };
+  }
+
   void report_nodes() {
     const Result<ClientResponse> nodes =
         exchange({.target = "/cluster/nodes?status=alive",
@@ -443,8 +456,8 @@ Result<ChannelAccess> P2PClient::channel_access(const std::string& node) {
     if (peer.uri == uri) return {};
     return fail(Errc::unauthenticated, "a different node now responds at " + address);
   };
-  return ChannelAccess{std::move(checked), to.settings.address, std::string(to.settings.token.reveal()),
-                       &impl_->loop.clock()};
+  return ChannelAccess{checked, to.settings.address, std::string(to.settings.token.reveal()),
+                       &impl_->loop.clock(), to.token_source(checked)};
 }
 
 bool P2PClient::wait(std::chrono::milliseconds pause) {

@@ -76,7 +76,7 @@ class P2PClient {
     /// not known.
     std::string token_issuer{};
     /// Makes what the node exchanges for a token. `server`: the URI in its certificate, empty without TLS. Called again
-    /// when the node refuses the token, because it has expired; once for each request.
+    /// when the node refuses the token, because it has expired; once for each request. open_channel calls it on any thread.
     std::function<Result<Secret>(const std::string& server)> make_credential{};
     /// Called with each token that was exchanged for a credential: the response of POST /auth/token, and the URI of the
     /// server.
