@@ -84,6 +84,19 @@ class Labelling(NetworkCase):
             hub.run("label", "db", "app=greeter")
             self.assertIn("greeter: not deployed on db, which now matches --label app=greeter", hub.run("deploy", "ls"))
 
+    def test_a_machine_confirms_labels_that_it_gets_before_the_inventory(self) -> None:
+        with cluster("hub", "web", "db") as net:
+            hub, web = net["hub"], net["web"]
+            inventory = web.state / "nodes/8001/inventory.json"
+            web.stop()
+            inventory.unlink(missing_ok=True)
+            with web.output_rule(f"ip daddr {hub.address} tcp dport 8001 reject with tcp reset"):
+                web.start("worker", ready=False)
+                for machine in (hub, web):
+                    machine.wait_nodes("hub", "web", "db")
+            hub.run("label", "web", "env=prod")
+            self.assertIn('"env":"prod"', inventory.read_text())
+
     def test_labels_outlast_a_restore_but_not_their_machine(self):
         with cluster("hub", "web", "db") as net:
             hub, web, db = net["hub"], net["web"], net["db"]

@@ -374,7 +374,7 @@ Result<void> InventorySync::take_own_labels(const Value& document) {
   if (parts_.is_coordinator) return fail(Errc::conflict, "a coordinator signs its own labels");
   const bool is_taken = inventory_.take_labels(parts_.node_id, *labels);
   changed();
-  poll_at_ = {};
+  poll_at_ = not_before_ = {};
   request_when_due();
   if (is_taken) return write(inventory_);
   return fail(Errc::conflict,

@@ -23,6 +23,9 @@ constexpr int label_level = 5;  // the protocol level from which nodes store lab
 constexpr PeerRoute label_notice{
     .verb = "POST", .pattern = "/peer/labels", .scope = "admin:nodes", .timeout = std::chrono::seconds(2)};
 
+/// A machine that has just joined refuses its labels until it has fetched the inventory, which the notice makes it do.
+constexpr std::chrono::milliseconds label_retry_pause{200}, label_retry_time{5000};
+
 Error no_labels() {
   return {
       Errc::unavailable, "labels need network mode, and this node listens only on loopback",
@@ -60,7 +63,8 @@ Result<LabelChange> read_label_change(const Value& body) {
   return LabelChange{*std::move(nodes), *std::move(set), *std::move(remove)};
 }
 
-void notify_machine(NodeContext& node, const InventorySync& inventory, const std::string& id, NodeDone done) {
+void notify_machine(NodeContext& node, const InventorySync& inventory, const std::string& id,
+                    Instant deadline, NodeDone done) {
   if (id == node.facts.node_id) return done(Value());
   const ClusterViewPtr members = node.peers.members();
   const ClusterMember* const member = members->find(id);
@@ -69,7 +73,16 @@ void notify_machine(NodeContext& node, const InventorySync& inventory, const std
     return done(fail(Errc::node_unreachable, "the machine is off; it gets its labels when it returns"));
   if (protocol_level_of(node.view.row_of(*member)) < label_level)
     return done(fail(Errc::unavailable, "it runs an older release, and gets its labels when it is upgraded"));
-  node.peers.request(label_notice, {.node = id, .body = machine->labels.document()}, std::move(done));
+  node.peers.request(label_notice, {.node = id, .body = machine->labels.document()},
+                     [&node, &inventory, id, deadline, done = std::move(done)](Result<Value> stored) mutable {
+                       if (stored || stored.error().code() != Errc::conflict || node.is_stopping ||
+                           node.clock.now() >= deadline)
+                         return done(std::move(stored));
+                       node.loop.post_at(node.clock.now() + label_retry_pause,
+                                         [&node, &inventory, id, deadline, late = std::move(done)]() mutable {
+                                           notify_machine(node, inventory, id, deadline, std::move(late));
+                                         });
+                     });
 }
 
 /// `rows`: as from InventorySync::change_labels. Machines without a change are notified too, so that a repeated request
@@ -77,8 +90,9 @@ void notify_machine(NodeContext& node, const InventorySync& inventory, const std
 void confirm_labels(NodeContext& node, const InventorySync& inventory, Array rows, NodeDone done) {
   std::vector<std::string> ids;
   for (const Value& row : rows) ids.push_back(row["node_id"].as_string());
-  const auto notify = [&node, &inventory](std::size_t, const std::string& id, NodeDone notified) {
-    notify_machine(node, inventory, id, std::move(notified));
+  const auto notify = [&node, &inventory, deadline = node.clock.now() + label_retry_time](
+                          std::size_t, const std::string& id, NodeDone notified) {
+    notify_machine(node, inventory, id, deadline, std::move(notified));
   };
   fan_out(node.loop, std::move(ids), Peers::request_rules, notify,
           [rows = std::move(rows), done = std::move(done)](const std::vector<FanOutRow>& outcomes) mutable {
