@@ -115,15 +115,17 @@ class Slow(Hostile):
         before = node.status_kb("VmRSS")
         body = b'{"params":{"mib":15}}'
 
-        def ask_without_reading():
-            wire = socket.socket()
-            wire.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-            wire.connect((LOOP, node.port))
-            self.addCleanup(wire.close)
-            wire.sendall(request_bytes(node, "/rpc/probe/much", token, body))
+        def ask_without_reading(count: int) -> None:
+            """Waits until each response begins, because another request could time out behind so much work."""
+            wires = [self.enterContext(socket.socket()) for _ in range(count)]
+            for wire in wires:
+                wire.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+                wire.connect((LOOP, node.port))
+                wire.sendall(request_bytes(node, "/rpc/probe/much", token, body))
+            for wire in wires:
+                self.assertTrue(select.select([wire], [], [], 300)[0], "no response")
 
-        for _ in range(80):  # 80 times 15 MiB, were there no bound
-            ask_without_reading()
+        ask_without_reading(80)  # 80 times 15 MiB, were there no bound
         until(lambda: node.metric("p2p_rpc_requests_total", service="probe", method="much") >= 80 or node.ended(),
               "all were run", 60)
         peak = node.status_kb("VmHWM")
@@ -134,8 +136,12 @@ class Slow(Hostile):
         # Who reads finds room again: those lose theirs that do not.
         until(lambda: node.rpc("probe/much", {"mib": 15}).status == 200 or node.ended(), "room for a large result", 60)
 
+        # Such a client is closed after 10 s in any case, and a busy machine does not produce 256 MiB in that time.
+        if not harness.SANITIZED and not node.metric("p2p_http_rejected_total", reason="full"):
+            resource.prlimit(node.pid, resource.RLIMIT_AS, (node.status_kb("VmSize") * 1024 + 150 * MIB, resource.RLIM_INFINITY))
+
         def one_was_closed():  # so many of the 80 may have been refused at once that there is still room
-            ask_without_reading()
+            ask_without_reading(1)
             return node.metric("p2p_http_rejected_total", reason="full") > 0
 
         until(one_was_closed, "a client that does not read loses its connection", 60)

@@ -3,6 +3,7 @@
 
 import node as harness
 from node import NodeCase, replace
+from wire import until
 
 MANY = """
 #include <p2p/service.hpp>
@@ -91,13 +92,19 @@ class Lists(NodeCase):
         self.assertEqual(self.names("/cluster/nodes", "?service=many"), [self.node.id])
         self.assertEqual(self.names("/cluster/nodes", "?service=nothing"), [])
 
+    def unchanged_etag(self, path: str) -> str | None:
+        """None if the list has changed meanwhile: a node's row gets its new catalogue a moment after a service has loaded."""
+        etag = self.node.get(path, "viewer").headers["etag"]
+        again = self.node.get(path, "viewer", headers={"If-None-Match": f'"other", {etag}'})
+        if again.headers["etag"] != etag:
+            return None
+        self.assertEqual((again.status, again.body), (304, b""))
+        return etag
+
     def test_an_unchanged_list_is_304(self):
         for path in LISTS:
             with self.subTest(path):
-                first = self.node.get(path, "viewer")
-                etag = first.headers["etag"]
-                again = self.node.get(path, "viewer", headers={"If-None-Match": f'"other", {etag}'})
-                self.assertEqual((again.status, again.body), (304, b""))
+                etag = until(lambda: self.unchanged_etag(path), "the list stays the same")
                 other = self.node.get(path + "?limit=1&q=nowhere", "viewer", headers={"If-None-Match": etag})
                 self.assertEqual(other.status, 200)
 
