@@ -3,30 +3,13 @@
 
 #include <fmt/format.h>
 
-#include "config/dial_out.hpp"
+#include "hubs/hub_plan.hpp"
 #include "hubs/hubs.hpp"
 
 namespace p2p {
 namespace {
 
 constexpr std::chrono::milliseconds hub_poll{100};
-
-Result<AccessTable::Hub> read_hub_request(const std::string& id, const Value& request) {
-  const Value &address = request["address"], &port = request["port"], &users = request["users"];
-  if (!address.is_string() || !is_hub_address(address.as_string()))
-    return fail(Errc::invalid_params,
-                "address: expected HOST:PORT, as the machines that dial out reach the hub");
-  if (!port.is_null() &&
-      (port.kind() != Value::Kind::integer || port.as_int() < 1 || port.as_int() > UINT16_MAX))
-    return fail(Errc::invalid_params, "port: expected a whole number from 1 to 65535");
-  if (!users.is_null() && users.kind() != Value::Kind::boolean)
-    return fail(Errc::invalid_params, "users: expected true or false");
-  const HostPort outside = split_host_port(address.as_string(), default_hub_port).value_or(HostPort());
-  constexpr std::uint16_t first_unprivileged_port = 1024;
-  const std::uint16_t usual = outside.port < first_unprivileged_port ? default_hub_port : outside.port;
-  return AccessTable::Hub{id, outside.text(), static_cast<std::uint16_t>(port.get<std::int64_t>(usual)),
-                          users == Value(true)};
-}
 
 }  // namespace
 
@@ -36,30 +19,11 @@ Result<void> Hubs::check_may_change() const {
               Value{{"hint", "start the coordinator with --listen 0.0.0.0"}});
 }
 
-Result<void> Hubs::check_candidate(const std::string& id) const {
-  const ClusterViewPtr view = node_.peers.machines();
-  const ClusterMember* const member = view->find(id);
-  if (member == nullptr || !member->is_node())
-    return fail(Errc::node_not_found, fmt::format("no node {:.64}", id),
-                Value{{"hint", "a hub is a node that has joined; list them: p2p_admin nodes"}});
-  if (member->dials_out())
-    return fail(Errc::conflict, id + " dials out itself; choose a node that the others can reach");
-  if (!member->is_living())
-    return fail(Errc::node_unreachable,
-                fmt::format("{} is {}; start it first", id, status_name(member->status)));
-  for (const ClusterMember& needed :
-       view->members())  // a coordinator of an earlier release would drop the list of hubs
-    if ((needed.id == id || (needed.role() == "coordinator" && !needed.is_dropped)) && !needed.knows_hubs())
-      return fail(Errc::conflict,
-                  needed.id + " runs an earlier release, which has no hubs; upgrade it first");
-  return {};
-}
-
 void Hubs::add(const std::string& id, const Value& request, NodeDone done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
   const Result<AccessTable::Hub> hub = read_hub_request(id, request);
   if (!hub) return done(fail(hub.error()));
-  if (auto fits = check_candidate(id); !fits) return done(fail(fits.error()));
+  if (auto fits = check_hub_candidate(*node_.peers.machines(), id); !fits) return done(fail(fits.error()));
   const auto addition = std::make_shared<Addition>(*hub, parts_.table()->find_hub(id), std::move(done));
   parts_.change_table([&hub](AccessTable& table) { return table.set_hub(*hub); },
                       [this, addition](Result<Value> changed) {
@@ -134,17 +98,8 @@ void Hubs::wait_for_tunnel(const AdditionPtr& addition) {
 
 void Hubs::remove(const std::string& id, bool is_forced, NodeDone done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
-  const bool is_last = parts_.table()->hubs().size() == 1 && parts_.table()->find_hub(id);
-  const ClusterViewPtr view = node_.peers.machines();
-  const auto is_stranded = [&](const ClusterMember& member) {
-    return member.dials_out() && !member.is_dropped && (is_last || member.via == std::vector{id});
-  };
-  const auto first = std::ranges::find_if(view->members(), is_stranded);
-  if (const auto others = std::ranges::count_if(view->members(), is_stranded) - 1; others >= 0 && !is_forced)
-    return done(fail(Errc::conflict,
-                     fmt::format("{} is the only hub of {}{}; nothing was changed", id, first->id,
-                                 others > 0 ? fmt::format(" and {} more", others) : ""),
-                     Value{{"hint", "add another hub first, or use --force to cut those machines off"}}));
+  if (auto spare = check_hub_removal(*parts_.table(), *node_.peers.machines(), id); !spare && !is_forced)
+    return done(fail(spare.error()));
   parts_.change_table([&id](AccessTable& table) { return table.remove_hub(id); },
                       [id, done = std::move(done)](Result<Value> changed) mutable {
                         if (changed) changed->set("removed", id);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "config/dial_out.hpp"
 #include "pki/certificate.hpp"
 #include "pki/cluster_ca.hpp"
@@ -51,6 +53,55 @@ Result<CertificateIdentity> identify_member(const AccessTablePtr& table, const s
     return fail(Errc::forbidden,
                 identity->node_id + " was removed from the cluster; it can rejoin with a new join token");
   return identity;
+}
+
+Result<AccessTable::Hub> read_hub_request(const std::string& id, const Value& request) {
+  const Value &address = request["address"], &port = request["port"], &users = request["users"];
+  if (!address.is_string() || !is_hub_address(address.as_string()))
+    return fail(Errc::invalid_params,
+                "address: expected HOST:PORT, as the machines that dial out reach the hub");
+  if (!port.is_null() &&
+      (port.kind() != Value::Kind::integer || port.as_int() < 1 || port.as_int() > UINT16_MAX))
+    return fail(Errc::invalid_params, "port: expected a whole number from 1 to 65535");
+  if (!users.is_null() && users.kind() != Value::Kind::boolean)
+    return fail(Errc::invalid_params, "users: expected true or false");
+  const HostPort outside = split_host_port(address.as_string(), default_hub_port).value_or(HostPort());
+  constexpr std::uint16_t first_unprivileged_port = 1024;
+  const std::uint16_t usual = outside.port < first_unprivileged_port ? default_hub_port : outside.port;
+  return AccessTable::Hub{id, outside.text(), static_cast<std::uint16_t>(port.get<std::int64_t>(usual)),
+                          users == Value(true)};
+}
+
+Result<void> check_hub_candidate(const ClusterView& view, const std::string& id) {
+  const ClusterMember* const member = view.find(id);
+  if (member == nullptr || !member->is_node())
+    return fail(Errc::node_not_found, fmt::format("no node {:.64}", id),
+                Value{{"hint", "a hub is a node that has joined; list them: p2p_admin nodes"}});
+  if (member->dials_out())
+    return fail(Errc::conflict, id + " dials out itself; choose a node that the others can reach");
+  if (!member->is_living())
+    return fail(Errc::node_unreachable,
+                fmt::format("{} is {}; start it first", id, status_name(member->status)));
+  for (const ClusterMember& needed :
+       view.members())  // a coordinator of an earlier release would drop the list of hubs
+    if ((needed.id == id || (needed.role() == "coordinator" && !needed.is_dropped)) && !needed.knows_hubs())
+      return fail(Errc::conflict,
+                  needed.id + " runs an earlier release, which has no hubs; upgrade it first");
+  return {};
+}
+
+Result<void> check_hub_removal(const AccessTable& table, const ClusterView& view, const std::string& id) {
+  const bool is_last = table.hubs().size() == 1 && table.find_hub(id);
+  const auto is_stranded = [&](const ClusterMember& member) {
+    return member.dials_out() && !member.is_dropped && (is_last || member.via == std::vector{id});
+  };
+  const auto first = std::ranges::find_if(view.members(), is_stranded);
+  if (first == view.members().end()) return {};
+  const auto others = std::ranges::count_if(view.members(), is_stranded) - 1;
+  return fail(Errc::conflict,
+              fmt::format("{} is the only hub of {}{}; nothing was changed", id, first->id,
+                          others > 0 ? fmt::format(" and {} more", others) : ""),
+              Value{{"hint", "add another hub first, or use --force to cut those machines off"}});
 }
 
 }  // namespace p2p

@@ -1,4 +1,4 @@
-// Decides where a node keeps tunnels, and whom they trust. No I/O.
+// Decides which nodes can be hubs, where a node keeps tunnels, and whom they trust. No I/O.
 #pragma once
 
 #include <functional>
@@ -23,5 +23,13 @@ namespace p2p {
 [[nodiscard]] Result<CertificateIdentity> identify_member(const AccessTablePtr& table,
                                                           const std::string& cluster_id,
                                                           const TlsPeer& certificate);
+
+/// `request`: the body of POST /admin/hubs/{id}.
+[[nodiscard]] Result<AccessTable::Hub> read_hub_request(const std::string& id, const Value& request);
+/// Whether the node `id` can become a hub. `view` includes the machines that are off.
+[[nodiscard]] Result<void> check_hub_candidate(const ClusterView& view, const std::string& id);
+/// conflict when machines would lose their only hub.
+[[nodiscard]] Result<void> check_hub_removal(const AccessTable& table, const ClusterView& view,
+                                             const std::string& id);
 
 }  // namespace p2p

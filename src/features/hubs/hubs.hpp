@@ -51,7 +51,6 @@ class Hubs final : public Feature {
 
   void follow_table();
   [[nodiscard]] Result<void> check_may_change() const;
-  [[nodiscard]] Result<void> check_candidate(const std::string& id) const;
   void check_listening(const AdditionPtr& addition);
   void wait_for_tunnel(const AdditionPtr& addition);
   void undo(const AdditionPtr& addition, const Error& cause);

@@ -16,17 +16,6 @@ EtcdMember::EtcdMember(Parts parts, const StoreGroup& group, EtcdFolder folder)
       transport_(parts_.loop, parts_.channels, folder_, group.id, parts_.address_of),
       process_(parts_.loop, parts_.log, folder_, parts_.peers.self(), parts_.search_path) {}
 
-std::vector<EtcdMember::Listed> EtcdMember::read_members(const Value& response) {
-  std::vector<Listed> members;
-  const auto text = [](const Value& value) { return value.is_string() ? value.as_string() : std::string(); };
-  for (std::size_t i = 0; i < response["members"].size(); ++i) {
-    const Value& row = response["members"][i];
-    members.push_back({text(row["ID"]), EtcdFolder::node_of(text(row["peerURLs"][0])),
-                       row["isLearner"] == Value(true), row["clientURLs"].size() > 0});
-  }
-  return members;
-}
-
 void EtcdMember::refresh(std::move_only_function<void(bool)> done) {
   keep_running();
   client_.request("maintenance/status", Value::object(), EtcdClient::read_timeout,
@@ -35,7 +24,7 @@ void EtcdMember::refresh(std::move_only_function<void(bool)> done) {
                     if (!status) return done(false);
                     client_.request("cluster/member/list", Value::object(), EtcdClient::read_timeout,
                                     [this, done = std::move(done)](const Result<Value>& list) mutable {
-                                      if (list) listed_ = read_members(*list);
+                                      if (list) listed_ = read_etcd_members(*list);
                                       done(list.has_value());
                                     });
                   });
@@ -47,8 +36,8 @@ void EtcdMember::mark_working() {
 }
 
 bool EtcdMember::votes(const std::string& node) const {
-  const auto member = std::ranges::find(listed_, node, &Listed::node);
-  return member != listed_.end() && member->has_started && !member->is_learner &&
+  const auto member = std::ranges::find(listed_, node, &ListedMember::node);
+  return member != listed_.end() && member->has_vote() &&
          (node == parts_.peers.self() ? process_.is_running() : transport_.reaches(node));
 }
 
@@ -102,7 +91,7 @@ void EtcdMember::take_admission(const Result<HttpFetchResponse>& response) {
 // ---------------------------------------------------------------- on the leader
 
 bool EtcdMember::hand_over(const std::string& node) {
-  const auto next = std::ranges::find_if(listed_, [&](const Listed& member) {
+  const auto next = std::ranges::find_if(listed_, [&](const ListedMember& member) {
     return member.node != parts_.peers.self() && (node.empty() || member.node == node) && votes(member.node);
   });
   if (next == listed_.end()) return false;
@@ -111,13 +100,8 @@ bool EtcdMember::hand_over(const std::string& node) {
 }
 
 void EtcdMember::update_members() {
-  for (const Listed& member : listed_) {
-    if (std::ranges::count(group_.members, member.node) == 0)
-      change("cluster/member/remove", Value{{"ID", member.id}});
-    else if (member.is_learner && member.has_started)
-      change("cluster/member/promote",
-             Value{{"ID", member.id}});  // etcd refuses it until the learner has caught up
-  }
+  if (const auto next = next_member_change(listed_, group_.members))
+    change(next->path, Value{{"ID", next->id}});
 }
 
 /// One at a time. What fails is tried again after the next `refresh`.
@@ -134,19 +118,17 @@ void EtcdMember::change(std::string_view path, const Value& body) {
 void EtcdMember::admit(const std::string& node, NodeDone done) {
   client_.request("cluster/member/list", Value::object(), EtcdClient::read_timeout,
                   [this, node, done = std::move(done)](const Result<Value>& list) mutable {
-                    list ? admit_among(read_members(*list), node, std::move(done)) : done(list);
+                    list ? admit_among(read_etcd_members(*list), node, std::move(done)) : done(list);
                   });
 }
 
-/// etcd allows one learner at a time, so one that is not connected has to make room.
-void EtcdMember::admit_among(const std::vector<Listed>& members, const std::string& node, NodeDone done) {
-  const auto obsolete = std::ranges::find_if(members, [&](const Listed& member) {
-    return member.node == node || (member.is_learner && !transport_.reaches(member.node));
-  });
-  if (obsolete != members.end())
+void EtcdMember::admit_among(const std::vector<ListedMember>& members, const std::string& node,
+                             NodeDone done) {
+  const auto is_connected = [this](const std::string& other) { return transport_.reaches(other); };
+  if (const ListedMember* const obsolete = obstacle_to_admission(members, node, is_connected))
     return client_.request("cluster/member/remove", Value{{"ID", obsolete->id}}, EtcdClient::write_timeout,
                            [this, node, done = std::move(done)](const Result<Value>& rest) mutable {
-                             rest ? admit_among(read_members(*rest), node, std::move(done)) : done(rest);
+                             rest ? admit_among(read_etcd_members(*rest), node, std::move(done)) : done(rest);
                            });
   const Value learner{{"peerURLs", Value::array({EtcdFolder::url_of(EtcdFolder::member_socket(node))})},
                       {"isLearner", true}};
@@ -154,7 +136,7 @@ void EtcdMember::admit_among(const std::vector<Listed>& members, const std::stri
                   [done = std::move(done)](const Result<Value>& added) mutable {
                     if (!added) return done(added);
                     Value nodes = Value::array();
-                    for (const Listed& member : read_members(*added)) nodes.push_back(member.node);
+                    for (const ListedMember& member : read_etcd_members(*added)) nodes.push_back(member.node);
                     done(Value{{"members", std::move(nodes)}});
                   });
 }

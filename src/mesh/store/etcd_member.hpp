@@ -14,6 +14,7 @@
 #include "store/etcd_client.hpp"
 #include "store/etcd_process.hpp"
 #include "store/etcd_transport.hpp"
+#include "store/store_plan.hpp"
 
 namespace p2p {
 
@@ -67,16 +68,10 @@ class EtcdMember {
   void admit(const std::string& node, NodeDone done);
 
  private:
-  struct Listed {
-    std::string id, node;
-    bool is_learner = false, has_started = false;
-  };
-
-  [[nodiscard]] static std::vector<Listed> read_members(const Value& response);
   void keep_running();
   void request_admission();
   void take_admission(const Result<HttpFetchResponse>& response);
-  void admit_among(const std::vector<Listed>& members, const std::string& node, NodeDone done);
+  void admit_among(const std::vector<ListedMember>& members, const std::string& node, NodeDone done);
   void change(std::string_view path, const Value& body);
 
   const Parts parts_;
@@ -85,7 +80,7 @@ class EtcdMember {
   EtcdClient client_;
   EtcdTransport transport_;
   EtcdProcess process_;
-  std::vector<Listed> listed_;
+  std::vector<ListedMember> listed_;
   bool is_leader_ = false, is_requesting_ = false, is_changing_ = false;
   std::size_t admission_requests_ = 0;
   std::string problem_;

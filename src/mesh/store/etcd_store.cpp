@@ -150,18 +150,25 @@ void EtcdStore::settle() {
   const std::weak_ptr member = member_;
   const bool is_current = apply_documents();
   if (member.expired()) return;
-  if (!member_->is_leader() || stored_term_ != own_term_ || !is_current) step_down();
-  if (!member_->is_leader()) {
-    if (!reaches(writer())) poll_after(short_poll_pause);  // its successor is about to take over
-  } else if (is_writer_) {
-    member_->update_members();
-    compact();
-  } else if (stored_term_.empty() && group_.members.front() == self()) {
-    import_documents();  // this node was interrupted between `activate` and the import
-  } else if (stored_term_.empty() || !is_current) {
-    member_->hand_over(stored_term_.empty() ? group_.members.front() : "");
-  } else {
-    claim();
+  const WriterStep step = next_writer_step({.leads_etcd = member_->is_leader(),
+                                            .is_writer = is_writer_,
+                                            .is_current = is_current,
+                                            .is_first = group_.members.front() == self(),
+                                            .own_term = own_term_,
+                                            .stored_term = stored_term_});
+  if (step != WriterStep::keep_writing) step_down();
+  switch (step) {
+    case WriterStep::follow:
+      if (!reaches(writer())) poll_after(short_poll_pause);  // its successor is about to take over
+      break;
+    case WriterStep::keep_writing:
+      member_->update_members();
+      compact();
+      break;
+    case WriterStep::import_documents: import_documents(); break;
+    case WriterStep::hand_to_first: member_->hand_over(group_.members.front()); break;
+    case WriterStep::hand_to_any: member_->hand_over(); break;
+    case WriterStep::claim: claim(); break;
   }
 }
 

@@ -1,0 +1,48 @@
+#include "store/store_plan.hpp"
+
+#include <algorithm>
+
+#include "store/etcd_folder.hpp"
+
+namespace p2p {
+
+WriterStep next_writer_step(const WriterFacts& facts) {
+  if (!facts.leads_etcd) return WriterStep::follow;
+  if (facts.is_writer && facts.is_current && facts.stored_term == facts.own_term)
+    return WriterStep::keep_writing;
+  if (facts.stored_term.empty())  // the first coordinator was interrupted before the import
+    return facts.is_first ? WriterStep::import_documents : WriterStep::hand_to_first;
+  return facts.is_current ? WriterStep::claim : WriterStep::hand_to_any;
+}
+
+std::vector<ListedMember> read_etcd_members(const Value& response) {
+  std::vector<ListedMember> members;
+  const auto text = [](const Value& value) { return value.is_string() ? value.as_string() : std::string(); };
+  for (std::size_t i = 0; i < response["members"].size(); ++i) {
+    const Value& row = response["members"][i];
+    members.push_back({text(row["ID"]), EtcdFolder::node_of(text(row["peerURLs"][0])),
+                       row["isLearner"] == Value(true), row["clientURLs"].size() > 0});
+  }
+  return members;
+}
+
+std::optional<EtcdMemberChange> next_member_change(const std::vector<ListedMember>& members,
+                                                   const std::vector<std::string>& coordinators) {
+  for (const ListedMember& member : members) {
+    if (std::ranges::count(coordinators, member.node) == 0)
+      return EtcdMemberChange{"cluster/member/remove", member.id};
+    if (member.is_learner && member.has_started) return EtcdMemberChange{"cluster/member/promote", member.id};
+  }
+  return std::nullopt;
+}
+
+/// etcd allows one learner at a time, so one that is not connected has to make room.
+const ListedMember* obstacle_to_admission(const std::vector<ListedMember>& members, const std::string& node,
+                                          const std::function<bool(const std::string&)>& is_connected) {
+  const auto found = std::ranges::find_if(members, [&](const ListedMember& member) {
+    return member.node == node || (member.is_learner && !is_connected(member.node));
+  });
+  return found == members.end() ? nullptr : &*found;
+}
+
+}  // namespace p2p
