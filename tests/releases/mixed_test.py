@@ -25,6 +25,11 @@ def setUpModule():
     check_programs()
 
 
+def is_first_release(cluster: Cluster) -> bool:
+    """Whether `web` runs 1.1.0, which has no labels, channels or other accounts, and announces no protocol level."""
+    return rows(cluster.hub)["web"]["metadata"].get("protocol_level", 1) == 1
+
+
 class Mixed(Cluster):
     def test_all_nodes_see_the_same_members_with_their_roles_and_tags(self):
         for machine in self.nodes:
@@ -297,8 +302,15 @@ class OldCoordinator(Mixed, NetworkCase):
 class NewCoordinator(Mixed, NetworkCase):
     coordinator_program, other_program = NEW, OLD
 
-    def test_an_old_worker_fails_what_it_does_not_have_and_runs_nothing(self):
-        mark = self.web.state / "mark"
+    def test_an_old_worker_takes_files_and_input_or_fails_and_runs_nothing(self):
+        mark = self.web.home / "mark"
+        if not is_first_release(self):
+            self.hub.run("cp", "/etc/passwd", f"web:{self.web.home}/copied")
+            self.assertEqual((self.web.home / "copied").read_text(), pathlib.Path("/etc/passwd").read_text())
+            command = ("run", "--node", "web", "--stdin", "--", f"cat > {mark}")
+            self.assertEqual(self.hub.tool(NEW, *command, text="input")[0], 0)
+            self.assertEqual(mark.read_text(), "input")
+            return
         for words in (("run", "--as", "root", "--", f"touch {mark}"), ("run", "--stdin", "--", f"touch {mark}"),
                       ("cp", "/etc/hostname", f":{mark}")):
             with self.subTest(words=words):
@@ -352,7 +364,8 @@ class Labels(Cluster, NetworkCase):
 
     def test_an_old_node_acts_on_no_more_than_labels_select_and_a_downgrade_keeps_them(self):
         self.hub.run("label", "db", "env=prod")
-        self.hub.run("label", "web", "env=lab", code=7)   # an old node cannot confirm its labels
+        has_labels = not is_first_release(self)
+        self.hub.run("label", "web", "env=lab", code=0 if has_labels else 7)
         self.assert_exit(self.deploy("shop", "one", "--label", "env=prod"))
         self.assertEqual([result(machine, "shop.version") for machine in self.nodes], [None, None, "one"])
         self.assertEqual([row["node_id"] for row in self.hub.json(
@@ -364,7 +377,11 @@ class Labels(Cluster, NetworkCase):
             self.wait_until_whole()
             if program == OLD:
                 self.hub.program = NEW  # only the command line
-                self.assertIn("older release", self.hub.run("run", "--label", "env=prod", "--", "true", code=2))
+                command = ("run", "--label", "env=prod", "--", "uname -n")
+                if has_labels:
+                    self.assertEqual([line.split()[-1] for line in self.hub.run(*command).splitlines()], ["db"])
+                else:
+                    self.assertIn("older release", self.hub.run(*command, code=2))
         until(lambda: rows(self.hub)["db"]["labels"] == {"env": "prod"}, self.hub.text, 30)
 
 
