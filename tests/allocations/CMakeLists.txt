@@ -6,4 +6,4 @@ add_executable(allocations_test calls_test.cpp documents_test.cpp http_test.cpp 
 target_include_directories(allocations_test PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(allocations_test PRIVATE p2p_node p2p_system GTest::gtest_main)
 add_test(NAME allocations COMMAND allocations_test)
-set_tests_properties(allocations PROPERTIES LABELS unit COST 50 TIMEOUT 300)
+set_tests_properties(allocations PROPERTIES LABELS unit TIMEOUT 300)

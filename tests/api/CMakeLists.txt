@@ -8,12 +8,11 @@ foreach(name seed rpc error_table json_rpc token secret_rotation auth audit refu
     deploy packages written_settings page monitoring trace_export service_page session browser jobs repeat
     out_of_memory documents privilege health_checks health_routing)
   add_test(NAME api.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
-  set_tests_properties(api.${name} PROPERTIES LABELS api COST 0 TIMEOUT 900   # COST: see cmake/Checks.cmake
+  set_tests_properties(api.${name} PROPERTIES LABELS api TIMEOUT 900
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")   # all that ran passed, some did not run
 endforeach()
 set_tests_properties(api.cluster_join api.stop PROPERTIES RESOURCE_LOCK port_8001)   # as `demo`
-set_tests_properties(api.threads_reload PROPERTIES COST 5)
 # A node with several loops: under ThreadSanitizer as well.
 set_tests_properties(api.threads api.threads_reload api.watchdog api.cache_loops PROPERTIES LABELS "api;threads")
 add_dependencies(p2p_threads p2p_admin)

@@ -2,8 +2,7 @@
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 foreach(name dashboard bundle)
   add_test(NAME browser.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
-  set_tests_properties(browser.${name} PROPERTIES LABELS api COST 0 TIMEOUT 900
+  set_tests_properties(browser.${name} PROPERTIES LABELS api TIMEOUT 900
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")   # all that ran passed, some did not run
 endforeach()
-set_tests_properties(browser.dashboard PROPERTIES COST 5)   # see cmake/Checks.cmake

@@ -9,7 +9,7 @@ file(GLOB tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py
 list(TRANSFORM tests REPLACE "_test[.]py$" "")
 foreach(name ${tests})
   add_test(NAME cli.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
-  set_tests_properties(cli.${name} PROPERTIES LABELS cli COST 0 TIMEOUT ${seconds}   # COST: see cmake/Checks.cmake
+  set_tests_properties(cli.${name} PROPERTIES LABELS cli TIMEOUT ${seconds}
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")   # all that ran passed, some did not run
 endforeach()

@@ -7,4 +7,4 @@ target_link_libraries(compile_fail_test PRIVATE p2p_hosting GTest::gtest_main)
 target_compile_definitions(compile_fail_test PRIVATE
   P2P_CASES="${CMAKE_CURRENT_SOURCE_DIR}/cases" P2P_TEST_SDK_INCLUDE="${PROJECT_SOURCE_DIR}/sdk/cpp/include")
 add_test(NAME compile_fail COMMAND compile_fail_test)
-set_tests_properties(compile_fail PROPERTIES LABELS unit COST 50 TIMEOUT 300)
+set_tests_properties(compile_fail PROPERTIES LABELS unit TIMEOUT 300)

@@ -24,7 +24,7 @@ function(p2p_fuzz name library)
   # libFuzzer writes into the first folder and only reads the second.
   add_test(NAME fuzz.${name} COMMAND ${name}_fuzz ${found} ${corpus} -artifact_prefix=${broke}/ ${dictionary}
     -max_total_time=5 -timeout=5 -rss_limit_mb=2048 -print_final_stats=1)
-  set_tests_properties(fuzz.${name} PROPERTIES TIMEOUT 180 COST -50 LABELS fuzz
+  set_tests_properties(fuzz.${name} PROPERTIES TIMEOUT 180 LABELS fuzz
     FAIL_REGULAR_EXPRESSION "Is the code instrumented for coverage")   # it would search blindly, and pass
 endfunction()
 

@@ -6,7 +6,7 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # the node is slower, and so is what 
   set(seconds 1200)
 endif()
 add_test(NAME guide.self COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_guide_test.py)
-set_tests_properties(guide.self PROPERTIES LABELS check COST 1000 TIMEOUT 60)
+set_tests_properties(guide.self PROPERTIES LABELS check TIMEOUT 60)
 file(GLOB readmes CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/README*.md)
 file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/docs/*.md)
 list(FILTER pages EXCLUDE REGEX "^docs/(adr/|protocol/|README)")   # these have nothing to run
@@ -15,6 +15,6 @@ foreach(guide ${pages} ${readmes})
   string(REPLACE "/" "." name ${name})
   add_test(NAME guide.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_guide.py
            ${guide} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  set_tests_properties(guide.${name} PROPERTIES LABELS guide COST 0 TIMEOUT ${seconds} SKIP_RETURN_CODE 77   # COST: see cmake/Checks.cmake
+  set_tests_properties(guide.${name} PROPERTIES LABELS guide TIMEOUT ${seconds} SKIP_RETURN_CODE 77
     ENVIRONMENT "P2P_ADMIN=${PROJECT_BINARY_DIR}/p2p_admin")
 endforeach()

@@ -8,7 +8,7 @@ endif()
 
 function(host_test name)   # host_test(<name> COMMAND...)
   add_test(NAME host.${name} COMMAND ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  set_tests_properties(host.${name} PROPERTIES LABELS host COST 0 TIMEOUT ${seconds}   # COST: see cmake/Checks.cmake
+  set_tests_properties(host.${name} PROPERTIES LABELS host TIMEOUT ${seconds}
     ENVIRONMENT "PYTHONPATH=${PROJECT_BINARY_DIR}/sdk/python;PYTHONDONTWRITEBYTECODE=1")
 endfunction()
 function(conforms name)   # conforms(<name> COMMAND...): the host that COMMAND starts, with services/<name>

@@ -5,7 +5,7 @@ if(NOT BUILD_TESTING OR CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   return()
 endif()
 add_test(NAME interop.serf COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/interop_test.py)
-set_tests_properties(interop.serf PROPERTIES LABELS "cluster;rare" COST 0 TIMEOUT 600
+set_tests_properties(interop.serf PROPERTIES LABELS "cluster;rare" TIMEOUT 600
   ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
   SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
 p2p_long_test(interop.serf.long 1800 ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/interop_test.py --long)

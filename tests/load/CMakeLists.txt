@@ -5,6 +5,6 @@ if(NOT BUILD_TESTING OR CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   return()
 endif()
 add_test(NAME load.mixed COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mixed_load_test.py --seconds 20)
-set_tests_properties(load.mixed PROPERTIES LABELS cluster COST 0 TIMEOUT 600
+set_tests_properties(load.mixed PROPERTIES LABELS cluster TIMEOUT 600
   ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin")
 p2p_long_test(load.mixed.long 5400 ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mixed_load_test.py --seconds 3600)

@@ -3,7 +3,7 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize" OR NOT BUILD_TESTING)
   return()
 endif()
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
-set(common LABELS machines COST 0 ENVIRONMENT "P2P_TREE=${PROJECT_BINARY_DIR}")   # COST: see cmake/Checks.cmake
+set(common LABELS machines ENVIRONMENT "P2P_TREE=${PROJECT_BINARY_DIR}")
 
 # A test of its own, so that the first download does not count towards the time limit of another.
 add_test(NAME machines.images COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/images.py)
@@ -17,4 +17,4 @@ foreach(test ${tests})
   set_tests_properties(machines.${name} PROPERTIES ${common} TIMEOUT 600 FIXTURES_REQUIRED machine_images
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
 endforeach()
-set_tests_properties(machines.ansible PROPERTIES TIMEOUT 1500 COST 5)   # the longest, with two releases of Ansible
+set_tests_properties(machines.ansible PROPERTIES TIMEOUT 1500)   # the longest, with two releases of Ansible

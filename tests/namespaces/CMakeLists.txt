@@ -9,7 +9,7 @@ add_library(p2p_other_day MODULE other_day.cpp)
 set_target_properties(p2p_other_day PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 foreach(name namespaces flood calls cache)
   add_test(NAME cluster.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
-  set_tests_properties(cluster.${name} PROPERTIES LABELS "cluster;rare" COST 0 TIMEOUT 600
+  set_tests_properties(cluster.${name} PROPERTIES LABELS "cluster;rare" TIMEOUT 600
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
 endforeach()

@@ -12,7 +12,7 @@ foreach(test ${tests})
   cmake_path(GET test STEM name)
   string(REPLACE _test "" name ${name})
   add_test(NAME network.${name} COMMAND ${Python3_EXECUTABLE} -B ${test})
-  set_tests_properties(network.${name} PROPERTIES LABELS network COST 0 TIMEOUT ${seconds}   # COST: see cmake/Checks.cmake
+  set_tests_properties(network.${name} PROPERTIES LABELS network TIMEOUT ${seconds}
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
 endforeach()

@@ -5,7 +5,7 @@ endif()
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 function(p2p_package_test name label)
   add_test(NAME package.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
-  set_tests_properties(package.${name} PROPERTIES LABELS ${label} COST 0 TIMEOUT 1800   # COST: see cmake/Checks.cmake
+  set_tests_properties(package.${name} PROPERTIES LABELS ${label} TIMEOUT 1800
     ENVIRONMENT "P2P_TREE=${PROJECT_BINARY_DIR}" SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
 endfunction()
 p2p_package_test(root_helper cli)

@@ -7,6 +7,6 @@ set(sdk_check ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check.py)
 set(sdk_include ${PROJECT_SOURCE_DIR}/sdk/cpp/include)
 add_test(NAME sdk_headers COMMAND ${sdk_check} headers clang++-19 ${sdk_include})
 add_test(NAME sdk_budget COMMAND ${sdk_check} time clang++-19 ${sdk_include} $<TARGET_FILE:p2psdk>)
-set_tests_properties(sdk_headers PROPERTIES LABELS check COST 1000 TIMEOUT 60)
+set_tests_properties(sdk_headers PROPERTIES LABELS check TIMEOUT 60)
 # Alone: a neighbour on the same core would cost it cache.
-set_tests_properties(sdk_budget PROPERTIES LABELS unit COST 10 TIMEOUT 120 RUN_SERIAL ON)
+set_tests_properties(sdk_budget PROPERTIES LABELS unit TIMEOUT 120 RUN_SERIAL ON)

@@ -1,0 +1,37 @@
+# Roughly how many seconds the longer tests take, so that ctest starts the longest first, also in a fresh tree. It orders the
+# others by their last run. List a test here if it takes more than 10 seconds.
+function(takes seconds)
+  set_tests_properties(${ARGN} PROPERTIES COST ${seconds})
+endfunction()
+
+# The same for the part `slow`, which `./run test` leaves to --ci. Every feature keeps a test outside this part.
+function(slow seconds)
+  set_tests_properties(${ARGN} PROPERTIES COST ${seconds} LABELS slow)   # ctest adds to the labels
+endfunction()
+
+takes(30 api.calls cli.shell guide.web-pages network.labels network.quorum_history system)
+takes(20 access api.cache_redis api.drain api.jobs cli.develop cli.events cli.run_output cluster host.python_sdk mcp
+  network.dial_out_trust)
+takes(15 api.broadcast api.lists api.routes cli.call cli.facts cli.history cli.look cli.problems cli.run_as cli.trial demo
+  guide.deploy-services guide.first-steps network.upgrade package.install)
+takes(10 api.host_python api.map api.metrics api.privilege api.trace_export cli.python_client cli.selection cli.terminal
+  guide.cluster guide.service-health guide.services-in-other-languages network.revocation)
+
+slow(200 api.deploy browser.dashboard network.quorum)
+slow(150 network.dial_out_faults network.quorum_failover)
+slow(120 api.services network.dial_out network.job_faults)
+slow(90 api.cache_redis_refusals api.hostile api.service_toml hosting network.standby network.wait_offline)
+slow(60 api.health_checks api.host_packages api.reload_storm api.threads_reload api.watchdog network.addresses network.deploy
+  network.inventory network.moved)
+slow(45 api.catalogue api.cluster api.cluster_join api.health_routing api.host_cpp api.host_reload api.threads
+  guide.write-a-service network.ca_rotation network.doctor network.expired python simulation)
+slow(30 api.host_limits api.memory api.out_of_memory api.repeat api.secret_rotation api.stop api.stream format load.mixed
+  network.certificates network.remove network.restart network.restore network.rules)
+slow(20 api.cluster_figures api.events api.examples api.host_crash api.system network.audit network.channels
+  network.full_disk)
+slow(15 api.cache api.cluster_logs api.config api.framing api.logs browser.bundle network.packages openapi.tools)
+slow(10 api.host_hostile network.python_failover)
+
+# Estimates, which only decide the order within the part `machines`.
+takes(400 machines.ansible)
+takes(200 machines.quorum machines.reboot machines.units machines.upgrade)
