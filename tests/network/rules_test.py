@@ -243,6 +243,13 @@ class Rules(NetworkCase):
             for name, arguments in (("shop-flush", {"_node": node}), ("broadcast", {"tool": "shop-flush", "nodes": [node]})):
                 self.assertIn(text, ask("tools/call", name=name, arguments=arguments)["content"][0]["text"])
 
+        self.assertNotIn("start_job", [tool["name"] for tool in ask("tools/list")["tools"]])
+        token = self.token("reboot")
+        self.assertIn("start_job", [tool["name"] for tool in ask("tools/list")["tools"]])
+        for node, text in (("web1", "This is a plan"), ("db1", "no rule allows")):
+            plan = ask("tools/call", name="plan_job", arguments={"reboot": {}, "select": {"nodes": [node]}})
+            self.assertIn(text, plan["structuredContent"]["summary"])
+
     def test_allow_warns_and_lists_and_can_names_the_rule(self):
         self.assertIn("amounts to root", self.ctl.ran("allow", "unit", "deploy:x", "--node", "web1", "--dry-run").stderr)
         self.assertIn("add --as", self.ctl.run("allow", "unit", "shell", "--node", "web1", code=2))

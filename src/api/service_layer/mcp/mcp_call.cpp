@@ -11,6 +11,7 @@
 #include "service_layer/lists/where.hpp"
 #include "service_layer/mcp/mcp_reply.hpp"
 #include "service_layer/mcp/mcp_tools.hpp"
+#include "service_layer/mcp/route_tools.hpp"
 #include "service_layer/rpc/broadcasts.hpp"
 #include "service_layer/rpc/rpc_exchange.hpp"
 #include "service_layer/status/problem_routes.hpp"
@@ -155,17 +156,18 @@ class ToolCall final : public RpcCall,
   std::string reported_text_;
 };
 
-/// Whether `body` is the document of a broadcast that did not succeed on every node, or that found no node.
+/// Whether `body` is the document of a broadcast that did not succeed on every node, found no node, or left out one that is off.
 bool is_failed_broadcast(std::string_view body) {
   // The counts follow the rows, which may be too large to parse again.
   const std::size_t counts = body.rfind(R"("success_count":)");
   if (!body.starts_with(R"({"broadcast_id":)") || counts == body.npos) return false;
   const Value summary = json::parse('{' + std::string(body.substr(counts))).value_or(Value());
-  return summary["total_count"] == Value(0) || summary["success_count"] != summary["total_count"];
+  return summary["total_count"] == Value(0) || summary["success_count"] != summary["total_count"] ||
+         summary["left"].size() > 0;
 }
 
 /// Turns the response of a route into the result of a tool. Deletes itself when it has been sent.
-class RouteAsTool final : public HttpExchange {
+class RouteAsTool final : public mcp::DocumentExchange {
  public:
   explicit RouteAsTool(McpReply reply) : reply_(std::move(reply)) {}
 
@@ -174,21 +176,12 @@ class RouteAsTool final : public HttpExchange {
     const std::string body(response.body);  // it may be in a buffer that the reply uses
     if (response.status < 400)
       return reply_.send_tool_result(Content::object, body, {}, is_failed_broadcast(body));
-    const Value problem = json::parse(body).value_or(Value());
-    std::string text = problem["detail"].is_string() ? problem["detail"].as_string() : body;
-    if (problem["hint"].is_string()) text += "\n" + problem["hint"].as_string();
-    reply_.send_tool_failure(text);
+    reply_.send_tool_failure(mcp::problem_message(json::parse(body).value_or(Value(body))));
   }
   void set_extra_headers(std::string_view lines) override { reply_.exchange().set_extra_headers(lines); }
   void set_listener(HttpExchangeListener* listener) override { reply_.set_listener(listener); }
   [[nodiscard]] std::size_t queued() const override { return reply_.exchange().queued(); }
   void on_writable(Job job) override { reply_.exchange().on_writable(std::move(job)); }
-  // Never used: the request accepts JSON only.
-  void begin(const HttpResponse&) override {}
-  void send(std::string_view) override {}
-  void end() override {}
-  void abort_stream() override {}
-  void upgrade(std::string_view, RawConnectionHandler) override {}
 
  private:
   McpReply reply_;
@@ -208,9 +201,7 @@ void run_route(ApiContext& api, const Request& request, McpReply reply, const Ro
                Handler handler) {
   const Request plain = as_json_request(request);
   auto* exchange = new RouteAsTool(std::move(reply));  // deletes itself
-  if (const auto allowed =
-          check_access(policy, *request.caller, api.runner.rights().actions_held(*request.caller));
-      !allowed)
+  if (const auto allowed = mcp::check_policy(api, policy, *request.caller); !allowed)
     return respond_error(api, plain, *exchange, allowed.error());
   handler(plain, *exchange);
 }
@@ -321,6 +312,8 @@ void call_tool(ApiContext& api, const Request& request, McpReply reply, Value pa
                        if (!body) return respond_error(api, plain, route, body.error());
                        resolve_where_in(api, plain, route, *std::move(body), &start_broadcast);
                      });
+  if (const mcp::RouteTool* tool = mcp::find_route_tool(api, name.as_string()))
+    return mcp::call_route_tool(api, request, std::move(reply), *tool, arguments);
   call_method(api, request, std::move(reply), name.as_string(), std::move(arguments),
               params["_meta"]["progressToken"]);
 }

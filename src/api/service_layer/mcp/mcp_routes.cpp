@@ -10,6 +10,7 @@
 #include "service_layer/mcp/mcp_reply.hpp"
 #include "service_layer/mcp/mcp_revision.hpp"
 #include "service_layer/mcp/mcp_tools.hpp"
+#include "service_layer/mcp/route_tools.hpp"
 #include "service_layer/rpc/envelope.hpp"
 
 namespace p2p {
@@ -18,8 +19,10 @@ namespace {
 constexpr int list_lifetime_ms = 10'000;  // how long a client may reuse a list: services come and go
 
 constexpr std::string_view instructions =
-    "Each tool runs a method of a service on a node (machine) of this cluster. The argument _node chooses "
-    "the node; list_nodes returns the ids. broadcast runs a tool on many nodes at once.";
+    "A tool named SERVICE-METHOD runs a method of a service on a node (machine) of this cluster. The "
+    "argument _node chooses "
+    "the node; list_nodes returns the ids. broadcast runs a tool on many nodes at once. For commands, "
+    "reboots, unit changes and upgrades, use plan_job and start_job.";
 
 /// A page of another site must not use a node through its reader's browser. Pages of the node itself may, and those
 /// in http.allowed_origins.
@@ -80,7 +83,8 @@ Result<Value> list_tools(const ApiContext& api, const Request& request, const Va
   if (!cursor.is_null() && !cursor.is_string())
     return fail(Errc::invalid_params, "cursor: expected a string");
   return mcp::list_tools(*api.node.catalogue(), api.runner.rights(), request.caller,
-                         cursor.is_string() ? std::string_view(cursor.as_string()) : std::string_view());
+                         cursor.is_string() ? std::string_view(cursor.as_string()) : std::string_view(),
+                         mcp::describe_route_tools(api, *request.caller));
 }
 
 void respond_accepted(ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -148,8 +152,8 @@ std::vector<Route> mcp_routes() {
   return {
       {.verb = "POST", .pattern = "/mcp", .handler = &mcp_message, .policy = policies::call,
        .doc = {.id = "callMcp", .tag = "Calls", .summary = "Model Context Protocol",
-               .description = "Streamable HTTP. The tools are the methods that the token "
-                              "may call.",
+               .description = "Streamable HTTP. The tools are the methods, jobs and facts that the token "
+                              "may use.",
                .body = R"({"type": "object"})",
                .example = R"({"jsonrpc": "2.0", "id": 1, "method": "tools/list"})",
                .response = R"({"type": "object"})",

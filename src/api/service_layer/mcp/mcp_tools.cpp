@@ -41,7 +41,8 @@ Value describe_broadcast() {
   return Value{
       {"name", broadcast_tool},
       {"description",
-       "Runs another tool on many nodes at once (all by default) and returns one result per node"},
+       "Runs another tool on many nodes at once (all by default) and returns one result per node. `left` "
+       "names machines that were not called because they are off"},
       {"inputSchema",
        Value{{"type", "object"},
              {"properties",
@@ -125,7 +126,7 @@ Value describe_tool(const OfferedMethod& method, bool has_one_result_schema) {
 }
 
 Result<Value> list_tools(const CatalogueView& view, const Rights& rights, const CallerPtr& caller,
-                         std::string_view cursor) {
+                         std::string_view cursor, const Array& route_tools) {
   Value tools = Value::array();
   auto next = view.methods().begin();
   if (cursor.empty()) {
@@ -133,6 +134,7 @@ Result<Value> list_tools(const CatalogueView& view, const Rights& rights, const 
       tools = Value::array({describe_list_nodes(), describe_list_problems()});
     if (check_access(broadcast_with_rules, *caller, rights.actions_held(*caller)))
       tools.push_back(describe_broadcast());
+    for (const Value& tool : route_tools) tools.push_back(tool);
   } else {
     const auto last = method_of_tool(cursor);
     if (!last)

@@ -35,9 +35,10 @@ inline constexpr std::size_t page_size = 250;
 [[nodiscard]] Value describe_tool(const OfferedMethod& method, bool has_one_result_schema);
 
 /// The result of tools/list: {"tools", "nextCursor"?}. An empty cursor is the first page; invalid_params for one
-/// that no page had.
+/// that no page had. The first page includes the definitions in `route_tools` (route_tools.hpp).
 [[nodiscard]] Result<Value> list_tools(const CatalogueView& view, const Rights& rights,
-                                       const CallerPtr& caller, std::string_view cursor);
+                                       const CallerPtr& caller, std::string_view cursor,
+                                       const Array& route_tools = {});
 
 /// Whether the method itself has a parameter named `_node`, which then has no other meaning.
 [[nodiscard]] bool has_node_parameter(const OfferedMethod& method);

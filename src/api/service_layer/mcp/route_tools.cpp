@@ -1,0 +1,137 @@
+#include "service_layer/mcp/route_tools.hpp"
+
+#include <algorithm>
+
+#include <fmt/ranges.h>
+
+#include "fleet/broadcast.hpp"
+#include "model/value_text.hpp"
+#include "service_layer/openapi/openapi_route.hpp"
+
+namespace p2p::mcp {
+namespace {
+
+constexpr std::size_t max_machines_in_summary = 10;  // the rows of the result have all
+
+Verdict judge_facts(const Value& page) {
+  Verdict verdict;
+  if (page["next_cursor"].is_string()) verdict.summary = "More machines remain; pass next_cursor as cursor.";
+  report_machines(verdict, "Off, so the facts are the last known ones",
+                  machines_where(page["machines"], &is_off));
+  report_machines(verdict, "No facts",
+                  machines_where(page["machines"], [](const Value& row) { return !row["error"].is_null(); }));
+  return verdict;
+}
+
+std::vector<RouteTool> make_route_tools() {
+  std::vector<RouteTool> tools{
+      {.name = "list_facts",
+       .operation = "listFacts",
+       .description = "Lists facts about machines, such as their operating system, hardware and packages. "
+                      "Example: {\"keys\": \"os.*\", \"node\": [\"web-*\"]}",
+       .only_reads = true,
+       .judge = &judge_facts},
+      {.name = "list_fact_keys",
+       .operation = "listFactKeys",
+       .description = "Lists the keys of the facts that machines have, for list_facts and for `where`",
+       .only_reads = true}};
+  std::ranges::move(job_tools(), std::back_inserter(tools));
+  return tools;
+}
+
+const std::vector<RouteTool>& all_route_tools() {
+  static const std::vector<RouteTool> tools = make_route_tools();
+  return tools;
+}
+
+/// The members of the route's body and its parameters, as one object.
+Value arguments_schema(const RouteTool& tool, const Route& route) {
+  static const ApiTexts texts = ApiTexts::read();
+  const Value operation = describe_route(route, texts, false).value_or(Value());
+  const Value body = json::parse(route.doc.body).value_or(texts.schemas[route.doc.body]);
+  Value properties = body["properties"].is_object() ? body["properties"] : Value::object();
+  Value required = body["required"].is_array() ? body["required"] : Value::array();
+  for (const Value& parameter : items_of(operation["parameters"])) {
+    if (!parameter["name"].is_string()) continue;  // a reference to a header
+    properties.set(
+        parameter["name"].as_string(),
+        Value(parameter["schema"]).set("description", parameter["description"].get<std::string>()));
+    if (parameter["required"] == Value(true)) required.push_back(parameter["name"]);
+  }
+  for (const auto& [name, schema] : tool.arguments) properties.set(name, schema);
+  std::erase_if(properties.make_object(),
+                [&](const Member& member) { return std::ranges::count(tool.without, member.first) > 0; });
+  return Value{{"type", "object"},
+               {"properties", std::move(properties)},
+               {"required", std::move(required)},
+               {"additionalProperties", false}};
+}
+
+/// The route checks the values.
+Result<void> check_tool_arguments(const Value& arguments, const Value& schema, const Route& route) {
+  std::vector<std::string_view> known;
+  for (const Member& property : schema["properties"].as_object()) known.push_back(property.first);
+  for (const auto& [name, value] : arguments.as_object()) {
+    if (std::ranges::count(known, name) == 0)
+      return fail(Errc::invalid_params, fmt::format("{}: unknown argument; expected {}", name.substr(0, 64),
+                                                    fmt::join(known, ", ")));
+    // A URL cannot express it, and a selector that is left out selects everything.
+    if (value == Value::array() && std::ranges::count(route.query, name) > 0)
+      return fail(Errc::invalid_params, name + ": the list is empty; give a value or omit the argument");
+  }
+  for (const Value& name : schema["required"].as_array())
+    if (const Value& value = arguments[name.as_string()]; value.is_null() || value == Value(""))
+      return fail(Errc::invalid_params, name.as_string() + ": this argument is required");
+  return {};
+}
+
+}  // namespace
+
+Array describe_route_tools(const ApiContext& api, const Caller& caller) {
+  Array tools;
+  for (const RouteTool& tool : all_route_tools()) {
+    const Route* const route = route_of_operation(api, tool.operation);
+    if (route == nullptr || !check_policy(api, route->policy, caller)) continue;
+    tools.push_back(Value{
+        {"name", tool.name},
+        {"description", tool.description},
+        {"inputSchema", arguments_schema(tool, *route)},
+        {"outputSchema", Value{{"type", "object"}}},
+        {"annotations", Value{{"readOnlyHint", tool.only_reads}, {"destructiveHint", !tool.only_reads}}}});
+  }
+  return tools;
+}
+
+const RouteTool* find_route_tool(const ApiContext& api, std::string_view name) {
+  const auto tool = std::ranges::find(all_route_tools(), name, &RouteTool::name);
+  return tool == all_route_tools().end() || route_of_operation(api, tool->operation) == nullptr ? nullptr
+                                                                                                : &*tool;
+}
+
+void call_route_tool(ApiContext& api, const Request& request, McpReply reply, const RouteTool& tool,
+                     const Value& arguments) {
+  const Route& route = *route_of_operation(api, tool.operation);
+  if (const auto valid = check_tool_arguments(arguments, arguments_schema(tool, route), route); !valid)
+    return reply.send_tool_failure(valid.error());
+  const auto call = std::make_shared<RouteCall>(api, request, std::move(reply));
+  if (tool.run != nullptr) return tool.run(call, tool.operation, arguments);
+  call->request(tool.operation, arguments, [call, judge = tool.judge](const Value& response) {
+    call->finish(judge == nullptr ? Verdict() : judge(response), response);
+  });
+}
+
+void report_machines(Verdict& verdict, std::string_view what, const std::vector<std::string>& ids) {
+  if (ids.empty()) return;
+  verdict.is_error = true;
+  verdict.summary += fmt::format("{}{}: {}.", verdict.summary.empty() ? "" : " ", what,
+                                 names_text(ids, max_machines_in_summary));
+}
+
+std::vector<std::string> machines_where(const Value& rows, const std::function<bool(const Value&)>& matches) {
+  std::vector<std::string> ids;
+  for (const Value& row : items_of(rows))
+    if (matches(row)) ids.push_back(row["node_id"].get<std::string>());
+  return ids;
+}
+
+}  // namespace p2p::mcp
