@@ -1,6 +1,6 @@
-"""Packs the typed package beside this file for pip (PEP 517 and 660), with nothing but the standard library.
+"""Packs the typed package of a project for pip (PEP 517 and 660), with nothing but the standard library.
 
-sdk/client has a link to this file.
+sdk/client uses this file too.
 """
 
 import base64
@@ -10,7 +10,7 @@ import re
 import tomllib
 import zipfile
 
-HERE = pathlib.Path(__file__).absolute().parent
+HERE = pathlib.Path.cwd()   # pip runs the hooks in the project's folder
 PACKAGE = next(HERE.glob("*/py.typed")).parent
 
 

@@ -11,7 +11,7 @@ sys.dont_write_bytecode = True
 from quorum import QuorumCase, claim_of, greeter_on
 from wire import until
 
-PYTHON_CLIENT = pathlib.Path(__file__).resolve().parents[2] / "sdk/ansible/plugins/plugin_utils/p2p_client"
+PYTHON_CLIENT = pathlib.Path(__file__).resolve().parents[2] / "sdk/client/p2p_client"
 
 
 def trusted(machine):

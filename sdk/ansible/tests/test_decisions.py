@@ -1,8 +1,12 @@
-"""The parts of the collection that need neither Ansible nor a cluster."""
+"""The parts of the collection that need no cluster."""
 
+import os
 import random
 import re
+import shutil
+import subprocess
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 from types import SimpleNamespace
@@ -19,13 +23,31 @@ from idle_channels import IDLE_SECONDS, IdleChannels, Key
 
 
 class Layout(unittest.TestCase):
-    def test_the_collection_has_no_symbolic_links(self):
-        """From a git URL, ansible-galaxy installs them as links, which then lead nowhere."""
-        self.assertEqual([path for path in COLLECTION.rglob("*") if path.is_symlink()], [])
+    def test_the_sdk_has_no_symbolic_links(self):
+        """From a git URL, ansible-galaxy installs them as links, which then lead nowhere. Git for Windows makes them files."""
+        self.assertEqual([path for path in COLLECTION.parent.rglob("*") if path.is_symlink()], [])
 
     def test_it_has_the_version_of_the_program(self):
         version = re.search(r"project\(p2p_admin VERSION (\S+)", (COLLECTION / "../../CMakeLists.txt").read_text())[1]
-        self.assertIn(f"\nversion: {version}\n", (COLLECTION / "galaxy.yml").read_text())
+        for folder in (COLLECTION, COLLECTION.with_name("client")):
+            self.assertIn(f"\nversion: {version}\n", (folder / "galaxy.yml").read_text())
+
+    @unittest.skipUnless(shutil.which("ansible-galaxy"), "Ansible is not installed")
+    def test_the_installed_collection_finds_the_client(self) -> None:
+        home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+        def run(*words: str) -> str:
+            return subprocess.run(words, cwd=home, env={"PATH": os.environ["PATH"], "HOME": str(home), "LC_ALL": "C.UTF-8"},
+                                  input="", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False).stdout
+
+        run("ansible-galaxy", "collection", "install", "--offline", str(COLLECTION.parent))
+        (home / "p2p.yml").write_text("plugin: p2p_admin.cluster.nodes\ncontext: misspelled\n")
+        self.assertIn("misspelled", run("ansible-inventory", "-i", "p2p.yml", "--list"))  # the client's own error
+        installed = home / ".ansible/collections/ansible_collections/p2p_admin"
+        broker = f"import sys; sys.path.insert(0, '{installed}/cluster/plugins/plugin_utils'); import broker"
+        self.assertEqual(run(sys.executable, "-Sc", broker), "")
+        shutil.rmtree(installed / "client")
+        self.assertIn("#sdk'", run(sys.executable, "-Sc", broker))
 
 
 class AuditNames(unittest.TestCase):

@@ -1,0 +1,36 @@
+"""A client for p2p_admin clusters. See docs/guide/python-client.md.
+
+    from p2p_client import Cluster
+    with Cluster() as cluster:
+        for result in cluster.run("uptime", role="worker"):
+            print(result.node, result.exit_code, result.stdout)
+
+The Ansible collection contains this package, so its imports are relative, and it needs no package that ansible-core lacks.
+"""
+
+from typing import TYPE_CHECKING
+
+from .channel import Channel
+from .cluster import Cluster
+from .errors import (ClusterWarning, ConfigError, Conflict, ConnectionLost, Forbidden, InvalidParams, MethodFailed,
+                     MethodNotFound, NodeNotFound, NotFound, OutcomeUnknown, P2PError, PartialFailure, ProtectedContext,
+                     ProtocolError, Timeout, TooLarge, Unauthenticated, Unavailable, Unreachable, UntrustedServer)
+from .parsers import Frame
+from .results import CallResult, CopiedEntry, CopyResult, Facts, Node, Results, RunResult
+
+if TYPE_CHECKING:
+    from .async_cluster import AsyncCluster
+else:
+    def __getattr__(name):
+        """Importing asyncio takes longer than importing all the rest."""
+        if name != "AsyncCluster":
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        from .async_cluster import AsyncCluster
+        return AsyncCluster
+
+__version__ = "1.0.0"
+__all__ = [
+    "AsyncCluster", "CallResult", "Channel", "Cluster", "ClusterWarning", "ConfigError", "Conflict", "ConnectionLost",
+    "CopiedEntry", "CopyResult", "Facts", "Forbidden", "Frame", "InvalidParams", "MethodFailed", "MethodNotFound", "Node",
+    "NodeNotFound", "NotFound", "OutcomeUnknown", "P2PError", "PartialFailure", "ProtectedContext", "ProtocolError", "Results",
+    "RunResult", "Timeout", "TooLarge", "Unauthenticated", "Unavailable", "Unreachable", "UntrustedServer"]
