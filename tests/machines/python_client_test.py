@@ -1,8 +1,9 @@
-"""The Python client as the package installs it, for a user whose rules name an account."""
+"""The Python client as the package installs it."""
 
 import unittest
 
 from machines import MachinesTest
+from upgrades import package, version_of
 
 CLIENT = """
 from p2p_client import Cluster, Forbidden
@@ -28,6 +29,24 @@ class PythonClient(MachinesTest):
         self.assertEqual(web.run("stat -c %U /home/shop/from-python").out, "shop\n")
         ctl.run("ls /usr/lib/python3/dist-packages/p2p_client/__pycache__/cluster.*.pyc")
         ctl.run("dpkg --remove p2p-admin && test ! -e /usr/lib/python3/dist-packages/p2p_client")
+
+    def test_it_upgrades_rolls_back_and_reboots(self) -> None:
+        ctl, web = self.cluster(workers=1)
+
+        def run(spec: str, code: int = 0) -> str:
+            program = f"from p2p_client import *\nc = Cluster()\nc.attach(c.start({spec}, node='web-1').id).check()"
+            return ctl.run("python3 2>&1", program, code=code, seconds=300).out
+
+        first = version_of(web)
+        ctl.put("/root/new.deb", package("9.1"))
+        run("Upgrade('/root/new.deb', healthy_for=1)")
+        self.assertEqual(version_of(web), "9.1")
+        run("Rollback(healthy_for=1)")
+        self.assertEqual(version_of(web), first)
+        self.assertIn("nothing was rolled back", run("Rollback(healthy_for=1)", code=1))
+        run("FinishUpgrade()")
+        web.run("touch /run/before")
+        run("Reboot(check='test ! -e /run/before')")
 
 
 if __name__ == "__main__":

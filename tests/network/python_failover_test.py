@@ -64,7 +64,7 @@ class Failover(NetworkCase):
 
     def check_a_job_whose_writer_is_lost(self):
         mark = self.hub2.home / "mark"
-        with mock.patch("p2p_client.jobs.RECONNECT_SECONDS", 1), self.assertRaises(p2p.OutcomeUnknown) as raised:
+        with mock.patch("p2p_client.job_following.RECONNECT_SECONDS", 1), self.assertRaises(p2p.OutcomeUnknown) as raised:
             self.connect(self.key).run(f"echo ran >> {mark}; echo begun; sleep 5", node="hub2",
                                        on_output=lambda *_: self.hub.stop(signal.SIGKILL))
         self.assertIn(f"job {raised.exception.detail['job_id']} may still be running", str(raised.exception))

@@ -5,7 +5,8 @@
         for result in cluster.run("uptime", role="worker"):
             print(result.node, result.exit_code, result.stdout)
 
-The Ansible collection contains this package, so its imports are relative, and it needs no package that ansible-core lacks.
+The Ansible collection loads this package under another name, so its imports are relative, and it needs no package
+that ansible-core lacks.
 """
 
 from typing import TYPE_CHECKING
@@ -15,6 +16,8 @@ from .cluster import Cluster
 from .errors import (ClusterWarning, ConfigError, Conflict, ConnectionLost, Forbidden, InvalidParams, MethodFailed,
                      MethodNotFound, NodeNotFound, NotFound, OutcomeUnknown, P2PError, PartialFailure, ProtectedContext,
                      ProtocolError, Timeout, TooLarge, Unauthenticated, Unavailable, Unreachable, UntrustedServer)
+from .job_documents import Job, JobMachine, Plan
+from .job_kinds import Command, FinishUpgrade, JobSpec, Reboot, Rollback, Unit, Upgrade
 from .parsers import Frame
 from .results import CallResult, CopiedEntry, CopyResult, Facts, Node, Results, RunResult
 
@@ -28,9 +31,10 @@ else:
         from .async_cluster import AsyncCluster
         return AsyncCluster
 
-__version__ = "1.0.0"
+__version__ = "1.1.0"
 __all__ = [
-    "AsyncCluster", "CallResult", "Channel", "Cluster", "ClusterWarning", "ConfigError", "Conflict", "ConnectionLost",
-    "CopiedEntry", "CopyResult", "Facts", "Forbidden", "Frame", "InvalidParams", "MethodFailed", "MethodNotFound", "Node",
-    "NodeNotFound", "NotFound", "OutcomeUnknown", "P2PError", "PartialFailure", "ProtectedContext", "ProtocolError", "Results",
-    "RunResult", "Timeout", "TooLarge", "Unauthenticated", "Unavailable", "Unreachable", "UntrustedServer"]
+    "AsyncCluster", "CallResult", "Channel", "Cluster", "ClusterWarning", "Command", "ConfigError", "Conflict",
+    "ConnectionLost", "CopiedEntry", "CopyResult", "Facts", "FinishUpgrade", "Forbidden", "Frame", "InvalidParams", "Job",
+    "JobMachine", "JobSpec", "MethodFailed", "MethodNotFound", "Node", "NodeNotFound", "NotFound", "OutcomeUnknown", "P2PError",
+    "PartialFailure", "Plan", "ProtectedContext", "ProtocolError", "Reboot", "Results", "Rollback", "RunResult", "Timeout",
+    "TooLarge", "Unauthenticated", "Unavailable", "Unit", "Unreachable", "UntrustedServer", "Upgrade"]

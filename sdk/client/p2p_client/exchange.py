@@ -28,6 +28,7 @@ class Request:
     headers: str = ""
     is_idempotent: bool = False  # it may be sent again although it may have arrived
     is_streamed: bool = False  # the body of a successful response is left to the caller
+    content_type: str = "application/json"
 
 
 class Response:
@@ -76,7 +77,7 @@ async def exchange(wire: Wire, request: Request, token: str, deadline: float) ->
     if token:
         head += f"Authorization: Bearer {token}\r\n"
     if request.body:
-        head += "Content-Type: application/json\r\n"
+        head += f"Content-Type: {request.content_type}\r\n"
     if request.body or request.method != "GET":
         head += f"Content-Length: {len(request.body)}\r\n"
     wire.unsent += head.encode() + b"\r\n" + request.body

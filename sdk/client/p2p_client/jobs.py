@@ -1,136 +1,69 @@
-"""Runs commands as jobs. A job is started by one request that is never repeated once it may have arrived. Its output is read
-by position, so reading resumes after a lost connection."""
+"""Plans, starts, lists, cancels and retries jobs. The node decides. A request that starts a job is never repeated once it may
+have arrived, even with a key: the next attempt could reach a coordinator that does not know the key."""
 
 from __future__ import annotations
 
-import base64
 import contextlib
-import os
-import shlex
-import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import UTC, datetime
 
-from .calls import amount, milliseconds, without_none
-from .channel import open_channel
-from .documents import Document, member
-from .errors import (InvalidParams, NodeNotFound, OutcomeUnknown, P2PError, Timeout, Unauthenticated, Unavailable, Unreachable,
-                     outcome_unknown)
+from .calls import without_none
+from .documents import Document, member, rows
+from .errors import Conflict, InvalidParams, MethodNotFound, OutcomeUnknown, P2PError, Timeout, Unreachable, outcome_unknown
 from .exchange import Request, path_of
-from .job_output import JobOutput, OnOutput, OnOutputFailed
-from .parsers import MAX_FRAME_BYTES
-from .results import Results, RunResult, names_text
+from .job_documents import Job, Plan, job_of, plan_of
+from .job_following import CLEANUP_SECONDS, cancel_after_interrupt, follow
+from .job_kinds import Command, JobSpec, Rollback, Upgrade, Word, input_flag, texts, variables
+from .job_output import JobOutput, OnOutput
+from .packages import Package, job_name, read_packages, upload
+from .results import Results, RunResult, names_text, warn
 from .selection import Selection, Selector, check_selection
 from .session import Session
-from .waiting import Tasks, after, sleep
+from .waiting import Steps, Tasks, after, sleep
 
 MAX_OUTPUT_BYTES = 64 * 1024 * 1024
-RECONNECT_SECONDS = 300  # as long as a job waits for its reader
-_MAX_SILENCE_SECONDS = 35  # the node sends a keep-alive every 15 s
-_RECONNECT_PAUSE = 0.5
-_CLEANUP_SECONDS = 3  # for each request after an interrupt
-_BEYOND_THE_END = 999_999_999_999_999_999
-Word = str | os.PathLike[str]
+_LONGEST_CHECK_SECONDS = 3660  # a node checks the machines for up to an hour before it responds to an upgrade
+_PROBE_PAUSE, _PROBE_SECONDS = 10, 20
+_DAY_SECONDS = 86400
 
 
-class _Follower:
-    """Reads one job to its end, and sends the input to each command that asks for it."""
-
-    def __init__(self, session: Session, job_id: str, output: JobOutput, stdin: bytes | None) -> None:
-        self._session, self._id, self._output, self._stdin = session, job_id, output, stdin
-        self._reader = os.urandom(8).hex()
-        self._tasks = Tasks()
-        self._fed: set[str] = set()
-        self._end: Document = {}
-        self._heard_at = time.monotonic()
-
-    async def follow(self) -> Document:
-        """The job's document at its end."""
-        try:
-            with self._tasks:
-                self._tasks.start(self._read_to_end())
-                await self._tasks.run(until=lambda: bool(self._end))
-        except P2PError as error:
-            error.detail["job_id"] = self._id
-            raise
-        return self._end
-
-    async def leave(self) -> None:
-        """Tells the job not to wait for this reader. A failure only delays a job with much output."""
-        with contextlib.suppress(P2PError):
-            await self._session.send(Request("GET", self._path(_BEYOND_THE_END, ("format", "chunks"))), _CLEANUP_SECONDS)
-
-    def _path(self, position: int, *query: tuple[str, object]) -> str:
-        return path_of("jobs", self._id, "output", query=[("after", position), ("reader", self._reader), *query])
-
-    async def _read_to_end(self) -> None:
-        while not self._end:
-            try:
-                await self._read_stream()
-            except P2PError as error:
-                # A node that restarts refuses requests, or does not know the other nodes, for a moment.
-                may_pass = isinstance(error, (Unreachable, Unavailable, Timeout, NodeNotFound))
-                if not may_pass or time.monotonic() - self._heard_at > RECONNECT_SECONDS:
-                    raise outcome_unknown(error, f"job {self._id} may still be running on the machines; before you run it "
-                                                 f"again, read its results from the node that stores it: attach('{self._id}')")
-                await sleep(_RECONNECT_PAUSE)
-
-    async def _read_stream(self) -> None:
-        path = self._path(self._output.position, ("format", "bytes"), ("follow", 1))
-        response = await self._session.send(Request("GET", path, is_idempotent=True, is_streamed=True))
-        began = time.monotonic()
-        try:
-            while not self._end:
-                self._take(*await response.next_row(_MAX_SILENCE_SECONDS))
-        finally:
-            response.wire.close()
-            if time.monotonic() - began > 2 * _MAX_SILENCE_SECONDS:  # a silent job, but keep-alives have arrived
-                self._heard_at = time.monotonic()
-
-    def _take(self, row: Document, data: bytes) -> None:
-        if row.get("end") == "token_revoked":
-            raise Unauthenticated("your token was revoked, which cancels the jobs that were started with it", from_node=True)
-        if "end" in row:
-            return  # the node stops, or the token has expired
-        if "error" in row and "node_id" not in row:
-            raise P2PError(f"the node that stores the job does not respond: {row['error']}", code="node_unreachable")
-        self._heard_at = time.monotonic()
-        self._output.add(row, data)
-        self._end = member(row, "job", dict)
-        state: Document = member(row, "node", dict)
-        if self._stdin is not None and state.get("accepts_input") and (node := member(state, "node_id", str)) not in self._fed:
-            self._fed.add(node)
-            self._tasks.start(self._feed(node, self._stdin))
-
-    async def _feed(self, node: str, stdin: bytes) -> None:
-        """The node fails a command whose input is cut off. A command may also end without reading all of it."""
-        try:
-            with await open_channel(self._session, node, "input", {"job": self._id}, "") as channel:
-                await channel._receive(self._session.settings.timeout)
-                for at in range(0, len(stdin), MAX_FRAME_BYTES):
-                    channel.queue_data(stdin[at : at + MAX_FRAME_BYTES])
-                    if await channel._receive_or_flush(None):
-                        return
-                    await sleep(0)
-                channel.queue_end()
-                await channel._receive(None)
-        except P2PError as error:
-            self._output.add_notice(node, f"the input was not sent completely: {error}")
-
-
-async def _cancel(session: Session, job_id: str, selection: Selection) -> None:
-    try:
-        await session.send(Request("DELETE", path_of("jobs", job_id), is_idempotent=True), _CLEANUP_SECONDS)
-    except P2PError as error:
-        selection.warn(f"job {job_id} may still be running ({error.message}); cancel it with: p2p_admin jobs cancel {job_id}")
-
-
-async def _start(session: Session, body: Document, selection: Selection) -> Document:
-    job: Document = {}
+async def _post_slow(session: Session, path: str, body: Document, is_idempotent: bool) -> Document:
+    """For a request that the node works on in silence. Other requests show whether it is still there."""
+    responses: list[Document] = []
 
     async def post() -> None:
-        job.update(await session.post("/jobs", body))
+        responses.append(await session.post(path, body, _LONGEST_CHECK_SECONDS, is_idempotent))
+
+    async def probe() -> None:
+        while True:
+            await sleep(_PROBE_PAUSE)
+            try:
+                await session.send(Request("GET", "/health", is_idempotent=True), _PROBE_SECONDS)
+            except P2PError as error:
+                if isinstance(error, (Unreachable, Timeout)):
+                    raise outcome_unknown(error)
 
     with Tasks() as tasks:
+        tasks.start(post())
+        tasks.start(probe())
+        await tasks.run(until=lambda: bool(responses))
+    return responses[0]
+
+
+async def _post_job(session: Session, body: Document) -> Document:
+    is_idempotent = "dry_run" in body
+    if "upgrade" in body:
+        return await _post_slow(session, "/jobs", body, is_idempotent)
+    return await session.post("/jobs", body, is_idempotent=is_idempotent)
+
+
+async def _start(session: Session, request: Steps[Document], selection: Selection) -> Document:
+    started: Document = {}
+
+    async def post() -> None:
+        started.update(await request)
+
+    with contextlib.closing(request), Tasks() as tasks:
         tasks.start(post())
         try:
             await tasks.run()
@@ -141,53 +74,83 @@ async def _start(session: Session, body: Document, selection: Selection) -> Docu
             raise
         except BaseException:  # an interrupt: only the response names the job that has to be cancelled
             with contextlib.suppress(P2PError):
-                await tasks.run(deadline=after(_CLEANUP_SECONDS))
-            if job:
-                await _cancel(session, member(job, "job_id", str), selection)
-            else:
+                await tasks.run(deadline=after(CLEANUP_SECONDS))
+            if not started:
                 selection.warn("interrupted while a job was being started; check whether it runs with: p2p_admin jobs")
+            elif started.get("job_id") and not started.get("repeated"):
+                await cancel_after_interrupt(session, member(started, "job_id", str), selection)
             raise
-    return job
+    return started
 
 
-async def _finish(session: Session, job: Document, output: JobOutput, stdin: bytes | None, selection: Selection,
-                  owns_job: bool) -> Results[RunResult]:
-    job_id = member(job, "job_id", str)
-    follower = _Follower(session, job_id, output, stdin)
-    try:
-        results = output.results(await follower.follow())
-    except (P2PError, GeneratorExit):
-        raise
-    except BaseException as error:  # an interrupt, or an exception of on_output
-        if owns_job:
-            await _cancel(session, job_id, selection)
-        await follower.leave()
-        if isinstance(error, OnOutputFailed):
-            raise error.error from None
-        raise
-    if incomplete := [result.node for result in results if not result.output_complete]:
-        selection.warn(f"job {job_id}: the output of {names_text(incomplete)} is incomplete; `notices` and `error` say why")
-    return Results(results, selection.warnings)
+async def _request(session: Session, spec: JobSpec, selection: Selection) -> tuple[Document, list[Package]]:
+    """The body of POST /jobs, and the packages that the node needs for it."""
+    if not isinstance(spec, JobSpec):
+        raise InvalidParams(f"expected a Command, Reboot, Unit, Upgrade, Rollback or FinishUpgrade, not {type(spec).__name__}")
+    body = spec.members() | without_none(select=selection.select() or None)
+    needed: list[Package] = []
+    if isinstance(spec, Command) and (account := session.account(spec.user)):
+        body["as"] = account
+    if isinstance(spec, (Upgrade, Rollback)) and (packages := await read_packages(texts("packages", spec.packages))):
+        body["upgrade"]["packages"] = [package.sha256 for package in packages]
+        body.setdefault("name", job_name(packages))
+        if isinstance(spec, Upgrade):
+            previous = await read_packages(texts("previous", spec.previous), is_previous=True)
+            body["upgrade"]["previous"] = [package.sha256 for package in previous]
+            needed = packages + previous
+    await check_selection(session, selection)
+    return body, needed
 
 
-def _text(name: str, word: Word) -> str:
-    if not isinstance(word, (str, os.PathLike)):
-        raise InvalidParams(f"run: {name}: expected a text or a path, not {type(word).__name__}", "convert it with str()")
-    return os.fsdecode(word)
+async def _quick_plan(session: Session, body: Document) -> Document:
+    unchecked = {"upgrade": body["upgrade"] | {"check": False}} if "upgrade" in body else {}
+    return await _post_job(session, body | unchecked | {"dry_run": True})
 
 
-def _what_runs(command: Word | Sequence[Word] | None, script: str | bytes | None, args: Sequence[Word]) -> Document:
-    if (command is None) == (script is None) or isinstance(args, (str, os.PathLike)) or (args and script is None):
-        raise InvalidParams("run: expected either a command, or a script with an optional list of args")
-    if isinstance(command, str):
-        return {"command": command}
-    if command is not None:
-        words = [_text("command", word) for word in ([command] if isinstance(command, os.PathLike) else command)]
-        return {"command": f"exec {shlex.join(words)}" if words else ""}
-    arguments = [_text("args", word) for word in args]
-    if isinstance(script, bytes):
-        return {"script_base64": base64.b64encode(script).decode(), "arguments": arguments}
-    return {"script": script, "arguments": arguments}
+async def _share(session: Session, packages: list[Package], planned: Document) -> None:
+    """The coordinators keep the packages for as long as the job waits for machines, and one day more."""
+    seconds = member(planned, "wait_offline_ms", int) // 1000 + _DAY_SECONDS
+    for package in packages:
+        await upload(session, package)
+        await _post_slow(session, path_of("packages", package.sha256, "share", query=[("seconds", seconds)]), {}, True)
+
+
+async def _submit(session: Session, spec: JobSpec, key: str | None, selection: Selection) -> Document:
+    if key == "":
+        raise InvalidParams("key: must not be empty", "for no key, leave the argument out")
+    body, packages = await _request(session, spec, selection)
+    if packages:
+        try:
+            planned = await _quick_plan(session, body)  # a refusal comes before the upload
+        except Conflict:
+            if key is None:  # otherwise the competing upgrade may be this one, which only the real request can tell
+                raise
+        else:
+            await _share(session, packages, planned)
+    return await _start(session, _post_job(session, body | without_none(key=key)), selection)
+
+
+async def plan(session: Session, /, spec: JobSpec, *, check_machines: bool = False, **selectors: Selector) -> Plan:
+    """What `start` would do. With `check_machines`, the packages of an Upgrade are uploaded, and each machine checks them."""
+    if check_machines:
+        session.check_unprotected("plan")
+        if not isinstance(spec, Upgrade):
+            raise InvalidParams("check_machines: only valid with an Upgrade")
+    selection = Selection(selectors)
+    body, packages = await _request(session, spec, selection)
+    planned = await _quick_plan(session, body)
+    if "batches" not in planned:
+        raise InvalidParams("plan: the node runs an earlier release, which does not report the batches", "upgrade it")
+    if check_machines:
+        await _share(session, packages, planned)
+        planned = await _post_job(session, body | {"dry_run": True})
+    return plan_of(planned, selection.warnings)
+
+
+async def start(session: Session, /, spec: JobSpec, *, key: str | None = None, **selectors: Selector) -> Job:
+    """Starts a job on the selected machines, or on all; `attach` waits for it. The same `key` returns the same job."""
+    session.check_unprotected("start")
+    return job_of(await _submit(session, spec, key, Selection(selectors)))
 
 
 async def run(session: Session, /, command: Word | Sequence[Word] | None = None, *, script: str | bytes | None = None,
@@ -195,31 +158,91 @@ async def run(session: Session, /, command: Word | Sequence[Word] | None = None,
               env: Mapping[str, Word] | None = None, cwd: Word | None = None, timeout: float | None = None,
               batch: int | str | None = None, batch_wait: float | None = None, max_failures: int | str | None = None,
               wait_offline: float | None = None, max_output: int = MAX_OUTPUT_BYTES, on_output: OnOutput | None = None,
-              **selectors: Selector) -> Results[RunResult]:
+              name: str | None = None, key: str | None = None, **selectors: Selector) -> Results[RunResult]:
     """Runs a command or a script on the selected machines, or on all, and returns a result for each, also for one that is off.
 
     A text is a shell command line; the words of a list reach the program unchanged. `timeout` is for each machine. `batch`
     implies max_failures=0. `max_output` is the number of bytes that are kept for each machine. `on_output(node, stream, data)`
     gets all output as it arrives. With `wait_offline`, it waits so many seconds for machines that are off. An interrupt, or the
-    cancellation of the task, cancels the job."""
+    cancellation of the task, cancels the job, unless an earlier request with the same `key` has started it."""
     session.check_unprotected("run")
-    selection = Selection(selectors)
-    data = stdin.encode(errors="surrogateescape") if isinstance(stdin, str) else stdin
-    # `stdin` is always sent: the releases that reject it would also alter the output, and leave out machines that are off.
-    body = _what_runs(command, script, args) | without_none(
-        select=selection.select() or None, env={name: _text("env", value) for name, value in env.items()} if env else None,
-        working_dir=None if cwd is None else _text("cwd", cwd), timeout_ms=milliseconds(timeout),
-        stdin=data is not None, batch=amount("batch", batch), batch_wait_ms=milliseconds(batch_wait or None),
-        wait_offline_ms=milliseconds(wait_offline),
-        max_failures=0 if max_failures is None and batch is not None else max_failures, **{"as": session.account(user) or None})
-    output = JobOutput(max_output, on_output)
-    await check_selection(session, selection)
-    job = await _start(session, body, selection)
-    return await _finish(session, job, output, data, selection, owns_job=True)
+    if isinstance(command, JobSpec):
+        raise InvalidParams(f"run: expected a command line, not {type(command).__name__}", "use start() and attach()")
+    selection, output = Selection(selectors), JobOutput(max_output, on_output)
+    spec = Command(command, script=script, args=args, user=user, stdin=stdin is not None, env=env, cwd=cwd, timeout=timeout,
+                   batch=batch, batch_wait=batch_wait, max_failures=max_failures, wait_offline=wait_offline, name=name)
+    data = _input(stdin)
+    started = await _submit(session, spec, key, selection)
+    return await follow(session, started, output, data, selection, owns_job=not started.get("repeated"))
 
 
-async def attach(session: Session, /, job_id: str, *, max_output: int = MAX_OUTPUT_BYTES,
+def _input(stdin: str | bytes | None) -> bytes | None:
+    return stdin.encode(errors="surrogateescape") if isinstance(stdin, str) else stdin
+
+
+async def attach(session: Session, /, job_id: str, *, stdin: str | bytes | None = None, max_output: int = MAX_OUTPUT_BYTES,
                  on_output: OnOutput | None = None) -> Results[RunResult]:
     """Waits for a job that was started earlier, and returns its results. An interrupt leaves the job running."""
-    job = await session.get(path_of("jobs", job_id))
-    return await _finish(session, job, JobOutput(max_output, on_output), None, Selection({}), owns_job=False)
+    if stdin is not None:
+        session.check_unprotected("attach")
+    found = await session.get(path_of("jobs", job_id))
+    if stdin is not None and not found.get("stdin"):
+        raise InvalidParams(f"stdin: job {job_id} was started without stdin=True")
+    return await follow(session, found, JobOutput(max_output, on_output), _input(stdin), Selection({}), owns_job=False)
+
+
+async def job(session: Session, /, job_id: str) -> Job:
+    """A job with the state of each machine, without waiting for it."""
+    return job_of(await session.get(path_of("jobs", job_id)))
+
+
+async def jobs(session: Session, /, *, state: str | Iterable[str] | None = None, kind: str | Iterable[str] | None = None,
+               node: str | None = None, since: str | datetime | None = None, limit: int | None = None) -> list[Job]:
+    """The matching jobs, newest first. `since` is a time, or a duration such as "2h"."""
+    state, kind = (words if words is None or isinstance(words, str) else ",".join(words) for words in (state, kind))
+    if isinstance(since, datetime):
+        since = since.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    query = without_none(state=state, kind=kind, node=node, since=since, limit=1000 if limit is None else limit)
+    if "" in query.values():
+        raise InvalidParams("jobs: a filter is empty", "to list all jobs, leave the argument out")
+    listed = await session.get(path_of("jobs", query=query.items()))
+    found = [job_of(row) for row in rows(listed, "jobs")]
+    if silent := [member(row, "node_id", str) for row in rows(listed, "nodes") if row.get("outcome") != "ok"]:
+        warn(f"jobs that are stored on {names_text(silent)} could not be listed")
+    if limit is None and member(listed, "total", int) > len(found):
+        warn(f"only the newest {len(found)} of {listed['total']} jobs are listed; narrow the filters")
+    return found
+
+
+async def cancel(session: Session, /, job_id: str) -> Job:
+    """Asks the node to stop a job. `attach` waits until it has stopped, and tells where it has run."""
+    session.check_unprotected("cancel")
+    return job_of((await session.send(Request("DELETE", path_of("jobs", job_id), is_idempotent=True))).document)
+
+
+async def _post_retry(session: Session, job_id: str, nodes: str | Sequence[str] | None, **options: object) -> Document:
+    body = without_none(nodes=None if nodes is None else texts("nodes", nodes), **options)
+    try:
+        return await session.post(path_of("jobs", job_id, "retry"), body, is_idempotent="dry_run" in body)
+    except MethodNotFound as error:
+        error.hint = f"the node that stores the job runs an earlier release; upgrade it, or use: p2p_admin jobs retry {job_id}"
+        raise
+
+
+async def plan_retry(session: Session, /, job_id: str, *, unknown: bool = False, nodes: str | Sequence[str] | None = None,
+                     allow_outage: bool = False) -> Plan:
+    """What `retry` would do."""
+    return plan_of(await _post_retry(session, job_id, nodes, dry_run=True, unknown=unknown, allow_outage=allow_outage), [])
+
+
+async def retry(session: Session, /, job_id: str, *, unknown: bool = False, nodes: str | Sequence[str] | None = None,
+                allow_outage: bool = False, env: Mapping[str, Word] | None = None, stdin: bool = False) -> Job | None:
+    """Starts a job again where it has failed or not run, and with `unknown` also where it may have run. Returns None if there
+    is no such machine. `nodes` limits it to these ids. The node stores neither `env` nor the input, so pass them again."""
+    session.check_unprotected("retry")
+    request = _post_retry(session, job_id, nodes, unknown=unknown, allow_outage=allow_outage, env=variables(env),
+                          stdin=input_flag(stdin))
+    started = await _start(session, request, Selection({}))
+    if left := member(started, "left_unknown", list):
+        warn(f"job {job_id} is not retried on {names_text(left)}, where it may have run; check there, then pass unknown=True")
+    return job_of(started) if started.get("job_id") else None
