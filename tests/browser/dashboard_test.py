@@ -67,7 +67,7 @@ class Run(BaseService):
 
 
 @unittest.skipUnless(CHROMIUM, "chromium is not installed")
-class Dashboard(unittest.TestCase):
+class BrowserCase(unittest.TestCase):
     def setUp(self):
         self.tools = npm_packages.install(HERE)
         self.folders = Folders()
@@ -92,6 +92,8 @@ class Dashboard(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout[-8000:] + done.stderr[-2000:])
         return done.stdout
 
+
+class Dashboard(BrowserCase):
     def test_in_a_browser(self):
         self.folders.put("greeter", {"main.py": SERVICE})
         coordinator = self.node("coordinator")

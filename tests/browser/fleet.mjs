@@ -34,9 +34,8 @@ test('a command shows its output with the nodes, and who failed', async () => {
   await page.getByText('3 nodes: control, web-1, web-2').waitFor();
   assert.deepEqual(await faultsOf(page), []);
   job = new URL(page.url()).hash.slice(2).split('?')[0];
-  await button(page, 'Run again where it failed or did not run').click();
-  await page.getByRole('button', { name: 'Run on 3 nodes' }).waitFor();
-  assert.match(await page.getByLabel('Command', { exact: true }).inputValue(), /^echo same/);
+  await button(page, 'Retry where it failed or did not run').click();
+  await dialog(page).getByText('3 nodes: control, web-1, web-2').waitFor();
   await close(page);
 });
 
@@ -96,7 +95,7 @@ test('a unit is restarted in batches, and says why it does not run', async () =>
   await dialog(page).getByText('2 nodes: web-1, web-2').waitFor();
   await dialog(page).getByText("p2p_admin unit restart web-shop.service --node 'web-*' --batch 1").waitFor();
   await button(dialog(page), 'Restart').click();
-  await row(page, 'web-2').getByText('cancelled').waitFor(); // the first failure ends it
+  await row(page, 'web-2').getByText('skipped').waitFor(); // the first failure ends it
   await row(page, 'web-1').getByText('its process exited with status 1').waitFor();
   await page.getByText("shop.conf:3: unknown word 'prot'").waitFor();
   assert.deepEqual(await faultsOf(page), []);

@@ -211,7 +211,8 @@ test('she uses her other rules, and is told what they do not cover', async () =>
   await line(page, 'web-1').first().waitFor();
   assert.equal(await page.locator('.line a', { hasText: 'coordinator-8001' }).count(), 0);
   await page.go('run');
-  await page.getByText('No jobs have been run yet.').waitFor(); // not the administrator's
+  await row(page, 'unit restart shop').waitFor();
+  assert.equal(await row(page, 'hostname').count(), 0, 'the job of the administrator');
   await page.getByLabel('Command', { exact: true }).fill('whoami');
   await button(page, 'Run on 1 node').click();
   await line(page, 'web-1 | postgres').waitFor();

@@ -18,6 +18,9 @@ export class ApiError extends Error {
   }
 }
 
+/** Whether the node has rejected a request. After any other error, the request may have taken effect. */
+export const isRefusal = (error: unknown): error is ApiError => error instanceof ApiError && error.problem.status >= 400 && error.problem.status < 500;
+
 /** Only documents that are read exactly contain bigints (exact_json.ts). */
 export type Json = null | boolean | number | bigint | string | Json[] | { [name: string]: Json };
 
@@ -38,6 +41,28 @@ async function problemOf(response: Response): Promise<Problem> {
   return problem?.title ? problem : { title: body?.error?.message ?? response.statusText, status: response.status };
 }
 
+const noResponse = (cause: unknown) => new ApiError({ title: 'The node is not responding', status: 0, detail: String(cause) });
+
+const longestSilence = 32_000; // a node sends a keep-alive on a stream every 15 s
+
+/** Runs requests that fail with status 0 when the node is silent for too long. `heard` starts that time again. */
+export async function unlessSilent<T>(work: (signal: AbortSignal, heard: () => void) => Promise<T>, outer?: AbortSignal): Promise<T> {
+  const silence = new AbortController();
+  let timer = 0;
+  const heard = () => {
+    clearTimeout(timer);
+    timer = setTimeout(() => silence.abort(), longestSilence);
+  };
+  heard();
+  try {
+    return await work(outer ? AbortSignal.any([outer, silence.signal]) : silence.signal, heard);
+  } catch (error) {
+    throw silence.signal.aborted ? noResponse(`no response for ${longestSilence / 1000} s`) : error;
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
 /** The response, or an ApiError when it is not a success or there is none. */
 export async function send(verb: string, path: string, body?: unknown, options: Options = {}): Promise<Response> {
   const headers: Record<string, string> = { Accept: 'application/json', ...options.headers };
@@ -49,7 +74,7 @@ export async function send(verb: string, path: string, body?: unknown, options: 
     response = await fetch(path, { method: verb, headers, body: content, signal: options.signal ?? null });
   } catch (error) {
     if (options.signal?.aborted) throw error;
-    throw new ApiError({ title: 'The node is not responding', status: 0, detail: String(error) });
+    throw noResponse(error);
   }
   if (response.ok) return response;
   const problem = await problemOf(response);
@@ -85,13 +110,14 @@ export function query(parameters: Record<string, string | string[]>): string {
   return Object.entries(parameters).flatMap(([name, values]) => [values].flat().filter(Boolean).map((value) => `${name}=${encodeURIComponent(value)}`)).join('&');
 }
 
-/** The lines of a streamed response, as they come. */
-export async function* lines(response: Response, exact = false): AsyncGenerator<Json> {
+/** The lines of a streamed response, as they come. `heard` is also called for keep-alives. */
+export async function* lines(response: Response, exact = false, heard = () => {}): AsyncGenerator<Json> {
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   try {
     for (;;) {
       const { done, value } = await reader.read();
+      heard();
       const whole = (rest + (value ?? '')).split('\n');
       rest = done ? '' : (whole.pop() ?? '');
       for (const line of whole) if (line.trim()) yield exact ? parseExact(line) : (JSON.parse(line) as Json);

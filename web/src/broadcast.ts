@@ -1,5 +1,5 @@
 // One method on many nodes: a row for each from the start, filled as the nodes answer.
-import { type Json, lines, type Problem, send } from './api.ts';
+import { type Json, lines, type Problem, send, unlessSilent } from './api.ts';
 import type { Parameters } from './call.ts';
 import { jsonText } from './exact_json.ts';
 
@@ -20,7 +20,7 @@ export interface Order {
   skipOff?: boolean; // machines that are off take no place in a batch, and do not count as failures
 }
 
-const numberOr = (text: string): string | number => (/^\d+$/.test(text) ? Number(text) : text);
+export const numberOr = (text: string): string | number => (/^\d+$/.test(text) ? Number(text) : text);
 
 export async function broadcast(order: Order, update: (row: Row) => void, signal: AbortSignal): Promise<void> {
   for (const node of order.nodes) update({ node, outcome: 'calling' });
@@ -32,20 +32,25 @@ export async function broadcast(order: Order, update: (row: Row) => void, signal
     ...(order.batch ? { batch: numberOr(order.batch) } : {}),
     ...(order.maxFailures ? { max_failures: numberOr(order.maxFailures) } : {}),
   };
-  const response = await send('POST', '/admin/broadcast', body, { signal, headers: { Accept: 'application/x-ndjson' } });
-  for await (const line of lines(response, order.exact)) {
-    const row = line as Record<string, Json>;
-    if (typeof row['node_id'] !== 'string') continue;
-    const error = row['error'] as { message: string; data?: Problem } | undefined;
-    const problem = error && { title: error.message, status: 0, ...error.data };
-    update({
-      node: row['node_id'],
-      outcome: String(row['outcome']),
-      ms: Number(row['duration_ms']),
-      ...('result' in row ? { result: row['result']! } : {}),
-      ...(problem ? { problem } : {}),
-    });
-  }
+  await unlessSilent(async (watched, heard) => {
+    const response = await send('POST', '/admin/broadcast', body, { signal: watched, headers: { Accept: 'application/x-ndjson' } });
+    for await (const line of lines(response, order.exact, heard)) {
+      const row = line as Record<string, Json>;
+      if (typeof row['node_id'] === 'string') update(rowOf(row));
+    }
+  }, signal);
+}
+
+export function rowOf(row: Record<string, Json>): Row {
+  const error = row['error'] as { message: string; data?: Problem } | undefined;
+  const problem = error && { title: error.message, status: 0, ...error.data };
+  return {
+    node: String(row['node_id']),
+    outcome: String(row['outcome']),
+    ms: Number(row['duration_ms']),
+    ...('result' in row ? { result: row['result']! } : {}),
+    ...(problem ? { problem } : {}),
+  };
 }
 
 /** Nodes with the same answer, the most frequent answer first. */

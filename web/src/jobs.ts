@@ -1,9 +1,16 @@
-// Commands on many nodes: a job goes on without this page, which reads its output from the beginning and follows it.
-import { ApiError, get, type Json, lines, path, send } from './api.ts';
+// Work on many nodes: a job continues without this page, which reads its output from the beginning and follows it.
+import { ApiError, get, isRefusal, type Json, lines, path, post, send, unlessSilent } from './api.ts';
+import { numberOr } from './broadcast.ts';
 import { withoutEscapes } from './escapes.ts';
 import { groupsBy } from './groups.ts';
 import type { Account } from './model.ts';
 import { append } from './ring.ts';
+import { texts } from './texts.ts';
+
+const t = texts({
+  en: { mayRun: 'The job may have started. Check the list of jobs before you try again.' },
+  ru: { mayRun: 'Задание могло начаться. Прежде чем повторять, проверьте список заданий.' },
+});
 
 export interface JobNode {
   node_id: string;
@@ -13,6 +20,9 @@ export interface JobNode {
   duration_ms: number;
   last_line: string | null;
   error: string | null;
+  waits_for?: string;
+  /** Of a unit job: the row that a broadcast would give. */
+  call?: Record<string, Json>;
 }
 export interface Job {
   job_id: string;
@@ -22,7 +32,10 @@ export interface Job {
   by: string;
   as?: string;
   stdin?: boolean;
-  reboot?: object;
+  /** Nodes of release 1.2.0 send neither `kind` nor `title`. */
+  kind?: 'command' | 'reboot' | 'unit' | 'upgrade';
+  title?: string;
+  name?: string;
   started_at: string;
   ended_at: string | null;
   total_count: number;
@@ -32,6 +45,15 @@ export interface Job {
   output_complete?: boolean;
   write_error?: string;
   nodes?: JobNode[];
+}
+export interface Plan {
+  title: string;
+  nodes: JobNode[];
+  batches: string[][];
+  warnings: string[];
+  max_failures: number | null;
+  left_unknown?: string[];
+  request: { arguments?: string[]; working_dir?: string; as?: string; env?: Record<string, null> };
 }
 export interface JobList {
   jobs: Job[];
@@ -95,43 +117,60 @@ const drawInterval = 100;
 const pause = 2000;
 const pathOf = (id: string) => path`/jobs/${id}`;
 
-/** Tells `update` all that has happened, and then what happens, until the job ends. A broken connection is taken up again. */
-export async function followJob(id: string, update: (news: News) => void, signal: AbortSignal): Promise<void> {
-  const known = await get<Job>(pathOf(id), { signal });
-  update({ lines: [], nodes: [], job: known });
+/** The members of a request that say where a job runs, and at what pace. */
+export function targetMembers({ nodes, batch, maxFailures }: { nodes: string[]; batch: string; maxFailures: string }): object {
+  return { select: { nodes }, ...(batch ? { batch: numberOr(batch) } : {}), ...(maxFailures ? { max_failures: numberOr(maxFailures) } : {}) };
+}
+
+/** The id of the new job; empty if a retry has nothing to do. */
+export async function startJob(request: object, route = '/jobs'): Promise<string> {
+  try {
+    return (await unlessSilent((signal) => post<{ job_id: string | null }>(route, request, { signal }))).job_id ?? '';
+  } catch (error) {
+    const problem = error instanceof ApiError ? error.problem : { title: String(error), status: 0 };
+    throw [0, 502, 504].includes(problem.status) ? new ApiError({ ...problem, hint: t('mayRun') }) : error;
+  }
+}
+
+/** Tells `update` all that has happened, and then what happens, until the job ends. It reconnects when the connection is lost. */
+export async function followJob(id: string, update: (news: News, isLost: boolean) => void, signal: AbortSignal): Promise<void> {
+  const known = await unlessSilent((watched) => get<Job>(pathOf(id), { signal: watched }), signal);
   const hasEnded = known.status !== 'running';
   let after = 0;
-  let news: News = { lines: [], nodes: [], job: null };
+  let news: News = { lines: [], nodes: [], job: known };
   let timer = 0;
-  const flush = () => {
+  const flush = (isLost = false) => {
     clearTimeout(timer);
     timer = 0;
-    if (!signal.aborted) update(news);
+    if (!signal.aborted) update(news, isLost);
     news = { lines: [], nodes: [], job: null };
   };
+  const read = async (watched: AbortSignal, heard: () => void) => {
+    const response = await send('GET', `${pathOf(id)}/output?follow=1&after=${after}`, undefined, { signal: watched, headers: { Accept: 'application/x-ndjson' } });
+    flush();
+    for await (const line of lines(response, false, heard)) {
+      const row = line as Record<string, Json>;
+      if (row['job']) news.job = row['job'] as unknown as Job;
+      if (row['job'] || row['error']) return;
+      if (row['node']) {
+        if (!hasEnded) news.nodes.push(row['node'] as unknown as JobNode); // else the job tells how each has ended
+      } else if (row['text'] !== undefined) {
+        news.lines.push({ ...(row as unknown as OutputLine), text: withoutEscapes(String(row['text'])) });
+        after = Number(row['position']);
+      }
+      timer ||= setTimeout(() => flush(), drawInterval);
+    }
+  };
+  flush();
   while (!signal.aborted) {
     try {
-      const response = await send('GET', `${pathOf(id)}/output?follow=1&after=${after}`, undefined, { signal, headers: { Accept: 'application/x-ndjson' } });
-      for await (const line of lines(response)) {
-        const row = line as Record<string, Json>;
-        if (row['error']) throw new ApiError({ title: String(row['error']), status: 502 });
-        if (row['job']) news.job = row['job'] as unknown as Job;
-        else if (row['node']) {
-          if (!hasEnded) news.nodes.push(row['node'] as unknown as JobNode); // else the job tells how each has ended
-        } else if (row['text'] !== undefined) {
-          news.lines.push({ ...(row as unknown as OutputLine), text: withoutEscapes(String(row['text'])) });
-          after = Number(row['position']);
-        }
-        if (row['job']) return flush();
-        timer ||= setTimeout(flush, drawInterval);
-      }
+      await unlessSilent(read, signal);
     } catch (error) {
-      if (error instanceof ApiError && error.problem.status !== 0) {
-        flush();
-        throw error;
-      }
-      // the connection ended, or the node is not there
+      // A node that has restarted does not know the other nodes for a moment.
+      if (isRefusal(error) && error.problem.code !== 'node_not_found') throw error;
     }
+    if (news.job) return flush();
+    flush(true);
     await new Promise((resolve) => setTimeout(resolve, pause));
   }
 }

@@ -1,6 +1,7 @@
 // Calls one method on many nodes, and shows who answered what.
 import { useRef, useState } from 'preact/hooks';
 
+import { isRefusal } from '../api.ts';
 import { ApiError } from '../api.ts';
 import { broadcast, grouped, type Row } from '../broadcast.ts';
 import { commandWords, type Parameters } from '../call.ts';
@@ -74,15 +75,17 @@ function Sender({ method }: { method: Method }) {
     setError(null);
     setRows((before) => before.filter((row) => to.length < before.length && !to.includes(row.node)));
     const update = (row: Row) => setRows((before) => [...before.filter((one) => one.node !== row.node), row]);
+    let unanswered = 'unknown'; // the call may have run
     try {
       await broadcast({ method: method.method, params, nodes: to, batch, maxFailures, exact: true }, update, running.current.signal);
     } catch (problem) {
+      if (isRefusal(problem)) unanswered = 'skipped';
       if (!running.current.signal.aborted) setError(problem);
     }
-    setRows((before) => before.map((row) => (row.outcome === 'calling' ? { ...row, outcome: 'cancelled' } : row)));
+    setRows((before) => before.map((row) => (row.outcome === 'calling' ? { ...row, outcome: unanswered } : row)));
     setBusy(false);
   };
-  const failed = rows.filter((row) => row.outcome !== 'ok' && row.outcome !== 'calling').map((row) => row.node);
+  const failed = rows.filter((row) => !['ok', 'calling', 'unknown'].includes(row.outcome)).map((row) => row.node);
   const command = ['p2p_admin broadcast', method.method.replace('/', '.'), ...commandWords(shownParameters(params, method.params_schema)), '--include-self', targets.options].filter(Boolean).join(' ');
   return (
     <>

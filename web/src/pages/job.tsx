@@ -1,72 +1,56 @@
 // One job: how far each node is, and its output as it comes. The address names the job, so a reload goes on with it.
-import { useEffect, useState } from 'preact/hooks';
-
-import { path, send } from '../api.ts';
-import { emptyOutput, equalOutputs, followJob, type Job, type JobNode, type Output, withLines, withNodes } from '../jobs.ts';
+import { equalOutputs, type Job, type JobNode, type Output } from '../jobs.ts';
 import { CommandLine } from '../parts/copy.tsx';
-import { ask } from '../parts/dialog.tsx';
+import { CancelButton, ConnectionNote, useJob } from '../parts/followed_job.tsx';
 import { LogView } from '../parts/log_view.tsx';
-import { Empty, ProblemBox } from '../parts/problem.tsx';
+import { Empty } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { link, parameter, setParameters } from '../route.ts';
 import { texts } from '../texts.ts';
 import { dateAndTime, duration } from '../units.ts';
-import { draft } from './run.tsx';
+import { Retry } from './job_retry.tsx';
 
 const t = texts({
   en: {
-    all: 'All jobs', job: 'Job {id}', account: 'Run as {account}, outside the node’s sandbox.', about: '{ok} of {total} ok, {failed} failed, {other} not run or unknown. Started by {by} on {at}.', cancel: 'Cancel', cancelEffect: 'The command will be stopped on all nodes where it is running, and will not start on any others.',
-    again: 'Run again', failed: 'Run again where it failed or did not run', node: 'Node', state: 'State', code: 'Exit status', time: 'Duration', last: 'Last line', nodes: 'Nodes', output: 'Output', view: 'Output view',
+    all: 'All jobs', job: 'Job {id}', account: 'Run as {account}, outside the node’s sandbox.', about: '{ok} of {total} ok, {failed} failed, {other} not run or unknown. Started by {by} on {at}.',
+    queued: 'Queued: {why}', node: 'Node', state: 'State', code: 'Exit status', time: 'Duration', last: 'Last line', nodes: 'Nodes', output: 'Output', view: 'Output view',
     coming: 'In order of arrival', together: 'Group identical output', of: 'Output from', every: 'all nodes', none: 'No output yet.', silent: 'The command produced no output.', same: { one: '{n} node: {names}', other: '{n} nodes: {names}' },
     cut: 'Earlier output is not shown here. To see all stored output, run:', stopped: 'The failure limit was exceeded, so the remaining nodes were skipped.',
-    incomplete: 'The output is incomplete: part of it was dropped.', unsaved: 'The job could not be saved, so it was not started on the remaining nodes.', unknown: 'The outcome is unknown on {names}. The command may have run there.',
+    left: 'The client that started the job disconnected, so the remaining nodes were skipped.',
+    incomplete: 'The output is incomplete: part of it was dropped.', unsaved: 'The job could not be saved, so it was not started on the remaining nodes.', unknown: 'The outcome is unknown on {names}. The job may have run there.',
   },
   ru: {
-    all: 'Все задания', job: 'Задание {id}', account: 'От имени {account}, вне песочницы узла.', about: 'Успешно {ok} из {total}, сбоев {failed}, не выполнено или неизвестно {other}. Начато: {by}, {at}.', cancel: 'Отменить', cancelEffect: 'Команда завершится на всех узлах, где она выполняется, и не начнётся на других.',
-    again: 'Выполнить снова', failed: 'Повторить там, где не выполнено', node: 'Узел', state: 'Состояние', code: 'Код', time: 'Время', last: 'Последняя строка', nodes: 'Узлы', output: 'Вывод', view: 'Вид вывода',
+    all: 'Все задания', job: 'Задание {id}', account: 'От имени {account}, вне песочницы узла.', about: 'Успешно {ok} из {total}, сбоев {failed}, не выполнено или неизвестно {other}. Начато: {by}, {at}.',
+    queued: 'В очереди: {why}', node: 'Узел', state: 'Состояние', code: 'Код', time: 'Время', last: 'Последняя строка', nodes: 'Узлы', output: 'Вывод', view: 'Вид вывода',
     coming: 'По мере поступления', together: 'Одинаковый вывод вместе', of: 'Вывод узла', every: 'всех', none: 'Вывода пока нет.', silent: 'Ничего не выведено.',
     same: { one: '{n} узел: {names}', few: '{n} узла: {names}', many: '{n} узлов: {names}', other: '{n} узла: {names}' },
     cut: 'Начало здесь опущено. Всё, что сохранило задание:', stopped: 'Сбоев больше, чем разрешено, поэтому остальные узлы пропущены.',
-    incomplete: 'Вывод неполный: часть его потеряна.', unsaved: 'Задание не удалось сохранить, поэтому на остальных узлах оно не начато.', unknown: 'Результат неизвестен на узлах: {names}. Команда могла там выполниться.',
+    left: 'Клиент, начавший задание, отключился, поэтому остальные узлы пропущены.',
+    incomplete: 'Вывод неполный: часть его потеряна.', unsaved: 'Задание не удалось сохранить, поэтому на остальных узлах оно не начато.', unknown: 'Результат неизвестен на узлах: {names}. Задание могло там выполниться.',
   },
 });
 
 const order = ['failed', 'unreachable', 'running', 'waiting', 'cancelled', 'skipped', 'done'];
-const longestCommand = 4096; // a longer one is shown in part
+const remarkOf = (node: JobNode) => (node.waits_for ? t('queued', { why: node.waits_for }) : (node.error ?? node.last_line));
 
 export function JobPage({ id }: { id: string }) {
-  const [job, setJob] = useState<Job | null>(null);
-  const [output, setOutput] = useState<Output>(emptyOutput);
-  const [error, setError] = useState<unknown>(null);
-  useEffect(() => {
-    const stop = new AbortController();
-    followJob(id, (news) => {
-      setJob((before) => news.job ?? (before && withNodes(before, news.nodes)));
-      if (news.lines.length > 0) setOutput((before) => withLines(before, news.lines));
-    }, stop.signal).catch((problem: unknown) => !stop.signal.aborted && setError(problem));
-    return () => stop.abort();
-  }, [id]);
+  const followed = useJob(id);
+  const { job, output, isLost, error } = followed;
   return (
     <>
       <p><a href={link(['run'])}>← {t('all')}</a></p>
-      <h1>{t('job', { id })} {job && <Status of={job.status} />}</h1>
-      {error !== null && <ProblemBox error={error} />}
+      <h1>{t('job', { id })} {job && <Status of={job.status === 'running' && (isLost || error !== null) ? 'unknown' : job.status} />}</h1>
+      <ConnectionNote of={followed} />
       {job && <Overview job={job} />}
       {job && <OutputView job={job} output={output} />}
     </>
   );
 }
 
-function again(job: Job, nodes: JobNode[]): void {
-  draft.value = { kind: job.command.startsWith('#!') ? 'script' : 'command', text: job.command, words: '', account: job.as ?? '' };
-  location.hash = link(['run'], { nodes: nodes.map((node) => node.node_id).join(' ') });
-}
-
 function Overview({ job }: { job: Job }) {
   const nodes = (job.nodes ?? []).toSorted((a, b) => order.indexOf(a.status) - order.indexOf(b.status));
   const unknown = nodes.filter((node) => node.outcome === 'unknown');
-  const failed = nodes.filter((node) => node.status !== 'done' && node.outcome !== 'unknown');
   const ended = nodes.filter((node) => !['done', 'running', 'waiting'].includes(node.status));
   const other = ended.filter((node) => node.outcome === 'unknown' || node.outcome === 'not_run').length;
   const columns: Column<JobNode>[] = [
@@ -74,28 +58,20 @@ function Overview({ job }: { job: Job }) {
     { id: 'state', title: t('state'), value: (node) => node.status, cell: (node) => <Status of={node.outcome === 'unknown' ? 'unknown' : node.status} /> },
     { id: 'code', title: t('code'), value: (node) => node.return_code, numeric: true },
     { id: 'time', title: t('time'), value: (node) => node.duration_ms, cell: (node) => (node.duration_ms ? duration(node.duration_ms / 1000) : '–'), numeric: true },
-    { id: 'last', title: t('last'), value: (node) => node.error ?? node.last_line, cell: (node) => <code class="wrap">{node.error ?? node.last_line}</code> },
+    { id: 'last', title: t('last'), value: remarkOf, cell: (node) => <code class="wrap">{remarkOf(node)}</code> },
   ];
-  const cancel = () =>
-    ask({ title: t('cancel'), effect: t('cancelEffect'), nodes: nodes.filter((node) => node.status === 'running').map((node) => node.node_id), command: `p2p_admin jobs cancel ${job.job_id}`, run: () => send('DELETE', path`/jobs/${job.job_id}`) });
   return (
     <>
-      <pre tabIndex={0} aria-label={t('job', { id: job.job_id })}>{job.command}</pre>
+      {job.name && job.kind !== 'upgrade' && <p><b>{job.title}</b></p>}
+      <pre tabIndex={0} aria-label={t('job', { id: job.job_id })}>{job.kind === 'upgrade' ? job.title : job.command}</pre>
       <p aria-live="polite">{t('about', { ok: job.success_count, total: job.total_count, failed: ended.length - other, other, by: job.by, at: dateAndTime(job.started_at) })}</p>
       {job.as && <p>{t('account', { account: job.as })}</p>}
       {job.stopped_by === 'max_failures' && <p class="note warn">{t('stopped')}</p>}
       {job.stopped_by === 'write_failed' && <p class="note warn">{t('unsaved')}</p>}
+      {job.stopped_by === 'client' && <p class="note warn">{t('left')}</p>}
       {job.write_error && <p class="note warn">{job.write_error}</p>}
       {unknown.length > 0 && <p class="note warn">{t('unknown', { names: unknown.map((node) => node.node_id).join(', ') })}</p>}
-      <div class="row">
-        {job.status === 'running' && <button type="button" onClick={cancel}>{t('cancel')}</button>}
-        {job.status !== 'running' && !job.stdin && !job.reboot && job.command.length < longestCommand && (
-          <>
-            {failed.length > 0 && <button type="button" onClick={() => again(job, failed)}>{t('failed')}</button>}
-            <button type="button" onClick={() => again(job, nodes)}>{t('again')}</button>
-          </>
-        )}
-      </div>
+      {job.status === 'running' ? <div class="row"><CancelButton job={job} /></div> : ended.length > 0 && <Retry job={job} />}
       <CommandLine command={`p2p_admin jobs attach ${job.job_id}`} />
       <Table label={t('nodes')} rows={nodes} columns={columns} id={(node) => node.node_id} />
     </>

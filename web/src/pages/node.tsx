@@ -30,7 +30,7 @@ const t = texts({
     all: 'All nodes', drain: 'Drain', resume: 'Resume', forget: 'Forget', drainEffect: 'The node will finish its running calls and reject new ones until you resume it.',
     resumeEffect: 'The node will accept calls again.', forgetEffect: 'The machine will be removed from the inventory, and its name can be reused. If it reconnects, it will be listed again.',
     traffic: 'Call rate and duration', calls: 'calls', errors: 'errors', slow: '95th percentile', services: 'Services',
-    address: 'Address', role: 'Role', version: 'Version', started: 'Started', seen: 'Last seen', tags: 'Tags', problem: 'Problem', logs: 'View log', about: 'About this node',
+    address: 'Address', role: 'Role', version: 'Version', started: 'Started', seen: 'Last seen', tags: 'Tags', problem: 'Problem', logs: 'View log', rebootIt: 'Reboot the machine', about: 'About this node',
     summary: 'Summary', facts: 'Facts', packages: 'Packages', processes: 'Processes', units: 'Units', jobs: 'Jobs', journal: 'Journal', shell: 'Shell', machine: 'Machine', labels: 'Labels', history: 'History',
     off: 'This is not available while the machine is off. It was last seen {when}.', jobsRole: 'Viewing jobs requires the admin role or a rule.', failed: 'Failed units: {names}', reboot: 'Pending reboot: {why}',
     hostname: 'Host name', 'os.name': 'Operating system', kernel: 'Kernel', arch: 'Architecture', 'cpu.model': 'Processor', 'cpu.count': 'CPUs', 'memory.total': 'Memory', virtualization: 'Virtualisation', boot_time: 'Booted', addresses: 'Addresses',
@@ -39,7 +39,7 @@ const t = texts({
     all: 'Все узлы', drain: 'Вывести', resume: 'Вернуть', forget: 'Забыть', drainEffect: 'Узел закончит текущие вызовы и не примет новых, пока его не вернут.',
     resumeEffect: 'Узел снова принимает вызовы.', forgetEffect: 'Узел удаляется из списка машин, его имя освобождается. Если он вернётся, то появится снова.',
     traffic: 'Вызовы и их длительность', calls: 'вызовы', errors: 'ошибки', slow: '95-й процентиль', services: 'Сервисы',
-    address: 'Адрес', role: 'Роль', version: 'Версия', started: 'Запущен', seen: 'Последний ответ', tags: 'Теги', problem: 'Проблема', logs: 'Его лог', about: 'Об этом узле',
+    address: 'Адрес', role: 'Роль', version: 'Версия', started: 'Запущен', seen: 'Последний ответ', tags: 'Теги', problem: 'Проблема', logs: 'Его лог', rebootIt: 'Перезагрузить машину', about: 'Об этом узле',
     summary: 'Сводка', facts: 'Факты', packages: 'Пакеты', processes: 'Процессы', units: 'Юниты', jobs: 'Задания', journal: 'Логи машины', shell: 'Терминал', machine: 'Машина', labels: 'Метки', history: 'История',
     off: 'Недоступно, пока машина выключена. Последний ответ: {when}.', jobsRole: 'Для заданий нужна роль admin или правило.', failed: 'Юниты со сбоем: {names}', reboot: 'Требуется перезагрузка: {why}',
     hostname: 'Имя хоста', 'os.name': 'Операционная система', kernel: 'Ядро', arch: 'Архитектура', 'cpu.model': 'Процессор', 'cpu.count': 'Число ЦП', 'memory.total': 'Память', virtualization: 'Виртуализация', boot_time: 'Загружена', addresses: 'Адреса',
@@ -154,6 +154,7 @@ function Daemon({ node }: { node: Node }) {
       <div class="row">
         <ActButton needs="operator" disabled={isOff(node)} onClick={() => order(node, change)}>{t(change)}</ActButton>
         {isOff(node) && <ActButton needs="admin" onClick={() => order(node, 'forget')}>{t('forget')}</ActButton>}
+        {!isOff(node) && <a class="button" href={link(['reboot'], { nodes: id })}>{t('rebootIt')}</a>}
         <a class="button" href={link(['logs'], { nodes: id })}>{t('logs')}</a>
       </div>
       {!isOff(node) && <TrafficChart label={t('traffic')} seconds={3600} node={id} lines={[{ label: t('calls'), unit: '1/s', colour: '#2f6feb' }, { label: t('errors'), unit: '1/s', colour: '#cf222e' }, { label: t('slow'), unit: 'ms', colour: '#bc6c00' }]} />}

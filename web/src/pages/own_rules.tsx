@@ -19,6 +19,7 @@ function pageOf({ action, machines, as }: Rule, node: string): string | null {
   switch (kind) {
     case 'unit': return isGlob(object) ? null : link(['units', fullUnitName(object)], { nodes: node });
     case 'run': return link(['run']);
+    case 'reboot': return link(['reboot'], { nodes: node });
     case 'logs': return link(['logs'], { source: 'journal' });
     case 'shell': return machines.length === 1 ? link(['nodes', machines[0]!, 'shell'], { as: as ?? '' }) : link(['nodes']);
     case 'deploy': return link(['deployments']);

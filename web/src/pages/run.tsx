@@ -2,8 +2,8 @@
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 
-import { post, query } from '../api.ts';
-import { type Job, type JobList, milliseconds } from '../jobs.ts';
+import { query } from '../api.ts';
+import { type Job, type JobList, milliseconds, startJob, targetMembers } from '../jobs.ts';
 import { nodes } from '../live.ts';
 import { AccountField, accountAmong } from '../parts/account.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
@@ -34,7 +34,7 @@ const t = texts({
 
 type Kind = 'command' | 'script';
 /** What the form holds, also after a look at another page. */
-export const draft = signal<{ kind: Kind; text: string; words: string; account?: string }>({ kind: 'command', text: '', words: '' });
+const draft = signal<{ kind: Kind; text: string; words: string; account?: string }>({ kind: 'command', text: '', words: '' });
 const listInterval = 5000;
 
 export function Run() {
@@ -56,22 +56,19 @@ function Starter() {
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>(null);
   const targets = useTargets(fleetOf(nodes.value), allowedMachines('admin', 'run', account), true);
-  const { nodes: chosen, batch, maxFailures } = targets;
+  const chosen = targets.nodes;
   const listed = words.split('\n').filter(Boolean);
   const change = (part: Partial<typeof draft.value>) => (draft.value = { ...draft.value, ...part });
-  const amount = (value: string) => (/^\d+$/.test(value) ? Number(value) : value);
 
   const start = async () => {
-    const job = await post<Job>('/jobs', {
+    const id = await startJob({
       ...(kind === 'command' ? { command: text } : { script: text, arguments: listed }),
-      select: { nodes: chosen },
+      ...targetMembers(targets),
       ...(account ? { as: account } : {}),
-      ...(batch ? { batch: amount(batch) } : {}),
-      ...(maxFailures ? { max_failures: amount(maxFailures) } : {}),
       ...(timeout ? { timeout_ms: milliseconds(timeout) } : {}),
       ...(folder ? { working_dir: folder } : {}),
     });
-    location.hash = link(['run', job.job_id]);
+    location.hash = link(['run', id]);
   };
   const what = kind === 'command' ? ['--', quoted(text || 'uptime')] : ['--script FILE', ...(listed.length ? ['--', ...listed.map(quoted)] : [])];
   const command = ['p2p_admin run', account && `--as ${quoted(account)}`, targets.options, timeout && `--timeout ${timeout}`, folder && `--dir ${quoted(folder)}`, ...what].filter(Boolean).join(' ');
@@ -121,7 +118,7 @@ function Starter() {
   );
 }
 
-export const maySeeJobs = (): boolean => mayByRoleOrRule('admin', 'run') || mayByRoleOrRule('admin', 'reboot');
+export const maySeeJobs = (): boolean => ['run', 'reboot', 'unit'].some((action) => mayByRoleOrRule('admin', action));
 
 /** `node`: only the jobs that selected this node, each with its result there. */
 export function Jobs({ node = '' }: { node?: string }) {
@@ -138,7 +135,7 @@ export function Jobs({ node = '' }: { node?: string }) {
     { id: 'by', title: t('by'), value: (job) => job.by },
     { id: 'as', title: t('account'), value: (job) => job.as ?? '' },
     { id: 'started', title: t('started'), value: (job) => -new Date(job.started_at).getTime(), cell: (job) => ago(job.started_at), saved: (job) => job.started_at },
-    { id: 'command', title: t('command'), value: (job) => job.command, cell: (job) => <code class="short-text">{job.command}</code> },
+    { id: 'command', title: t('command'), value: (job) => job.title ?? job.command, cell: (job) => <code class="short-text">{job.title ?? job.command}</code> },
   ];
   return (
     <>

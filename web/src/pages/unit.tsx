@@ -1,10 +1,12 @@
 // One unit of systemd on all nodes: its state, and actions on it, some nodes at a time.
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import { broadcast, type Row } from '../broadcast.ts';
+import { broadcast, type Row, rowOf } from '../broadcast.ts';
+import { type JobNode, startJob, targetMembers } from '../jobs.ts';
 import { nodes } from '../live.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
+import { CancelButton, ConnectionNote, useJob } from '../parts/followed_job.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
@@ -17,14 +19,14 @@ import { texts } from '../texts.ts';
 
 const t = texts({
   en: {
-    all: 'All units', restart: 'Restart', start: 'Start', stop: 'Stop', status: 'Check status', node: 'Node', state: 'State', why: 'Reason', nodes: 'Nodes', log: 'Last log lines', cancel: 'Cancel',
+    all: 'All units', restart: 'Restart', start: 'Start', stop: 'Stop', status: 'Check status', node: 'Node', state: 'State', why: 'Reason', nodes: 'Nodes', log: 'Last log lines', cancel: 'Cancel', job: 'Job {id}',
     restartEffect: 'Restarts the unit {unit}. Each node waits until the unit is running.', startEffect: 'Starts the unit {unit}. Each node waits until the unit is running.', stopEffect: 'Stops the unit {unit}. If it is enabled, it will start again at the next boot.',
     reload: 'Reload', enable: 'Enable', disable: 'Disable', reloadEffect: 'Reloads the configuration of the unit {unit} without restarting it.',
     enableEffect: 'Makes the unit {unit} start at boot. This does not start it now.', disableEffect: 'Prevents the unit {unit} from starting at boot. This does not stop it now.',
     batches: ' The batch size is {batch}. The action stops if the number of failures exceeds {failures}.', looks: 'Viewing this unit requires the operator role or a rule.', role: 'Changing this unit requires the admin role or a rule.',
   },
   ru: {
-    all: 'Все юниты', restart: 'Перезапустить', start: 'Запустить', stop: 'Остановить', status: 'Показать состояние', node: 'Узел', state: 'Состояние', why: 'Причина', nodes: 'Узлы', log: 'Последние строки лога', cancel: 'Отменить',
+    all: 'Все юниты', restart: 'Перезапустить', start: 'Запустить', stop: 'Остановить', status: 'Показать состояние', node: 'Узел', state: 'Состояние', why: 'Причина', nodes: 'Узлы', log: 'Последние строки лога', cancel: 'Отменить', job: 'Задание {id}',
     restartEffect: 'Перезапускает юнит {unit}. Каждый узел ждёт, пока он заработает.', startEffect: 'Запускает юнит {unit}. Каждый узел ждёт, пока он заработает.', stopEffect: 'Останавливает юнит {unit}. Вместе с машиной он может запуститься снова.',
     reload: 'Перечитать настройки', enable: 'Включить автозапуск', disable: 'Отключить автозапуск', reloadEffect: 'Юнит {unit} перечитает настройки без перезапуска.',
     enableEffect: 'Юнит {unit} будет запускаться при загрузке. Сейчас он не запускается.', disableEffect: 'Юнит {unit} не будет запускаться при загрузке. Сейчас он не останавливается.',
@@ -35,18 +37,31 @@ const t = texts({
 const actions = ['restart', 'reload', 'start', 'stop', 'enable', 'disable'] as const;
 type Action = (typeof actions)[number];
 
+function rowOfJob(node: JobNode, isLost: boolean): Row {
+  const isUnknown = node.outcome === 'unknown' || (isLost && !node.outcome);
+  if (node.call && node.outcome && !isUnknown) return rowOf(node.call);
+  const why = node.waits_for ?? node.error;
+  return { node: node.node_id, outcome: isUnknown ? 'unknown' : node.status === 'running' ? 'calling' : node.status, ...(why ? { problem: { title: why, status: 0 } } : {}) };
+}
+
 export function UnitPage({ name }: { name: string }) {
-  const [rows, setRows] = useState<Row[]>([]);
+  const [states, setRows] = useState<Row[]>([]);
   const [error, setError] = useState<unknown>(null);
-  const [busy, setBusy] = useState(false);
+  const [isLooking, setBusy] = useState(false);
   const running = useRef(new AbortController());
   const machines = fleetOf(nodes.value);
   const changeable = allowedMachines('admin', `unit:${name}`);
   const readable = allowedMachines('operator', `unit:${name}`);
   const visible = machines.map((node) => node.node_id).filter((id) => readable?.has(id) ?? true);
   const targets = useTargets(machines, changeable, true);
+  const [jobId, setJobId] = useState('');
+  const followed = useJob(jobId);
+  const { job } = followed;
+  const changes = (job?.nodes ?? []).map((node) => rowOfJob(node, followed.isLost || followed.error !== null));
+  const rows = [...new Map([...states, ...changes].map((row) => [row.node, row])).values()];
+  const busy = isLooking || (jobId !== '' && followed.error === null && (job?.status ?? 'running') === 'running');
 
-  const run = async (action: Action | 'status', to: string[], batch = '', maxFailures = '') => {
+  const look = async () => {
     running.current.abort();
     const mine = (running.current = new AbortController());
     setBusy(true);
@@ -57,21 +72,24 @@ export function UnitPage({ name }: { name: string }) {
       if (!mine.signal.aborted) setRows((before) => [...before.filter((one) => one.node !== row.node), row]);
     };
     try {
-      await broadcast({ method: 'system/service_action', params: { service_name: name, action }, nodes: to, batch, maxFailures, skipOff: true }, update, mine.signal);
+      await broadcast({ method: 'system/service_action', params: { service_name: name, action: 'status' }, nodes: visible, skipOff: true }, update, mine.signal);
       // Older releases tell an operator only the state that their list of units has.
-      if (action === 'status' && refusing.length > 0 && may('operator'))
+      if (refusing.length > 0 && may('operator'))
         await broadcast({ method: 'system/list_services', params: { pattern: name }, nodes: [...refusing] }, update, mine.signal);
     } catch (problem) {
       if (!mine.signal.aborted) setError(problem);
     }
     if (running.current !== mine) return;
-    setRows((before) => before.map((row) => (row.outcome === 'calling' ? { ...row, outcome: 'cancelled' } : row)));
+    setRows((before) => before.map((row) => (row.outcome === 'calling' ? { ...row, outcome: 'unknown' } : row)));
     setBusy(false);
   };
   const known = visible.length > 0;
-  const lookEverywhere = () => run('status', visible);
+  const lookAgain = () => {
+    setJobId('');
+    look();
+  };
   useEffect(() => {
-    if (known) lookEverywhere();
+    if (known) look();
     return () => running.current.abort();
   }, [known]);
 
@@ -82,7 +100,11 @@ export function UnitPage({ name }: { name: string }) {
       effect: t(`${action}Effect`, { unit: name }) + (batch ? t('batches', { batch, failures: maxFailures }) : ''),
       nodes: chosen,
       command: ['p2p_admin unit', action, quoted(name), targets.options].filter(Boolean).join(' '),
-      run: async () => void run(action, chosen, batch, maxFailures), // the page shows the rest
+      run: async () => {
+        const id = await startJob({ unit: { name, action }, ...targetMembers(targets) });
+        setRows(rows); // with the results of the job before
+        setJobId(id);
+      },
     });
   };
   const stateOf = (row: Row) => unitResult(row)?.active_state ?? unitsOf([row])[0]?.states[0]?.state ?? row.outcome;
@@ -107,12 +129,15 @@ export function UnitPage({ name }: { name: string }) {
           {actions.map((action) => (
             <button key={action} type="button" disabled={busy || !targets.isReady} onClick={() => act(action)}>{t(action)}</button>
           ))}
-          <button type="button" disabled={busy || !known} onClick={lookEverywhere}>{t('status')}</button>
-          {busy && <button type="button" onClick={() => running.current.abort()}>{t('cancel')}</button>}
+          <button type="button" disabled={busy || !known} onClick={lookAgain}>{t('status')}</button>
+          {job?.status === 'running' && <CancelButton job={job} />}
+          {isLooking && <button type="button" onClick={() => running.current.abort()}>{t('cancel')}</button>}
         </div>
         <CommandLine command={`p2p_admin unit status ${quoted(name)}${readable?.size ? ` --node ${quoted(visible.join(','))}` : ''}`} />
       </form>
       {error !== null && <ProblemBox error={error} />}
+      {jobId && <p><a href={link(['run', jobId])}>{t('job', { id: jobId })}</a></p>}
+      <ConnectionNote of={followed} />
       {sorted.length > 0 && <Table label={t('nodes')} rows={sorted} columns={columns} id={(row) => row.node} />}
       {[...hints].map((hint) => <p key={hint} class="note warn">→ {hint}</p>)}
       {unitLogs(sorted).map(({ nodes: same, text }) => (

@@ -24,7 +24,9 @@ export interface Act {
   warnings?: string[];
   nodes: string[];
   command: string;
-  run: () => Promise<unknown>;
+  details?: ComponentChildren;
+  /** `form` has the fields of `details`. */
+  run: (form: FormData) => Promise<unknown>;
 }
 const asked = signal<Act | null>(null);
 export function ask(act: Act): void {
@@ -66,7 +68,7 @@ function Asked({ act }: { act: Act }) {
     event.preventDefault();
     setBusy(true);
     try {
-      await act.run();
+      await act.run(new FormData(event.currentTarget as HTMLFormElement));
       asked.value = null;
     } catch (problem) {
       setError(problem);
@@ -79,6 +81,7 @@ function Asked({ act }: { act: Act }) {
         <p>{act.effect}</p>
         {act.warnings?.map((warning) => <p key={warning} class="note bad" role="alert">▲ {warning}</p>)}
         {n > 0 && <p>{t('nodes', { n, names: act.nodes.join(', ') })}</p>}
+        {act.details}
         <CommandLine command={act.command} />
         {needsCount && (
           <label>

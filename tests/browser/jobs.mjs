@@ -1,0 +1,96 @@
+// Plans, retries, reboots, unit jobs and a lost connection. jobs_test.py starts ctl, web-1 and web-2; db-1 is off.
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { test } from 'node:test';
+
+import { button, checkLook, close, open, row } from './page.mjs';
+
+const { P2P_FOLDER: folder, P2P_PID: pid } = process.env;
+const dialog = (page) => page.getByRole('dialog');
+const retry = (page) => button(page, 'Retry where it failed or did not run').click();
+const api = (page, method, path, body) =>
+  page.evaluate(async ([path, options]) => (await fetch(path, options)).json(), [path, { method, headers: { 'Content-Type': 'application/json', 'X-P2P-CSRF': '1' }, body: JSON.stringify(body) }]);
+const start = async (page, nodes, request) => (await api(page, 'POST', '/jobs', { ...request, select: { nodes } })).job_id;
+
+test('a retry shows its plan, asks for the variables, and keeps the options', async () => {
+  const page = await open('run');
+  const script = '#!/bin/sh\ntest "$A" = right && echo "$1" >>runs';
+  const id = await start(page, ['web-*'], { script, name: 'clean.sh', arguments: ['old'], working_dir: folder, env: { A: 'wrong' }, batch: 1 });
+  await page.reload();
+  await row(page, 'clean.sh').getByRole('link').click();
+  await retry(page);
+  await button(dialog(page), 'Retry').click(); // refused without the value
+  assert.deepEqual(await dialog(page).getByRole('listitem').allInnerTexts(), ['web-1', 'web-2']);
+  await page.getByLabel('A', { exact: true }).fill('right');
+  await checkLook(page, 'retry');
+  assert.equal(existsSync(`${folder}/runs`), false);
+  await button(dialog(page), 'Retry').click();
+  await page.getByText('2 of 2 ok').waitFor();
+  assert.equal(readFileSync(`${folder}/runs`, 'utf8'), 'old\nold\n');
+  await page.go(`run/${id}`);
+  await retry(page);
+  await page.getByText('There is nothing to retry.').waitFor();
+  await page.go(`run/${await start(page, ['db-1'], { command: 'cat', stdin: true })}`);
+  await page.getByText('--stdin < FILE').waitFor();
+  await close(page);
+});
+
+test('a reboot is planned, confirmed and followed, in Russian', async () => {
+  const page = await open('reboot', { locale: 'ru' });
+  await checkLook(page, 'reboot');
+  await button(page, 'Показать план').click();
+  await dialog(page).getByText('Эти машины выключены: db-1').waitFor();
+  assert.equal(await dialog(page).getByRole('listitem').last().innerText(), 'ctl');
+  await checkLook(page, 'reboot-plan', { axe: false });
+  await button(dialog(page), 'Отмена').click();
+  await page.locator('#nodes').fill('db-1'); // the others are the machine that runs this test
+  await button(page, 'Показать план').click();
+  await button(dialog(page), 'Перезагрузить 1 машину').click();
+  await row(page, 'db-1').getByText('недоступен').waitFor();
+  assert.equal((await api(page, 'GET', '/jobs?kind=reboot')).total, 1);
+  await close(page);
+});
+
+test('a unit change waits for a busy machine, and an unknown outcome is retried only on request', async () => {
+  const page = await open('units/nginx.service?nodes=web-1');
+  await row(page, 'web-1').getByText('active').waitFor();
+  writeFileSync(`${folder}/hold`, '');
+  const others = [];
+  while (others.length < 6) others.push(await start(page, ['web-1'], { unit: { name: 'nginx', action: 'reload' } }));
+  await button(page, 'Restart').click();
+  await button(dialog(page), 'Restart').click();
+  await row(page, 'web-1').getByText('other jobs are changing its units').waitFor();
+  await checkLook(page, 'unit-queued', { axe: false });
+  await page.getByRole('link', { name: /^Job / }).click();
+  await row(page, 'web-1').getByText('Queued: ').waitFor();
+  await api(page, 'DELETE', `/jobs/${others[0]}`);
+  await page.go(`run/${others[0]}`);
+  await retry(page);
+  rmSync(`${folder}/hold`);
+  await page.getByText('There is nothing to retry. The outcome is unknown on web-1.').waitFor();
+  await page.getByLabel('Also where the outcome is unknown').check();
+  await retry(page);
+  await button(dialog(page), 'Retry').click();
+  await page.getByText('1 of 1 ok').waitFor();
+  await close(page);
+});
+
+test('a job page notices a silent connection within 35 s, and resumes', async () => {
+  const page = await open('run');
+  await page.clock.install();
+  await page.go(`run/${await start(page, ['web-1'], { command: 'echo begun; until test -e go; do sleep 0.2; done', working_dir: folder })}`);
+  await page.locator('.line').waitFor();
+  process.kill(Number(pid), 'SIGSTOP');
+  try {
+    await page.clock.fastForward(34_000);
+    await page.getByText('The job may still be running').waitFor({ timeout: 15_000 });
+    await page.getByRole('heading', { name: 'unknown' }).waitFor();
+  } finally {
+    process.kill(Number(pid), 'SIGCONT');
+    writeFileSync(`${folder}/go`, '');
+  }
+  await page.getByText('1 of 1 ok').waitFor();
+  assert.equal(await page.getByRole('alert').count(), 0);
+  assert.equal(await page.locator('.line', { hasText: 'begun' }).count(), 1);
+  await close(page);
+});

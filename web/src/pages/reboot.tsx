@@ -1,0 +1,61 @@
+// Reboots machines as a job, after showing the node's plan.
+import { useState } from 'preact/hooks';
+
+import { post } from '../api.ts';
+import { milliseconds, type Plan, startJob, targetMembers } from '../jobs.ts';
+import { nodes } from '../live.ts';
+import { CommandLine, quoted } from '../parts/copy.tsx';
+import { confirmPlan, OutageSwitch, Switch } from '../parts/job_plan.tsx';
+import { ProblemBox } from '../parts/problem.tsx';
+import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
+import { allowedMachines, mayByRoleOrRule } from '../rules.ts';
+import { texts } from '../texts.ts';
+
+const t = texts({
+  en: {
+    title: 'Reboot', role: 'Rebooting requires the admin role or a rule.', plan: 'Show the plan', ifNeeded: 'Only machines that need a reboot', timeout: 'Time limit per machine',
+    check: 'Command that must succeed after the boot (runs as root)', confirm: { one: 'Reboot {n} machine', other: 'Reboot {n} machines' },
+    effect: 'Each machine is drained and rebooted, and the job waits until it is back. Coordinators and hubs go last, one at a time. The job continues if you close this page.',
+  },
+  ru: {
+    title: 'Перезагрузка', role: 'Для перезагрузки нужна роль admin или правило.', plan: 'Показать план', ifNeeded: 'Только машины, которым нужна перезагрузка', timeout: 'Предел времени на каждой машине',
+    check: 'Команда проверки после загрузки (от имени root)', confirm: { one: 'Перезагрузить {n} машину', many: 'Перезагрузить {n} машин', other: 'Перезагрузить {n} машины' },
+    effect: 'Каждая машина выводится из работы и перезагружается, а задание ждёт её возвращения. Координаторы и хабы идут последними, по одному. Задание продолжается и без этой страницы.',
+  },
+});
+
+export function Reboot() {
+  const [check, setCheck] = useState('');
+  const [timeout, setTimeLimit] = useState('');
+  const [ifNeeded, setIfNeeded] = useState(false);
+  const [outage, setOutage] = useState(false);
+  const [error, setError] = useState<unknown>(null);
+  const targets = useTargets(fleetOf(nodes.value), allowedMachines('admin', 'reboot'), true);
+  const command = ['p2p_admin reboot', targets.options, ifNeeded && '--if-needed', check && `--check ${quoted(check)}`, timeout && `--timeout ${timeout}`, outage && '--allow-outage'].filter(Boolean).join(' ');
+  const propose = (event: Event) => {
+    event.preventDefault();
+    setError(null);
+    const request = { reboot: { if_needed: ifNeeded, ...(check ? { check } : {}) }, allow_outage: outage, ...targetMembers(targets), ...(timeout ? { timeout_ms: milliseconds(timeout) } : {}) };
+    const start = (planned: string[]) => startJob({ ...request, select: { nodes: planned } });
+    post<Plan>('/jobs', { ...request, dry_run: true }).then((plan) => confirmPlan(plan, { title: t('confirm', { n: plan.nodes.length }), effect: t('effect'), command, start }), setError);
+  };
+  return (
+    <>
+      <h1>{t('title')}</h1>
+      {!mayByRoleOrRule('admin', 'reboot') && <p class="note warn">{t('role')}</p>}
+      <form class="call" onSubmit={propose}>
+        <p class="mute">{t('effect')}</p>
+        <TargetPicker targets={{ ...targets, maxFailures: targets.maxFailures || '0' }} most={1} />
+        <label class="field">{t('check')} <input value={check} placeholder="systemctl is-active nginx" autocapitalize="off" spellcheck={false} onInput={(event) => setCheck(event.currentTarget.value)} /></label>
+        <div class="row">
+          <label>{t('timeout')} <input class="short" value={timeout} placeholder="10m" pattern="\d+[smhd]" onInput={(event) => setTimeLimit(event.currentTarget.value)} /></label>
+          <Switch title={t('ifNeeded')} isOn={ifNeeded} change={setIfNeeded} />
+          <OutageSwitch isOn={outage} change={setOutage} />
+        </div>
+        <div class="row"><button class="primary" disabled={!targets.isReady}>{t('plan')}</button></div>
+        <CommandLine command={command} />
+        {error !== null && <ProblemBox error={error} />}
+      </form>
+    </>
+  );
+}

@@ -1,0 +1,84 @@
+// Shows the node's plan for a job, and starts the job on exactly those machines once the user has confirmed it.
+import { useState } from 'preact/hooks';
+
+import type { Plan } from '../jobs.ts';
+import { link } from '../route.ts';
+import { texts } from '../texts.ts';
+import { quoted } from './copy.tsx';
+import { ask } from './dialog.tsx';
+import { Names } from './names.tsx';
+
+const t = texts({
+  en: {
+    batches: 'Batches, in order', arguments: 'Arguments', folder: 'Working directory', account: 'Run as', failures: 'Maximum failures', off: 'These machines are off:',
+    left: 'Left out, because the job may have run there:', env: 'The values of the job’s variables are never stored. Enter them again.', empty: 'empty value',
+    outage: 'Allow an outage of the coordinators or of the machines behind a hub',
+  },
+  ru: {
+    batches: 'Группы по порядку', arguments: 'Аргументы', folder: 'Рабочий каталог', account: 'От имени', failures: 'Допустимое число сбоев', off: 'Эти машины выключены:',
+    left: 'Пропущены, так как задание могло там выполниться:', env: 'Значения переменных задания не сохраняются. Введите их снова.', empty: 'пустое значение',
+    outage: 'Разрешить простой координаторов или машин за хабом',
+  },
+});
+
+interface Proposal {
+  title: string;
+  effect: string;
+  command: string;
+  warnings?: string[];
+  start: (nodes: string[], env: Record<string, string> | undefined) => Promise<string>;
+}
+
+/** `start` returns the id of the job, whose page is then opened. */
+export function confirmPlan(plan: Plan, { start, warnings = [], ...words }: Proposal): void {
+  const nodes = plan.nodes.map((node) => node.node_id);
+  const names = Object.keys(plan.request.env ?? {});
+  const run = async (form: FormData) => {
+    const env = names.length > 0 ? Object.fromEntries(names.map((name) => [name, String(form.get(`env.${name}`) ?? '')])) : undefined;
+    location.hash = link(['run', await start(nodes, env)]);
+  };
+  ask({ ...words, nodes, warnings: [...warnings, ...plan.warnings], details: <Details plan={plan} variables={names} />, run });
+}
+
+function Details({ plan, variables }: { plan: Plan; variables: string[] }) {
+  const { request, batches, left_unknown: left = [] } = plan;
+  const reached = new Set(batches.flat());
+  const off = plan.nodes.map((node) => node.node_id).filter((id) => !reached.has(id));
+  const options = [[t('arguments'), request.arguments?.map(quoted).join(' ')], [t('folder'), request.working_dir], [t('account'), request.as], [t('failures'), plan.max_failures?.toString()]];
+  return (
+    <>
+      <p><code class="wrap">{plan.title}</code></p>
+      <dl class="facts">{options.filter(([, value]) => value).map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
+      {batches.length > 0 && (
+        <>
+          <b id="batches">{t('batches')}</b>
+          <ol class="batches" tabIndex={0} aria-labelledby="batches">{batches.map((batch) => <li key={batch[0]}><Names of={batch} /></li>)}</ol>
+        </>
+      )}
+      {off.length > 0 && <p class="note warn">{t('off')} <Names of={off} /></p>}
+      {left.length > 0 && <p class="note warn">{t('left')} <Names of={left} /></p>}
+      {variables.length > 0 && <p>{t('env')}</p>}
+      {variables.map((name) => <Variable key={name} name={name} />)}
+    </>
+  );
+}
+
+/** A forgotten value must not become an empty one: `rm -r "$DIR/"`. */
+function Variable({ name }: { name: string }) {
+  const [isEmpty, setEmpty] = useState(false);
+  return (
+    <div class="row">
+      <label>{name} <input name={`env.${name}`} type="password" autocomplete="new-password" required disabled={isEmpty} /></label>
+      <Switch title={t('empty')} isOn={isEmpty} change={setEmpty} />
+    </div>
+  );
+}
+
+interface SwitchState {
+  isOn: boolean;
+  change: (isOn: boolean) => void;
+}
+export function Switch({ title, isOn, change }: SwitchState & { title: string }) {
+  return <label><input type="checkbox" checked={isOn} onChange={(event) => change(event.currentTarget.checked)} /> {title}</label>;
+}
+export const OutageSwitch = (state: SwitchState) => <Switch title={t('outage')} {...state} />;
