@@ -72,6 +72,8 @@ test('a unit change waits for a busy machine, and an unknown outcome is retried 
   await retry(page);
   await button(dialog(page), 'Retry').click();
   await page.getByText('1 of 1 ok').waitFor();
+  await page.go('audit');
+  await row(page, 'reload the unit nginx').first().waitFor();
   await close(page);
 });
 

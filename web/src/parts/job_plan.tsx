@@ -51,7 +51,7 @@ function Details({ plan, variables }: { plan: Plan; variables: string[] }) {
       <dl class="facts">{options.filter(([, value]) => value).map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
       {batches.length > 0 && (
         <>
-          <b id="batches">{t('batches')}</b>
+          <p id="batches"><b>{t('batches')}</b></p>
           <ol class="batches" tabIndex={0} aria-labelledby="batches">{batches.map((batch) => <li key={batch[0]}><Names of={batch} /></li>)}</ol>
         </>
       )}
