@@ -227,9 +227,10 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   }
 
   void cancel_other(const Value& job, NodeDone done) const {
+    const std::string keeper = text_in(job["node_id"]);
     CallRequest call;
     call.path = {"system", "cancel_job"};
-    call.target = text_in(job["node_id"]);
+    call.target = keeper;
     call.params = Value{{"job", job["job_id"]}};
     call.caller = with_job_method(*origin_.by, "cancel_job");
     parts_.peers.call(std::move(call), origin_.request.peer, std::move(done));
