@@ -109,11 +109,12 @@ class Checker:
 
     def run_tidy(self, flags: Flags, files: list[str]) -> subprocess.CompletedProcess[str]:
         wanted = [{"name": os.path.abspath(file), "lines": self.lines[file]} for file in files]
+        roots = [f"-I{group.resolve()}" for group in pathlib.Path("src").glob("*/")]  # a header may have another folder's flags
         with tempfile.NamedTemporaryFile("w", suffix=".cpp") as unit:
             unit.write("".join(f'#include "{os.path.abspath(file)}"\n' for file in files))
             unit.flush()
             command = [TIDY, "--quiet", "--config-file=" + os.path.abspath(".clang-tidy"), "--header-filter=.*",
-                       "--line-filter=" + json.dumps(wanted), unit.name, "--", *flags, "-w"]
+                       "--line-filter=" + json.dumps(wanted), unit.name, "--", *flags, *roots, "-w"]
             return subprocess.run(command, cwd=self.tree, capture_output=True, text=True, errors="replace", check=False,
                                   timeout=max(0, self.deadline - time.monotonic()))
 
