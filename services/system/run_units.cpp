@@ -119,6 +119,11 @@ Task<CommandOutcome> Run::run_systemctl(std::vector<std::string> arguments, std:
 /// systemctl waits until systemd has done it. When the time is up, systemd goes on.
 Task<CommandOutcome> Run::act_on_unit(std::string action, std::string unit) {
   const std::int64_t ms = action_ms(co_await this_call());
+  if (systemctl_.running() >= CommandPool::max_commands)  // a job may ask again only after this refusal
+    throw Error(
+        Errc::overloaded,
+        "8 commands are already running on this node, which is the limit; try again when one has finished",
+        Value{{"retry_after", 1}, {"reason", "action_not_begun"}});
   CommandOutcome outcome = co_await run_systemd_tool(
       "systemctl", {"--no-ask-password", "--no-pager", std::move(action), "--", std::move(unit)}, false, ms,
       settings_.output_max);

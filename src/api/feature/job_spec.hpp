@@ -43,7 +43,7 @@ struct UpgradeJob {
   std::vector<std::string> previous{};  ///< the hashes of rpms that are installed now
   std::chrono::seconds healthy_for{60}, timeout{300};
   std::chrono::seconds keep{};  ///< how long a machine offers the packages to others
-  bool checks_machines = true;  ///< only a dry run may go without
+  bool checks_machines = true;  ///< only a dry run or a retry may go without
   bool is_prepared = false;     ///< the machines are checked, and their order is chosen
 };
 
@@ -70,6 +70,7 @@ struct JobSpec {
 struct JobOrigin {
   CallerPtr by;
   /// The same key of the same user returns the same job for at least a day, also after a restart or a takeover.
+  /// The standby of two coordinators has no copy of the keys.
   std::string key{};
   AuditEvent request{};                  ///< the peer and trace for the audit record
   std::function<bool()> is_abandoned{};  ///< asked after a long preparation; then the job does not start

@@ -108,8 +108,8 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     ask_keepers(parts_.peers, parts_.leadership, *origin_.by, "get_job", Value{{"job", claim.job}},
                 then([this, claim](const KeeperResponses& found) {
                   if (!found.results.empty()) return finish(found.results.front());
-                  if (Value shared = jobs_.shared_document(claim.job); !shared.is_null())
-                    return finish(std::move(shared));
+                  for (Value& shared : jobs_.shared_documents())
+                    if (shared["job_id"] == Value(claim.job)) return finish(std::move(shared));
                   look_again(claim);
                 }));
   }
@@ -181,6 +181,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     Result<RetryNodes> known = intake_.outcomes_of(first);
     if (!known) return fail(known.error());
     const std::set<std::string> chosen(nodes_.begin(), nodes_.end());
+    for (const std::string& id : known->succeeded) job.earlier_outcomes.emplace(id, "ok");
     std::erase_if(known->succeeded, [&](const std::string& id) { return !chosen.contains(id); });
     if (!known->succeeded.empty())
       return fail(Errc::conflict,
@@ -188,8 +189,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
                       names_text(known->succeeded, 10),
                   Value{{"hint", "p2p_admin jobs retry " + first}});
     for (const std::string& id : known->unknown) job.earlier_outcomes.emplace(id, "unknown");
-    for (const std::string& id : known->again)
-      if (!chosen.contains(id)) job.earlier_outcomes.emplace(id, "failed");
+    for (const std::string& id : known->again) job.earlier_outcomes.emplace(id, "failed");
     return {};
   }
 
@@ -215,6 +215,8 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
           Array all = jobs_.list();
           for (const Value& list : found.results)
             if (list.is_array()) std::ranges::copy(list.as_array(), std::back_inserter(all));
+          for (Value& job : jobs_.shared_documents())
+            if (std::ranges::count(found.silent, text_in(job["node_id"])) > 0) all.push_back(std::move(job));
           std::erase_if(
               all, [this](const Value& job) { return reserved_ && job["job_id"] == Value(reserved_->id); });
           for (const std::string& node : found.silent)

@@ -48,7 +48,7 @@ class JobIntake final : public JobSubmitter {
   void submit(JobSpec spec, JobOrigin origin, NodeDone done) override;
   /// Runs a job of this node again where no attempt has succeeded. conflict while one is running, and with the detail
   /// `successor` if a later attempt has moved to another coordinator, which must be asked instead.
-  void retry(const std::string& job, const JobRetryOptions& options, JobOrigin origin, NodeDone done);
+  void retry(const std::string& id, const JobRetryOptions& options, JobOrigin origin, NodeDone done);
   /// Call it once a second.
   void tick() { keys_.tick(); }
 

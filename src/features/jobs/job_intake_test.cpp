@@ -185,6 +185,7 @@ TEST(UnitKind, a_lost_response_is_unknown_and_the_call_is_never_repeated) {
         keeper.respond(fail(Errc::node_unreachable, "broke", Value{{"sent", true}}));
       },
       [](TestKeeper& keeper) { keeper.restart(); },
+      [](TestKeeper& keeper) { keeper.respond(Value{{"return_code", -1}}); },
       [](TestKeeper& keeper) { (void)keeper.jobs->cancel(text_in(keeper.jobs->list()[0]["job_id"])); }};
   for (const auto& lose : losses) {
     TestKeeper keeper;

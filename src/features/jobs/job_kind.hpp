@@ -83,6 +83,8 @@ class JobKind {
   [[nodiscard]] virtual Result<CallerPtr> admit(const JobSpec& spec, const Rights& rights,
                                                 const CallerPtr& by, const Rights::Nodes& nodes) const;
   [[nodiscard]] virtual bool needs_preparation(const JobSpec& /*spec*/) const { return false; }
+  /// Makes a retry go through `prepare` again.
+  virtual void renew(JobSpec& /*spec*/) const {}
   /// Completes the spec with what only the machines or other jobs can tell. The job is then planned again.
   virtual void prepare(const JobRecord& plan, const JobMachines& /*machines*/, const OtherJobs& /*others*/,
                        const Prepared& done) const {

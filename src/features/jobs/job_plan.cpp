@@ -101,16 +101,21 @@ Value plan_document(const JobRecord& job) {
 /// An attempt that did not run on a node says nothing new about it, and a success is final.
 Result<RetryNodes> nodes_to_retry(std::span<const Value> attempts) {
   std::map<std::string, std::string> outcomes;
+  const auto note = [&](const std::string& id, const Value& outcome) {
+    if (std::string& known = outcomes[id]; known != "ok" && outcome != Value("not_run"))
+      known = text_in(outcome);
+  };
+  std::uint64_t next_attempt = 0;
   for (const Value& job : attempts) {
     if (const std::string id = text_in(job["job_id"]); job["status"] == Value("running"))
       return fail(Errc::conflict, "jobs retry: job " + id + " is still running",
                   Value{{"job_id", id}, {"hint", "wait for it to finish: p2p_admin jobs attach " + id}});
-    if (const Value& earlier = job["earlier_outcomes"]; earlier.is_object())
-      for (const auto& [id, outcome] : earlier.as_object()) outcomes.try_emplace(id, text_in(outcome));
-    for (const Value& node : job["nodes"].as_array()) {
-      std::string& known = outcomes[text_in(node["node_id"])];
-      if (known != "ok" && node["outcome"] != Value("not_run")) known = text_in(node["outcome"]);
-    }
+    // They stand in for attempts that are missing here. Those that are here may have learnt more since.
+    if (const Value& earlier = job["earlier_outcomes"];
+        earlier.is_object() && unsigned_in(job["attempt"]) != next_attempt)
+      for (const auto& [id, outcome] : earlier.as_object()) note(id, outcome);
+    for (const Value& node : job["nodes"].as_array()) note(text_in(node["node_id"]), node["outcome"]);
+    next_attempt = unsigned_in(job["attempt"]) + 1;
   }
   RetryNodes nodes;
   for (const auto& [id, outcome] : outcomes)

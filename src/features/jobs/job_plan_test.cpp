@@ -145,6 +145,15 @@ TEST(JobPlan, random_retries_never_repeat_a_success_and_take_an_unknown_outcome_
   }
 }
 
+TEST(JobPlan, a_retry_knows_the_outcomes_of_an_attempt_that_another_coordinator_keeps) {
+  const auto failed = [](const char* id) { return Value{{"node_id", id}, {"outcome", "failed"}}; };
+  const std::array attempts{Value{{"nodes", Value::array({failed("x"), failed("y"), failed("z")})}},
+                            Value{{"attempt", 2},
+                                  {"earlier_outcomes", Value{{"x", "ok"}, {"z", "unknown"}}},
+                                  {"nodes", Value::array({failed("y")})}}};
+  EXPECT_THAT(nodes_to_retry(attempts).value().again, testing::ElementsAre("y"));
+}
+
 TEST(RestartRule, a_coordinator_restarts_only_if_a_majority_remains) {
   const JobMachines without_c3 = fleet_of(small_fleet, {"c3"});
   EXPECT_FALSE(obstacle_to_restart("c2", fleet_of(small_fleet), {}));
@@ -160,9 +169,10 @@ TEST(RestartRule, a_coordinator_restarts_only_if_a_majority_remains) {
 
 TEST(RestartRule, holds_across_jobs) {
   const JobMachines machines = fleet_of(small_fleet);
-  for (const auto& [node, other] : {std::pair{"c2", "c3"}, {"h1", "c3"}, {"d1", "h1"}, {"h1", "d1"}})
-    EXPECT_TRUE(obstacle_to_restart(node, machines, {{other, "job"}})) << node;
-  EXPECT_FALSE(obstacle_to_restart("w1", machines, {{"h1", "job"}}));
+  for (const auto& [node, other] :
+       {std::pair{"c2", "c3"}, {"h1", "c3"}, {"d1", "h1"}, {"h1", "d1"}, {"w1", "w1"}})
+    EXPECT_TRUE(obstacle_to_restart(node, machines, {{{other, "job"}}, machines})) << node;
+  EXPECT_FALSE(obstacle_to_restart("w1", machines, {{{"h1", "job"}}, machines}));
 }
 
 TEST(UpgradeKind, takes_a_plain_worker_then_the_coordinators_with_its_own_last_then_the_hubs) {

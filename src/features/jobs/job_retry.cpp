@@ -25,6 +25,7 @@ Result<JobSpec> spec_for_retry(const JobRecord& job, const JobRetryOptions& opti
   spec.is_dry_run = options.is_dry_run;
   spec.is_attached = options.is_attached;
   spec.allows_outage = options.allows_outage;
+  kind_of(spec).renew(spec);
   return spec;
 }
 

@@ -19,6 +19,8 @@ constexpr std::size_t min_read = std::size_t{64} << 10, max_reads_of_all_nodes =
 constexpr std::uint64_t max_lag = 64 * mib;
 /// What a follower has read from the log may still be in buffers, and is asked for again after a broken connection.
 constexpr std::uint64_t resend_margin = 32 * mib;
+/// Bytes of JobNode::call, for one node and for all: they are saved with each step of the job.
+constexpr std::size_t max_call_row = std::size_t{64} << 10, max_call_rows = 8 * mib;
 constexpr std::size_t max_error = 2000;  // bytes
 constexpr std::chrono::seconds time_for_first_follower{10}, write_retry_interval{2};
 constexpr std::chrono::milliseconds room_check_interval{10};
@@ -245,7 +247,11 @@ void JobRun::record_end(std::size_t index, CommandEnd end) {
   node.certainty = end.certainty;
   node.return_code = end.return_code;
   node.duration_ms = end.duration_ms;
-  node.call = std::move(end.call);
+  if (const std::size_t size = end.call.is_null() ? 0 : json::dump(end.call).size();
+      size <= std::min(max_call_row, max_call_rows / job_.nodes.size()))
+    node.call = std::move(end.call);
+  else
+    end.note = "the machine's full response is too large to keep; its outcome and output are kept";
   if (end.certainty == Certainty::lost && !traits_.lost_error.empty() && !job_.is_cancelled)
     end.error = traits_.lost_error;
   node.error = shortened(std::move(end.error), max_error);

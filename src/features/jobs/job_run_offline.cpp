@@ -26,6 +26,7 @@ void JobRun::look_for_absent() {
       give_up_on(i, "the machine was off, and has been removed from the inventory");
     } else if (absence != node.absence) {
       node.absence = absence;
+      holds_.erase(i);
       add_state_row(node, pending_);
     }
   }
@@ -42,6 +43,7 @@ bool JobRun::await_again(std::size_t index) {
   if (!job_.spec.wait_offline || calls_.loop.clock().wall() >= job_.awaits_until()) return false;
   job_.nodes[index].status = JobNodeStatus::waiting;
   job_.nodes[index].absence = Absence::off;
+  holds_.erase(index);
   retry_at_[index] = now() + pause_after_unreachable_start;
   changed(index);
   return true;

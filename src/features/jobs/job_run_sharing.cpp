@@ -13,9 +13,12 @@ constexpr int failed_shares_before_notice = 6;  // an election takes less
 
 }  // namespace
 
-/// A job may wait for days, and by then its nodes have forgotten how their commands ended.
+/// A job may wait for days, and by then its nodes have forgotten how their commands ended. The end of a restart lets
+/// other jobs continue.
 std::string JobRun::stop_state() const {
-  const auto ended = job_.only_awaits_machines() ? std::ranges::count_if(job_.nodes, &JobNode::has_ended) : 0;
+  const auto ended = job_.only_awaits_machines() || traits_.restarts_nodes
+                         ? std::ranges::count_if(job_.nodes, &JobNode::has_ended)
+                         : 0;
   return job_.stopped_by + (job_.is_cancelled ? " cancelled" : "") +
          (ended > 0 ? " " + std::to_string(ended) : "") +
          (hold_count_ > 0 ? " holds " + std::to_string(hold_count_) : "");

@@ -52,8 +52,8 @@ void JobRun::queue_busy(std::size_t index, const std::string& refusal) {
 /// Returns the others.
 std::vector<std::size_t> JobRun::hold_by_restart_rule(std::vector<std::size_t> nodes) {
   if (!follows_restart_rule() || nodes.empty()) return nodes;
-  const RestartingNodes restarting = hooks_.restarting(job_.id);
   const JobMachines& machines = hooks_.machines();
+  const OtherRestarts restarting(hooks_.restarting(job_.id), machines);
   std::erase_if(nodes, [&](std::size_t index) {
     JobNode& node = job_.nodes[index];
     const std::optional<StartObstacle> obstacle = obstacle_to_restart(node.id, machines, restarting);

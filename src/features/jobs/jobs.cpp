@@ -183,7 +183,12 @@ Result<void> Jobs::check_room(const JobRecord& job) {
   const auto is_busy = [&](const JobRun& run) {
     return run.is_running() && run.traits().quota == quota && !run.job().only_awaits_machines();
   };
-  if (std::ranges::count_if(runs_, is_busy) < static_cast<std::ptrdiff_t>(max_running)) return {};
+  const auto is_starting = [&](const auto& each) {
+    return traits_of(each->spec).quota == quota && !each->only_awaits_machines();
+  };
+  if (std::ranges::count_if(runs_, is_busy) + std::ranges::count_if(reserved(), is_starting) <
+      static_cast<std::ptrdiff_t>(max_running))
+    return {};
   return fail(Errc::overloaded,
               std::to_string(max_running) + ' ' + std::string(quota) +
                   "s are already running on this node, which is the limit; try again when one has finished",

@@ -85,10 +85,8 @@ class Jobs final : public system_service::NodeJobs {
   [[nodiscard]] bool may_see(const Caller& user, const std::string& job) const;
   /// Null when this node does not keep it.
   [[nodiscard]] const JobRecord* record_of(const std::string& job) const;
-  /// The document of another coordinator's running job; null if there is none.
-  [[nodiscard]] Value shared_document(const std::string& job) const {
-    return shared_ ? shared_->document(job) : Value();
-  }
+  /// The running jobs of all coordinators, as their store has them.
+  [[nodiscard]] Array shared_documents() const { return shared_ ? shared_->documents() : Array(); }
   /// The documents of a job and its retries, as far as this node keeps them, the oldest first.
   [[nodiscard]] std::vector<Value> attempts_of(const std::string& first) const;
 

@@ -13,10 +13,9 @@ bool restarts_hub(const std::string& node, const JobMachines& machines) {
                              [&](const std::string& id) { return machines[id].is_hub; });
 }
 
-bool exclude_each_other(const std::string& one, const std::string& other, const JobMachines& machines) {
-  return (!machines.central_beside(one).empty() && !machines.central_beside(other).empty()) ||
-         (machines[one].dials_out && restarts_hub(other, machines)) ||
-         (machines[other].dials_out && restarts_hub(one, machines));
+/// Many machines that dial out may have the same host name, so they are told apart by their nodes.
+const std::string& machine_key(const std::string& node, const JobMachines& machines) {
+  return machines[node].address.empty() ? node : machines[node].address;
 }
 
 std::optional<StartObstacle> loss_of_majority(const std::string& node, const JobMachines& machines) {
@@ -74,11 +73,28 @@ void order_for_restart(std::vector<JobNode>& nodes, const JobMachines& machines)
   for (auto& [turn, node] : by_turn) nodes.push_back(std::move(node));
 }
 
+OtherRestarts::OtherRestarts(const RestartingNodes& nodes, const JobMachines& machines) {
+  for (const auto& [node, job] : nodes) {
+    const StartObstacle obstacle{fmt::format("job {} is restarting {}", job, node)};
+    by_machine_.emplace(machine_key(node, machines), obstacle);
+    if (!machines.central_beside(node).empty()) of_central_ = obstacle;
+    if (restarts_hub(node, machines)) of_hub_ = obstacle;
+    if (machines[node].dials_out) of_dial_out_ = obstacle;
+  }
+}
+
+std::optional<StartObstacle> OtherRestarts::obstacle_for(const std::string& node,
+                                                         const JobMachines& machines) const {
+  if (const auto same = by_machine_.find(machine_key(node, machines)); same != by_machine_.end())
+    return same->second;
+  if (of_central_ && !machines.central_beside(node).empty()) return of_central_;
+  if (of_dial_out_ && restarts_hub(node, machines)) return of_dial_out_;
+  return machines[node].dials_out ? of_hub_ : std::nullopt;
+}
+
 std::optional<StartObstacle> obstacle_to_restart(const std::string& node, const JobMachines& machines,
-                                                 const RestartingNodes& restarting) {
-  for (const auto& [other, job] : restarting)
-    if (other != node && exclude_each_other(node, other, machines))
-      return StartObstacle{fmt::format("job {} is restarting {}", job, other)};
+                                                 const OtherRestarts& others) {
+  if (auto obstacle = others.obstacle_for(node, machines)) return obstacle;
   return loss_of_majority(node, machines);
 }
 

@@ -1,5 +1,6 @@
 // The restart rule, for all jobs that restart nodes:
 //
+// * One job at a time restarts a machine.
 // * The machines of coordinators and hubs go one at a time, also across jobs.
 // * Of three or more coordinators, one restarts only if a majority remains.
 // * A hub and a machine that dials out do not restart together, and a hub has finished when its tunnels are back.
@@ -31,6 +32,19 @@ struct StartObstacle {
 /// The nodes that other jobs are restarting, each with its job.
 using RestartingNodes = std::map<std::string, std::string>;
 
+/// The same, indexed by what they hold up.
+class OtherRestarts {
+ public:
+  OtherRestarts() = default;
+  OtherRestarts(const RestartingNodes& nodes, const JobMachines& machines);
+  [[nodiscard]] std::optional<StartObstacle> obstacle_for(const std::string& node,
+                                                          const JobMachines& machines) const;
+
+ private:
+  std::map<std::string, StartObstacle> by_machine_;
+  std::optional<StartObstacle> of_central_, of_hub_, of_dial_out_;
+};
+
 /// The selected coordinators, with the job's own one last, and then the hubs. A worker stands in for one on its machine that
 /// is not selected.
 [[nodiscard]] std::vector<std::string> central_nodes(const std::vector<std::string>& selected,
@@ -42,6 +56,6 @@ void order_for_restart(std::vector<JobNode>& nodes, const JobMachines& machines)
 
 [[nodiscard]] std::optional<StartObstacle> obstacle_to_restart(const std::string& node,
                                                                const JobMachines& machines,
-                                                               const RestartingNodes& restarting);
+                                                               const OtherRestarts& others);
 
 }  // namespace p2p

@@ -68,9 +68,12 @@ const SharedJobs::Header* SharedJobs::header_of(const std::string& id) {
   return &header;
 }
 
-Value SharedJobs::document(const std::string& id) const {
-  const Result<JobRecord> job = JobRecord::from_saved(stored_record(store_, id));
-  return job ? job->to_value(true) : Value();
+Array SharedJobs::documents() const {
+  Array jobs;
+  for (const std::string& id : stored_ids())
+    if (const Result<JobRecord> job = JobRecord::from_saved(stored_record(store_, id)))
+      jobs.push_back(job->to_value(true));
+  return jobs;
 }
 
 RestartingNodes SharedJobs::restarting() {

@@ -47,8 +47,8 @@ class SharedJobs {
   [[nodiscard]] std::string group() const { return std::string(store_.group()); }
   /// Whether the store had a record of the job when this node last read it.
   [[nodiscard]] bool has(std::string_view id) const;
-  /// The job as the store has it; null if it has none.
-  [[nodiscard]] Value document(const std::string& id) const;
+  /// The jobs as the store has them.
+  [[nodiscard]] Array documents() const;
   /// By the jobs of other coordinators.
   [[nodiscard]] RestartingNodes restarting();
   /// Differs after each start of that node.

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "base/json.hpp"
 #include "jobs/job_kind.hpp"
-#include "jobs/job_output_rows.hpp"
 #include "model/failure_rule.hpp"
 #include "model/may_have_run.hpp"
 
@@ -22,7 +20,7 @@ CommandEnd end_of_unit_error(const Error& error) {
   const bool is_away = outcome == "unreachable" || outcome == "dead";
   const bool is_refusal = outcome == "denied" || outcome == "no_such_method" ||
                           error.code() == Errc::invalid_params || error.code() == Errc::node_not_found;
-  if (!may_have_run(error).value_or(!is_refusal))
+  if (!may_have_run(error).value_or(!is_refusal) || error.detail()["reason"] == Value("action_not_begun"))
     return {.status = is_away ? JobNodeStatus::unreachable : JobNodeStatus::failed,
             .certainty = Certainty::not_run,
             .error = error.message(),
@@ -78,8 +76,6 @@ class UnitCall final : public MachineCall, private RpcCall {
   static constexpr std::chrono::seconds time_to_finish{3};
   /// A machine runs eight systemctl at a time, and may refuse the one that reads the state after the action.
   static constexpr std::size_t max_calls_per_machine = 6;
-  static constexpr std::size_t max_result_bytes = std::size_t{64}
-                                                  << 10;  // it is saved with each step of the job
 
   void after(std::chrono::milliseconds pause, Job step) {
     calls_.loop.cancel(timer_);
@@ -122,15 +118,14 @@ class UnitCall final : public MachineCall, private RpcCall {
     end.duration_ms = std::chrono::ceil<std::chrono::milliseconds>(now - sent_at_).count();
     row.duration_ms = static_cast<double>(end.duration_ms);
     end.call = row.take_value();
-    if (json::dump(end.call).size() > max_result_bytes) {
-      end.call = Value();
-      end.note = "the machine's full response is not kept, because it is larger than 64 KiB";
-    }
     job_.on_end(where_.index, std::move(end));
   }
 
   static CommandEnd end_of_result(const Value& result) {
     CommandEnd end{.error = text_in(result["reason"])};
+    // systemctl was ended by the time limit, which does not stop systemd.
+    if (const Value& code = result["return_code"]; code.kind() == Value::Kind::integer && code.as_int() < 0)
+      return unknown_unit_end(end.error);
     if (result["success"] == Value(true) && end.error.empty()) end.status = JobNodeStatus::done;
     if (result["return_code"].kind() == Value::Kind::integer)
       end.return_code = result["return_code"].as_int();

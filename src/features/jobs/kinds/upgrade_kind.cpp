@@ -244,7 +244,8 @@ class UpgradeKind final : public JobKind {
     UpgradeJob& upgrade = std::get<UpgradeJob>(spec.work);
     if (upgrade.is_prepared) return {};
     if (auto valid = check_packages(upgrade); !valid) return valid;
-    if (!upgrade.checks_machines && !spec.is_dry_run)
+    if (!upgrade.checks_machines && !spec.is_dry_run && upgrade.keep.count() == 0 &&
+        upgrade.action == "install")
       return invalid_job("upgrade.check: only a dry run may skip the check of the machines");
     if (!replaces_program(upgrade) || upgrade.keep.count() > 0) return {};
     const std::chrono::milliseconds wait = spec.wait_offline.value_or(std::chrono::days(30));
@@ -280,6 +281,13 @@ class UpgradeKind final : public JobKind {
   }
 
   [[nodiscard]] bool needs_preparation(const JobSpec& spec) const override { return !of(spec).is_prepared; }
+  /// Each machine repeats its own check before it installs.
+  void renew(JobSpec& spec) const override {
+    UpgradeJob& upgrade = std::get<UpgradeJob>(spec.work);
+    if (upgrade.action == "check") return;
+    upgrade.is_prepared = upgrade.checks_machines = false;
+    spec.first.clear();
+  }
   void prepare(const JobRecord& plan, const JobMachines& machines, const OtherJobs& others,
                const Prepared& done) const override {
     std::make_shared<UpgradePreparation>(plan, machines, others, done)->begin();
