@@ -54,12 +54,9 @@ p2p_install_binary(p2p_service_host ${private} "$ORIGIN")
 p2p_install_binary(p2psdk ${private} "")
 p2p_install_binary(p2p_codec ${private}/python "")
 install(DIRECTORY ${sdk}/python/service_framework DESTINATION ${private}/python PATTERN __pycache__ EXCLUDE)
-set(collection share/ansible/collections/ansible_collections/p2p_admin/cluster)
-install(DIRECTORY ${sdk}/ansible/ DESTINATION ${collection}
-  PATTERN __pycache__ EXCLUDE PATTERN tests EXCLUDE PATTERN p2p_client EXCLUDE)
-foreach(place lib/python3/dist-packages ${collection}/plugins/plugin_utils)
-  install(DIRECTORY ${sdk}/client/p2p_client DESTINATION ${place} PATTERN __pycache__ EXCLUDE)
-endforeach()
+install(DIRECTORY ${sdk}/client/p2p_client DESTINATION lib/python3/dist-packages PATTERN __pycache__ EXCLUDE)
+install(DIRECTORY ${sdk}/ansible/ DESTINATION share/ansible/collections/ansible_collections/p2p_admin/cluster
+  PATTERN __pycache__ EXCLUDE PATTERN tests EXCLUDE)
 install(DIRECTORY ${texts}/share DESTINATION .)
 install(DIRECTORY ${packaging}/monitoring DESTINATION share/p2p_admin)
 

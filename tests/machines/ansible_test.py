@@ -74,7 +74,7 @@ class Scenarios:
             shutil.copytree(images.ROOT / "sdk", f"{repository}/sdk", symlinks=True, ignore=shutil.ignore_patterns("__pycache__"))
             for words in ("init -q", "add .", "-c user.name=test -c user.email=test@example.com commit -q -m test"):
                 subprocess.run(["git", *words.split()], cwd=repository, env=cls.environment, check=True)
-            cls.ansible("ansible-galaxy", "collection", "install", f"git+file://{repository}#sdk",
+            cls.ansible("ansible-galaxy", "collection", "install", f"git+file://{repository}#sdk/ansible",
                         ANSIBLE_COLLECTIONS_PATH=str(target))
 
     @classmethod

@@ -100,7 +100,6 @@ class Failover(NetworkCase):
             self.skipTest("Ansible is not installed")
         collection = self.laptop.home / ".ansible/collections/ansible_collections/p2p_admin/cluster"
         shutil.copytree(SDK / "ansible", collection)
-        shutil.copytree(SDK / "client", collection.with_name("client"))
         done("chown", "-R", str(self.laptop.user), self.laptop.home)
         (self.laptop.home / "p2p.yml").write_text("plugin: p2p_admin.cluster.nodes\n")
         code, printed = self.laptop.tool("env", "LC_ALL=C.UTF-8", "ansible", "-i", "p2p.yml", "web",

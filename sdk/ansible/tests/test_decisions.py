@@ -29,8 +29,12 @@ class Layout(unittest.TestCase):
 
     def test_it_has_the_version_of_the_program(self):
         version = re.search(r"project\(p2p_admin VERSION (\S+)", (COLLECTION / "../../CMakeLists.txt").read_text())[1]
-        for folder in (COLLECTION, COLLECTION.with_name("client")):
-            self.assertIn(f"\nversion: {version}\n", (folder / "galaxy.yml").read_text())
+        self.assertIn(f"\nversion: {version}\n", (COLLECTION / "galaxy.yml").read_text())
+
+    def test_it_bundles_the_current_client(self):
+        source, bundle = ({file.name: file.read_bytes() for file in (COLLECTION / folder).glob("p2p_client/*.py")}
+                          for folder in ("../client", "plugins/plugin_utils"))
+        self.assertTrue(source and source == bundle, "change only sdk/client, and then run tools/bundle_client.sh")
 
     @unittest.skipUnless(shutil.which("ansible-galaxy"), "Ansible is not installed")
     def test_the_installed_collection_finds_the_client(self) -> None:
@@ -40,14 +44,12 @@ class Layout(unittest.TestCase):
             return subprocess.run(words, cwd=home, env={"PATH": os.environ["PATH"], "HOME": str(home), "LC_ALL": "C.UTF-8"},
                                   input="", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False).stdout
 
-        run("ansible-galaxy", "collection", "install", "--offline", str(COLLECTION.parent))
+        run("ansible-galaxy", "collection", "install", "--offline", str(COLLECTION))
         (home / "p2p.yml").write_text("plugin: p2p_admin.cluster.nodes\ncontext: misspelled\n")
         self.assertIn("misspelled", run("ansible-inventory", "-i", "p2p.yml", "--list"))  # the client's own error
         installed = home / ".ansible/collections/ansible_collections/p2p_admin"
         broker = f"import sys; sys.path.insert(0, '{installed}/cluster/plugins/plugin_utils'); import broker"
         self.assertEqual(run(sys.executable, "-Sc", broker), "")
-        shutil.rmtree(installed / "client")
-        self.assertIn("#sdk'", run(sys.executable, "-Sc", broker))
 
 
 class AuditNames(unittest.TestCase):

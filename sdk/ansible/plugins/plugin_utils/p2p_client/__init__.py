@@ -1,24 +1,40 @@
-"""Replaces itself with the Python client, which is in the folder `client` next to this collection.
+"""A client for p2p_admin clusters. See docs/guide/python-client.md.
 
-In the repository that is sdk/client, and after ansible-galaxy it is the collection p2p_admin.client. If only this collection was
-installed, a client from pip is used. The packages of p2p_admin have the client's files here instead of this one.
+    from p2p_client import Cluster
+    with Cluster() as cluster:
+        for result in cluster.run("uptime", role="worker"):
+            print(result.node, result.exit_code, result.stdout)
+
+The Ansible collection loads this package under another name, so its imports are relative, and it needs no package
+that ansible-core lacks.
 """
 
-import importlib.util
-import sys
-from pathlib import Path
+from typing import TYPE_CHECKING
 
+from .channel import Channel
+from .cluster import Cluster
+from .errors import (ClusterWarning, ConfigError, Conflict, ConnectionLost, Forbidden, InvalidParams, MethodFailed,
+                     MethodNotFound, NodeNotFound, NotFound, OutcomeUnknown, P2PError, PartialFailure, ProtectedContext,
+                     ProtocolError, Timeout, TooLarge, Unauthenticated, Unavailable, Unreachable, UntrustedServer)
+from .job_documents import Job, JobMachine, Plan
+from .job_kinds import Command, FinishUpgrade, JobSpec, Reboot, Rollback, Unit, Upgrade
+from .parsers import Frame
+from .results import CallResult, CopiedEntry, CopyResult, Facts, Node, Results, RunResult
 
-def _load() -> None:
-    here = Path(__file__).resolve()
-    for folder in (here.parents[4] / "client", *filter(None, sys.path)):
-        file = Path(folder, "p2p_client/__init__.py").resolve()
-        if file != here and file.is_file() and (spec := importlib.util.spec_from_file_location(__name__, file)) and spec.loader:
-            sys.modules[__name__] = importlib.util.module_from_spec(spec)
-            spec.loader.exec_module(sys.modules[__name__])
-            return
-    raise ImportError("p2p_admin.cluster: the collection p2p_admin.client is missing; install both from the folder sdk, not "
-                      "sdk/ansible: ansible-galaxy collection install 'git+REPOSITORY_URL#sdk'")
+if TYPE_CHECKING:
+    from .async_cluster import AsyncCluster
+else:
+    def __getattr__(name):
+        """Importing asyncio takes longer than importing all the rest."""
+        if name != "AsyncCluster":
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        from .async_cluster import AsyncCluster
+        return AsyncCluster
 
-
-_load()
+__version__ = "1.1.0"
+__all__ = [
+    "AsyncCluster", "CallResult", "Channel", "Cluster", "ClusterWarning", "Command", "ConfigError", "Conflict",
+    "ConnectionLost", "CopiedEntry", "CopyResult", "Facts", "FinishUpgrade", "Forbidden", "Frame", "InvalidParams", "Job",
+    "JobMachine", "JobSpec", "MethodFailed", "MethodNotFound", "Node", "NodeNotFound", "NotFound", "OutcomeUnknown", "P2PError",
+    "PartialFailure", "Plan", "ProtectedContext", "ProtocolError", "Reboot", "Results", "Rollback", "RunResult", "Timeout",
+    "TooLarge", "Unauthenticated", "Unavailable", "Unit", "Unreachable", "UntrustedServer", "Upgrade"]

@@ -52,7 +52,7 @@ std::string how_ansible_finds_collection() {
         shell_quote(collections.string()));
   }
   return "The collection p2p_admin.cluster is not installed with this program. Install it from the git "
-         "repository of p2p_admin:\n  ansible-galaxy collection install 'git+REPOSITORY_URL#sdk'\n";
+         "repository of p2p_admin:\n  ansible-galaxy collection install 'git+REPOSITORY_URL#sdk/ansible'\n";
 }
 
 Result<int> init_ansible(const Invocation& args, CliContext& cli, NodeSession& session) {

@@ -1,0 +1,56 @@
+"""Jobs and plans as the client returns them. `raw` is the node's whole document."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from .documents import Document, member, optional, rows
+
+
+@dataclass(frozen=True)
+class JobMachine:
+    node: str
+    status: str  # waiting, running, done, failed, cancelled, unreachable or skipped
+    outcome: str | None  # ok, failed, not_run or unknown; None until it has ended
+    exit_code: int | None
+    error: str | None
+    waits_for: str | None  # why it is queued
+
+
+@dataclass(frozen=True)
+class Job:
+    """A job at the time of the request."""
+    id: str
+    kind: str | None  # command, reboot, unit or upgrade; None from a node of release 1.2.0
+    title: str
+    state: str  # running, done, failed, cancelled or interrupted
+    by: str
+    started_at: str
+    machines: list[JobMachine]  # in a list of jobs, only the machine that `node` names
+    repeated: bool  # an earlier request with the same key has started it
+    raw: Document = field(repr=False)
+
+
+@dataclass(frozen=True)
+class Plan:
+    title: str
+    nodes: list[str]  # also those that are off
+    batches: list[list[str]]  # in order, without machines that are off
+    warnings: list[str]
+    left_unknown: list[str]  # a retry leaves them out, because the job may have run there
+    raw: Document = field(repr=False)
+
+
+def job_of(job: Document) -> Job:
+    machines = [JobMachine(member(row, "node_id", str), member(row, "status", str), optional(row, "outcome", str),
+                           optional(row, "return_code", int), optional(row, "error", str), optional(row, "waits_for", str))
+                for row in (rows(job, "nodes") if "nodes" in job else ())]
+    return Job(member(job, "job_id", str), optional(job, "kind", str), member(job, "title", str) or member(job, "command", str),
+               member(job, "status", str), member(job, "by", str), member(job, "started_at", str), machines,
+               member(job, "repeated", bool), job)
+
+
+def plan_of(plan: Document, warnings: list[str]) -> Plan:
+    return Plan(member(plan, "title", str), [member(row, "node_id", str) for row in rows(plan, "nodes")],
+                member(plan, "batches", list), warnings + member(plan, "warnings", list), member(plan, "left_unknown", list),
+                plan)

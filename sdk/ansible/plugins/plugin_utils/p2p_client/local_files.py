@@ -1,0 +1,44 @@
+"""Reads files of this machine for a copy, piece by piece, so that other tasks run and an interrupt is prompt."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+
+from .copy_messages import PIECE_BYTES
+from .waiting import blocking, sleep
+
+
+def reason(error: OSError) -> str:
+    return error.strerror or str(error)
+
+
+class HashingReader:
+    """Reads a file from its beginning."""
+
+    def __init__(self, fd: int) -> None:
+        self.size = 0
+        self._fd, self._sum = fd, hashlib.sha256()
+
+    @property
+    def sha256(self) -> str:
+        return self._sum.hexdigest()
+
+    def _read(self, count: int) -> bytes:
+        piece = os.pread(self._fd, count, self.size)
+        self._sum.update(piece)
+        self.size += len(piece)
+        return piece
+
+    async def read(self, end: int | None) -> bytes:
+        """Empty at the byte `end`, or at the end of the file."""
+        count = PIECE_BYTES if end is None else min(PIECE_BYTES, end - self.size)
+        if count == PIECE_BYTES:
+            await sleep(0)
+        return await blocking(lambda: self._read(count)) if count else b""
+
+    async def skip_to(self, end: int | None) -> str:
+        """The hash of all that has been read."""
+        while await self.read(end):
+            pass
+        return self.sha256

@@ -1,0 +1,154 @@
+"""Selectors, and the lists of nodes and facts. The node evaluates selectors; this module finds what they silently miss."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from fnmatch import fnmatchcase
+
+from .documents import Document, malformed, member, optional, rows
+from .errors import Forbidden, InvalidParams, NodeNotFound
+from .exchange import path_of
+from .results import Facts, Node, Results, names_text, warn
+from .session import Session
+
+Selector = str | Iterable[str] | Mapping[str, str]
+_MEMBERS = {"node": "nodes", "role": "role", "label": "labels", "where": "where", "tag": "tags", "service": "service",
+            "status": "status"}
+_PAGE_ROWS, _MAX_PAGES = 1000, 10_000
+_MAX_RANGE = 4096
+
+
+class Selection:
+    def __init__(self, selectors: Mapping[str, Selector]) -> None:
+        self.values = {name: _values(name, selector) for name, selector in selectors.items()}
+        self.warnings: list[str] = []
+
+    def query(self) -> list[tuple[str, object]]:
+        return [(name, value) for name, values in self.values.items() for value in values]
+
+    def select(self) -> Document:
+        """A node splits names at commas in a query, but not in a body."""
+        return {_MEMBERS[name]: self.terms(name) if name == "node" else values for name, values in self.values.items()}
+
+    def terms(self, name: str) -> list[str]:
+        """A comma separates terms, except in a range such as web-[1,3]."""
+        return [term.strip() for value in self.values.get(name, ()) for term in re.findall(r"(?:\[[^\]]*\]|[^,])+", value)]
+
+    def warn(self, text: str) -> None:
+        if text not in self.warnings:
+            self.warnings.append(text)
+            warn(text)
+
+    def warn_of_facts(self, response: Document) -> None:
+        lacking: dict[str, list[str]] = {}
+        for row in rows(response, "lacking") if response.get("lacking") else ():
+            lacking.setdefault(f"{row.get('key')}: {row.get('reason')}", []).append(member(row, "node_id", str))
+        for why, names in lacking.items():
+            self.warn(f"where leaves out {names_text(names)} ({why})")
+        if stale := member(response, "stale_facts", list):
+            self.warn(f"where selects {names_text(list(map(str, stale)))} by a stale fact, whose value may have changed")
+
+
+def _values(name: str, selector: Selector) -> list[str]:
+    """An empty selector must never turn into "all machines"."""
+    if name not in _MEMBERS:
+        raise TypeError(f"unexpected keyword argument '{name}'; the selectors are {', '.join(_MEMBERS)}")
+    if isinstance(selector, Mapping):
+        values = [f"{key}={value}" for key, value in selector.items()]
+    else:
+        values = list(selector) if isinstance(selector, Iterable) and not isinstance(selector, str) else [selector]
+    if not values or not all(isinstance(value, str) and value.strip(", \t\r\n") for value in values):
+        raise InvalidParams(f"{name}: expected a text or a list of texts, none of them empty",
+                            "to select all machines, leave the argument out")
+    return values
+
+
+async def _pages(session: Session, route: str, name: str, query: list[tuple[str, object]],
+                 selection: Selection) -> list[Document]:
+    found: list[Document] = []
+    cursor: list[tuple[str, object]] = []
+    for _ in range(_MAX_PAGES):
+        page = await session.get(path_of("cluster", route, query=[*query, *selection.query(), ("limit", _PAGE_ROWS), *cursor]))
+        found += rows(page, name)
+        selection.warn_of_facts(page)
+        if not page.get("next_cursor"):
+            return found
+        cursor = [("cursor", page["next_cursor"])]
+    raise malformed(f"a list of more than {_MAX_PAGES} pages")
+
+
+def _node(row: Document) -> Node:
+    metadata: Document = member(row, "metadata", dict)
+    name, role, status, address, host = (member(row, key, str) for key in ("node_id", "role", "status", "address", "hostname"))
+    return Node(name, role, status, address, host, member(metadata, "version", str),
+                member(metadata, "protocol_level", int) or 1, member(row, "labels", dict), member(row, "tags", dict),
+                member(row, "services", list), row)
+
+
+async def selected_nodes(session: Session, selection: Selection) -> list[Node]:
+    return [_node(row) for row in await _pages(session, "nodes", "nodes", [], selection)]
+
+
+async def nodes(session: Session, /, **selectors: Selector) -> list[Node]:
+    """The selected machines, including those that are off."""
+    return await selected_nodes(session, Selection(selectors))
+
+
+async def facts(session: Session, /, keys: str | Iterable[str] | None = None, **selectors: Selector) -> Results[Facts]:
+    """The last known facts of the selected machines. `keys` are names or globs such as "os.*"; the default is all."""
+    selection = Selection(selectors)
+    wanted = "*" if keys is None else keys if isinstance(keys, str) else ",".join(keys)
+    found = await _pages(session, "facts", "machines", [("keys", wanted)], selection)
+    machines = [Facts(member(row, "node_id", str), member(row, "status", str), member(row, "facts", dict),
+                      optional(row, "as_of", str), member(row, "stale", dict), member(row, "errors", dict),
+                      optional(row, "error", str)) for row in found]
+    if any(not machine.error for machine in machines):
+        names = {name for machine in machines for name in (*machine.facts, *machine.errors)}
+        for key in filter(None, map(str.strip, wanted.split(","))):
+            is_found = any(fnmatchcase(name, key) or name.startswith(f"{key}.") or key.startswith(f"{name}.") for name in names)
+            if not is_found and key != "*" and not key.startswith("!"):
+                selection.warn(f"no selected machine has a fact '{key}'; list the facts with: p2p_admin facts")
+    return Results(machines, selection.warnings)
+
+
+def _range_members(term: str) -> list[str]:
+    """web-[01-03,7] gives web-01, web-02, web-03 and web-7. Any other term is its own only member."""
+    found = re.search(r"\[([0-9]{1,9}(?:-[0-9]{1,9})?(?:,[0-9]{1,9}(?:-[0-9]{1,9})?)*)\]", term)
+    if not found:
+        return [term]
+    members: list[str] = []
+    rest = _range_members(term[found.end():])
+    for first, _, last in (part.partition("-") for part in found[1].split(",")):
+        for value in range(int(first), int(last or first) + 1):
+            members += (f"{term[:found.start()]}{value:0{len(first)}}{tail}" for tail in rest)
+            if len(members) > _MAX_RANGE:
+                return [term]
+    return members
+
+
+async def _matches_any(session: Session, name: str, term: str) -> bool:
+    return bool(rows(await session.get(path_of("cluster", "nodes", query=[(name, term), ("limit", 1)])), "nodes"))
+
+
+async def check_selection(session: Session, selection: Selection) -> None:
+    """Before an action: refuses a name that no machine has, and warns of other terms that match nothing and of missing facts."""
+    exclusions = [(name, term) for name in ("node", "tag", "label") for term in selection.terms(name) if term.startswith("!")]
+    wanted = [term for term in selection.terms("node") if not term.startswith("!")]
+    if "where" in selection.values:
+        selection.warn_of_facts(await session.get(path_of("cluster", "nodes", query=[*selection.query(), ("limit", 1)])))
+    try:
+        for name, term in exclusions:
+            if not await _matches_any(session, name, term[1:]):
+                selection.warn(f"{name} '{term}' matches no node, so it excludes nothing")
+        known = await _pages(session, "nodes", "nodes", [("fields", "node_id")], Selection({})) if wanted else []
+        ids = {member(row, "node_id", str) for row in known}
+        for term in wanted:
+            missing = [each for each in _range_members(term) if each not in ids and not await _matches_any(session, "node", each)]
+            if missing and not re.search(r"[*?\[]", term):
+                raise NodeNotFound(f"no node {term}, so nothing was started", "list the nodes with: p2p_admin nodes")
+            if missing:
+                selection.warn(f"node '{term}': no node matches {names_text(missing)}")
+    except Forbidden:
+        if exclusions:
+            selection.warn("the token may not list the nodes, so a misspelled exclusion would not be noticed")
