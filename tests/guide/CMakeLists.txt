@@ -9,7 +9,7 @@ add_test(NAME guide.self COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE
 set_tests_properties(guide.self PROPERTIES LABELS check TIMEOUT 60)
 file(GLOB readmes CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/README*.md)
 file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/docs/*.md)
-list(FILTER pages EXCLUDE REGEX "^docs/(adr/|protocol/|README)")   # these have nothing to run
+list(FILTER pages EXCLUDE REGEX "^docs/(adr/|protocol/|glossary|README)")   # these have nothing to run
 foreach(guide ${pages} ${readmes})
   string(REGEX REPLACE "^docs/(guide/)?|\\.md$" "" name ${guide})
   string(REPLACE "/" "." name ${name})
