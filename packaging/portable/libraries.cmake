@@ -3,7 +3,6 @@ set(debian ${P2P_TOOLCHAIN}/debian/usr/lib/${P2P_PORTABLE}-linux-gnu)
 set(sources ${P2P_TOOLCHAIN}/sources)
 add_link_options(-static-libstdc++ -static-libgcc LINKER:--as-needed,--gc-sections)
 add_compile_definitions(P2P_PORTABLE)
-include_directories(SYSTEM ${CMAKE_CURRENT_LIST_DIR}/include)
 
 function(p2p_provide package version)
   string(TOLOWER ${package} file)

@@ -1,4 +1,4 @@
-# The built-in service: the same sources as a folder dropped into services/, but with an entry of its own name instead of
+# The built-in service: written like a folder dropped into services/, but with an entry of its own name instead of
 # an exported symbol, linked into the node.
 add_library(p2p_system OBJECT
   background_jobs.cpp captured_output.cpp cgroup_limits.cpp command.cpp command_guard.cpp command_pool.cpp disk_usage.cpp metrics_calculator.cpp
@@ -8,7 +8,7 @@ add_library(p2p_system OBJECT
 target_compile_definitions(p2p_system PRIVATE P2P_BUILTIN=p2p_builtin_system)
 p2p_fuzz_coverage(p2p_system)
 p2p_batched(p2p_system)
-target_link_libraries(p2p_system PUBLIC p2psdk Threads::Threads PRIVATE p2p_options)
+target_link_libraries(p2p_system PUBLIC p2psdk Threads::Threads PRIVATE p2p_options p2p_spawn)
 
 if(BUILD_TESTING)
   add_executable(p2p_system_test

@@ -5,10 +5,11 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "base/spawn.hpp"
 
 namespace system_service {
 namespace {
@@ -17,19 +18,10 @@ struct Pipe {
   Descriptor read, write;
 };
 
-/// Moves the descriptor above the standard streams, which `dup2` in the child would otherwise overwrite.
-Descriptor above_standard_streams(int fd) {
-  if (fd > STDERR_FILENO) return Descriptor(fd);
-  const Descriptor low(fd);
-  return Descriptor(::fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
-}
-
 std::expected<Pipe, int> make_pipe() {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return std::unexpected(errno);
-  Pipe pipe{above_standard_streams(ends[0]), above_standard_streams(ends[1])};
-  if (!pipe.read || !pipe.write) return std::unexpected(EMFILE);
-  return pipe;
+  return Pipe{Descriptor(ends[0]), Descriptor(ends[1])};
 }
 
 struct StandardStreams {
@@ -37,80 +29,21 @@ struct StandardStreams {
   int later_in = -1;  ///< becomes descriptor 3
 };
 
-/// The arguments of posix_spawn, which must be destroyed in any case.
-class SpawnPlan {
- public:
-  SpawnPlan() {
-    posix_spawn_file_actions_init(&actions_);
-    posix_spawnattr_init(&attributes_);
-  }
-  SpawnPlan(const SpawnPlan&) = delete;
-  SpawnPlan& operator=(const SpawnPlan&) = delete;
-  ~SpawnPlan() {
-    posix_spawn_file_actions_destroy(&actions_);
-    posix_spawnattr_destroy(&attributes_);
-  }
-
-  /// -1: /dev/null.
-  int stream(int number, int from) {
-    const int flags = number == STDIN_FILENO ? O_RDONLY : O_WRONLY;
-    return from < 0 ? posix_spawn_file_actions_addopen(&actions_, number, "/dev/null", flags, 0)
-                    : posix_spawn_file_actions_adddup2(&actions_, from, number);
-  }
-  /// The order matters: `directory` is one of the descriptors that are closed last.
-  int streams_and_directory(const StandardStreams& ends, int directory) {
-    int failed = stream(STDIN_FILENO, ends.in);
-    if (failed == 0) failed = stream(STDOUT_FILENO, ends.out);
-    if (failed == 0) failed = stream(STDERR_FILENO, ends.err);
-    if (failed == 0) failed = posix_spawn_file_actions_addfchdir_np(&actions_, directory);
-    int next = STDERR_FILENO + 1;
-    if (failed == 0 && ends.later_in >= 0) failed = stream(next++, ends.later_in);
-    if (failed == 0) failed = posix_spawn_file_actions_addclosefrom_np(&actions_, next);
-    return failed;
-  }
-  /// A new session is also a new process group and has no terminal: `sudo` fails instead of asking for a
-  /// password.
-  int session_and_signals() {
-    sigset_t none, all;
-    sigemptyset(&none);
-    sigfillset(&all);
-    sigdelset(&all, SIGKILL);
-    sigdelset(&all, SIGSTOP);
-    int failed = posix_spawnattr_setsigmask(&attributes_, &none);
-    if (failed == 0) failed = posix_spawnattr_setsigdefault(&attributes_, &all);
-    constexpr int flags = POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF;
-    return failed != 0 ? failed : posix_spawnattr_setflags(&attributes_, static_cast<short>(flags));
-  }
-  int spawn(pid_t& pid, std::vector<std::string> arguments, std::vector<std::string> environment) {
-    std::vector<char*> words = pointers(arguments), variables = pointers(environment);
-    return posix_spawn(&pid, words[0], &actions_, &attributes_, words.data(), variables.data());
-  }
-
- private:
-  /// posix_spawn takes writable strings, but does not write to them.
-  static std::vector<char*> pointers(std::vector<std::string>& texts) {
-    std::vector<char*> all;
-    for (std::string& text : texts) all.push_back(text.data());
-    all.push_back(nullptr);
-    return all;
-  }
-
-  posix_spawn_file_actions_t actions_{};
-  posix_spawnattr_t attributes_{};
-};
-
+/// The process has no terminal, so `sudo` fails instead of asking for a password.
 std::expected<SpawnedProcess, int> spawn(const std::vector<std::string>& arguments, StandardStreams ends,
                                          int directory, const std::vector<std::string>& environment) {
-  SpawnPlan plan;
+  const auto pid = p2p::spawn_program({.arguments = arguments,
+                                       .environment = environment,
+                                       .streams = {ends.in, ends.out, ends.err},
+                                       .descriptor_3 = ends.later_in,
+                                       .directory_descriptor = directory});
+  if (!pid) return std::unexpected(pid.error().number);
   SpawnedProcess spawned;
-  int failed = plan.streams_and_directory(ends, directory);
-  if (failed == 0) failed = plan.session_and_signals();
-  if (failed == 0) failed = plan.spawn(spawned.pid, arguments, environment);
-  if (failed != 0) return std::unexpected(failed);
+  spawned.pid = *pid;
   spawned.process = Descriptor(
       static_cast<int>(::syscall(__NR_pidfd_open, spawned.pid, 0)));  // glibc 2.36 declares it for C only
   if (spawned.process) return spawned;
-  failed = errno;
+  const int failed = errno;
   ::kill(-spawned.pid, SIGKILL);
   ::waitpid(spawned.pid, nullptr, 0);
   return std::unexpected(failed);
@@ -127,6 +60,7 @@ void SpawnedProcess::start() {
 std::expected<SpawnedProcess, int> spawn_process(const std::vector<std::string>& arguments,
                                                  const Descriptor& directory,
                                                  const std::vector<std::string>& environment, int input) {
+  if (!directory) return std::unexpected(EBADF);
   auto out = make_pipe();
   if (!out) return std::unexpected(out.error());
   auto err = make_pipe();

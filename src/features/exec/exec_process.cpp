@@ -1,50 +1,16 @@
 #include "exec/exec_process.hpp"
 
 #include <cerrno>
-#include <vector>
 
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file_io.hpp"
+#include "base/spawn.hpp"
 
 namespace p2p {
-namespace {
-
-/// Returns 0 or the number of the error.
-int spawn_shell(pid_t& pid, std::string command_line, const LoginUser& user,
-                const std::array<UniqueFd, 3>& streams) {
-  posix_spawn_file_actions_t actions;
-  posix_spawnattr_t attributes;
-  (void)::posix_spawn_file_actions_init(&actions);
-  (void)::posix_spawnattr_init(&attributes);
-  for (std::size_t number = 0; number < streams.size(); ++number)
-    (void)::posix_spawn_file_actions_adddup2(&actions, streams[number].get(), static_cast<int>(number));
-  sigset_t all, none;
-  sigfillset(&all);
-  sigemptyset(&none);
-  (void)::posix_spawnattr_setsigdefault(&attributes, &all);
-  (void)::posix_spawnattr_setsigmask(&attributes, &none);
-  (void)::posix_spawnattr_setflags(&attributes,
-                                   POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
-  std::vector<std::string> environment = user.environment;
-  std::vector<char*> variables;
-  variables.reserve(environment.size() + 1);
-  for (std::string& variable : environment) variables.push_back(variable.data());
-  variables.push_back(nullptr);
-  std::string shell = "/bin/sh", option = "-c";
-  const std::array<char*, 4> arguments{shell.data(), option.data(), command_line.data(), nullptr};
-  const int error =
-      ::posix_spawn(&pid, shell.c_str(), &actions, &attributes, arguments.data(), variables.data());
-  (void)::posix_spawnattr_destroy(&attributes);
-  (void)::posix_spawn_file_actions_destroy(&actions);
-  return error;
-}
-
-}  // namespace
 
 Result<ExecProcess> ExecProcess::start(const std::string& command_line, const LoginUser& user) {
   ExecProcess process;
@@ -58,10 +24,17 @@ Result<ExecProcess> ExecProcess::start(const std::string& command_line, const Lo
     (void)::fcntl(ours.get(), F_SETFL, O_NONBLOCK);
   }
   if (::chdir(user.home.c_str()) != 0) (void)!::chdir("/");
-  const int error = spawn_shell(process.pid_, command_line, user, its_streams);
+  const auto pid =
+      spawn_program({.arguments = {"/bin/sh", "-c", command_line},
+                     .environment = user.environment,
+                     .streams = {its_streams[0].get(), its_streams[1].get(), its_streams[2].get()},
+                     .keeps_descriptors = true});
   (void)!::chdir("/");  // so that a waiting task does not keep a file system busy
-  errno = error;
-  if (error != 0) return system_failure("/bin/sh", "starting");
+  if (!pid) {
+    errno = pid.error().number;
+    return system_failure("/bin/sh", "starting");
+  }
+  process.pid_ = *pid;
   return process;
 }
 

@@ -1,6 +1,7 @@
 #include "shell/shell_process.hpp"
 
 #include <array>
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/file_io.hpp"
+#include "base/spawn.hpp"
 
 namespace p2p {
 namespace {
@@ -21,35 +23,30 @@ std::string interactive_shell(const LoginUser& user) {
   return ::access("/bin/bash", X_OK) == 0 ? "/bin/bash" : "/bin/sh";
 }
 
-void restore_default_signals() {
-  for (int number = 1; number < NSIG; ++number) (void)::signal(number, SIG_DFL);
-  sigset_t none;
-  sigemptyset(&none);
-  (void)::pthread_sigmask(SIG_SETMASK, &none, nullptr);
-}
-
-[[noreturn]] void become_shell(const LoginUser& user, const std::string& term, int input, int output) {
-  (void)::setsid();
-  if (!term.empty()) (void)::ioctl(input, TIOCSCTTY, 0);
-  (void)::dup2(input, STDIN_FILENO);
-  (void)::dup2(output, STDOUT_FILENO);
-  (void)::dup2(output, STDERR_FILENO);
-  restore_default_signals();
-  if (::chdir(user.home.c_str()) != 0 && !term.empty())
-    (void)write_all(STDERR_FILENO, "cannot enter the home directory " + user.home + "; starting in /\n", {});
-
+/// A shell that cannot be run is reported as in a login: with a message in its output and exit status 127.
+Result<pid_t> spawn_login_shell(const LoginUser& user, const std::string& term, int input, int output) {
   const std::string shell = interactive_shell(user);
-  std::vector<std::string> environment = user.environment;
-  apply_assignments("SHELL=" + shell + (term.empty() ? "" : "\nTERM=" + term), environment);
-  std::vector<char*> variables;
-  variables.reserve(environment.size() + 1);
-  for (std::string& variable : environment) variables.push_back(variable.data());
-  variables.push_back(nullptr);
-  std::string name = '-' + shell.substr(shell.rfind('/') + 1);  // the dash makes it a login shell
-  const std::array<char*, 2> arguments{name.data(), nullptr};
-  ::execve(shell.c_str(), arguments.data(), variables.data());
-  (void)write_all(STDERR_FILENO, system_failure(shell, "starting").error().message() + '\n', {});
-  ::_exit(127);
+  const std::string name = '-' + shell.substr(shell.rfind('/') + 1);  // the dash makes it a login shell
+  SpawnSpec spec{.program = shell,
+                 .arguments = {name},
+                 .environment = user.environment,
+                 .streams = {input, output, output},
+                 .keeps_descriptors = true,
+                 .keeps_failed_child = true};
+  apply_assignments("SHELL=" + shell + (term.empty() ? "" : "\nTERM=" + term), spec.environment);
+  const std::string no_home = "cannot enter the home directory " + user.home + "; starting in /\n";
+  spec.prepare = [&] {
+    if (!term.empty()) (void)::ioctl(STDIN_FILENO, TIOCSCTTY, 0);
+    if (::chdir(user.home.c_str()) != 0 && !term.empty())
+      (void)!::write(STDERR_FILENO, no_home.data(), no_home.size());
+    return true;
+  };
+  const auto pid = spawn_program(spec);
+  if (pid) return *pid;
+  errno = pid.error().number;
+  if (pid.error().child == 0) return system_failure("shell", "fork");
+  (void)write_all(output, system_failure(shell, "starting").error().message() + '\n', {});
+  return pid.error().child;
 }
 
 Result<void> open_pipe(UniqueFd& reading, UniqueFd& writing) {
@@ -81,11 +78,12 @@ Result<ShellProcess> ShellProcess::start(const LoginUser& user, const std::strin
   if (opened && term.empty()) opened = open_pipe(shell.output_, its_output);
   if (!opened) return fail(opened.error());
   for (const int fd : {shell.input(), shell.output()}) (void)::fcntl(fd, F_SETFL, O_NONBLOCK);
-  shell.pid_ = ::fork();
-  if (shell.pid_ < 0) return system_failure("shell", "fork");
-  if (shell.pid_ > 0) return shell;
-  if (term.empty()) become_shell(user, term, its_input.get(), its_output.get());
-  become_shell(user, term, shell.terminal_.get(), shell.terminal_.get());
+  const int terminal = shell.terminal_.get();
+  const Result<pid_t> pid = term.empty() ? spawn_login_shell(user, term, its_input.get(), its_output.get())
+                                         : spawn_login_shell(user, term, terminal, terminal);
+  if (!pid) return fail(pid.error());
+  shell.pid_ = *pid;
+  return shell;
 }
 
 Result<void> ShellProcess::open_terminal(TerminalSize size) {

@@ -7,12 +7,12 @@
 #include <poll.h>
 #include <pwd.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file_io.hpp"
+#include "base/spawn.hpp"
 #include "channel/sockets.hpp"
 #include "channel/task.hpp"
 
@@ -48,31 +48,11 @@ Result<void> check_other_account(const std::string& user) {
 
 /// ChildProcess cannot serve here: it kills what its child leaves behind, and gives it no input.
 Result<pid_t> spawn_with_input(std::vector<std::string> words, int input) {
-  std::vector<char*> arguments;
-  arguments.reserve(words.size() + 1);
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
-  posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-  posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO);
-  posix_spawn_file_actions_addchdir_np(&actions, "/");
-  posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  sigset_t none, all;
-  sigemptyset(&none);
-  sigfillset(&all);
-  posix_spawnattr_setsigmask(&attributes, &none);
-  posix_spawnattr_setsigdefault(&attributes, &all);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  pid_t pid = 0;
-  errno = ::posix_spawn(&pid, arguments[0], &actions, &attributes, arguments.data(), &arguments.back());
-  Result<pid_t> spawned = errno == 0 ? Result<pid_t>(pid) : system_failure(words[0], "starting");
-  posix_spawn_file_actions_destroy(&actions);
-  posix_spawnattr_destroy(&attributes);
-  return spawned;
+  const SpawnSpec spec{.arguments = std::move(words), .streams = {input, -1, -1}, .directory = "/"};
+  const auto pid = spawn_program(spec);
+  if (pid) return *pid;
+  errno = pid.error().number;
+  return system_failure(spec.arguments[0], "starting");
 }
 
 /// Runs the first process of a task, which forks and ends. Returns its exit status.

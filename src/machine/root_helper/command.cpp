@@ -5,13 +5,13 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include "base/spawn.hpp"
 #include "root_helper/variables.hpp"
 
 namespace p2p::root_helper {
@@ -43,50 +43,17 @@ UniqueFd watch_children() {
   return UniqueFd(::signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK));
 }
 
-std::vector<char*> pointers_to(std::vector<std::string>& texts) {
-  std::vector<char*> pointers;
-  pointers.reserve(texts.size() + 1);
-  for (std::string& text : texts) pointers.push_back(text.data());
-  pointers.push_back(nullptr);
-  return pointers;
-}
-
-void use_new_session_and_default_signals(posix_spawnattr_t& attributes) {
-  sigset_t none, all;
-  sigemptyset(&none);
-  sigfillset(&all);
-  posix_spawnattr_setsigmask(&attributes, &none);
-  posix_spawnattr_setsigdefault(&attributes, &all);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-}
-
-/// Returns an error number, or 0.
-int use_streams_and_folder(posix_spawn_file_actions_t& actions, const Descriptors& descriptors, int folder) {
-  for (std::size_t stream = 0; stream < folder_descriptor; ++stream)
-    if (const int error =
-            posix_spawn_file_actions_adddup2(&actions, descriptors[stream].get(), static_cast<int>(stream)))
-      return error;
-  return posix_spawn_file_actions_addfchdir_np(&actions, folder);
-}
-
 Outcome<pid_t> spawn(const Request& request, const Descriptors& descriptors, int folder) {
-  std::vector<std::string> words = request.command;
-  std::vector<std::string> variables = command_variables(own_variables(), request.variables);
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  use_new_session_and_default_signals(attributes);
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  pid_t pid = 0;
-  int error = use_streams_and_folder(actions, descriptors, folder);
-  if (error == 0)
-    error = ::posix_spawnp(&pid, words.front().c_str(), &actions, &attributes, pointers_to(words).data(),
-                           pointers_to(variables).data());
-  posix_spawn_file_actions_destroy(&actions);
-  posix_spawnattr_destroy(&attributes);
-  if (error == 0) return pid;
-  errno = error;
-  return errno_failure(in_quotes(words.front()));
+  const auto pid =
+      spawn_program({.arguments = request.command,
+                     .environment = command_variables(own_variables(), request.variables),
+                     .searches_path = true,
+                     .streams = {descriptors[0].get(), descriptors[1].get(), descriptors[2].get()},
+                     .keeps_descriptors = true,
+                     .directory_descriptor = folder});
+  if (pid) return *pid;
+  errno = pid.error().number;
+  return errno_failure(in_quotes(request.command.front()));
 }
 
 /// Reaps the children that have ended. Returns the command's status if it is among them.

@@ -5,13 +5,11 @@
 #include <system_error>
 #include <utility>
 
-#include <fcntl.h>
-#include <signal.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/result.hpp"
+#include "base/spawn.hpp"
 #include "cli/output/cells.hpp"
 
 namespace p2p {
@@ -19,33 +17,16 @@ namespace {
 
 constexpr std::chrono::milliseconds browser_check_interval{500};
 
-std::vector<char*> word_pointers(std::vector<std::string>& words) {
-  std::vector<char*> pointers;
-  pointers.reserve(words.size() + 1);
-  for (std::string& word : words) pointers.push_back(word.data());
-  pointers.push_back(nullptr);
-  return pointers;
-}
-
 /// Not a ChildProcess: that ends with its parent, and forbids the new privileges that a browser's sandbox needs.
-Result<pid_t> spawn_browser(std::vector<std::string> words, std::vector<std::string> variables) {
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
-    ::posix_spawn_file_actions_addopen(&files, stream, "/dev/null", O_RDWR, 0);
-  sigset_t all_signals;
-  ::sigfillset(&all_signals);
-  posix_spawnattr_t attributes;
-  ::posix_spawnattr_init(&attributes);
-  ::posix_spawnattr_setsigdefault(&attributes, &all_signals);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGDEF);
-  pid_t process = 0;
-  const int error = ::posix_spawnp(&process, words.front().c_str(), &files, &attributes,
-                                   word_pointers(words).data(), word_pointers(variables).data());
-  ::posix_spawnattr_destroy(&attributes);
-  ::posix_spawn_file_actions_destroy(&files);
-  if (error == 0) return process;
-  return fail(Errc::unavailable, words.front() + ": " + std::generic_category().message(error));
+Result<pid_t> spawn_browser(const std::vector<std::string>& words,
+                            const std::vector<std::string>& variables) {
+  const auto pid = spawn_program({.arguments = words,
+                                  .environment = variables,
+                                  .searches_path = true,
+                                  .keeps_descriptors = true,
+                                  .keeps_signal_mask = true});
+  if (pid) return *pid;
+  return fail(Errc::unavailable, words.front() + ": " + std::generic_category().message(pid.error().number));
 }
 
 void watch_browser(Executor& loop, pid_t process, std::function<void()> on_failure) {
