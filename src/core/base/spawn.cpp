@@ -38,6 +38,8 @@ struct SpawnPlan {
   std::vector<std::string> paths;
   std::vector<char*> arguments, environment;
   int report;
+  /// For a script without #! that was searched in PATH: the shell, a place for the script, and its arguments.
+  mutable std::vector<char*> with_shell{};
 };
 
 // ---- in the child: system calls only ----
@@ -76,11 +78,14 @@ void reset_signals(const sigset_t& mask) {
   ::pthread_sigmask(SIG_SETMASK, &mask, nullptr);
 }
 
-/// Unlike execvp, it does not pass a file of unknown format to the shell.
 void exec_first_usable(const SpawnPlan& plan) {
   bool was_denied = false;
   for (const std::string& path : plan.paths) {
     ::execve(path.c_str(), plan.arguments.data(), plan.environment.data());
+    if (errno == ENOEXEC && !plan.with_shell.empty()) {
+      plan.with_shell[1] = const_cast<char*>(path.c_str());
+      ::execve(plan.with_shell[0], plan.with_shell.data(), plan.environment.data());
+    }
     if (errno == EACCES)
       was_denied = true;
     else if (errno != ENOENT && errno != ENOTDIR && errno != ESTALE && errno != ENODEV && errno != ETIMEDOUT)
@@ -152,6 +157,10 @@ std::expected<pid_t, SpawnFailure> spawn_program(const SpawnSpec& spec) {
   UniqueFd reader(ends[0]), writer(ends[1]);
   const SpawnPlan plan{program_paths(spec), exec_pointers(spec.arguments), exec_pointers(spec.environment),
                        writer.get()};
+  if (spec.searches_path && !spec.arguments.empty()) {
+    plan.with_shell = plan.arguments;
+    plan.with_shell.insert(plan.with_shell.begin(), const_cast<char*>("/bin/sh"));
+  }
   const pid_t pid = fork_with_signals_blocked(spec, plan);
   if (pid < 0) return std::unexpected(SpawnFailure{SpawnStep::process, errno});
   writer.reset();

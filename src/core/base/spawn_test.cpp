@@ -5,6 +5,7 @@
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 
 #include "base/unique_fd.hpp"
@@ -61,6 +62,16 @@ TEST(Spawn, signals_are_neither_ignored_nor_blocked_unless_the_mask_is_kept) {
   }
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   std::signal(SIGUSR1, handler);
+}
+
+TEST(Spawn, a_searched_script_needs_no_interpreter_line_as_with_execvp) {
+  const UniqueFd script(::memfd_create("script", MFD_CLOEXEC));
+  ASSERT_EQ(::write(script.get(), "exit $1", 7), 7);
+  SpawnSpec spec{.arguments = {"/proc/self/fd/3", "5"}};
+  spec.descriptor_3 = script.get();
+  EXPECT_EQ(spawn_program(spec).error().number, ENOEXEC);
+  spec.searches_path = true;
+  EXPECT_EQ(spawned_status(spawn_program(spec).value()), 5);
 }
 
 TEST(Spawn, a_failure_names_its_step_and_leaves_no_child) {
