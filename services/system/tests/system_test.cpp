@@ -52,12 +52,12 @@ TEST(System, declares_its_methods_with_their_roles) {
   EXPECT_EQ(shape("get_problems"), std::tuple(true, Role::viewer, 0, 0));
   EXPECT_EQ(shape("read_services"), std::tuple(true, Role::viewer, 0, 0));
   EXPECT_EQ(shape("read_activity"), std::tuple(true, Role::viewer, 0, 0));
-  EXPECT_EQ(system.service().declared_methods().size(), 30U);  // including the two that every service has
+  EXPECT_EQ(system.service().declared_methods().size(), 31U);  // including the two that every service has
 }
 
 TEST(System, all_but_those_that_act_on_one_machine_may_be_broadcast) {
   const std::set<std::string_view> of_one_machine{"terminate_process", "start_command", "follow_command",
-                                                  "read_command", "stop_command"};
+                                                  "read_command",      "stop_command",  "retry_job"};
   ServiceUnderTest system;
   for (const p2p::MethodInfo& method : system.service().declared_methods())
     EXPECT_NE(method.options.broadcastable, of_one_machine.contains(method.name)) << method.name;
