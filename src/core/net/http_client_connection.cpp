@@ -4,6 +4,8 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include "base/empty_buffer.hpp"
@@ -15,6 +17,17 @@ namespace {
 
 // The caller closes the connection when it has waited long enough; Linux gives up after about two minutes.
 constexpr std::chrono::minutes connect_timeout{3};
+
+/// Makes the connection fail when the other machine has acknowledged nothing for 30 s, also while it is idle.
+void notice_silent_loss(const StreamSocket& socket) {
+  const auto set = [&](int level, int name, int value) {
+    (void)::setsockopt(socket.fd(), level, name, &value, sizeof value);
+  };
+  set(SOL_SOCKET, SO_KEEPALIVE, 1);
+  set(IPPROTO_TCP, TCP_KEEPIDLE, 10);
+  set(IPPROTO_TCP, TCP_KEEPINTVL, 5);
+  set(IPPROTO_TCP, TCP_USER_TIMEOUT, 30'000);
+}
 
 }  // namespace
 
@@ -60,6 +73,7 @@ struct HttpClientConnection::Impl : std::enable_shared_from_this<Impl> {
                [self = shared_from_this(), number = connection_number](Result<StreamSocket> connected) {
                  if (number != self->connection_number) return;
                  if (!connected) return self->finish(fail(connected.error()));
+                 if (self->server.tls != nullptr) notice_silent_loss(*connected);
                  self->socket = std::make_shared<AsyncSocket>(self->loop, *std::move(connected));
                  self->send();
                });

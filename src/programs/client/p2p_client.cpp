@@ -19,6 +19,9 @@ std::string_view field_of(std::string_view fields, std::string_view name) {
   return HttpResponseHead{0, fields}.field(name);
 }
 
+// Streams have a keep-alive every 15 s. The sum is above the default timeout, and below the 35 s that the manual promises.
+constexpr std::chrono::seconds silence_before_probe{17}, time_for_probe{14};
+
 constexpr int brief_token_seconds = 60;  // a node issues such a token also when it cannot record it
 
 /// Which node is at the address, and which one the token or credential is for: the URIs in their certificates. Empty:
@@ -79,7 +82,7 @@ struct P2PClient::Impl final : HttpResponseListener {
     Executor::TimerId timer = 0;
     if (deadline) timer = loop.post_at(*deadline, [this] { end(fail(timeout_error())); });
     const Instant sent_at = heard_at = loop.clock().now();
-    if (request.max_silence.count() > 0) watch_silence(request.max_silence);
+    request.max_silence.count() > 0 ? watch_silence(request.max_silence) : probe_when_silent();
     session.send({.method = request.method,
                   .target = request.target,
                   .headers = request.headers,
@@ -88,6 +91,7 @@ struct P2PClient::Impl final : HttpResponseListener {
     loop.run();
     if (timer != 0) loop.cancel(timer);
     loop.cancel(std::exchange(silence_timer, 0));
+    probe.cancel();
     if (settings.on_response) settings.on_response(request, response.status, loop.clock().now() - sent_at);
     if (!*ended) return fail(std::move(ended->error()));
     return std::move(response);
@@ -97,10 +101,30 @@ struct P2PClient::Impl final : HttpResponseListener {
     silence_timer = loop.post_at(heard_at + longest, [this, longest] {
       silence_timer = 0;
       if (loop.clock().now() < heard_at + longest) return watch_silence(longest);
-      end(fail(Errc::node_unreachable, fmt::format("{} has sent nothing for {}, so the connection is "
-                                                   "considered lost; check the node and the network",
-                                                   settings.address, timeout_text(longest))));
+      end(fail(silence_error(longest)));
     });
+  }
+
+  /// A response may take hours, so a second connection tells whether the node is still there. A refusal is a sign of life:
+  /// a node that stops finishes its requests. TCP keep-alives notice when only the first connection is lost.
+  void probe_when_silent() {
+    silence_timer = loop.post_at(heard_at + silence_before_probe, [this] {
+      silence_timer = 0;
+      if (loop.clock().now() < heard_at + silence_before_probe) return probe_when_silent();
+      probe = http_fetch(loop, server, {.target = "/livez", .timeout = time_for_probe},
+                         [this, before = heard_at](const Result<HttpFetchResponse>& reply) {
+                           if (heard_at == before && !reply && reply.error().code() == Errc::timeout)
+                             return end(fail(silence_error(silence_before_probe + time_for_probe)));
+                           if (heard_at == before) heard_at = loop.clock().now();
+                           probe_when_silent();
+                         });
+    });
+  }
+
+  Error silence_error(std::chrono::milliseconds time) const {
+    return {Errc::node_unreachable, fmt::format("{} has sent nothing for {}, so the connection is considered "
+                                                "lost; check the node and the network",
+                                                settings.address, timeout_text(time))};
   }
 
   void on_response_head(const HttpResponseHead& head) override {
@@ -113,6 +137,7 @@ struct P2PClient::Impl final : HttpResponseListener {
   }
   void on_response_body(std::string_view piece) override {
     if (!streaming) {
+      heard_at = loop.clock().now();
       response.body += piece;
       if (response.body.size() > settings.response_limit) end(fail(too_large_error()));
       return;
@@ -359,6 +384,7 @@ struct P2PClient::Impl final : HttpResponseListener {
   const std::shared_ptr<ServerIdentity> identity = std::make_shared<ServerIdentity>();
   const ServerAddress server;
   HttpClientConnection session;
+  HttpFetch probe;
   HttpFetch clock_request;  // when the dates in the node's certificate are wrong
   std::chrono::milliseconds limit{};
   std::optional<Instant> deadline;

@@ -213,16 +213,6 @@ Result<std::vector<std::string>> select_machines(const Invocation& args, CliCont
   return off;
 }
 
-std::string batch_lines(const std::vector<std::string>& nodes, std::size_t size) {
-  std::string text;
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    text += i % size == 0 ? fmt::format("batch {}  ", i / size + 1) : ", ";
-    text += nodes[i];
-    if ((i + 1) % size == 0 || i + 1 == nodes.size()) text += '\n';
-  }
-  return text;
-}
-
 Value parse_amount(const std::string& text) {
   const bool digits = !text.empty() && text.size() < 8 &&
                       std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });

@@ -1,4 +1,4 @@
-// What commands that act on many nodes do before they act: they check the selectors, and can print their plan.
+// What commands that act on many nodes do before they act: they check the selectors.
 #pragma once
 
 #include <string>
@@ -38,9 +38,6 @@ enum class UnknownNodes {
 /// An older node cannot do that. Then only the live nodes are selected, and the others are named on stderr and returned.
 [[nodiscard]] Result<std::vector<std::string>> select_machines(const Invocation& args, CliContext& cli,
                                                                P2PClient& client, Value& body);
-
-/// For --dry-run: one line for each batch of `size` nodes, such as "batch 1  web-1, web-2".
-[[nodiscard]] std::string batch_lines(const std::vector<std::string>& nodes, std::size_t size);
 
 /// The member `select`: --node, --label, --where and the others. An empty object without any.
 [[nodiscard]] Value selectors_of(const Invocation& args);

@@ -201,6 +201,15 @@ Result<void> send_broadcast(const Invocation& args, P2PClient& client, ClientReq
   return stream_rows(client, std::move(request), progress);
 }
 
+/// Ctrl-C cancels the calls only if the node can learn of it. Without a connection, the broadcast may have continued.
+std::string_view outcome_of_unfinished(const Invocation& args, CliContext& cli, const P2PClient& client) {
+  if (!client.cancelled()) return "unknown";
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
+  if (!session || (*session)->address() != client.address()) return "unknown";
+  (*session)->client().set_timeout(std::chrono::seconds(2));
+  return (*session)->client().send({.target = "/livez", .without_token = true}) ? "cancelled" : "unknown";
+}
+
 /// `enough`: the number of successes that counts as ok; 0: all nodes.
 int broadcast_exit_code(const Invocation& args, const BroadcastResults& board, std::int64_t enough) {
   if (board.total() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
@@ -237,7 +246,7 @@ Result<int> broadcast(const Invocation& args, CliContext& cli) {
   BroadcastPrinter progress(cli, client.loop());
   const Result<void> done = send_broadcast(args, client, *request, progress);
   if (!done && progress.results.total() == 0) return fail(with_method_hint(client, method, done.error()));
-  if (!done) progress.print_unfinished("cancelled", done.error());
+  if (!done) progress.print_unfinished(outcome_of_unfinished(args, cli, client), done.error());
   progress.finish();
   name_left_nodes(cli, progress.results.summary());
   if (!done)
@@ -278,7 +287,19 @@ Result<BroadcastResults> show_broadcast(const Invocation& args, CliContext& cli,
   progress.results.result_text = result_text;
   const Result<void> done = stream_rows(client, request, progress);
   if (!done && progress.results.total() == 0) return fail(done.error());
-  if (!done) progress.print_unfinished("cancelled", done.error());
+  if (!done) progress.print_unfinished(outcome_of_unfinished(args, cli, client), done.error());
+  progress.finish();
+  if (!done) (void)print_error(cli.terminal, OutputFormat::table, done.error());
+  return std::move(progress.results);
+}
+
+BroadcastResults show_as_broadcast(CliContext& cli, Loop& loop,
+                                   const std::function<Result<void>(const LineHandler&)>& read,
+                                   std::string (*result_text)(const Value& result)) {
+  BroadcastPrinter progress(cli, loop);
+  progress.results.result_text = result_text;
+  const Result<void> done = read([&](std::string_view line) { return progress.handle_line(line); });
+  if (!done) progress.print_unfinished("unknown", done.error());
   progress.finish();
   if (!done) (void)print_error(cli.terminal, OutputFormat::table, done.error());
   return std::move(progress.results);

@@ -15,6 +15,11 @@ namespace p2p {
                                                       NodeSession& session, Value body,
                                                       std::string (*result_text)(const Value& result));
 
+/// The same for another source of a broadcast's lines. If `read` fails, the nodes without a row are shown as unknown.
+[[nodiscard]] BroadcastResults show_as_broadcast(CliContext& cli, Loop& loop,
+                                                 const std::function<Result<void>(const LineHandler&)>& read,
+                                                 std::string (*result_text)(const Value& result));
+
 /// The body of that request: the method, the selectors and the stop conditions; without the parameters. invalid_params names the
 /// option. Amounts such as 25% are passed on as text and checked by the node.
 [[nodiscard]] Result<Value> broadcast_body(const Invocation& args);

@@ -9,11 +9,14 @@
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/calls/broadcast.hpp"
+#include "cli/commands/jobs/job_summary.hpp"
+#include "cli/commands/jobs/older_nodes.hpp"
+#include "cli/commands/jobs/run.hpp"
+#include "cli/commands/jobs/unit_job.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
-#include "fleet/broadcast_options.hpp"
 
 namespace p2p {
 namespace {
@@ -53,7 +56,20 @@ Result<Value> unit_body(const Invocation& args) {
   return body;
 }
 
-/// The nodes of a dry run.
+/// The request of POST /jobs that does what this broadcast would.
+Value unit_job_body(const Invocation& args, const Value& broadcast) {
+  // A status is only planned, and its batches are those of any action.
+  Value body{{"unit",
+              {{"name", args.text("NAME")},
+               {"action", args.command->name == "status" ? "start" : args.command->name}}}};
+  if (args.has("timeout"))
+    body.set("timeout_ms", args.duration("timeout", {}).value_or(std::chrono::seconds(0)).count());
+  for (const char* member : {"select", "batch", "batch_wait_ms", "max_failures", "timeout_ms"})
+    if (!broadcast[member].is_null()) body.set(member, broadcast[member]);
+  return body.set("attached", args.values_of("detach").empty());
+}
+
+/// The nodes of a broadcast's dry run, which also tells which of them are draining.
 struct UnitPlan {
   Value document;
   std::vector<std::string> all, live, off;
@@ -71,24 +87,26 @@ Result<UnitPlan> plan_unit(P2PClient& client, Value body) {
   return plan;
 }
 
-Result<int> print_unit_plan(const Invocation& args, CliContext& cli, P2PClient& client, Value body) {
+Result<Value> plan_unit_batches(P2PClient& client, Value job, const std::vector<std::string>& live,
+                                bool is_job) {
+  if (live.empty()) return Value{{"nodes", Value::array()}, {"batches", Value::array()}};
+  select_exactly(job.set("dry_run", true), live);
+  return is_job ? post_job(client, job) : submit_to_older_node(client, job);
+}
+
+Result<int> print_unit_plan(const Invocation& args, CliContext& cli, P2PClient& client, const Value& body,
+                            bool is_job) {
   Result<UnitPlan> plan = plan_unit(client, body);
   if (!plan) return fail(plan.error());
-  body.set("select", nullptr);  // only a node can evaluate `where`
-  const Result<BroadcastOptions> options = BroadcastOptions::read(body);
-  if (!options) return fail(options.error());
-  const std::size_t size = options->batch.resolve(plan->live.size(), 1);
+  const Result<Value> job = plan_unit_batches(client, unit_job_body(args, body), plan->live, is_job);
+  if (!job) return fail(job.error());
+  print_job_warnings(cli, *job);
   if (is_machine_readable(cli.output)) {
-    Value batches = Value::array();
-    for (std::size_t i = 0; i < plan->live.size(); ++i) {
-      if (i % size == 0) batches.push_back(Value::array());
-      batches.make_array().back().push_back(plan->live[i]);
-    }
-    print_document(cli.terminal, cli.output, plan->document.set("batches", std::move(batches)));
+    print_document(cli.terminal, cli.output, plan->document.set("batches", (*job)["batches"]));
   } else if (cli.output == OutputFormat::name) {
     for (const std::string& node : plan->all) cli.terminal.out(node + '\n');
   } else {
-    cli.terminal.out(batch_lines(plan->live, size));
+    cli.terminal.out(batch_lines(*job));
     if (!plan->off.empty()) cli.terminal.out(fmt::format("off      {}\n", fmt::join(plan->off, ", ")));
     cli.terminal.out(fmt::format("dry run, nothing was changed: would {} {} on {}\n", args.command->name,
                                  args.text("NAME"), quantity(plan->live.size(), "node")));
@@ -241,6 +259,34 @@ void note_truncated_lists(CliContext& cli, const Value& document) {
   }
 }
 
+int report_unit_results(const Invocation& args, CliContext& cli, NodeSession& session,
+                        const BroadcastResults& results, bool has_left_out) {
+  if (results.total() == 0 && !has_left_out) return args.has("allow-empty") ? 0 : exit_nothing_matched;
+  if (cli.output == OutputFormat::table || cli.output == OutputFormat::wide) print_logs(cli, results);
+  name_off_machines(cli, results);
+  cli.terminal.err(lines_by_text(results, "warning: ", &warning_of_row));
+  cli.terminal.note(lines_by_text(results, "hint:  ", &hint_of_row));
+  if (session.client().cancelled()) return exit_interrupted;
+  for (std::size_t at = 0; at < results.total(); ++at)
+    if (results.row(at)["outcome"] != Value("ok") || has_failed(results.row(at))) return exit_partial;
+  return has_left_out ? exit_partial : 0;
+}
+
+Result<int> run_unit_job(const Invocation& args, CliContext& cli, NodeSession& session, Value body) {
+  const Result<Value> job = post_job(session.client(), unit_job_body(args, body));
+  if (!job && job.error().code() != Errc::node_not_found) return fail(job.error());
+  if (args.has("detach")) return job ? print_detached(cli, *job) : report_no_match(args, cli);
+  if (!job) select_nodes(body, {"!*"});  // a broadcast to no node gives the empty result in every format
+  const auto follow = [&](const LineHandler& take) {
+    return follow_unit_job(args, cli, session, *job, take);
+  };
+  const Result<BroadcastResults> results =
+      job ? show_as_broadcast(cli, session.client().loop(), follow, &unit_text)
+          : show_broadcast(args, cli, session, std::move(body), &unit_text);
+  if (!results) return fail(results.error());
+  return report_unit_results(args, cli, session, *results, false);
+}
+
 Result<int> act_on_unit(const Invocation& args, CliContext& cli) {
   Result<Value> body = unit_body(args);
   if (!body) return fail(body.error());
@@ -250,19 +296,20 @@ Result<int> act_on_unit(const Invocation& args, CliContext& cli) {
   if (auto known = check_selection(args, cli, **session); !known) return fail(known.error());
   const auto left_out = select_machines(args, cli, (*session)->client(), *body);
   if (!left_out) return fail(left_out.error());
-  if (args.has("dry-run")) return print_unit_plan(args, cli, (*session)->client(), *body);
+  const Result<bool> is_job = args.command->name == "status"
+                                  ? false
+                                  : can_run_unit_job((*session)->client(), unit_job_body(args, *body));
+  if (!is_job) return fail(is_job.error());
+  if (!*is_job && !args.values_of("detach").empty())
+    return fail(Errc::invalid_params,
+                "--detach: the connected node or a coordinator runs an earlier release, which lacks unit "
+                "jobs; upgrade it or omit --detach");
+  if (args.has("dry-run")) return print_unit_plan(args, cli, (*session)->client(), *body, *is_job);
   if (auto agreed = confirm_unit(args, cli, **session, *body); !agreed) return fail(agreed.error());
+  if (*is_job) return run_unit_job(args, cli, **session, *std::move(body));
   const Result<BroadcastResults> results = show_broadcast(args, cli, **session, *std::move(body), &unit_text);
   if (!results) return fail(results.error());
-  if (results->total() == 0 && left_out->empty()) return args.has("allow-empty") ? 0 : exit_nothing_matched;
-  if (cli.output == OutputFormat::table || cli.output == OutputFormat::wide) print_logs(cli, *results);
-  name_off_machines(cli, *results);
-  cli.terminal.err(lines_by_text(*results, "warning: ", &warning_of_row));
-  cli.terminal.note(lines_by_text(*results, "hint:  ", &hint_of_row));
-  if ((*session)->client().cancelled()) return exit_interrupted;
-  for (std::size_t at = 0; at < results->total(); ++at)
-    if (results->row(at)["outcome"] != Value("ok") || has_failed(results->row(at))) return exit_partial;
-  return left_out->empty() ? 0 : exit_partial;
+  return report_unit_results(args, cli, **session, *results, !left_out->empty());
 }
 
 Result<int> list_units(const Invocation& args, CliContext& cli, NodeSession& session) {
@@ -311,13 +358,16 @@ Command unit_command() {
         .options = {{"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0", "64"},
                     {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
                     {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed"},
-                    unit_dry_run},
+                    unit_dry_run,
+                    detach_job_option},
         .option_sets = fleet_change_options,
         .examples = {example},
         .description =
             "Waits on each node until the unit reaches the requested state. If the unit does not reach it, "
             "the reason and the unit's last log lines are printed. A node allows only the units in its "
             "system.services_allow setting. Unless you select nodes, the command acts on all nodes.\n"
+            "The action is a job, which Ctrl-C cancels. If you lose this terminal, the job stops, and `jobs "
+            "retry` resumes it. With --detach it needs no terminal.\n"
             "Exits with status 7 if the action failed on a node or a machine is off (--status alive skips "
             "machines that are off), and with status 8 if no node matched."};
   };

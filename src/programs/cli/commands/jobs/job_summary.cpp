@@ -9,7 +9,7 @@
 #include "base/log_line.hpp"
 #include "base/units.hpp"
 #include "cli/commands/jobs/job_text.hpp"
-#include "cli/connection/node_selection.hpp"
+#include "cli/commands/jobs/older_nodes.hpp"
 #include "cli/output/cells.hpp"
 
 namespace p2p {
@@ -24,10 +24,19 @@ constexpr std::array<std::string_view, 6> sandbox_errors{
 
 std::string why_not_begun(const Value& job) {
   if (job["stopped_by"] == Value("max_failures")) return "not started: too many nodes had failed";
+  if (job["stopped_by"] == Value("client")) return "not started: the job had lost its client";
   if (job["stopped_by"] != Value("write_failed")) return "not started";
   const Value& error = job["write_error"];
   return "not started: the job could not be saved" + (error.is_string() ? ": " + cell_text(error) : "");
 }
+
+std::string counted_as(const Value& node) {
+  if (node["outcome"] == Value("unknown")) return "unknown";
+  const bool was_refused = node["outcome"] == Value("not_run") && node["status"] == Value("failed");
+  return was_refused ? "refused" : cell_text(node["status"]);
+}
+
+}  // namespace
 
 std::string why_node_failed(const Value& node, const Value& job) {
   if (node["status"] == Value("skipped")) return why_not_begun(job);
@@ -45,14 +54,6 @@ std::string why_node_failed(const Value& node, const Value& job) {
   if (text.empty()) text = cell_text(node["status"]);
   return node["outcome"] == Value("not_run") && !text.starts_with("not run") ? "not run: " + text : text;
 }
-
-std::string counted_as(const Value& node) {
-  if (node["outcome"] == Value("unknown")) return "unknown";
-  const bool was_refused = node["outcome"] == Value("not_run") && node["status"] == Value("failed");
-  return was_refused ? "refused" : cell_text(node["status"]);
-}
-
-}  // namespace
 
 std::string job_failure_lines(const Value& job) {
   std::vector<std::pair<std::string, std::vector<std::string>>> reasons;  // in the order of the nodes
@@ -105,6 +106,29 @@ bool looks_like_sandbox_error(std::string_view output) {
   return std::ranges::any_of(sandbox_errors, [&](std::string_view text) { return output.contains(text); });
 }
 
+std::string batch_lines(const Value& plan) {
+  std::map<std::string, std::string> alone;  // the lines of the nodes that have a batch of their own
+  for (const Value& node : plan["nodes"].as_array()) {
+    const std::string id = cell_text(node["node_id"]);
+    if (node["alone"] == Value(true)) alone[id] = "alone    " + id;
+    if (node["beside_job"] == Value(true))
+      alone[id] = "alone    " + id +
+                  ", in a batch of its own, because it shares a machine with the node that stores the job";
+    if (node["node_id"] == plan["last"]) alone[id] = "last     " + id + ", which stores the job";
+  }
+  for (std::size_t i = 0; i < plan["first"].size(); ++i)
+    alone[cell_text(plan["first"][i])] = "alone    " + cell_text(plan["first"][i]);
+  std::string text;
+  std::size_t number = 0;
+  const Value batches = batches_of_plan(plan);
+  for (const Value& batch : batches.as_array()) {
+    std::string names;
+    for (const Value& id : batch.as_array()) names += (names.empty() ? "" : ", ") + cell_text(id);
+    text += (alone.contains(names) ? alone[names] : fmt::format("batch {}  {}", ++number, names)) + '\n';
+  }
+  return text;
+}
+
 std::string job_plan_text(const Value& plan) {
   std::vector<std::string> reachable;
   for (const Value& node : plan["nodes"].as_array())
@@ -118,21 +142,7 @@ std::string job_plan_text(const Value& plan) {
                                               quantity(allowed.get<std::size_t>(), "failure"));
   if (plan["as"].is_string()) text += ", as " + cell_text(plan["as"]);
   text += ": " + cut_to(job_line_text(first_line(plan["command"].get<std::string>())), max_shown_line) + '\n';
-  std::vector<std::string> beside_job;
-  for (const Value& node : plan["nodes"].as_array())
-    if (node["beside_job"] == Value(true) && std::erase(reachable, cell_text(node["node_id"])) > 0)
-      beside_job.push_back(cell_text(node["node_id"]));
-  const bool has_last = plan["last"].is_string() && std::erase(reachable, cell_text(plan["last"])) > 0;
-  for (std::size_t i = 0; i < plan["first"].size(); ++i)
-    if (const std::string node = cell_text(plan["first"][i]); std::erase(reachable, node) > 0)
-      text += "alone    " + node + '\n';
-  text += batch_lines(reachable, std::max<std::size_t>(1, plan["batch_size"].get<std::size_t>()));
-  for (const std::string& node : beside_job)
-    text += fmt::format(
-        "alone    {}, in a batch of its own, because it shares a machine with the node that stores the job\n",
-        node);
-  if (has_last) text += fmt::format("last     {}, which stores the job\n", cell_text(plan["last"]));
-  return text + job_failure_lines(plan) + awaited_machines_text(plan);
+  return text + batch_lines(plan) + job_failure_lines(plan) + awaited_machines_text(plan);
 }
 
 }  // namespace p2p

@@ -14,6 +14,11 @@ namespace p2p {
 [[nodiscard]] std::string awaited_machines_text(const Value& job);
 /// Only the lines below the counts.
 [[nodiscard]] std::string job_failure_lines(const Value& job);
+/// The reason on such a line. `node`: its row.
+[[nodiscard]] std::string why_node_failed(const Value& node, const Value& job);
+
+/// One line for each batch of a plan, such as "batch 1  web-1, web-2".
+[[nodiscard]] std::string batch_lines(const Value& plan);
 
 /// For --dry-run; `plan` is the response of POST /jobs.
 [[nodiscard]] std::string job_plan_text(const Value& plan);

@@ -1,6 +1,5 @@
-// jobs ls | attach | cancel | retry | log: the jobs that `run` has started, on whichever node.
+// jobs ls | show | attach | cancel | retry | log: the jobs of every kind, on whichever node.
 #include <algorithm>
-#include <ranges>
 #include <string>
 #include <vector>
 
@@ -21,48 +20,10 @@
 namespace p2p {
 namespace {
 
-// Finds a job by the first letters of its id, and what is left to do of it.
-
-struct JobRetry {
-  Value request;                     ///< for POST /jobs, once `select` is set
-  std::vector<std::string> nodes;    ///< where the command failed or did not run
-  std::vector<std::string> unknown;  ///< left out, because the command may have run there
-};
-
-Result<Value> all_jobs(P2PClient& client) { return client.get("/jobs?limit=1000"); }
-
-/// The ids of the first job and of its retries, the oldest first. Always includes `id`.
-Result<std::vector<std::string>> attempts_of(P2PClient& client, const std::string& first,
-                                             const std::string& id) {
-  const Result<Value> list = all_jobs(client);
-  if (!list) return fail(list.error());
-  if ((*list)["total"].get<std::size_t>() > (*list)["jobs"].size())
-    return fail(
-        Errc::conflict,
-        "jobs retry: nothing was started, because the list of jobs is too long to search for earlier retries "
-        "of this job; run the job's command on the failed nodes with p2p_admin run --node NAME");
-  std::vector<std::string> ids;
-  for (const Value& job : std::views::reverse((*list)["jobs"].as_array()))
-    if (job["job_id"] == Value(first) || job["retry_of"] == Value(first))
-      ids.push_back(cell_text(job["job_id"]));
-  if (std::ranges::find(ids, id) == ids.end()) ids.insert(ids.begin(), id);
-  return ids;
-}
-
-/// An attempt that did not run on a node says nothing new about it, and a success is final.
-void add_outcomes(const Value& job, Value& outcomes) {
-  for (const Value& node : job["nodes"].as_array()) {
-    const std::string name = cell_text(node["node_id"]);
-    const Value& before = outcomes[name];
-    if (before.is_null() || (before != Value("ok") && node["outcome"] != Value("not_run")))
-      outcomes.set(name, node["outcome"]);
-  }
-}
-
 /// The whole id for its first letters.
 Result<std::string> find_job_id(P2PClient& client, const std::string& typed) {
   if (typed.contains('-')) return typed;
-  const Result<Value> document = all_jobs(client);
+  const Result<Value> document = client.get("/jobs?limit=1000");
   if (!document) return fail(document.error());
   std::vector<std::string> matches;
   for (const Value& job : (*document)["jobs"].as_array())
@@ -71,37 +32,6 @@ Result<std::string> find_job_id(P2PClient& client, const std::string& typed) {
   if (matches.empty()) return fail(Errc::not_found, "no job " + typed, Value{{"hint", "p2p_admin jobs"}});
   return fail(Errc::invalid_params, fmt::format("the ids of {} jobs begin with {}", matches.size(), typed),
               Value{{"cause", names_text(matches, 5)}, {"hint", "type more of the id"}});
-}
-
-/// Takes earlier retries into account, so that a node where one of them succeeded does not run the command again. conflict
-/// while the job or one of its retries runs.
-Result<JobRetry> plan_retry(P2PClient& client, const std::string& typed, bool includes_unknown) {
-  const Result<std::string> id = find_job_id(client, typed);
-  const Result<Value> job = id ? client.get(job_path(*id) + "?request=1") : fail(id.error());
-  if (!job) return fail(job.error());
-  if (!(*job)["request"].is_object())
-    return fail(
-        Errc::invalid_request,
-        fmt::format("jobs retry: the node that you are connected to ({}) or the one that stores the job ({}) "
-                    "runs an earlier release, which cannot retry jobs; upgrade p2p_admin there",
-                    client.address(), cell_text((*job)["node_id"])));
-  const std::string first = (*job)["retry_of"].get<std::string>(*id);
-  const Result<std::vector<std::string>> attempts = attempts_of(client, first, *id);
-  if (!attempts) return fail(attempts.error());
-  Value outcomes = Value::object();
-  for (const std::string& each : *attempts) {
-    const Result<Value> attempt = client.get(job_path(each));
-    if (!attempt) return fail(attempt.error());
-    if ((*attempt)["status"] == Value("running"))
-      return fail(Errc::conflict, "jobs retry: job " + each + " is still running",
-                  Value{{"hint", "wait for it to finish: p2p_admin jobs attach " + each}});
-    add_outcomes(*attempt, outcomes);
-  }
-  JobRetry retry{Value((*job)["request"]).set("retry_of", first), {}, {}};
-  for (const auto& [node, outcome] : outcomes.as_object())
-    if (outcome != Value("ok"))
-      (outcome == Value("unknown") && !includes_unknown ? retry.unknown : retry.nodes).push_back(node);
-  return retry;
 }
 
 constexpr std::int64_t max_listed_jobs = 1000;  // of GET /jobs
@@ -138,6 +68,24 @@ constexpr ListLayout job_list{.member = "jobs",
                               .summary = &job_list_summary,
                               .row_note = &waiting_note,
                               .paged = false};
+
+constexpr Column job_node_columns[] = {
+    {.title = "NODE", .member = "node_id"},
+    {.title = "STATUS", .member = "status", .cell = Cell::state},
+    {.title = "OUTCOME", .member = "outcome"},
+    {.title = "EXIT", .member = "return_code"},
+    {.title = "TOOK", .member = "duration_ms", .cell = Cell::milliseconds},
+    {.title = "OUTPUT", .member = "last_line", .min_width = 16},
+    {.title = "REASON", .member = "reason", .min_width = 24, .hides_if_empty = true},
+};
+
+std::string job_counts(const Value& job) { return std::string(first_line(job_summary_text(job))); }
+
+constexpr ListLayout job_node_list{.member = "nodes",
+                                   .command = "jobs show",
+                                   .columns = job_node_columns,
+                                   .summary = &job_counts,
+                                   .paged = false};
 
 struct OpenJob {
   std::unique_ptr<NodeSession> session;
@@ -181,24 +129,69 @@ void note_missing_jobs(CliContext& cli, const Value& document) {
                                  std::min<std::size_t>(total, max_listed_jobs)));
 }
 
-/// `failed_count` includes the nodes whose outcome is unknown, for which the table has a column.
-Value counting_nodes_once(Value document) {
+/// `failed_count` includes the nodes whose outcome is unknown, for which the table has a column. CSV keeps the whole command.
+Value jobs_for_table(Value document, OutputFormat output) {
   Array jobs = document["jobs"].as_array();
-  for (Value& job : jobs)
+  for (Value& job : jobs) {
     job.set("failed_count", std::max<std::int64_t>(0, job["failed_count"].get<std::int64_t>() -
                                                           job["unknown_count"].get<std::int64_t>()));
+    if (output != OutputFormat::csv && (job["name"].is_string() || job["upgrade"].is_object()))
+      job.set("command", Value(job["title"]));
+  }
   return std::move(document.set("jobs", Value(std::move(jobs))));
 }
 
-Result<int> list_jobs(const Invocation& args, CliContext& cli) {
+/// A node refuses a parameter that it does not know, so the list is never unfiltered.
+Result<std::string> job_list_target(const Invocation& args, WallTime now) {
   const Result<std::int64_t> limit = args.number("limit", 100, 1, max_listed_jobs);
   if (!limit) return fail(limit.error());
+  for (const char* key : {"state", "node", "since"})
+    if (args.has(key) && args.text(key).empty())
+      return fail(Errc::invalid_params, fmt::format("--{}: the value is empty", key));
+  if (args.all("node").size() > 1 || args.text("node").find_first_of("*?[!,") != std::string::npos)
+    return fail(Errc::invalid_params, "--node: expected the id of one node");
+  QueryBuilder query("/jobs");
+  query.add("limit", std::to_string(*limit));
+  if (args.has("state")) query.add("state", fmt::to_string(fmt::join(args.all("state"), ",")));
+  if (args.has("node")) query.add("node", args.text("node"));
+  if (args.has("since")) query.add("since", args.past_time("since", now));
+  return query.text();
+}
+
+Result<int> list_jobs(const Invocation& args, CliContext& cli) {
+  const Result<std::string> target = job_list_target(args, cli.clock.wall());
+  if (!target) return fail(target.error());
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
-  const Result<Value> document = (*session)->client().get("/jobs?limit=" + std::to_string(*limit));
+  Result<Value> document = (*session)->client().get(*target);
+  if (!document && document.error().code() == Errc::invalid_request &&
+      document.error().message().starts_with("unknown"))
+    document.error().with("hint", "the node runs an earlier release, which lacks this filter; upgrade it");
   if (!document) return fail(document.error());
-  print_list(cli, job_list, is_machine_readable(cli.output) ? *document : counting_nodes_once(*document));
+  print_list(cli, job_list,
+             is_machine_readable(cli.output) ? *document : jobs_for_table(*document, cli.output));
   note_missing_jobs(cli, *document);
+  return 0;
+}
+
+Value reason_of_node(const Value& node, const Value& job) {
+  if (node["status"] == Value("skipped")) return why_node_failed(node, job);
+  if (node["offline"] == Value(true)) return "the machine is off";
+  return node["error"].is_null() ? node["waits_for"] : node["error"];
+}
+
+Result<int> show_job_results(const Invocation& args, CliContext& cli) {
+  const Result<OpenJob> opened = open_job(args, cli);
+  if (!opened) return fail(opened.error());
+  const Value& job = opened->document;
+  Array nodes = job["nodes"].as_array();
+  if (!is_machine_readable(cli.output))
+    for (Value& node : nodes) node.set("reason", reason_of_node(node, job));
+  if (cli.output == OutputFormat::table || cli.output == OutputFormat::wide)
+    cli.terminal.out(fmt::format("job {} ({}), started by {} at {}: {}\n", cell_text(job["job_id"]),
+                                 cell_text(job["status"]), cell_text(job["by"]), cell_text(job["started_at"]),
+                                 cell_text(job[job["title"].is_null() ? "command" : "title"])));
+  print_list(cli, job_node_list, Value(job).set("nodes", Value(std::move(nodes))));
   return 0;
 }
 
@@ -246,7 +239,7 @@ Result<int> show_job_log(const Invocation& args, CliContext& cli) {
 }
 
 /// A job keeps only the names of its variables.
-Result<void> renew_env(CliContext& cli, Value& request) {
+Result<void> renew_env(CliContext& cli, const Value& request, Value& options) {
   if (!request["env"].is_object() || request["env"].size() == 0) return {};
   std::vector<std::string> names;
   for (const Member& variable : request["env"].as_object()) names.push_back(variable.first);
@@ -255,14 +248,14 @@ Result<void> renew_env(CliContext& cli, Value& request) {
     return fail(env.error().with("cause", "the job was started with --env, whose values are never stored"));
   cli.terminal.note(escape_control(fmt::format("passing {} from your environment", fmt::join(names, ", "))) +
                     '\n');
-  request.set("env", *std::move(env));
+  options.set("env", *std::move(env));
   return {};
 }
 
 Result<void> confirm_retry(const Invocation& args, CliContext& cli, NodeSession& session,
-                           const JobRetry& retry) {
+                           const Value& request, const std::vector<std::string>& nodes) {
   if (args.has("dry-run")) return {};
-  const bool has_input = retry.request["stdin"] == Value(true);
+  const bool has_input = request["stdin"] == Value(true);
   if (has_input && !args.has("stdin"))
     return fail(Errc::invalid_params,
                 "jobs retry: the job was started with --stdin, and its input is never stored",
@@ -271,48 +264,89 @@ Result<void> confirm_retry(const Invocation& args, CliContext& cli, NodeSession&
     return fail(Errc::invalid_params,
                 "--stdin: the job was started without --stdin; omit --stdin, or start a new job with "
                 "p2p_admin run --stdin");
-  if (!retry.request["reboot"].is_null()) return confirm_nodes(args, cli, session, "reboot", retry.nodes);
+  if (!request["reboot"].is_null()) return confirm_nodes(args, cli, session, "reboot", nodes);
   return confirm(args, cli, session,
-                 fmt::format("jobs retry {} on {}", args.text("ID"), names_text(retry.nodes, 5)));
+                 fmt::format("jobs retry {} on {}", args.text("ID"), names_text(nodes, 5)));
+}
+
+void name_left_unknown(CliContext& cli, const Value& left) {
+  std::vector<std::string> names;
+  for (const Value& id : left.as_array()) names.push_back(cell_text(id));
+  if (!names.empty())
+    cli.terminal.err(
+        fmt::format("{}: not retried, because the command may have run there; check those nodes, then add "
+                    "--unknown to retry on them too\n",
+                    names_text(names, all_names)));
 }
 
 Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& session) {
   session.client().set_timeout(time_for_request);
-  Result<JobRetry> retry = plan_retry(session.client(), args.text("ID"), args.has("unknown"));
-  if (!retry) return fail(retry.error());
-  if (!retry->unknown.empty())
-    cli.terminal.err(
-        fmt::format("{}: not retried, because the command may have run there; check those nodes, then add "
-                    "--unknown to retry on them too\n",
-                    names_text(retry->unknown, all_names)));
-  const int least_status = retry->unknown.empty() || args.has("dry-run") ? 0 : exit_partial;
-  if (retry->nodes.empty()) {
-    if (retry->unknown.empty())
-      cli.terminal.note("nothing to retry: the job has succeeded on all of its nodes\n");
-    return least_status;
+  const Result<std::string> id = find_job_id(session.client(), args.text("ID"));
+  if (!id) return fail(id.error());
+  Value options{{"unknown", args.has("unknown")}, {"allow_outage", args.has("allow-outage")}};
+  const Result<Value> plan = post_retry(session.client(), *id, Value(options).set("dry_run", true));
+  if (!plan) return fail(plan.error());
+  Value left = (*plan)["left_unknown"];
+  name_left_unknown(cli, left);
+  const auto least_status = [&] { return left.size() == 0 || args.has("dry-run") ? 0 : exit_partial; };
+  const std::vector<std::string> nodes = node_ids_in((*plan)["nodes"]);
+  if (nodes.empty()) {
+    if (left.size() == 0) cli.terminal.note("nothing to retry: the job has succeeded on all of its nodes\n");
+    return least_status();
   }
-  if (auto renewed = renew_env(cli, retry->request); !renewed) return fail(renewed.error());
-  if (auto agreed = confirm_retry(args, cli, session, *retry); !agreed) return fail(agreed.error());
-  select_exactly(retry->request, retry->nodes);
-  const Result<int> status = start_and_follow(args, cli, session, retry->request);
-  return status == 0 ? least_status : status;
+  const Value& request = (*plan)["request"];
+  print_job_warnings(cli, *plan);
+  if (auto renewed = renew_env(cli, request, options); !renewed) return fail(renewed.error());
+  if (auto agreed = confirm_retry(args, cli, session, request, nodes); !agreed) return fail(agreed.error());
+  options.set("nodes", Array(nodes.begin(), nodes.end()))
+      .set("stdin", args.has("stdin"))
+      .set("attached", !request["unit"].is_null() && !args.has("detach"));
+  const auto post = [&](P2PClient& client, const Value& body) -> Result<Value> {
+    if (body["dry_run"] == Value(true)) return *plan;
+    Result<Value> job = post_retry(client, *id, options);
+    if (job && (*job)["left_unknown"] != left) {
+      left = (*job)["left_unknown"];
+      name_left_unknown(cli, left);
+    }
+    return job;
+  };
+  const Result<int> status =
+      start_and_follow(args, cli, session, Value(request).set("dry_run", false), {*plan, post});
+  return status == 0 ? least_status() : status;
 }
 
-constexpr Option jobs_ls_options{"--limit", "N", "list at most N jobs; running jobs are always listed",
-                                 "100"};
 constexpr Argument known_job{
     .name = "ID", .purpose = "the job id, or a unique prefix of it", .required = true};
 
 }  // namespace
 
 Command jobs_command() {
-  const Command ls{.name = "ls",
-                   .purpose = "list the jobs of all nodes, newest first",
-                   .run = &list_jobs,
-                   .options = {jobs_ls_options},
-                   .option_sets = request_options,
-                   .examples = {"p2p_admin jobs ls -o wide"},
-                   .prints_list = true};
+  const std::vector<Option> list_options{
+      {"--limit", "N", "list at most N jobs; running jobs are always listed", "100"},
+      {.names = "--state",
+       .value = "STATE",
+       .purpose = "only jobs that are running, done, failed, cancelled or interrupted; repeatable",
+       .repeatable = true},
+      {"--node", "ID", "only jobs that include this node"},
+      {"--since", "TIME", "only jobs that were started since this time, such as 2h or today"}};
+  const Command show{.name = "show",
+                     .purpose = "show a job's result on each machine",
+                     .run = &show_job_results,
+                     .arguments = {known_job},
+                     .option_sets = request_options,
+                     .examples = {"p2p_admin jobs show k7m2xq", "p2p_admin jobs show k7m2xq -o csv"},
+                     .description =
+                         "OUTPUT is the machine's last line; `jobs log` prints all lines. Exits with status "
+                         "0 even if the job has failed.",
+                     .prints_list = true};
+  const Command ls{
+      .name = "ls",
+      .purpose = "list the jobs of all nodes, newest first",
+      .run = &list_jobs,
+      .options = list_options,
+      .option_sets = request_options,
+      .examples = {"p2p_admin jobs ls -o wide", "p2p_admin jobs ls --state failed --node web-1 --since 2d"},
+      .prints_list = true};
   const Command attach{.name = "attach",
                        .purpose = "print a job's output from the beginning and follow it",
                        .run = &attach_job,
@@ -343,6 +377,7 @@ Command jobs_command() {
                   {.names = "--stdin",
                    .purpose =
                        "send standard input to the command; required if the job was started with --stdin"},
+                  allow_outage_option,
                   plan_job_option,
                   group_option,
                   raw_option,
@@ -362,12 +397,12 @@ Command jobs_command() {
                     .examples = {"p2p_admin jobs log k7m2xq --group"},
                     .description = "Exits with status 7 if part of the output is missing."};
   return {.name = "jobs",
-          .purpose = "manage the jobs of `run` and `reboot` (ls, attach, cancel, retry, log)",
+          .purpose = "manage running and past jobs (ls, show, attach, cancel, retry, log)",
           .run = &list_jobs,
-          .options = {jobs_ls_options},
+          .options = list_options,
           .option_sets = request_options,
           .examples = {"p2p_admin jobs", "p2p_admin jobs attach k7m2xq"},
-          .subcommands = {ls, attach, cancel, retry, log},
+          .subcommands = {ls, show, attach, cancel, retry, log},
           .prints_list = true};
 }
 

@@ -11,7 +11,8 @@ Result<Value> reboot_body(const Invocation& args) {
   Value options = Value::object();
   if (args.has("check")) options.set("check", args.text("check"));
   if (args.has("if-needed")) options.set("if_needed", true);
-  Value body{{"reboot", std::move(options)}};
+  // Also when it is false: a node without the restart rule refuses the member, and the order is then planned here.
+  Value body{{"reboot", std::move(options)}, {"allow_outage", args.has("allow-outage")}};
   if (Value select = selectors_of(args); select.size() > 0) body.set("select", std::move(select));
   for (const auto& [key, member] : {std::pair{"batch", "batch"}, {"max-failures", "max_failures"}})
     if (args.has(key)) body.set(member, parse_amount(args.text(key)));
@@ -19,16 +20,16 @@ Result<Value> reboot_body(const Invocation& args) {
   return body;
 }
 
-/// Asks on every context, and then reboots exactly the machines that were shown.
-Result<void> confirm_reboot(const Invocation& args, CliContext& cli, NodeSession& session, Value& body) {
-  if (args.has("yes") || args.has("dry-run")) return {};
-  const Result<Value> plan = post_job(session.client(), Value(body).set("dry_run", true));
+/// Asks on every context, and then reboots exactly the machines that were shown. Returns the plan, if it has asked.
+Result<Value> confirm_reboot(const Invocation& args, CliContext& cli, NodeSession& session, Value& body) {
+  if (args.has("yes") || args.has("dry-run")) return Value();
+  Result<Value> plan = post_job(session.client(), Value(body).set("dry_run", true));
   if (!plan) return fail(plan.error());
-  std::vector<std::string> nodes;
-  for (const Value& node : (*plan)["nodes"].as_array()) nodes.push_back(cell_text(node["node_id"]));
-  if (auto agreed = confirm_nodes(args, cli, session, "reboot", nodes); !agreed) return agreed;
+  print_job_warnings(cli, *plan);
+  const std::vector<std::string> nodes = node_ids_in((*plan)["nodes"]);
+  if (auto agreed = confirm_nodes(args, cli, session, "reboot", nodes); !agreed) return fail(agreed.error());
   select_exactly(body, nodes);
-  return {};
+  return plan;
 }
 
 Result<int> reboot_machines(const Invocation& args, CliContext& cli, NodeSession& session) {
@@ -36,10 +37,10 @@ Result<int> reboot_machines(const Invocation& args, CliContext& cli, NodeSession
   if (!body) return fail(body.error());
   session.client().set_timeout(time_for_request);
   if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
-  const Result<void> agreed = confirm_reboot(args, cli, session, *body);
+  const Result<Value> agreed = confirm_reboot(args, cli, session, *body);
   if (!agreed && agreed.error().code() == Errc::node_not_found) return report_no_match(args, cli);
   if (!agreed) return fail(agreed.error());
-  return start_and_follow(args, cli, session, *body);
+  return start_and_follow(args, cli, session, *body, {.shown_plan = *agreed});
 }
 
 }  // namespace
@@ -57,6 +58,7 @@ Command reboot_command() {
                   {.names = "--if-needed", .purpose = "reboot only machines that have /run/reboot-required"},
                   {"--timeout", "DUR", "time limit for each machine to drain, reboot and pass the check",
                    "10m"},
+                  allow_outage_option,
                   plan_job_option,
                   detach_job_option},
       .option_sets = fleet_change_options,
@@ -66,7 +68,8 @@ Command reboot_command() {
           "Drains each node, reboots its machine through systemd, waits for a new boot id and for the check, "
           "and lets the node accept calls again. A machine that does not return, or fails the check, stops "
           "the "
-          "job. The node that stores the job goes last. The machines need the root socket.\n"
+          "job. Coordinators and hubs go one at a time, and the node that stores the job goes last. The "
+          "machines need the root socket.\n"
           "The job continues if you lose this terminal; reattach with `jobs attach`. Ctrl-C cancels it. "
           "Exits "
           "with status 0 if all selected machines succeeded, and with status 7 otherwise."};

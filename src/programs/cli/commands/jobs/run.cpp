@@ -20,6 +20,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/jobs/job_following.hpp"
 #include "cli/commands/jobs/job_summary.hpp"
+#include "cli/commands/jobs/older_nodes.hpp"
 #include "cli/connection/as_user.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_selection.hpp"
@@ -115,6 +116,7 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
     Result<Value> members =
         script ? script_members(*std::move(script), args.text("line-endings", "auto")) : fail(script.error());
     if (members) members->set("arguments", Value(Array(words.begin(), words.end())));
+    if (members) name_job(*members, {args.text("script")});
     return members;
   }
   if (words.empty())
@@ -159,43 +161,37 @@ Result<void> confirm_job(const Invocation& args, CliContext& cli, NodeSession& s
 }
 
 /// Adds what the user needs to know after a failed POST /jobs.
-Error with_start_hint(Error error, const Value& body) {
-  if (error.code() == Errc::invalid_request && error.message().starts_with("unknown member"))
+Error with_start_hint(P2PClient& client, Error error, const Value& body) {
+  if (const Value keeper = error.detail()["keeper"]; keeper.is_string())
+    error.with("hint", "connect to the node that stores the job with" +
+                           coord_option_for(client, Value::array({keeper})));
+  if (is_unknown_member(error))
     return Error(error.code(),
                  "the node that you are connected to runs an earlier release, which lacks one of the options "
                  "that you used; nothing "
                  "was started")
         .with("cause", fmt::format("the node rejected the request: {}", error.message()))
         .with("hint", "upgrade the node");
+  const bool has_broken_off =
+      error.detail()["hint"].is_null() ||
+      (error.detail()["cause"].is_string() && error.detail()["cause"] != Value("connection refused"));
   const bool is_response_lost = error.code() == Errc::timeout || error.code() == Errc::cancelled ||
-                                (error.code() == Errc::node_unreachable && error.detail()["hint"].is_null());
+                                (error.code() == Errc::node_unreachable && has_broken_off);
   if (is_response_lost && body["dry_run"].is_null())
     error.with("hint", "the job may have started; check before you run it again: p2p_admin jobs");
   return error;
 }
 
 /// Sends a dry run for --dry-run and --raw. Otherwise, and for --raw afterwards, starts the job.
-Result<Value> plan_or_start(const Invocation& args, CliContext& cli, P2PClient& client, Value body) {
-  if (!args.has("dry-run") && !wants_raw_view(args)) return post_job(client, body);
-  Result<Value> plan = post_job(client, Value(body).set("dry_run", true));
+Result<Value> plan_or_start(const Invocation& args, CliContext& cli, P2PClient& client, Value body,
+                            const JobSubmission& how) {
+  if (!args.has("dry-run") && !wants_raw_view(args)) return how.post(client, body);
+  Result<Value> plan = how.post(client, Value(body).set("dry_run", true));
   if (!plan) return plan;
   if (auto usable = check_raw_view(args, cli, *plan); !usable) return fail(usable.error());
   if (args.has("dry-run")) return plan;
   select_exactly(body, {cell_text((*plan)["nodes"][0]["node_id"])});
-  return post_job(client, body);
-}
-
-int print_detached(CliContext& cli, const Value& job) {
-  const std::string id = cell_text(job["job_id"]), failures = job_failure_lines(job);
-  if (is_machine_readable(cli.output))
-    print_document(cli.terminal, cli.output, job);
-  else
-    cli.terminal.out(id + '\n');
-  cli.terminal.note("to see its output: p2p_admin jobs attach " + id + '\n');
-  cli.terminal.note(awaited_machines_text(job));
-  if (failures.empty()) return 0;
-  cli.terminal.err("the job cannot run on all selected nodes:\n" + failures);
-  return exit_partial;
+  return how.post(client, body);
 }
 
 /// A node of an earlier release leaves machines that are off out of the job. Names them, and returns whether there may be any.
@@ -234,12 +230,61 @@ Result<int> run_job(const Invocation& args, CliContext& cli) {
 }  // namespace
 
 Result<Value> post_job(P2PClient& client, const Value& body) {
-  client.set_timeout(time_for_request);
+  // The node checks all machines before it responds to an upgrade.
+  client.set_timeout(body["upgrade"].is_null() ? time_for_request : std::chrono::seconds(0));
   Result<Value> job = client.post("/jobs", body);
-  if (const Value keeper = job ? Value() : job.error().detail()["keeper"]; keeper.is_string())
-    job.error().with("hint", "connect to the node that stores the job with" +
-                                 coord_option_for(client, Value::array({keeper})));
-  return job ? job : fail(with_start_hint(job.error(), body));
+  if (!job && is_unknown_member(job.error())) job = submit_to_older_node(client, body);
+  client.set_timeout(time_for_request);
+  return job ? job : fail(with_start_hint(client, job.error(), body));
+}
+
+Result<Value> post_retry(P2PClient& client, const std::string& id, const Value& options) {
+  client.set_timeout(time_for_request);
+  Result<Value> job = client.post(job_path(id) + "/retry", options);
+  if (!job && (job.error().code() == Errc::not_found || job.error().code() == Errc::method_not_found))
+    job = retry_on_older_node(client, id, options);
+  return job ? job : fail(with_start_hint(client, job.error(), options));
+}
+
+void name_job(Value& body, const std::vector<std::string>& paths) {
+  constexpr std::size_t max_bytes = 250;
+  std::string name;
+  for (const std::string& path : paths) {
+    if (path == "-" || path == "/dev/stdin" || path.starts_with("/dev/fd/") || !is_utf8(path)) continue;
+    name += (name.empty() ? "" : " ") + path.substr(path.rfind('/') + 1);
+  }
+  if (name.size() > max_bytes) {
+    name.resize(max_bytes);
+    while (!is_utf8(name)) name.pop_back();
+    name += "...";
+  }
+  if (!name.empty()) body.set("name", std::move(name));
+}
+
+std::vector<std::string> node_ids_in(const Value& rows) {
+  std::vector<std::string> ids;
+  for (const Value& row : rows.as_array()) ids.push_back(cell_text(row["node_id"]));
+  return ids;
+}
+
+void print_job_warnings(CliContext& cli, const Value& job, const Value& shown) {
+  const Value &warnings = job["warnings"], &known = shown["warnings"];
+  for (std::size_t i = 0; i < warnings.size(); ++i)
+    if (!known.is_array() || std::ranges::count(known.as_array(), warnings[i]) == 0)
+      cli.terminal.err("warning: " + cell_text(warnings[i]) + '\n');
+}
+
+int print_detached(CliContext& cli, const Value& job) {
+  const std::string id = cell_text(job["job_id"]), failures = job_failure_lines(job);
+  if (is_machine_readable(cli.output))
+    print_document(cli.terminal, cli.output, job);
+  else
+    cli.terminal.out(id + '\n');
+  cli.terminal.note("to see its output: p2p_admin jobs attach " + id + '\n');
+  cli.terminal.note(awaited_machines_text(job));
+  if (failures.empty()) return 0;
+  cli.terminal.err("the job cannot run on all selected nodes:\n" + failures);
+  return exit_partial;
 }
 
 int report_no_match(const Invocation& args, CliContext& cli) {
@@ -380,8 +425,8 @@ void select_exactly(Value& body, const std::vector<std::string>& nodes) {
   body.set("select", Value{{"nodes", Value(Array(nodes.begin(), nodes.end()))}});
 }
 
-Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,
-                             const Value& body) {
+Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSession& session, const Value& body,
+                             const JobSubmission& how) {
   InputSource source;
   const bool has_input = body["stdin"] == Value(true);
   if (has_input && args.has("detach"))
@@ -390,9 +435,14 @@ Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSessio
         "--stdin: cannot be combined with --detach, because p2p_admin must keep running to send the input");
   if (auto opened = has_input ? source.open(!body["batch"].is_null()) : Result<void>(); !opened)
     return fail(opened.error());
-  const Result<Value> job = plan_or_start(args, cli, session.client(), body);
+  const Result<Value> job = plan_or_start(args, cli, session.client(), body, how);
   if (!job && job.error().code() == Errc::node_not_found) return report_no_match(args, cli);
   if (!job) return fail(job.error());
+  print_job_warnings(cli, *job, how.shown_plan);
+  if ((*job)["total_count"] == Value(0)) {
+    cli.terminal.note("nothing to retry: another retry has run on these nodes meanwhile\n");
+    return 0;
+  }
   if (args.has("dry-run")) {
     is_machine_readable(cli.output) ? print_document(cli.terminal, cli.output, *job)
                                     : cli.terminal.out(job_plan_text(*job));

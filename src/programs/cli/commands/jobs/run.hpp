@@ -20,6 +20,9 @@ inline constexpr Option detach_job_option{.names = "--detach",
                                           .purpose = "print the job id and return without waiting"};
 inline constexpr Option plan_job_option{.names = "--dry-run",
                                         .purpose = "print the nodes and batches without running anything"};
+inline constexpr Option allow_outage_option{
+    .names = "--allow-outage",
+    .purpose = "restart coordinators and hubs even if the cluster loses its majority or its tunnels"};
 
 inline constexpr std::chrono::seconds time_for_request{30};  ///< --timeout of `run` is for the nodes
 
@@ -47,15 +50,34 @@ bool warn_of_ignored_input(const Invocation& args, CliContext& cli, bool counts_
 /// POST /jobs, with hints in its errors.
 [[nodiscard]] Result<Value> post_job(P2PClient& client, const Value& body);
 
+/// POST /jobs/{id}/retry, likewise.
+[[nodiscard]] Result<Value> post_retry(P2PClient& client, const std::string& id, const Value& options);
+
+/// Sets the member `name` to the names of these files, as far as they fit.
+void name_job(Value& body, const std::vector<std::string>& paths);
+
+[[nodiscard]] std::vector<std::string> node_ids_in(const Value& rows);
+
+/// Prints the warnings of a plan or job, except those that the plan `shown` has.
+void print_job_warnings(CliContext& cli, const Value& job, const Value& shown = {});
+
+/// For --detach. Returns the exit status.
+[[nodiscard]] int print_detached(CliContext& cli, const Value& job);
+
 /// Says that no node matches, and returns the exit status.
 [[nodiscard]] int report_no_match(const Invocation& args, CliContext& cli);
 
 /// Replaces the selectors of a request by these node ids.
 void select_exactly(Value& body, const std::vector<std::string>& nodes);
 
+struct JobSubmission {
+  Value shown_plan{};  ///< its warnings are not repeated
+  std::function<Result<Value>(P2PClient& client, const Value& body)> post = &post_job;
+};
+
 /// Starts the job, or prints its plan for --dry-run. Follows its output unless --detach was given, and sends it standard
 /// input if the request has `stdin`. Returns the exit status.
 [[nodiscard]] Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,
-                                           const Value& body);
+                                           const Value& body, const JobSubmission& how = {});
 
 }  // namespace p2p

@@ -9,6 +9,7 @@
 #include "cli/commands/records/audit_exec.hpp"
 #include "cli/output/csv.hpp"
 #include "cli/output/log_lines.hpp"
+#include "jobs/kinds/upgrade_command.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {
@@ -72,7 +73,15 @@ std::string text_of_arguments(const Value& parameters) {
 /// arguments come before the script, since long lines are cut at their end.
 std::string text_of_job(const Value& parameters, const std::string& job) {
   if (parameters["reboot"].is_object()) return "reboot" + parameter_text(parameters["reboot"]);
+  if (const Value& unit = parameters["unit"]; unit.is_object())
+    return fmt::format("unit {} {}", cell_text(unit["action"]), cell_text(unit["name"]));
   const Value& user = parameters["as"].is_null() ? parameters["user"] : parameters["as"];
+  if (const auto upgrade = upgrade_in(string_or_empty(parameters["command"]));
+      upgrade && user == Value("root")) {
+    std::string text = "upgrade " + upgrade->action;
+    for (const std::string& hash : upgrade->packages) text += ' ' + hash.substr(0, 12);
+    return text;
+  }
   const bool has_input = parameters["stdin"] == Value(true) || parameters["input"] == Value(true);
   const std::string arguments = (user.is_string() ? " as " + cell_text(user) : "") +
                                 (has_input ? " with input" : "") + text_of_arguments(parameters);
