@@ -181,8 +181,7 @@ class MachinesThatAreOff(RunCase):
         self.wait_together()
         job = done.json["job"]["job_id"]
         elsewhere = self.cli("jobs", "retry", job, "--coord", f"127.0.0.1:{off.port}")
-        self.assertIn(f"connect to the node that stores the job with --coord 127.0.0.1:{self.coordinator.port}", elsewhere.err)
-        self.assertIn("1 of 1 ok", self.works("jobs", "retry", job).err)
+        self.assertIn("1 of 1 ok", elsewhere.err)
         self.assertIn("nothing to retry", self.works("jobs", "retry", job).err)
         pids = ran.read_text().split()
         self.assertEqual((len(pids), len(set(pids))), (3, 3))

@@ -272,19 +272,20 @@ int report_unit_results(const Invocation& args, CliContext& cli, NodeSession& se
   return has_left_out ? exit_partial : 0;
 }
 
-Result<int> run_unit_job(const Invocation& args, CliContext& cli, NodeSession& session, Value body) {
-  const Result<Value> job = post_job(session.client(), unit_job_body(args, body));
+Result<int> run_unit_job(const Invocation& args, CliContext& cli, NodeSession& session, const Value& body) {
+  Result<Value> job = post_job(session.client(), unit_job_body(args, body));
   if (!job && job.error().code() != Errc::node_not_found) return fail(job.error());
   if (args.has("detach")) return job ? print_detached(cli, *job) : report_no_match(args, cli);
-  if (!job) select_nodes(body, {"!*"});  // a broadcast to no node gives the empty result in every format
+  if (!job) {  // the empty result still names the machines that lack a fact of --where
+    Result<UnitPlan> plan = plan_unit(session.client(), body);
+    if (!plan) return fail(plan.error());
+    job = plan->document.set("nodes", Value::array()).set("status", "done");
+  }
   const auto follow = [&](const LineHandler& take) {
     return follow_unit_job(args, cli, session, *job, take);
   };
-  const Result<BroadcastResults> results =
-      job ? show_as_broadcast(cli, session.client().loop(), follow, &unit_text)
-          : show_broadcast(args, cli, session, std::move(body), &unit_text);
-  if (!results) return fail(results.error());
-  return report_unit_results(args, cli, session, *results, false);
+  return report_unit_results(args, cli, session,
+                             show_as_broadcast(cli, session.client().loop(), follow, &unit_text), false);
 }
 
 Result<int> act_on_unit(const Invocation& args, CliContext& cli) {
@@ -306,7 +307,7 @@ Result<int> act_on_unit(const Invocation& args, CliContext& cli) {
                 "jobs; upgrade it or omit --detach");
   if (args.has("dry-run")) return print_unit_plan(args, cli, (*session)->client(), *body, *is_job);
   if (auto agreed = confirm_unit(args, cli, **session, *body); !agreed) return fail(agreed.error());
-  if (*is_job) return run_unit_job(args, cli, **session, *std::move(body));
+  if (*is_job) return run_unit_job(args, cli, **session, *body);
   const Result<BroadcastResults> results = show_broadcast(args, cli, **session, *std::move(body), &unit_text);
   if (!results) return fail(results.error());
   return report_unit_results(args, cli, **session, *results, !left_out->empty());

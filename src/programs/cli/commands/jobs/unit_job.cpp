@@ -86,7 +86,7 @@ class UnitJobReader {
     Value outcomes = Value::object();
     for (const auto& [outcome, count] : counts_) outcomes.set(outcome, count);
     take_(json::dump(Value{{"summary", with_facts(Value{{"broadcast_id", id_},
-                                                        {"job_id", id_},
+                                                        {"job_id", job_["job_id"]},
                                                         {"success_count", counts_["ok"]},
                                                         {"total_count", shown_.size()},
                                                         {"outcomes", std::move(outcomes)},
@@ -173,7 +173,7 @@ Result<void> follow_unit_job(const Invocation& args, CliContext& cli, NodeSessio
   const std::string id = text_in(job["job_id"]);
   UnitJobReader reader(job, take, cli.clock);
   reader.begin(session.client());
-  Result<void> read = read_unit_job(session, cli.clock, id, reader);
+  Result<void> read = reader.has_ended() ? Result<void>() : read_unit_job(session, cli.clock, id, reader);
   const bool has_timed_out = !read && is_past_deadline(session, cli.clock);
   if (!read && (has_timed_out || session.client().cancelled())) read = cancel_unit_job(args, cli, id, reader);
   if (!read)
