@@ -72,8 +72,10 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   void finish(Result<Value> result) {
     reserved_.reset();
     if (result && !warnings_.empty()) remarks_.set("warnings", string_array(warnings_));
-    if (result)
-      for (const auto& [member, value] : remarks_.as_object()) result->set(member, value);
+    for (const auto& [member, value] : remarks_.as_object()) {
+      if (result) result->set(member, value);
+      if (!result && member != "repeated") result.error().with(member, value);
+    }
     const auto waiting = intake_.busy_keys_.extract(key_);
     done_(std::move(result));
     if (waiting)
