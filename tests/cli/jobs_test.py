@@ -20,7 +20,8 @@ class Jobs(Fleet):
         cls.reloads = cls.folders.path / "reloads"
         program = cls.folders.path / "bin/systemctl"
         program.parent.mkdir(exist_ok=True)
-        program.write_text(f'#!/bin/sh\ncase " $* " in *" reload "*) echo >>{cls.reloads} ;; esac\nexec {PROGRAMS}/systemctl "$@"\n')
+        program.write_text(f'#!/bin/sh\ncase " $* " in *" reload "*) echo >>{cls.reloads} ;; esac\n'
+                           f'exec {PROGRAMS}/systemctl "$@"\n')
         program.chmod(0o755)
         env = {"PATH": f"{program.parent}:{os.environ['PATH']}", "P2P_SYSTEM_SERVICES_ALLOW": "nginx.service"}
         node = Node(role, folders=cls.folders, args=args, env=env)
