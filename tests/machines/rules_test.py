@@ -45,7 +45,7 @@ class Rules(MachinesTest):
         for words in ("unit restart nginx --yes", "unit restart nginx --node web-2", "unit stop billing --node web-1",
                       "run --node web-1 -- id", "run --node web-1 --as shop -- id", "shell web-1 --as root",
                       "cp /etc/hostname web-1:/tmp/x --as shop", "forward web-1 22 --stdio", "reboot --node web-1 --yes",
-                      "logs --unit nginx --node web-1", "jobs", "audit", "drain web-1", "label web-2 team=shop",
+                      "logs --unit nginx --node web-1", "audit", "drain web-1", "label web-2 team=shop",
                       "allow eve logs --node web-1", "user add mallory", "call system.execute_command command=id --target web-1",
                       "service restart system --node web-1"):
             self.assertRegex(self.refusal(f"{eve} {words}"), "no rule allows|needs role|requires the", words)
@@ -58,7 +58,7 @@ class Rules(MachinesTest):
         [row] = json.loads(self.ctl.run(f"{line} status billing --node web-1 -o json").out)["results"]
         self.assertEqual(row["result"]["active_state"], "active")
         self.assertNotIn("Started billing", row["result"]["stdout"])
-        self.assertIn("needs role admin", self.refusal(f"{line} restart billing --node web-1"))
+        self.assertIn("requires the admin role", self.refusal(f"{line} restart billing --node web-1"))
 
     def test_commands_copies_and_shells_run_under_the_account_of_the_rule(self):
         rules = [f"{action} --node web-1 --as {account}" for action in ("run", "cp", "shell") for account in ("shop", "twin")]

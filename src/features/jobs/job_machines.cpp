@@ -52,7 +52,7 @@ std::size_t JobMachines::tunnels_to(const std::string& id) const {
   std::size_t count = 0;
   for (const std::string& hub : central_beside(id))
     for (const auto& [name, node] : nodes_)
-      if (node.is_up && !node.roams && std::ranges::count(node.via, hub) > 0) ++count;
+      if (node.is_up && std::ranges::count(node.via, hub) > 0) ++count;
   return count;
 }
 

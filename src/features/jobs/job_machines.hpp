@@ -43,7 +43,7 @@ class JobMachines {
   [[nodiscard]] const std::vector<std::string>& central() const noexcept { return central_; }
   /// Those of them that are on the machine of this node, which may be one itself.
   [[nodiscard]] std::vector<std::string> central_beside(const std::string& id) const;
-  /// The tunnels that end on the machine of this node, without those of nodes that roam.
+  /// The tunnels that end on the machine of this node.
   [[nodiscard]] std::size_t tunnels_to(const std::string& id) const;
 
  private:

@@ -104,7 +104,7 @@ void JobRun::cancel() {
 
 void JobRun::tick() {
   if (is_suspended_ || on_first_save_ || !job_.ended_at.empty()) return;
-  if (!job_.spec.wait_offline && holds_.empty() && restarted_hubs_.empty() && !unfollowed_since_) return;
+  if (!job_.spec.wait_offline && holds_.empty() && reconnecting_.empty() && !unfollowed_since_) return;
   look_for_absent();
   check_tunnels();
   step();

@@ -89,7 +89,7 @@ class JobRun final : private RemoteCommandListener {
     Instant since{}, next_try{};
     std::chrono::milliseconds longest_wait{};
   };
-  struct RestartedHub {
+  struct Reconnecting {
     CommandEnd end;
     Instant deadline;
   };
@@ -165,7 +165,7 @@ class JobRun final : private RemoteCommandListener {
   std::map<std::size_t, Recall> recalls_;
   std::map<std::size_t, Hold> holds_;
   std::uint64_t hold_count_ = 0;  // after each, the other coordinators must learn which nodes really run
-  std::map<std::size_t, RestartedHub> restarted_hubs_;  // they wait for their tunnels
+  std::map<std::size_t, Reconnecting> reconnecting_;  // they wait for their tunnels
   std::optional<Instant> unfollowed_since_;
   std::map<std::size_t, Instant>
       retry_at_;  // for nodes that gossip shows as alive, but that a start has not reached

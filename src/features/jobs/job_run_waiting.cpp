@@ -12,7 +12,7 @@ namespace {
 
 /// Each try costs a save of the job and an audit record on the machine, so they become rarer.
 constexpr std::chrono::milliseconds shortest_queue_pause{500}, longest_queue_pause{15'000};
-constexpr std::chrono::seconds time_for_client{10};
+constexpr std::chrono::seconds time_for_client{10}, time_for_listing{10};
 
 }  // namespace
 
@@ -78,36 +78,40 @@ bool JobRun::waits_for_client() {
   return true;
 }
 
-/// Returns whether the end has to wait.
+/// Returns whether the end has to wait. A machine that dials out responds a moment before its tunnel is listed, and its hub,
+/// which may be next, must count that tunnel.
 bool JobRun::await_tunnels(std::size_t index, const CommandEnd& end) {
   const JobNode& node = job_.nodes[index];
-  if (node.tunnels == 0 || node.has_ended() || end.status != JobNodeStatus::done) return false;
+  if (!follows_restart_rule() || node.has_ended() || end.status != JobNodeStatus::done) return false;
+  if (node.tunnels == 0 && !hooks_.machines()[node.id].dials_out) return false;
   if (hooks_.machines().tunnels_to(node.id) < node.tunnels)
     add_notice_row(node.id, "waiting for the machines behind this hub to reconnect", pending_);
-  restarted_hubs_.insert_or_assign(index, RestartedHub{end, now() + time_to_reconnect});
+  reconnecting_.insert_or_assign(
+      index, Reconnecting{end, now() + (node.tunnels > 0 ? time_to_reconnect : time_for_listing)});
   return true;
 }
 
 /// Some machines may have been switched off meanwhile. If most are missing, the hub is the likely cause.
 void JobRun::check_tunnels() {
-  for (auto& [index, hub] : std::exchange(restarted_hubs_, {})) {
+  for (auto& [index, held] : std::exchange(reconnecting_, {})) {
     const std::size_t before = job_.nodes[index].tunnels,
                       back = hooks_.machines().tunnels_to(job_.nodes[index].id);
-    if (back < before && now() < hub.deadline && !job_.is_cancelled) {
-      restarted_hubs_.emplace(index, std::move(hub));
+    const bool is_ready = before > 0 ? back >= before : !hooks_.machines()[job_.nodes[index].id].via.empty();
+    if (!is_ready && now() < held.deadline && !job_.is_cancelled) {
+      reconnecting_.emplace(index, std::move(held));
       continue;
     }
     const std::string missing = fmt::format(
         "the hub has restarted, but only {} of {} machines have reconnected to it; check `p2p_admin hub ls`",
         back, before);
     if (2 * back < before && !job_.is_cancelled) {
-      hub.end.status = JobNodeStatus::failed;
-      hub.end.error = missing;
+      held.end.status = JobNodeStatus::failed;
+      held.end.error = missing;
     } else if (back < before) {
-      hub.end.note = missing;
+      held.end.note = missing;
     }
-    wait_for_nodes_until_ = now() + RemoteCommand::grace_after_restart;  // for those that roam
-    record_end(index, std::move(hub.end));
+    wait_for_nodes_until_ = now() + RemoteCommand::grace_after_restart;  // for those that are late
+    record_end(index, std::move(held.end));
   }
 }
 
