@@ -136,7 +136,7 @@ class Jobs(unittest.TestCase):
 
     def test_a_silent_node_is_noticed_while_it_prepares_an_upgrade(self) -> None:
         self.cluster.nodes()  # for a token
-        with self.resuming_the_node(), mock.patch.multiple("p2p_client.jobs", _PROBE_PAUSE=0.1, _PROBE_SECONDS=0.2):
+        with self.resuming_the_node(), mock.patch.multiple("p2p_client.calls", _PROBE_PAUSE=0.1, _PROBE_SECONDS=0.2):
             self.freeze()
             self.assertRaises(p2p.OutcomeUnknown, self.cluster.plan, p2p.FinishUpgrade())
 

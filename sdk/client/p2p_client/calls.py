@@ -8,13 +8,14 @@ from typing import Any
 from urllib.parse import quote, urlencode
 
 from .documents import Document, dump, member, number, rows
-from .errors import InvalidParams, NodeNotFound, P2PError, error_in, outcome_unknown
+from .errors import InvalidParams, NodeNotFound, P2PError, Timeout, Unreachable, error_in, outcome_unknown
 from .exchange import Request, Response, path_of
 from .results import CallResult, Results
 from .selection import Selection, Selector, check_selection
 from .session import Session
-from .waiting import NEVER
+from .waiting import NEVER, Tasks, sleep
 
+_PROBE_PAUSE, _PROBE_SECONDS = 10, 20
 _MAX_CALL_SECONDS = 600
 _MAX_BROADCAST_SECONDS = 3600
 _MARGIN_SECONDS = 1  # the node's own timeout comes first, and says more
@@ -104,6 +105,29 @@ async def stream(session: Session, /, method: str, params: Mapping[str, Any] | N
     return Items(await session.send(request, wait or NEVER), wait, on_progress)  # the response begins with the first item
 
 
+async def post_slow(session: Session, path: str, body: Document, seconds: float, is_idempotent: bool = False) -> Document:
+    """For a request that the node works on in silence. Other requests show whether it is still there."""
+    responses: list[Document] = []
+
+    async def post() -> None:
+        responses.append(await session.post(path, body, seconds, is_idempotent))
+
+    async def probe() -> None:
+        while True:
+            await sleep(_PROBE_PAUSE)
+            try:
+                await session.send(Request("GET", "/health", is_idempotent=True), _PROBE_SECONDS)
+            except P2PError as error:
+                if isinstance(error, (Unreachable, Timeout)):
+                    raise outcome_unknown(error)
+
+    with Tasks() as tasks:
+        tasks.start(post())
+        tasks.start(probe())
+        await tasks.run(until=lambda: bool(responses))
+    return responses[0]
+
+
 async def broadcast(session: Session, /, method: str, params: Mapping[str, Any] | None = None, *, timeout: float | None = None,
                     total_timeout: float = _MAX_BROADCAST_SECONDS, batch: int | str | None = None,
                     batch_wait: float | None = None, max_failures: int | str | None = None, first: int | None = None,
@@ -117,7 +141,7 @@ async def broadcast(session: Session, /, method: str, params: Mapping[str, Any] 
                         batch=amount("batch", batch), max_failures=max_failures, first=amount("first", first),
                         quorum=amount("quorum", quorum))
     await check_selection(session, selection)
-    found = rows(await session.post("/admin/broadcast", body, total_timeout + _MARGIN_SECONDS), "results")
+    found = rows(await post_slow(session, "/admin/broadcast", body, total_timeout + _MARGIN_SECONDS), "results")
     if not found:
         raise NodeNotFound("no node matches", "list the nodes with: p2p_admin nodes")
     return Results((CallResult(member(row, "node_id", str), member(row, "outcome", str), row.get("result"),

@@ -77,6 +77,7 @@ struct JobRecord {
   std::int64_t started_seconds = 0;  ///< since 1970
   JobSpec spec;
   Caller by;
+  TraceId trace{};  ///< of the request that has started it; not saved
   JobStatus status = JobStatus::running;
   std::string stopped_by;     ///< "max_failures", "cancel", "client", "write_failed"; empty: nothing
   bool is_cancelled = false;  ///< also when something else had stopped it before

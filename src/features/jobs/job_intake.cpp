@@ -162,6 +162,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     if (!by) return fail(by.error());
     JobRecord job = plan_job(spec_, nodes_, jobs_.machines());
     job.by = **by;
+    job.trace = origin_.request.trace;
     job.by.expires = WallTime::max();  // it continues when the token of its user has expired
     if (auto linked = spec_.retry_of.empty() ? Result<void>() : link_to_attempts(job); !linked)
       return fail(linked.error());

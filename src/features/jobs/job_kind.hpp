@@ -23,10 +23,11 @@ struct JobTraits {
   bool restarts_nodes = false;     ///< restart_rule.hpp applies
   bool completes_batches = false;  ///< no machine starts while one of the batch before is unfinished
   bool has_input = false;
-  bool runs_in_task = false;       ///< the machine keeps the outcome until the job has saved it
-  bool has_rivals = false;         ///< `check_rivals` decides whether it may start
-  bool keeps_latest = false;       ///< the newest such job is kept beyond the limits
-  std::string_view quota = "job";  ///< the limits on running and kept jobs apply to each quota
+  bool runs_in_task = false;           ///< the machine keeps the outcome until the job has saved it
+  bool has_rivals = false;             ///< `check_rivals` decides whether it may start
+  bool keeps_latest = false;           ///< the newest such job is kept beyond the limits
+  std::string_view quota = "job";      ///< the limits on running and kept jobs apply to each quota
+  std::int64_t coordinator_level = 1;  ///< the protocol level from which a coordinator can continue it
   std::chrono::milliseconds time_to_return{};
   std::string_view away_notice =
       "the node does not respond; the job waits for it, because the command keeps running even if the node "

@@ -71,6 +71,10 @@ JobRecord plan_job(JobSpec spec, const std::vector<std::string>& nodes, const Jo
 
 std::vector<std::string> plan_warnings(const JobRecord& job, const JobMachines& machines) {
   std::vector<std::string> warnings;
+  for (const auto& [id, takes_part] : machines.voters())
+    if (machines[id].is_up && machines[id].protocol_level < traits_of(job.spec).coordinator_level)
+      warnings.push_back("the coordinator " + id +
+                         " runs an earlier release, and could not continue this job");
   if (!traits_of(job.spec).restarts_nodes || job.spec.allows_outage) return warnings;
   for (const JobNode& node : job.nodes)
     if (const auto obstacle = node.has_ended() ? std::nullopt : obstacle_to_restart(node.id, machines, {}))

@@ -21,7 +21,7 @@ namespace p2p {
 /// The job before its start, without id, time and caller.
 [[nodiscard]] JobRecord plan_job(JobSpec spec, const std::vector<std::string>& nodes,
                                  const JobMachines& machines);
-/// What would hold up its machines if their turn were now.
+/// What would hold up its machines if their turn were now, or keep another coordinator from continuing it.
 [[nodiscard]] std::vector<std::string> plan_warnings(const JobRecord& job, const JobMachines& machines);
 /// The response to a dry run. Its `batches` are how the machines would start if each took equally long.
 [[nodiscard]] Value plan_document(const JobRecord& job);

@@ -214,7 +214,7 @@ MachineCall& JobRun::make_command(std::size_t index) {
       calls_,
       MachineCall::Where{job_.id, index, by_, job_.timeout(), wait_for_nodes_until_,
                          job_.spec.time_to_return.value_or(traits_.time_to_return),
-                         job_.spec.wait_offline.has_value()},
+                         job_.spec.wait_offline.has_value(), job_.trace},
       recalls_.contains(index) ? recalls_[index].read : job_.nodes[index], listener);
   return *commands_[index];
 }

@@ -68,6 +68,7 @@ class MachineCall {
     std::chrono::milliseconds time_to_return{0};
     /// The node must respond before the start is sent. If it has just vanished, the start would have an unknown outcome.
     bool probes_first = false;
+    TraceId trace{};
   };
 
   MachineCall() = default;

@@ -30,7 +30,8 @@ std::vector<std::string> machines_not_retried(const Value& job) {
   std::set<std::string> ids;
   for (const Value& id : items_of(job["left_unknown"])) ids.insert(id.get<std::string>());
   if (const Value& earlier = job["earlier_outcomes"]; earlier.is_object())
-    for (const Member& machine : earlier.as_object()) ids.insert(machine.first);
+    for (const Member& machine : earlier.as_object())
+      if (machine.second != Value("ok")) ids.insert(machine.first);
   for (const Value& row : items_of(job["nodes"])) ids.erase(row["node_id"].get<std::string>());
   return {ids.begin(), ids.end()};
 }
@@ -41,6 +42,9 @@ Verdict job_headline(const Value& job) {
   const std::string id = job["job_id"].get<std::string>();
   if (is_job_running(job))
     return {"Job " + id + " is still running. Do not start it again; call follow_job for its result.", true};
+  if (job["status"] == Value("done") && job["changed_count"] == Value(0))
+    return {"Job " + id + " rolled nothing back: no selected machine has these packages from an upgrade.",
+            true};
   return {fmt::format("Job {} has the status {}: it succeeded on {} of {} machines.", id,
                       job["status"].get<std::string>(), job["success_count"].get<std::int64_t>(),
                       job["total_count"].get<std::int64_t>()),

@@ -95,6 +95,7 @@ class UnitCall final : public MachineCall, private RpcCall {
     request.params = params_;
     request.caller = where_.by;
     request.options.timeout_ns = std::chrono::nanoseconds(where_.timeout).count();
+    request.options.trace = where_.trace;
     is_calling_ = true;
     calls_.open_calls.insert(node_);
     sent_at_ = calls_.loop.clock().now();
@@ -149,7 +150,9 @@ class UnitKind final : public JobKind {
   [[nodiscard]] std::string_view name() const override { return "unit"; }
 
   [[nodiscard]] JobTraits traits(const JobSpec& spec) const override {
-    return {.right = {.action = Action::unit, .object = of(spec).name}, .quota = "unit job"};
+    return {.right = {.action = Action::unit, .object = of(spec).name},
+            .quota = "unit job",
+            .coordinator_level = 9};
   }
 
   [[nodiscard]] Result<void> read(const Value& body, JobSpec& spec) const override {
@@ -179,7 +182,10 @@ class UnitKind final : public JobKind {
   [[nodiscard]] std::string text(const JobSpec& spec) const override {
     return "unit " + of(spec).action + ' ' + of(spec).name;
   }
-  void describe(const JobRecord& job, Value& document) const override { write(job.spec, document); }
+  void describe(const JobRecord& job, Value& document) const override {
+    write(job.spec, document);
+    if (job.trace != TraceId()) document.set("trace_id", trace_text(job.trace));
+  }
 
   /// The token keeps its scopes, so each call is checked against them, as in a broadcast.
   [[nodiscard]] Result<CallerPtr> admit(const JobSpec& spec, const Rights& rights, const CallerPtr& by,

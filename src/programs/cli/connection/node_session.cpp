@@ -223,8 +223,8 @@ Result<P2PClient::Settings> connection_settings(const NodeTarget& target, const 
   return settings;
 }
 
-Result<std::unique_ptr<NodeSession>> NodeSession::open(const Invocation& args, CliContext& cli,
-                                                       bool limited) {
+Result<std::unique_ptr<NodeSession>> NodeSession::open_unchecked(const Invocation& args, CliContext& cli,
+                                                                 bool limited) {
   Result<NodeTarget> target = resolve_node(args, cli.environment);
   if (!target) return fail(target.error());
   std::vector<std::string> others = other_coordinators(args, *target, cli.environment);
@@ -237,6 +237,12 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open(const Invocation& args, C
     (*session)->args_ = &args;
     (*session)->cli_ = &cli;
   }
+  return session;
+}
+
+Result<std::unique_ptr<NodeSession>> NodeSession::open(const Invocation& args, CliContext& cli,
+                                                       bool limited) {
+  auto session = open_unchecked(args, cli, limited);
   if (!session || (args.command->option_sets & selector_options) == 0) return session;
   if (auto supported = check_selector_support(args, (*session)->client()); !supported)
     return fail(supported.error());

@@ -47,6 +47,9 @@ class NodeSession {
   /// whole command. Otherwise it applies to each request, and only an explicit --timeout limits the whole command.
   [[nodiscard]] static Result<std::unique_ptr<NodeSession>> open(const Invocation& args, CliContext& cli,
                                                                  bool limited = true);
+  /// The same without the requests that check the selectors, for a second connection of a command.
+  [[nodiscard]] static Result<std::unique_ptr<NodeSession>> open_unchecked(const Invocation& args,
+                                                                           CliContext& cli, bool limited);
   [[nodiscard]] static Result<std::unique_ptr<NodeSession>> open_at(const Invocation& args, CliContext& cli,
                                                                     NodeTarget target, bool limited = true);
   NodeSession(const NodeSession&) = delete;

@@ -7,9 +7,9 @@ import contextlib
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import UTC, datetime
 
-from .calls import without_none
+from .calls import post_slow, without_none
 from .documents import Document, member, rows
-from .errors import Conflict, InvalidParams, MethodNotFound, OutcomeUnknown, P2PError, Timeout, Unreachable, outcome_unknown
+from .errors import Conflict, InvalidParams, MethodNotFound, OutcomeUnknown, P2PError
 from .exchange import Request, path_of
 from .job_documents import Job, Plan, job_of, plan_of
 from .job_following import CLEANUP_SECONDS, cancel_after_interrupt, follow
@@ -19,41 +19,17 @@ from .packages import Package, job_name, read_packages, upload
 from .results import Results, RunResult, names_text, warn
 from .selection import Selection, Selector, check_selection
 from .session import Session
-from .waiting import Steps, Tasks, after, sleep
+from .waiting import Steps, Tasks, after
 
 MAX_OUTPUT_BYTES = 64 * 1024 * 1024
 _LONGEST_CHECK_SECONDS = 3660  # a node checks the machines for up to an hour before it responds to an upgrade
-_PROBE_PAUSE, _PROBE_SECONDS = 10, 20
 _DAY_SECONDS = 86400
-
-
-async def _post_slow(session: Session, path: str, body: Document, is_idempotent: bool) -> Document:
-    """For a request that the node works on in silence. Other requests show whether it is still there."""
-    responses: list[Document] = []
-
-    async def post() -> None:
-        responses.append(await session.post(path, body, _LONGEST_CHECK_SECONDS, is_idempotent))
-
-    async def probe() -> None:
-        while True:
-            await sleep(_PROBE_PAUSE)
-            try:
-                await session.send(Request("GET", "/health", is_idempotent=True), _PROBE_SECONDS)
-            except P2PError as error:
-                if isinstance(error, (Unreachable, Timeout)):
-                    raise outcome_unknown(error)
-
-    with Tasks() as tasks:
-        tasks.start(post())
-        tasks.start(probe())
-        await tasks.run(until=lambda: bool(responses))
-    return responses[0]
 
 
 async def _post_job(session: Session, body: Document) -> Document:
     is_idempotent = "dry_run" in body
     if "upgrade" in body:
-        return await _post_slow(session, "/jobs", body, is_idempotent)
+        return await post_slow(session, "/jobs", body, _LONGEST_CHECK_SECONDS, is_idempotent)
     return await session.post("/jobs", body, is_idempotent=is_idempotent)
 
 
@@ -112,7 +88,8 @@ async def _share(session: Session, packages: list[Package], planned: Document) -
     seconds = member(planned, "wait_offline_ms", int) // 1000 + _DAY_SECONDS
     for package in packages:
         await upload(session, package)
-        await _post_slow(session, path_of("packages", package.sha256, "share", query=[("seconds", seconds)]), {}, True)
+        await post_slow(session, path_of("packages", package.sha256, "share", query=[("seconds", seconds)]), {},
+                        _LONGEST_CHECK_SECONDS, True)
 
 
 async def _submit(session: Session, spec: JobSpec, key: str | None, selection: Selection) -> Document:

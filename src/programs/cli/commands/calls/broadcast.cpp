@@ -201,13 +201,22 @@ Result<void> send_broadcast(const Invocation& args, P2PClient& client, ClientReq
   return stream_rows(client, std::move(request), progress);
 }
 
-/// Ctrl-C cancels the calls only if the node can learn of it. Without a connection, the broadcast may have continued.
-std::string_view outcome_of_unfinished(const Invocation& args, CliContext& cli, const P2PClient& client) {
+/// Ctrl-C cancels the calls only if the node learns of it, and has no results that were lost with the connection.
+std::string_view outcome_of_unfinished(const Invocation& args, CliContext& cli, const P2PClient& client,
+                                       const Value& seen) {
   if (!client.cancelled()) return "unknown";
-  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open_unchecked(args, cli, false);
   if (!session || (*session)->address() != client.address()) return "unknown";
   (*session)->client().set_timeout(std::chrono::seconds(2));
-  return (*session)->client().send({.target = "/livez", .without_token = true}) ? "cancelled" : "unknown";
+  const Result<Value> known =
+      (*session)->client().remove("/admin/broadcast/" + cell_text(seen["broadcast_id"]));
+  const auto finished = [](const Value& document) {
+    return std::ranges::count_if(document["results"].as_array(), [](const Value& row) {
+      return row["outcome"].is_string() && row["outcome"] != Value("cancelled");
+    });
+  };
+  return known && (*known)["results"].is_array() && finished(*known) <= finished(seen) ? "cancelled"
+                                                                                       : "unknown";
 }
 
 /// `enough`: the number of successes that counts as ok; 0: all nodes.
@@ -246,7 +255,9 @@ Result<int> broadcast(const Invocation& args, CliContext& cli) {
   BroadcastPrinter progress(cli, client.loop());
   const Result<void> done = send_broadcast(args, client, *request, progress);
   if (!done && progress.results.total() == 0) return fail(with_method_hint(client, method, done.error()));
-  if (!done) progress.print_unfinished(outcome_of_unfinished(args, cli, client), done.error());
+  if (!done)
+    progress.print_unfinished(outcome_of_unfinished(args, cli, client, progress.results.document()),
+                              done.error());
   progress.finish();
   name_left_nodes(cli, progress.results.summary());
   if (!done)
@@ -287,7 +298,9 @@ Result<BroadcastResults> show_broadcast(const Invocation& args, CliContext& cli,
   progress.results.result_text = result_text;
   const Result<void> done = stream_rows(client, request, progress);
   if (!done && progress.results.total() == 0) return fail(done.error());
-  if (!done) progress.print_unfinished(outcome_of_unfinished(args, cli, client), done.error());
+  if (!done)
+    progress.print_unfinished(outcome_of_unfinished(args, cli, client, progress.results.document()),
+                              done.error());
   progress.finish();
   if (!done) (void)print_error(cli.terminal, OutputFormat::table, done.error());
   return std::move(progress.results);

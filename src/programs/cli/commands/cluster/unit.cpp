@@ -62,8 +62,10 @@ Value unit_job_body(const Invocation& args, const Value& broadcast) {
   Value body{{"unit",
               {{"name", args.text("NAME")},
                {"action", args.command->name == "status" ? "start" : args.command->name}}}};
+  // With the margin, it is this command's limit that ends a followed job, and not that of one machine.
+  const std::chrono::seconds margin(args.values_of("detach").empty() ? 10 : 0);
   if (args.has("timeout"))
-    body.set("timeout_ms", args.duration("timeout", {}).value_or(std::chrono::seconds(0)).count());
+    body.set("timeout_ms", (args.duration("timeout", {}).value_or(std::chrono::seconds(0)) + margin).count());
   for (const char* member : {"select", "batch", "batch_wait_ms", "max_failures", "timeout_ms"})
     if (!broadcast[member].is_null()) body.set(member, broadcast[member]);
   return body.set("attached", args.values_of("detach").empty());

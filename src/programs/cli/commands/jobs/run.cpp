@@ -436,7 +436,8 @@ Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSessio
   if (auto opened = has_input ? source.open(!body["batch"].is_null()) : Result<void>(); !opened)
     return fail(opened.error());
   const Result<Value> job = plan_or_start(args, cli, session.client(), body, how);
-  if (!job && job.error().code() == Errc::node_not_found) return report_no_match(args, cli);
+  if (!job && job.error().code() == Errc::node_not_found && body["retry_of"].is_null())
+    return report_no_match(args, cli);
   if (!job) return fail(job.error());
   print_job_warnings(cli, *job, how.shown_plan);
   if ((*job)["total_count"] == Value(0)) {

@@ -37,7 +37,12 @@ Value row_without_call(const Value& node, const Value& job) {
 class UnitJobReader {
  public:
   UnitJobReader(const Value& job, const LineHandler& take, const Clock& clock)
-      : id_(text_in(job["job_id"])), take_(take), clock_(clock), began_(clock.now()), job_(job) {}
+      : id_(text_in(job["job_id"])),
+        trace_(text_in(job["trace_id"])),
+        take_(take),
+        clock_(clock),
+        began_(clock.now()),
+        job_(job) {}
 
   /// The list of nodes knows when a machine that is off was last seen.
   void begin(P2PClient& client) {
@@ -97,7 +102,7 @@ class UnitJobReader {
                                                         {"self_excluded", false},
                                                         {"target_domain", nullptr},
                                                         {"running", false},
-                                                        {"trace_id", nullptr}})}}));
+                                                        {"trace_id", trace_}})}}));
   }
 
  private:
@@ -122,7 +127,7 @@ class UnitJobReader {
     take_(json::dump(row));
   }
 
-  const std::string id_;
+  const std::string id_, trace_;
   const LineHandler& take_;
   const Clock& clock_;
   const Instant began_;
@@ -158,7 +163,7 @@ Result<void> read_unit_job(NodeSession& session, const Clock& clock, const std::
 /// On a connection of its own, since Ctrl-C has closed the first one.
 Result<void> cancel_unit_job(const Invocation& args, CliContext& cli, const std::string& id,
                              UnitJobReader& reader) {
-  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open_unchecked(args, cli, false);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
   client.set_timeout(std::chrono::seconds(10));
