@@ -18,6 +18,13 @@ namespace p2p {
 /// `current` that are null are left out, so the coordinator keeps what it has.
 [[nodiscard]] Value make_fact_report(const MachineFacts& base, const MachineFacts& current);
 
+/// A version, time or position from another node; 0 unless it is a whole number that leaves room for counting on.
+[[nodiscard]] inline std::uint64_t fact_number(const Value& value) {
+  const bool fits =
+      value.kind() == Value::Kind::integer && value.as_int() > 0 && value.as_int() < std::int64_t{1} << 53;
+  return fits ? static_cast<std::uint64_t>(value.as_int()) : 0;
+}
+
 struct AppliedReport {
   MachineFacts facts;
   Array resend;  ///< the names of the parts that did not apply; then `facts` must not be used

@@ -23,14 +23,18 @@ std::filesystem::path fact_file(const std::filesystem::path& folder, const std::
 }
 
 /// Removes the file if the part is unknown.
-Result<void> write_fact_file(const std::filesystem::path& path, const FactSetPtr& set, WallTime as_of) {
+Result<void> write_fact_file(const std::filesystem::path& path, const FactSetPtr& set,
+                             const MachineFacts& facts) {
   if (set == nullptr)
     return ::unlink(path.c_str()) == 0 || errno == ENOENT ? Result<void>()
                                                           : system_failure(path.native(), "unlink");
   if (::mkdir(path.parent_path().c_str(), 0700) != 0 && errno != EEXIST)
     return system_failure(path.parent_path().native(), "mkdir");
-  const auto time = std::chrono::duration_cast<std::chrono::seconds>(as_of.time_since_epoch());
-  return write_atomically(path, std::to_string(time.count()) + ' ' + set->digest() + '\n' + set->text(),
+  const auto time = std::chrono::duration_cast<std::chrono::seconds>(facts.as_of.time_since_epoch());
+  return write_atomically(path,
+                          std::to_string(time.count()) + ' ' + set->digest() +
+                              (set->digest().empty() ? "" : ' ' + std::to_string(facts.version)) + '\n' +
+                              set->text(),
                           {.is_durable = false});
 }
 
@@ -73,8 +77,17 @@ Result<void> FactStore::load_file(const File& file) {
   if (!set) return fail(std::move(set.error()));
   if ((*set)->digest() != digest) return fail(Errc::invalid_params, "the checksum is wrong");
   machines_[id].parts[part] = *std::move(set);
-  if (part == MachineFacts::general) machines_[id].as_of = WallTime(as_of);
+  if (part != MachineFacts::general) return {};
+  machines_[id].as_of = WallTime(as_of);
+  const std::int64_t version = system_service::next_number(heading);  // release 1.2.0 writes none
+  machines_[id].version = static_cast<std::uint64_t>(version > 0 ? version : as_of.count() * 1000);
+  note_change(id);
   return {};
+}
+
+void FactStore::note_change(const std::string& id) {
+  changes_.erase(std::exchange(change_of_[id], ++change_count_));
+  changes_.emplace(change_count_, id);
 }
 
 FactSetPtr FactStore::packages_with(std::string_view digest) const {
@@ -100,11 +113,13 @@ void FactStore::put(const std::string& id, MachineFacts facts) {
   }
   unsaved_.emplace(id, MachineFacts::general);
   stored = std::move(facts);
+  note_change(id);
 }
 
 void FactStore::keep_only(const std::function<bool(const std::string& id)>& belongs) {
   std::erase_if(machines_, [&](const auto& machine) {
     if (belongs(machine.first)) return false;
+    if (const auto change = change_of_.extract(machine.first)) changes_.erase(change.mapped());
     unsaved_.insert({{machine.first, MachineFacts::general}, {machine.first, MachineFacts::packages}});
     return true;
   });
@@ -122,7 +137,7 @@ void FactStore::save(Job done) {
         std::map<File, std::string> failures;
         for (const auto& [file, facts] : files)
           if (auto written = write_fact_file(fact_file(folder, file.first, file.second),
-                                             facts.parts[file.second], facts.as_of);
+                                             facts.parts[file.second], facts);
               !written)
             failures.emplace(file, written.error().message());
         return failures;

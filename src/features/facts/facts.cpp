@@ -14,8 +14,9 @@
 namespace p2p {
 namespace {
 
-constexpr std::int64_t facts_level = 5;  // the protocol level that has added them
-constexpr std::chrono::seconds fact_save_interval{10};
+constexpr std::int64_t facts_level = 5;   // the protocol level that has added them
+constexpr std::int64_t copies_level = 9;  // and their copies on all coordinators
+constexpr std::chrono::seconds fact_save_interval{10}, time_to_find_coordinators{8};
 /// A new coordinator gets about 50 reports per second. The least delay lets it learn of a node that has just joined.
 constexpr std::chrono::milliseconds report_spacing{20}, least_report_delay{200};
 
@@ -69,14 +70,17 @@ Facts::Facts(NodeContext& node)
     : node_(node),
       collection_(node.loop, all_collectors(node.config), [this] { own_facts_changed(); }),
       reporter_(node.loop, node.log, collection_.facts(), std::bind_front(&Facts::send_report, this)),
-      store_(node.loop, node.log, node.state.path() / node.home / "facts") {
+      store_(node.loop, node.log, node.state.path() / node.home / "facts"),
+      copies_(node.peers, store_, std::to_string(node.random.next()),
+              {std::bind_front(&Facts::other_running_coordinators, this),
+               std::bind_front(&Facts::belongs, this)}) {
   if (node.facts.role == "coordinator") keeper_ = node.facts.node_id;
   store_.load();
   if (const MachineFacts own = store_.of(node.facts.node_id); own.is_known())
     collection_.start_from(*own.parts[MachineFacts::general]);
   next_save_ = node.clock.now() + fact_save_interval;
   node.peers.handle(report_route, [this](const PeerCall& call, NodeDone reply) {
-    reply(take_report(call.from.subject, call.body));
+    take_report(call.from.subject, call.body, std::move(reply));
   });
   node.peers.handle(question_route, [this](const PeerCall& call, NodeDone reply) {
     is_keeper() ? answer_from_store(call.body, std::move(reply))
@@ -92,7 +96,12 @@ void Facts::tick() {
     next_round_ = now + node_.config.facts.interval;
     collection_.collect();
   }
+  if (const auto others = other_running_coordinators(); std::exchange(copied_with_, others) != others)
+    copies_.exchange([] {});
+  if (!copied_with_.empty()) store_.save();  // another coordinator may rely on this copy
   if (now < next_save_) return;
+  copies_.revisit_strangers();
+  if (!copied_with_.empty()) copies_.exchange([] {});
   next_save_ = now + fact_save_interval;
   save([] {});
 }
@@ -122,12 +131,24 @@ std::vector<FeatureProblem> Facts::problems() const {
 
 void Facts::save(Job done) {
   if (node_.facts.role != "coordinator") return store_.save(std::move(done));
-  const ClusterViewPtr machines = node_.peers.machines();
-  store_.keep_only([&](const std::string& id) {
-    const ClusterMember* const member = machines->find(id);
-    return member != nullptr && (member->is_living() || !member->is_dropped);
-  });
+  store_.keep_only(std::bind_front(&Facts::belongs, this));
   store_.save(std::move(done));
+}
+
+bool Facts::belongs(const std::string& id) const {
+  const ClusterViewPtr machines = node_.peers.machines();
+  const ClusterMember* const member = machines->find(id);
+  return member != nullptr && (member->is_living() || !member->is_dropped);
+}
+
+std::vector<std::string> Facts::other_running_coordinators() const {
+  std::vector<std::string> others = node_.leadership.other_coordinators();
+  std::erase_if(others, [view = node_.peers.members()](const std::string& id) {
+    const ClusterMember* const member = view->find(id);
+    return member == nullptr || !member->is_living() ||
+           system_service::number(member->tag("proto_level")) < copies_level;
+  });
+  return others;
 }
 
 // ---------------------------------------------------------------- reports
@@ -139,27 +160,42 @@ void Facts::own_facts_changed() {
     if (logged_failures_[group] != reason && reasons.insert(reason.as_string()).second)
       node_.log.warn("Facts", "the facts '{}' cannot be collected: {}", group, reason.as_string());
   logged_failures_ = std::move(failures);
-  if (!is_keeper())  // for the next start; the keeper stores its own report
+  // For the next start. The keeper stores its own report, and other coordinators get a copy.
+  if (!is_keeper() && node_.leadership.other_coordinators().empty())
     store_.put(node_.facts.node_id, {{collection_.facts().parts[MachineFacts::general]}, node_.clock.wall()});
   reporter_.report_in(is_keeper() ? std::chrono::milliseconds(0) : least_report_delay);
 }
 
 void Facts::send_report(Value report, NodeDone done) {
-  if (is_keeper()) return done(take_report(keeper_, report));
+  // A coordinator that has missed the last report must still give this one a higher version, whatever its clock says.
+  report.set("follows", reported_version_);
+  done = [this, next = std::move(done)](Result<Value> response) mutable {
+    if (response) reported_version_ = std::max(reported_version_, fact_number((*response)["version"]));
+    next(std::move(response));
+  };
+  if (is_keeper()) return take_report(keeper_, report, std::move(done));
   if (keeper_.empty() || node_.is_stopping)
     return done(fail(Errc::node_unreachable, "no coordinator is reachable"));
   node_.peers.request(report_route, {.node = keeper_, .body = std::move(report)}, std::move(done));
 }
 
 /// `from` is the authenticated sender, so a machine can report only its own facts.
-Result<Value> Facts::take_report(const std::string& from, const Value& report) {
+void Facts::take_report(const std::string& from, const Value& report, NodeDone reply) {
   if (node_.facts.role != "coordinator" || !is_node_id(from))
-    return fail(Errc::unavailable, node_.facts.node_id + " does not keep the facts of " + from);
-  Result<AppliedReport> applied = apply_fact_report(store_.of(from), report);
-  if (!applied) return fail(std::move(applied.error()));
-  applied->facts.as_of = node_.clock.wall();
-  if (applied->resend.empty()) store_.put(from, std::move(applied->facts));
-  return Value{{"resend", std::move(applied->resend)}};
+    return reply(fail(Errc::unavailable, node_.facts.node_id + " does not keep the facts of " + from));
+  const MachineFacts before = store_.of(from);
+  Result<AppliedReport> applied = apply_fact_report(before, report);
+  if (!applied) return reply(fail(std::move(applied.error())));
+  if (!applied->resend.empty()) return reply(Value{{"resend", std::move(applied->resend)}});
+  MachineFacts& facts = applied->facts;
+  facts.as_of = node_.clock.wall();
+  const auto time = std::chrono::floor<std::chrono::milliseconds>(facts.as_of).time_since_epoch();
+  facts.version = 1 + std::max({before.version, fact_number(report["follows"]), fact_number(time.count())});
+  store_.put(from, facts);
+  Job confirm = [version = facts.version, reply = std::move(reply)]() mutable {
+    reply(Value{{"resend", Value::array()}, {"version", version}});
+  };
+  facts.parts == before.parts ? confirm() : copies_.exchange(std::move(confirm));
 }
 
 void Facts::refresh_own(NodeDone done) {
@@ -234,10 +270,21 @@ std::vector<QueriedMachine> Facts::machines_in(const Value& question) const {
   return machines;
 }
 
+/// A coordinator that has just started may have missed reports, and has not found the others yet.
 void Facts::answer_from_store(const Value& question, NodeDone done) {
-  std::vector<QueriedMachine> machines = machines_in(question);
-  for (QueriedMachine& machine : machines) machine.facts = store_.of(machine.id);
-  answer(question, std::move(machines), std::move(done));
+  copies_.exchange([this, question, done = std::move(done)]() mutable {
+    const Instant now = node_.clock.now();
+    if (!copies_.has_compared() && !node_.leadership.other_coordinators().empty() &&
+        now - node_.facts.started < time_to_find_coordinators) {
+      node_.loop.post_at(now + least_report_delay, [this, question, done = std::move(done)]() mutable {
+        answer_from_store(question, std::move(done));
+      });
+      return;
+    }
+    std::vector<QueriedMachine> machines = machines_in(question);
+    for (QueriedMachine& machine : machines) machine.facts = store_.of(machine.id);
+    answer(question, std::move(machines), std::move(done));
+  });
 }
 
 void Facts::answer_alone(const Value& question, const std::string& why, NodeDone done) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "facts/collection.hpp"
+#include "facts/fact_copies.hpp"
 #include "facts/fact_query.hpp"
 #include "facts/fact_reporter.hpp"
 #include "facts/fact_store.hpp"
@@ -35,7 +36,9 @@ class Facts final : public Feature {
  private:
   void own_facts_changed();
   void send_report(Value report, NodeDone done);
-  [[nodiscard]] Result<Value> take_report(const std::string& from, const Value& report);
+  void take_report(const std::string& from, const Value& report, NodeDone reply);
+  [[nodiscard]] std::vector<std::string> other_running_coordinators() const;
+  [[nodiscard]] bool belongs(const std::string& id) const;
   void refresh_own(NodeDone done);
   /// Drops the facts of forgotten machines, and writes the others.
   void save(Job done);
@@ -51,6 +54,9 @@ class Facts final : public Feature {
   Collection collection_;
   FactReporter reporter_;
   FactStore store_;
+  FactCopies copies_;
+  std::uint64_t reported_version_ = 0;  // of this machine's last report
+  std::vector<std::string> copied_with_;
   std::string keeper_, keeper_instance_;  // the coordinator that keeps the facts; empty: none is alive
   Value logged_failures_;
   Instant next_round_{}, next_save_{};

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -40,6 +41,8 @@ struct MachineFacts {
 
   std::array<FactSetPtr, 2> parts{};  ///< null: not known
   WallTime as_of{};  ///< when the machine last confirmed them, by the clock of the node that keeps them
+  /// Orders the reports of one machine across coordinators: milliseconds since 1970, but always more than the one before.
+  std::uint64_t version = 0;
 
   [[nodiscard]] bool is_known() const noexcept { return parts[general] != nullptr; }
   /// Visits the facts whose keys match, without the stale marks.
