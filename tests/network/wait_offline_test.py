@@ -109,6 +109,32 @@ class WaitOfflineWithQuorum(Waiting, QuorumCase):
         self.assertEqual(self.hub2.run("jobs", "attach", job).count("rotated"), 2)
         self.assertEqual([self.mark(each) for each in (on, off)], ["x\n"] * 2)
 
+    def test_output_and_the_newest_facts_outlast_the_loss_of_each_coordinator(self):
+        self.start_three("on", "off")
+        on, off = self.workers
+
+        def report(use, coordinator):
+            (off.home / "facts.d").mkdir(exist_ok=True)
+            (off.home / "facts.d/app.json").write_text(json.dumps({"use": use}))
+            until(lambda: use in coordinator.run("facts", "local.app.use", "--node", "off", "--refresh"), self.logs)
+        report("test", self.hub)
+        self.hub2.stop()
+        report("live", self.hub)
+        self.stop_worker(off, self.hub)
+        job = self.start_job(self.hub, "--role", "worker")
+        until(lambda: self.job(self.hub, job)["success_count"] == 1, self.logs)
+        on.stop()  # it forgets the output
+        on.start("worker")
+        self.hub.stop()
+        self.hub2.start("coordinator")
+        for each in (self.hub2, self.hub3):
+            self.assertEqual(until(lambda each=each: [each.run("nodes", "--where", "local.app.use=live", "-o", "name")],
+                                   self.logs), ["off\n"])
+        until(lambda: job in self.hub2.ran("jobs", "-o", "name").stdout, self.logs, 60)
+        self.hub.start("coordinator")
+        until(lambda: not list(self.hub.state.glob(f"nodes/*/jobs/**/{job}*")), self.logs, 60)
+        self.assertEqual(self.hub.run("jobs", "log", job), "on  | rotated\n")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -93,7 +93,7 @@ Value JobNode::to_value() const {
   if (status == JobNodeStatus::waiting && !waits_for.empty() && !is_awaited())
     document.set("waits_for", waits_for);
   if (!call.is_null()) document.set("call", call);
-  if (has_dropped_output) document.set("output_dropped", true);
+  if (lacks_output()) document.set("output_dropped", true);
   if (accepts_input && !has_ended()) document.set("accepts_input", true);
   return document;
 }
@@ -169,6 +169,11 @@ Value JobRecord::to_saved() const {
   Value rows = Value::array();
   for (const JobNode& each : nodes) {
     Value row = each.to_value();
+    if (!each.gaps.empty()) {
+      Value gaps = Value::array();
+      for (const auto& [begin, end] : each.gaps) gaps.push_back(Value::array({begin, end}));
+      row.set("gaps", std::move(gaps)).set("only_gaps", !each.has_dropped_output);
+    }
     if (each.tunnels > 0) row.set("tunnels", each.tunnels);
     if (each.lines > 0) row.set("lines", each.lines);
     if (!each.instance.empty()) row.set("instance", each.instance);
@@ -185,6 +190,7 @@ Value JobRecord::to_saved() const {
       .set("cancelled", is_cancelled)
       .set("log_end", log_end)
       .set("group", group)
+      .set("joining", is_joining)
       .set("caller", Value{{"subject", by.subject},
                            {"role", role_name(by.role)},
                            {"jti", by.jti},
@@ -242,8 +248,16 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
     node.is_beside_job = row["beside_job"] == Value(true);
     node.goes_alone = row["alone"] == Value(true) || node.is_beside_job ||
                       (node.id == job.node_id && traits_of(job.spec).restarts_nodes);
+    for (std::size_t i = 0; i < row["gaps"].size(); ++i)
+      node.gaps.emplace(unsigned_in(row["gaps"][i][0]), unsigned_in(row["gaps"][i][1]));
+    if (row["only_gaps"] == Value(true)) node.has_dropped_output = false;
     node.tunnels = unsigned_in(row["tunnels"]);
   }
+  // Release 1.2.0 shares a job only when it starts a command.
+  const auto is_untouched = [](const JobNode& node) { return node.is_awaited() && node.instance.empty(); };
+  job.is_joining = saved["joining"].is_null()
+                       ? job.takeovers == 0 && std::ranges::all_of(job.nodes, is_untouched)
+                       : saved["joining"] == Value(true);
   return job;
 }
 

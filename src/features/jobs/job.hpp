@@ -51,16 +51,19 @@ struct JobNode {
   bool has_dropped_output = false;  ///< part of its output never reached the job's log
   bool accepts_input = false;       ///< its command can be reached by a channel of the kind `input`
   bool is_beside_job = false;       ///< of a restart: another node on the machine that stores the job
-  bool goes_alone = false;          ///< by the restart rule
-  std::size_t tunnels = 0;          ///< of a hub, before its restart
-  std::string waits_for{};          ///< why it has not started although it is its turn
-  Value call{};                     ///< of work that is one call: its row, as in a broadcast
+  /// The offsets of output that this log lacks, as begin and end. The job's earlier coordinator may have it.
+  std::map<std::uint64_t, std::uint64_t> gaps{};
+  bool goes_alone = false;  ///< by the restart rule
+  std::size_t tunnels = 0;  ///< of a hub, before its restart
+  std::string waits_for{};  ///< why it has not started although it is its turn
+  Value call{};             ///< of work that is one call: its row, as in a broadcast
   Absence absence = Absence::none;
   std::string instance{};  ///< of a shared job: the start of the node to which its command was sent
 
   [[nodiscard]] Value to_value() const;
   /// "ok", "failed", "not_run" or "unknown"; empty until it has ended.
   [[nodiscard]] std::string_view outcome() const noexcept;
+  [[nodiscard]] bool lacks_output() const noexcept { return has_dropped_output || !gaps.empty(); }
   [[nodiscard]] bool has_ended() const noexcept { return status > JobNodeStatus::running; }
   [[nodiscard]] bool has_failed() const noexcept {
     return status == JobNodeStatus::failed || status == JobNodeStatus::unreachable;
@@ -85,6 +88,7 @@ struct JobRecord {
   std::vector<JobNode> nodes;
   /// The ControlStore's group, as long as other coordinators could continue the job (shared_jobs.hpp).
   std::string group;
+  bool is_joining = false;      ///< the store has not yet confirmed a record of it
   std::uint64_t takeovers = 0;  ///< how often one has
   /// Of a retry: what the next one must know of earlier attempts, which may be deleted or on another coordinator by then.
   std::map<std::string, std::string> earlier_outcomes;

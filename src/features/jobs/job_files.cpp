@@ -24,7 +24,7 @@ void apply_logged_row(const Value& row, JobRecord& job, std::map<std::string, Lo
   if (const Value& node = row["node"]; !node.is_null()) job.apply_row(node);
   if (const Value& lines = row["read"]; !lines.is_null())
     outputs[text_in(row["node_id"])].lines = unsigned_in(lines);
-  if (const Value& size = row["size"]; !size.is_null())
+  if (const Value& size = row["size"]; !size.is_null() && row["late"].is_null())
     outputs[text_in(row["node_id"])].bytes = unsigned_in(row["offset"]) + unsigned_in(size);
   if (row.find("dropped") == nullptr) return;
   const auto node = std::ranges::find(job.nodes, text_in(row["node_id"]), &JobNode::id);
@@ -53,7 +53,8 @@ void apply_log(JobRecord& job, const JobLog& log) {
     if (log.begin() > log.origin() && !outputs.contains(node.id)) continue;
     const LoggedOutput& logged = outputs[node.id];
     if (node.has_ended() && node.certainty != Certainty::lost) {
-      node.has_dropped_output = node.has_dropped_output || logged.bytes < node.output_bytes;
+      node.has_dropped_output =
+          node.has_dropped_output || (node.gaps.empty() && logged.bytes < node.output_bytes);
     } else {
       node.output_bytes = logged.bytes;
       node.lines = logged.lines;
@@ -174,9 +175,9 @@ std::shared_ptr<JobLog> JobFiles::new_log(const std::string& job, std::uint64_t 
                                   takeovers * JobLog::positions_per_keeper);
 }
 
-Result<void> JobFiles::save(const std::string& job, const std::string& document) const {
+Result<void> JobFiles::save(const std::string& job, const std::string& document, bool stops_job) const {
   Result<void> saved = state_->write(record_of(job), document);
-  if (!saved) saved.error().with("is_marked", mark_stopped(job));
+  if (!saved && stops_job) saved.error().with("is_marked", mark_stopped(job));
   return saved;
 }
 

@@ -36,8 +36,9 @@ class JobFiles {
   [[nodiscard]] std::vector<Loaded> load(Log& log) const;
 
   [[nodiscard]] std::shared_ptr<JobLog> new_log(const std::string& job, std::uint64_t takeovers = 0) const;
-  /// Durable when it returns.
-  [[nodiscard]] Result<void> save(const std::string& job, const std::string& document) const;
+  /// Durable when it returns. `stops_job`: a failure leaves JOB.stopped.
+  [[nodiscard]] Result<void> save(const std::string& job, const std::string& document,
+                                  bool stops_job = true) const;
   void remove(const std::string& job, JobLog& log) const;
 
  private:

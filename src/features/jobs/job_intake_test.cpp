@@ -1,9 +1,13 @@
 #include "jobs/job_intake.hpp"
 
+#include <random>
+
 #include <gmock/gmock.h>
 
 #include "bridge/bridge_harness_test.hpp"
 #include "feature/feature.hpp"
+#include "jobs/job_output_rows.hpp"
+#include "model/byte_rows.hpp"
 #include "state/state_test_kit.hpp"
 #include "testing/capture_log.hpp"
 
@@ -15,13 +19,15 @@ using namespace std::chrono_literals;
 class MemoryStore final : public ControlStore {
  public:
   [[nodiscard]] std::string_view group() const override { return "three"; }
-  [[nodiscard]] bool has_majority() const override { return true; }
+  [[nodiscard]] bool has_majority() const override { return is_up; }
   [[nodiscard]] const StoredDocuments& documents() const override { return records_; }
   void replace(const std::string& name, std::optional<std::string> text, Confirmed done) override {
     records_.erase(name);
     if (text) records_[name] = {*text, ++revision_};
     done(true);
   }
+
+  bool is_up = true;
 
  private:
   StoredDocuments records_;
@@ -166,6 +172,72 @@ TEST(JobIntake, of_two_retries_one_starts_although_its_audit_record_is_still_bei
   by_old_client.retry_of = id;
   EXPECT_THAT(keeper.submit(by_old_client).error().message(),
               testing::HasSubstr("already succeeded on web-1"));
+}
+
+/// For web-1, which is off.
+Result<Value> submit_waiting(TestKeeper& keeper, std::size_t script_bytes = 1) {
+  keeper.cluster.rows.make_array()[1].set("status", "dead");
+  return keeper.submit(
+      {.work = CommandJob{CommandJob::Form::script, std::string(script_bytes, 'x')}, .wait_offline = 24h});
+}
+
+TEST(WaitingJob, is_shared_before_it_is_acknowledged_or_as_soon_as_there_is_a_majority) {
+  MemoryStore store;
+  TestKeeper keeper("node-1", &store);
+  EXPECT_EQ(submit_waiting(keeper).value()["shared"], Value(true));
+  store.is_up = false;
+  EXPECT_EQ(submit_waiting(keeper).value()["shared"], Value(false));
+  keeper.restart();
+  keeper.pass();
+  EXPECT_EQ(store.documents().size(), 1U);
+  store.is_up = true;
+  keeper.pass(2s);
+  EXPECT_EQ(store.documents().size(), 2U);
+  EXPECT_EQ(keeper.row()["status"], Value("waiting"));
+}
+
+TEST(WaitingJob, is_refused_before_it_overfills_the_store_which_keeps_room_for_an_urgent_job) {
+  MemoryStore store;
+  store.replace("other", std::string((std::size_t{32} << 20) - 50'000, ' '), [](bool) {});
+  TestKeeper keeper("node-1", &store);
+  EXPECT_TRUE(submit_waiting(keeper, 40'000));
+  EXPECT_EQ(submit_waiting(keeper, 40'000).error().code(), Errc::overloaded);
+  EXPECT_TRUE(keeper.submit({.work = CommandJob{.text = std::string(40'000, 'x')}}));
+}
+
+TEST(WaitingJob, starts_nothing_while_the_disk_is_full_and_continues_afterwards) {
+  for (const bool restarts : {false, true}) {
+    TestKeeper keeper;
+    const std::string id = text_in(submit_waiting(keeper).value()["job_id"]);
+    {
+      const test_state::Blocked full(keeper.folder.path() / "state/jobs" / (id + ".json"));
+      keeper.cluster.rows.make_array()[1].set("status", "alive");
+      keeper.pass(10s);
+      EXPECT_EQ(keeper.cluster.remote.nodes(), "");
+    }
+    if (restarts) keeper.restart();
+    keeper.pass(4s);
+    EXPECT_EQ(keeper.cluster.remote.nodes(), "web-1 ");
+  }
+}
+
+TEST(JobOutput, of_an_earlier_coordinator_fills_each_gap_once_in_any_order) {
+  const std::string text = "abcdefghijklmnopqrstuvwxyz";
+  for (unsigned seed = 0; seed < 100; ++seed) {
+    std::mt19937 random(seed);
+    JobNode node{.id = "web-1", .output_bytes = 20, .gaps = {{0, 5}, {15, 20}}};
+    std::string rows, recovered;
+    for (int i = 0; i < 6; ++i) {
+      const std::size_t at = random() % text.size();
+      add_recovered_rows(Value{{"offset", at}}, text.substr(at, 1 + random() % 9), node, rows);
+    }
+    add_recovered_rows(Value{{"offset", 0}}, text, node, rows);
+    for (std::string_view rest = rows; const auto row = first_byte_row(rest); rest.remove_prefix(row->size()))
+      recovered += row->bytes;
+    std::ranges::sort(recovered);
+    EXPECT_EQ(recovered, "abcdepqrstuvwxyz") << seed;
+    EXPECT_FALSE(node.lacks_output());
+  }
 }
 
 TEST(JobQueue, a_busy_machine_gets_the_job_later_also_after_a_restart) {

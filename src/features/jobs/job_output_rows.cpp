@@ -1,5 +1,7 @@
 #include "jobs/job_output_rows.hpp"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 #include <p2p/detail/attachment.hpp>
 
@@ -11,6 +13,7 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t max_last_line = 500;                             // bytes
+constexpr std::size_t max_gaps = 16;                                   // a takeover causes only the first
 constexpr std::size_t max_chunk_bytes = JobLog::max_row_bytes - 4096;  // the rest is for its line of JSON
 
 void write_row(const Value& row, std::string& rows) {
@@ -25,6 +28,7 @@ void add_dropped_row(JobNode& node, std::uint64_t count, std::string_view text, 
 
 void skip_to(std::uint64_t offset, JobNode& node, std::string& rows) {
   if (offset <= node.output_bytes) return;
+  if (node.gaps.size() < max_gaps) node.gaps.emplace(node.output_bytes, offset);
   const std::uint64_t count = offset - std::exchange(node.output_bytes, offset);
   add_dropped_row(node, count,
                   fmt::format("{} {} missing here: the node that ran the command could not deliver its "
@@ -54,9 +58,12 @@ void add_chunks(const Value& item, JobNode& node, bool has_room, std::string& ro
   std::string_view rest = attached == nullptr ? std::string_view() : *attached;
   rows.reserve(rows.size() + rest.size() + rest.size() / 16);
   for (const Value& chunk : item["chunks"].as_array()) {
-    const std::string_view bytes = rest.substr(0, unsigned_in(chunk["size"]));
+    std::string_view bytes = rest.substr(0, unsigned_in(chunk["size"]));
     rest.remove_prefix(bytes.size());
     skip_to(unsigned_in(chunk["offset"]), node, rows);
+    // A machine that was lost may send what the job's earlier coordinator has delivered meanwhile.
+    bytes.remove_prefix(
+        std::min<std::uint64_t>(bytes.size(), node.output_bytes - unsigned_in(chunk["offset"])));
     if (!bytes.empty()) add_chunk(chunk, bytes, node, has_room, rows);
   }
   skip_to(unsigned_in(item["next"]), node, rows);
@@ -97,6 +104,29 @@ void add_output_rows(const Value& item, JobNode& node, bool has_room, std::strin
     add_chunks(item, node, has_room, rows);
   else if (item["lines"].is_array())
     add_lines(item, node, has_room, rows);
+}
+
+void add_recovered_rows(const Value& chunk, std::string_view bytes, JobNode& node, std::string& rows) {
+  const std::uint64_t begin = unsigned_in(chunk["offset"]), end = begin + bytes.size();
+  if (end > node.output_bytes) node.gaps.emplace(std::exchange(node.output_bytes, end), end);
+  for (const auto& [gap_begin, gap_end] : std::map(node.gaps)) {
+    const std::uint64_t from = std::max(begin, gap_begin), to = std::min(end, gap_end);
+    if (from >= to) continue;
+    std::uint64_t missing_until = gap_end;
+    while (node.gaps.contains(missing_until)) missing_until = node.gaps[missing_until];
+    Value row{{"node_id", node.id}, {"offset", from}, {"stream", chunk["stream"]}};
+    if (missing_until < node.output_bytes) {
+      if (from == 0)
+        add_notice_row(
+            node.id, "the missing output follows; the job's earlier coordinator has returned with it", rows);
+      row.set("late", true);
+    }
+    if (chunk["continues"] == Value(true)) row.set("continues", true);
+    append_byte_row(std::move(row), bytes.substr(from - begin, to - from), rows);
+    node.gaps.erase(gap_begin);
+    if (gap_begin < from) node.gaps.emplace(gap_begin, from);
+    if (to < gap_end) node.gaps.emplace(to, gap_end);
+  }
 }
 
 void add_notice_row(const std::string& node, std::string_view text, std::string& rows) {

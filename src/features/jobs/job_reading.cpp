@@ -88,7 +88,9 @@ void JobReading::add_row(const ByteRow& stored, std::uint64_t end, std::vector<V
   const bool is_state = row->find("node") != nullptr, is_chunk = !stored.bytes.empty();
   const Value& node = is_state ? (*row)["node"]["node_id"] : (*row)["node_id"];
   if (query_.node.empty() || text_in(node) == query_.node) {
-    if (is_chunk && query_.format == JobFormat::lines) return add_lines(*row, stored.bytes, end, rows);
+    // Readers of chunks skip offsets that they have passed, so late output goes to them as lines too.
+    if (is_chunk && (query_.format == JobFormat::lines || row->find("late") != nullptr))
+      return add_lines(*row, stored.bytes, end, rows);
     if (is_chunk)
       add_slices(*row, stored.bytes, end, rows);
     else if (is_state && query_.follow)

@@ -56,6 +56,7 @@ JobRun::~JobRun() { suspend(); }
 void JobRun::start(std::function<void(Result<void>)> saved) {
   on_first_save_ = std::move(saved);
   known_ = SharedJobs::Known::never_sent;
+  job_.is_joining = !job_.group.empty();
   feed_->expect_follower(now() + time_for_first_follower);
   for (std::size_t i = 0; i < job_.nodes.size(); ++i)
     if (job_.nodes[i].has_ended() || job_.nodes[i].is_awaited()) changed(i);
@@ -63,7 +64,12 @@ void JobRun::start(std::function<void(Result<void>)> saved) {
   step();
 }
 
+void JobRun::acknowledge(const Result<void>& saved) {
+  if (on_first_save_) std::exchange(on_first_save_, nullptr)(saved);
+}
+
 void JobRun::resume() {
+  if (job_.is_joining) known_ = SharedJobs::Known::perhaps_stored;
   wait_for_nodes_until_ = now() + RemoteCommand::grace_after_restart;
   for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
     if (job_.nodes[i].status != JobNodeStatus::running && job_.nodes[i].certainty != Certainty::lost)
@@ -104,6 +110,7 @@ void JobRun::cancel() {
 
 void JobRun::tick() {
   if (is_suspended_ || on_first_save_ || !job_.ended_at.empty()) return;
+  join_group();
   if (!job_.spec.wait_offline && holds_.empty() && reconnecting_.empty() && !unfollowed_since_) return;
   look_for_absent();
   check_tunnels();
@@ -139,10 +146,12 @@ Value JobRun::document(bool with_nodes) const {
   if (is_running()) document.set("status", "running").set("ended_at", nullptr);
   const bool has_lost_rows = !is_writing_ && log_->end() < job_.log_end;
   document.set("output_complete", log_->begin() == log_->origin() && !has_lost_rows &&
-                                      std::ranges::none_of(job_.nodes, &JobNode::has_dropped_output));
+                                      std::ranges::none_of(job_.nodes, &JobNode::lacks_output));
   if (job_.spec.env.size() > 0) document.set("env", env_names(job_.spec));
   if (is_running() && job_.is_cancelled && !job_.group.empty() && !is_cancel_shared_)
     document.set("cancel_pending", true);
+  if (is_running() && hooks_.shared != nullptr && !hooks_.shared->group().empty())
+    document.set("shared", !job_.group.empty() && !job_.is_joining);
   if (!write_error_.empty()) document.set("write_error", write_error_);
   return document;
 }
@@ -180,7 +189,7 @@ void JobRun::mark_due() {
   std::vector<std::size_t> due = job_.due();
   std::erase_if(
       due, [this](std::size_t index) { return holds_.contains(index) && now() < holds_[index].next_try; });
-  if (due.empty() || waits_for_client()) return;
+  if (due.empty() || waits_for_client() || (job_.spec.wait_offline && !write_error_.empty())) return;
   for (const std::size_t index : hold_by_restart_rule(std::move(due))) {
     if (refuse_late_start(index)) continue;
     job_.nodes[index].status = JobNodeStatus::running;
@@ -226,6 +235,7 @@ void JobRun::changed(std::size_t index) {
 
 void JobRun::on_output(std::size_t index, const Value& item) {
   const auto recall = recalls_.find(index);
+  if (recall != recalls_.end() && recall->second.is_over) return;  // its gaps are settled
   add_output_rows(item, recall != recalls_.end() ? recall->second.read : job_.nodes[index],
                   log_->unwritten_bytes() < max_unwritten, pending_);
   if (item.find("ended") == nullptr) flush();  // else `on_end` follows, and both are written together
@@ -304,6 +314,7 @@ void JobRun::proceed() {
 void JobRun::flush() {
   if (is_writing_ || (pending_.empty() && !needs_save_)) return;
   is_writing_ = true;
+  flushed_until_ = log_->end() + pending_.size();
   std::string record;
   std::vector<std::size_t> ended;
   if (std::exchange(needs_save_, false)) {
@@ -315,13 +326,14 @@ void JobRun::flush() {
   run_on_pool(
       calls_.loop, alive_,
       [log = log_, files = files_, id = job_.id, rows = std::exchange(pending_, {}),
-       record = std::move(record), ended = std::move(ended),
-       needed_from = slowest - std::min(slowest, resend_margin)] {
+       record = std::move(record),
+       stops = !job_.spec.wait_offline || !job_.stopped_by.empty() || (on_first_save_ && !is_group_saved_),
+       ended = std::move(ended), needed_from = slowest - std::min(slowest, resend_margin)] {
         Written written{.rows = log->append(rows, needed_from),
                         .record = {},
                         .has_record = !record.empty(),
                         .ended = ended};
-        if (written.has_record) written.record = files.save(id, record);
+        if (written.has_record) written.record = files.save(id, record, stops);
         return written;
       },
       [this, starts = std::exchange(unsent_, {})](const Written& written) { on_written(written, starts); });
@@ -329,8 +341,12 @@ void JobRun::flush() {
 
 void JobRun::on_written(const Written& written, const std::vector<std::size_t>& starts) {
   is_writing_ = false;
-  if (on_first_save_ && !written.record) suspend();
-  if (on_first_save_) std::exchange(on_first_save_, nullptr)(written.record);
+  if (on_first_save_ && !is_group_saved_ && !written.record) {
+    suspend();
+    acknowledge(written.record);
+  }
+  if (written.has_record && written.record) is_group_saved_ = true;
+  if (job_.group.empty() || is_suspended_) acknowledge({});  // else when the other coordinators have it too
   if (is_suspended_) return;
   if (!written.rows || !written.record)
     on_write_error(written);
@@ -338,10 +354,13 @@ void JobRun::on_written(const Written& written, const std::vector<std::size_t>& 
     write_error_.clear();
   if (written.record) releasable_.insert(releasable_.end(), written.ended.begin(), written.ended.end());
   release_ended();
-  if (job_.group.empty() || !written.record)
+  if (!written.record && job_.spec.wait_offline)
+    for (const std::size_t index : starts) job_.nodes[index].status = JobNodeStatus::waiting;
+  else if (job_.group.empty() || !written.record)
     send_starts(starts);
   else
     unshared_.insert(unshared_.end(), starts.begin(), starts.end());
+  if (is_end_published_ && recovered_until_ > 0) feed_->end(document(true));
   feed_->wake();
   proceed();
   step();
@@ -370,6 +389,7 @@ void JobRun::on_write_error(const Written& written) {
                        "can be saved",
                    pending_);
   }
+  if (job_.spec.wait_offline) return;  // it may wait for days, so it also waits for the disk
   bool has_unstarted = false;
   for (std::size_t i = 0; i < job_.nodes.size(); ++i)
     has_unstarted =

@@ -2,7 +2,8 @@
 // they print into the job's log, and saves the job whenever the state of a node changes.
 //
 // A command is started only after the record that says so is on disk, so a restart never starts it again. When the record
-// cannot be saved, no further command starts; those that run are still followed, and writing is retried.
+// cannot be saved, no further command starts; those that run are still followed, and writing is retried. Only a job that waits
+// for machines continues afterwards.
 //
 // A job that other coordinators could continue also starts a command only after they have the record (job_run_sharing.cpp).
 //
@@ -54,6 +55,8 @@ class JobRun final : private RemoteCommandListener {
   void resume();
   /// Continues the job of the coordinator `from`. `is_recent`: as for SharedJobs::Hooks::adopt.
   void take_over(const std::string& from, bool is_recent);
+  /// As OutputHandover::Receiver. Without rows: whether all earlier ones are written.
+  [[nodiscard]] Result<void> recover_output(std::string_view rows);
   /// Looks for the machines that the job waits for. Call it once a second.
   void tick();
   void cancel();
@@ -61,6 +64,8 @@ class JobRun final : private RemoteCommandListener {
   [[nodiscard]] bool save_successor(const std::string& id);
   /// The node stops: lets go of the commands, which continue.
   void suspend();
+  /// Responds to `start`, unless that has been done.
+  void acknowledge(const Result<void>& saved);
   /// Removes its files, on the pool.
   void remove_files();
 
@@ -125,6 +130,7 @@ class JobRun final : private RemoteCommandListener {
 
   // job_run_offline.cpp
   void look_for_absent();
+  [[nodiscard]] bool has_waited_enough();
   [[nodiscard]] bool await_again(std::size_t index);
   [[nodiscard]] bool refuse_late_start(std::size_t index);
   void give_up_on(std::size_t index, const std::string& why);
@@ -132,6 +138,7 @@ class JobRun final : private RemoteCommandListener {
   // job_run_sharing.cpp
   void share();
   void on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_t>& starts, bool has_ended);
+  void join_group();
   void leave_group();
   void give_up_unstarted(const std::vector<std::size_t>& starts);
   void end_recall(std::size_t index);
@@ -172,7 +179,11 @@ class JobRun final : private RemoteCommandListener {
   SharedJobs::Known known_ = SharedJobs::Known::stored;
   std::string shared_stop_state_;
   int failed_shares_ = 0;
-  bool is_sharing_ = false, is_cancel_shared_ = false;
+  bool is_sharing_ = false, is_cancel_shared_ = false, is_group_saved_ = false;
+  Instant next_join_{};
+  std::uint64_t flushed_until_ = 0, recovered_until_ = 0;  // positions in the log
+  std::optional<Instant> expires_at_;  // of the wait for machines, once the wall clock says so
+  const Instant created_at_ = now();
   std::string pending_;      // rows that are not written yet
   std::string write_error_;  // empty when the last write has succeeded
   bool needs_save_ = false, needs_publishing_ = false;

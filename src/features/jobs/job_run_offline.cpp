@@ -7,17 +7,30 @@ namespace p2p {
 namespace {
 
 constexpr std::chrono::seconds pause_after_unreachable_start{10};
+constexpr std::chrono::minutes longest_wrong_clock{30};
 
 }  // namespace
 
+/// The wall clock may be wrong for a while, so it counts only when it has said so for some time, or the steady clock agrees.
+bool JobRun::has_waited_enough() {
+  if (calls_.loop.clock().wall() < job_.awaits_until()) {
+    expires_at_.reset();
+    return false;
+  }
+  const auto doubt = std::min<std::chrono::milliseconds>(longest_wrong_clock, job_.wait_offline() / 10);
+  expires_at_ = expires_at_.value_or(std::min<Instant>(now() + doubt, created_at_ + job_.wait_offline()));
+  return now() >= *expires_at_;
+}
+
+/// No machine starts while the clock is in doubt.
 void JobRun::look_for_absent() {
-  const bool has_expired = calls_.loop.clock().wall() >= job_.awaits_until();
+  const bool has_expired = has_waited_enough();
   std::erase_if(retry_at_, [this](const auto& each) { return each.second <= now(); });
   for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
     JobNode& node = job_.nodes[i];
     if (node.status != JobNodeStatus::waiting || node.absence == Absence::none) continue;
     const Absence absence =
-        calls_.is_up(node.id) && !retry_at_.contains(i) ? Absence::returned : Absence::off;
+        calls_.is_up(node.id) && !retry_at_.contains(i) && !expires_at_ ? Absence::returned : Absence::off;
     if (has_expired) {
       give_up_on(i, (node.is_awaited() ? "the machine did not return within "
                                        : "the machine has returned, but its batch did not begin within ") +
@@ -40,7 +53,7 @@ void JobRun::give_up_on(std::size_t index, const std::string& why) {
 
 /// For a machine that has gone off before its turn. False when the job does not wait for it.
 bool JobRun::await_again(std::size_t index) {
-  if (!job_.spec.wait_offline || calls_.loop.clock().wall() >= job_.awaits_until()) return false;
+  if (!job_.spec.wait_offline || has_waited_enough()) return false;
   job_.nodes[index].status = JobNodeStatus::waiting;
   job_.nodes[index].absence = Absence::off;
   holds_.erase(index);

@@ -2,13 +2,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/json.hpp"
 #include "jobs/job_output_rows.hpp"
 #include "jobs/job_run.hpp"
+#include "model/byte_rows.hpp"
 
 namespace p2p {
 namespace {
 
 constexpr std::chrono::milliseconds share_retry_interval{500};
+constexpr std::chrono::seconds join_retry_interval{5};
 constexpr int failed_shares_before_notice = 6;  // an election takes less
 
 }  // namespace
@@ -27,7 +30,10 @@ std::string JobRun::stop_state() const {
 void JobRun::share() {
   const bool has_ended = !job_.ended_at.empty() && !is_writing_;
   if (job_.group.empty() || is_sharing_ || share_timer_ != 0 || is_suspended_) return;
-  if (unshared_.empty() && !has_ended && (stop_state() == shared_stop_state_ || !job_.ended_at.empty()))
+  if (known_ == SharedJobs::Known::never_sent && !is_group_saved_)
+    return;  // after a restart it would run beside its copy
+  if (known_ == SharedJobs::Known::stored && unshared_.empty() && !has_ended &&
+      (stop_state() == shared_stop_state_ || !job_.ended_at.empty()))
     return;
   is_sharing_ = true;
   hooks_.shared->share(job_, known_,
@@ -45,6 +51,8 @@ void JobRun::share() {
 
 void JobRun::on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_t>& starts, bool has_ended) {
   using Outcome = SharedJobs::Outcome;
+  if (outcome == Outcome::stored) job_.is_joining = false;
+  acknowledge({});
   if (outcome == Outcome::taken_over) return suspend();
   if (outcome == Outcome::stored) {
     known_ = SharedJobs::Known::stored;
@@ -53,10 +61,10 @@ void JobRun::on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_
     if (has_ended) leave_group();
   } else if (known_ == SharedJobs::Known::never_sent && outcome != Outcome::unconfirmed) {
     if (!has_ended)
-      add_notice_row(
-          job_.node_id,
-          "this node reaches no majority of the coordinators, so no other one could continue this job",
-          pending_);
+      add_notice_row(job_.node_id,
+                     "this node reaches no majority of the coordinators, so no other one could continue this "
+                     "job until it does",
+                     pending_);
     send_starts(starts);
     leave_group();
   } else if (outcome == Outcome::missing) {
@@ -74,6 +82,20 @@ void JobRun::on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_
   }
   step();
   share();
+}
+
+/// For a job that began without a majority, or before the cluster had three coordinators.
+void JobRun::join_group() {
+  if (!job_.group.empty() || hooks_.shared == nullptr || is_writing_ || !write_error_.empty() ||
+      now() < next_join_ || !hooks_.shared->has_majority())
+    return;
+  next_join_ = now() + join_retry_interval;
+  if (hooks_.shared->has(job_.id) || !hooks_.shared->check_room(job_)) return;
+  job_.group = hooks_.shared->group();
+  job_.is_joining = needs_save_ = true;
+  known_ = SharedJobs::Known::never_sent;
+  is_group_saved_ = false;
+  flush();
 }
 
 void JobRun::leave_group() {
@@ -120,10 +142,12 @@ void JobRun::take_over(const std::string& from, bool is_recent) {
       add_state_row(node, pending_);
       if (node.output_bytes == 0) continue;
       recalls_[i].read = {.id = node.id, .protocol_level = node.protocol_level};
+      node.gaps.clear();
       make_command(i).resume();
       continue;
     }
     node.output_bytes = node.lines = 0;
+    node.gaps.clear();
     add_state_row(node, pending_);
     MachineCall& command = make_command(i);
     if (job_.is_cancelled) command.cancel();
@@ -138,12 +162,42 @@ void JobRun::take_over(const std::string& from, bool is_recent) {
   step();
 }
 
+Result<void> JobRun::recover_output(std::string_view rows) {
+  const auto not_yet = [] { return fail(Errc::unavailable, "the job cannot take this output yet"); };
+  if (is_suspended_ || !write_error_.empty() || pending_.size() > JobLog::max_row_bytes) return not_yet();
+  if (rows.empty())
+    return log_->end() - log_->unwritten_bytes() >= recovered_until_ ? Result<void>() : not_yet();
+  Result<void> result;
+  const std::size_t before = pending_.size();
+  for (; const auto row = first_byte_row(rows); rows.remove_prefix(row->size())) {
+    const Value chunk = row->bytes.empty() ? Value() : json::parse(row->line).value_or(Value());
+    const auto node = chunk.is_null()
+                          ? job_.nodes.end()
+                          : std::ranges::find(job_.nodes, text_in(chunk["node_id"]), &JobNode::id);
+    if (node == job_.nodes.end()) continue;
+    // What the machine itself may still deliver is waited for.
+    const auto recall = recalls_.find(static_cast<std::size_t>(node - job_.nodes.begin()));
+    const bool is_ahead = unsigned_in(chunk["offset"]) + row->bytes.size() > node->output_bytes;
+    if (recall != recalls_.end() ? !recall->second.is_over : is_ahead && !node->has_ended())
+      result = not_yet();
+    else
+      add_recovered_rows(chunk, row->bytes, *node, pending_);
+  }
+  if (pending_.size() == before) return result;
+  recovered_until_ = std::max(log_->end(), flushed_until_) + pending_.size();
+  needs_save_ = true;
+  flush();
+  return result;
+}
+
 void JobRun::end_recall(std::size_t index) {
   Recall& recall = recalls_[index];
   if (std::exchange(recall.is_over, true)) return;
   JobNode& node = job_.nodes[index];
-  node.has_dropped_output = node.has_dropped_output || recall.read.has_dropped_output ||
-                            recall.read.output_bytes < node.output_bytes;
+  node.has_dropped_output = node.has_dropped_output || recall.read.has_dropped_output;
+  node.gaps = recall.read.gaps;
+  if (recall.read.output_bytes < node.output_bytes)
+    node.gaps.emplace(recall.read.output_bytes, node.output_bytes);
   if (traits_.runs_in_task) unreleased_.push_back(index);
   needs_save_ = true;
   step();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "base/json.hpp"
 #include "jobs/job_reading.hpp"
 #include "model/rights.hpp"
 
@@ -42,6 +43,12 @@ Jobs::Jobs(Parts parts, std::string node_id, std::string folder)
         parts_.peers, *parts_.leadership,
         SharedJobs::Hooks{std::bind_front(&Jobs::record_of, this), std::bind_front(&Jobs::adopt, this),
                           std::bind_front(&Jobs::drop, this)});
+  if (parts_.leadership != nullptr)
+    handover_.emplace(parts_.peers, *parts_.leadership, parts_.log, parts_.state.path() / folder_,
+                      [this](const std::string& job, std::string_view rows) -> Result<void> {
+                        if (!has(job) || run_of(job).job().takeovers == 0) return fail(no_such_job(job));
+                        return run_of(job).recover_output(rows);
+                      });
   if (!files_) {
     parts_.log.error("Jobs",
                      "jobs cannot be stored: {}; new jobs are refused until this is fixed; check that the "
@@ -99,6 +106,7 @@ void Jobs::resume() {
 void Jobs::tick() {
   for (JobRun& run : runs_) run.tick();
   if (shared_ && files_ && !is_stopping_) shared_->tick();
+  if (handover_ && !is_stopping_) handover_->tick();
 }
 
 void Jobs::adopt(JobRecord job, const std::string& from, bool is_recent) {
@@ -117,10 +125,12 @@ void Jobs::drop(const std::string& id, const std::string& keeper) {
     if (&earlier != &run && earlier.job().first_attempt() == run.job().spec.retry_of &&
         !earlier.save_successor(id))
       return;
+  if (handover_ && !handover_->take(id)) return;
+  run.acknowledge({});
   tell_end(id, fail(Errc::unavailable, keeper + " has taken over job " + id + "; try again"));
   parts_.log.warn("Jobs",
                   "{} has continued job {} while this node was away, so this node removes its own copy of "
-                  "the job and its output",
+                  "the job, and passes its output on",
                   keeper, id);
   run.feed()->stop();
   run.remove_files();
@@ -171,6 +181,13 @@ Result<void> Jobs::check_room(const JobRecord& job) {
   if (is_stopping_) return fail(Errc::unavailable, "the node is stopping");
   if (!files_) files_ = JobFiles::open(parts_.state, folder_);  // the disk may have been full at the start
   if (!files_) return fail(not_started(files_.error()));
+  if (shared_ && !shared_->group().empty()) {
+    std::size_t coming = 0;
+    for (const auto& other : reserved()) coming += json::dump(other->to_saved()).size();
+    for (const JobRun& run : runs_)
+      if (run.job().is_joining && !run.job().group.empty()) coming += json::dump(run.job().to_saved()).size();
+    if (auto room = shared_->check_room(job, coming); !room) return room;
+  }
   const auto may_wait = [](const JobRun& run) { return run.is_running() && run.job().spec.wait_offline; };
   if (job.spec.wait_offline &&
       std::ranges::count_if(runs_, may_wait) >= static_cast<std::ptrdiff_t>(max_waiting))
@@ -278,6 +295,7 @@ void Jobs::stop() {
   for (const auto& [instance, hooks] : hooks_) hooks.stop();
   for (JobRun& run : runs_) {
     run.suspend();
+    if (!run.is_writing()) run.acknowledge({});
     run.feed()->stop();
     tell_end(run.job().id, fail(Errc::unavailable, "the node is stopping"));
   }

@@ -20,6 +20,7 @@
 #include "base/random.hpp"
 #include "jobs/job_plan.hpp"
 #include "jobs/job_run.hpp"
+#include "jobs/output_handover.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
@@ -129,6 +130,7 @@ class Jobs final : public system_service::NodeJobs {
   Result<JobFiles> files_;
   CommandCalls calls_;
   std::optional<SharedJobs> shared_;
+  std::optional<OutputHandover> handover_;
   JobMachines machines_;
   Instant machines_valid_until_{};
   std::vector<std::weak_ptr<const JobRecord>> reserved_;

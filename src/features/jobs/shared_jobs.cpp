@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::string_view job_record_prefix = "job/";
 constexpr json::Limits shared_record_limits{.values = 1'000'000, .string = std::size_t{4} << 20};
+/// Each coordinator holds all records in memory, and reads them at its start.
+constexpr std::size_t max_shared_bytes = std::size_t{48} << 20;
 /// Besides the time that gossip takes to declare it dead.
 constexpr std::chrono::seconds absence_before_takeover{2};
 /// Less than a detached command waits for its outcome to be read.
@@ -34,6 +36,20 @@ SharedJobs::SharedJobs(Peers& peers, const Leadership& leadership, Hooks hooks)
 
 bool SharedJobs::has(std::string_view id) const {
   return store_.documents().contains(record_name(std::string(id)));
+}
+
+/// Jobs that may wait for days, and those of users with rules, leave room for an administrator's urgent one.
+Result<void> SharedJobs::check_room(const JobRecord& job, std::size_t bytes_on_their_way) const {
+  const std::size_t limit =
+      job.spec.wait_offline || job.by.role != Role::admin ? max_shared_bytes / 3 * 2 : max_shared_bytes;
+  std::size_t bytes = bytes_on_their_way + json::dump(job.to_saved()).size();
+  for (const auto& [name, document] : store_.documents()) bytes += document.text.size();
+  if (bytes <= limit) return {};
+  return fail(
+      Errc::overloaded,
+      "the job was not started, because the coordinators' store has room for " + std::to_string(limit >> 20) +
+          " MiB of unfinished jobs; cancel some that wait, or copy a large script to the machines first",
+      Value{{"hint", "p2p_admin jobs --state running"}, {"retry_after", 60}});
 }
 
 std::string SharedJobs::instance_of(const std::string& node) const {
@@ -162,6 +178,7 @@ void SharedJobs::take_over(const std::string& id) {
   const std::string from = std::exchange(job->node_id, peers_.self());
   ++job->takeovers;
   job->log_end = 0;
+  job->is_joining = false;
   const WallTime shared_at{std::chrono::seconds(unsigned_in(record["shared_seconds"]))};
   // The time stays, because it tells how old the states of the nodes are.
   replace(id, json::dump(job->to_saved().set("shared_seconds", record["shared_seconds"])),

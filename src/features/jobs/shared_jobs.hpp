@@ -45,6 +45,9 @@ class SharedJobs {
 
   /// For JobRecord::group of a new job.
   [[nodiscard]] std::string group() const { return std::string(store_.group()); }
+  [[nodiscard]] bool has_majority() const { return store_.has_majority(); }
+  /// overloaded if the job's record would leave too little room for the cluster's own documents.
+  [[nodiscard]] Result<void> check_room(const JobRecord& job, std::size_t bytes_on_their_way = 0) const;
   /// Whether the store had a record of the job when this node last read it.
   [[nodiscard]] bool has(std::string_view id) const;
   /// The jobs as the store has them.

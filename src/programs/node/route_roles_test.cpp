@@ -148,6 +148,8 @@ constexpr RoleRow role_table[] = {
     {"GET", "/cluster/facts/keys", "--yyyy"},
     {"POST", "/cluster/facts/refresh", "---yy-"},
     {"POST", "/peer/facts/report", "-----y"},
+    {"POST", "/peer/facts/copy", "-----y"},
+    {"POST", "/peer/jobs/output", "-----y"},
     {"POST", "/peer/facts/query", "-----y"},
     {"POST", "/peer/facts/refresh", "-----y"},
     {"GET", "/admin/users", "----y-"},
