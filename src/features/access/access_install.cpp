@@ -183,8 +183,9 @@ Result<void> AccessFeature::open_enrolment() {
        .spend = [this](const AccessTable::SpentToken& use) { return control_->spend_token(use); },
        .publish = [this](const AccessTable::SpentToken& revocation,
                          NodeDone done) { control_->revoke_enrolment_token(revocation, std::move(done)); },
-       .check_coordinator = [this](const std::string& id,
-                                   bool has_etcd) { return coordinators_->check_addition(id, has_etcd); },
+       .check_coordinator = [this](
+                                const std::string& id,
+                                const Value& request) { return coordinators_->check_addition(id, request); },
        .add_coordinator = [this](const AccessTable::SpentToken& use,
                                  const Endpoint& address) { return coordinators_->add(use, address); },
        .store = etcd(),

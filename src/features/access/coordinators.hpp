@@ -58,8 +58,8 @@ class Coordinators {
   /// A coordinator with the address at which it is most likely reached, also when gossip does not know it.
   [[nodiscard]] std::optional<ClusterMember> locate(const std::string& id) const;
 
-  /// On the writer. `node_id`: empty if it is not known yet.
-  [[nodiscard]] Result<void> check_addition(const std::string& node_id, bool has_etcd) const;
+  /// On the writer. `node_id`: empty if it is not known yet. `request`: that of the join; null while a token is issued.
+  [[nodiscard]] Result<void> check_addition(const std::string& node_id, const Value& request) const;
   [[nodiscard]] Result<void> add(const AccessTable::SpentToken& use, const Endpoint& address);
   [[nodiscard]] Result<void> check_removal(const std::string& node_id) const;
   /// On the writer of three or more: lets another one take over, unless `from` names a writer that was replaced already.
@@ -86,6 +86,7 @@ class Coordinators {
   [[nodiscard]] Result<void> check_recovery() const;
   void replace_others(NodeDone done);
   [[nodiscard]] std::vector<std::string> voters() const;
+  [[nodiscard]] bool has_majority() const;
   [[nodiscard]] Value quorum() const;
   [[nodiscard]] std::vector<std::string> problems_of_group() const;
 

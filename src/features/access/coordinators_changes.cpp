@@ -20,9 +20,14 @@ std::unexpected<Error> lacks_etcd(const std::string& machine) {
               Value{{"hint", fmt::format("on each coordinator, run: {}", install_etcd)}});
 }
 
+std::unexpected<Error> unfit_etcd(const std::string& machine, const std::string& problem) {
+  return fail(Errc::conflict,
+              fmt::format("three or more coordinators need etcd, but on {}, {}", machine, problem));
+}
+
 }  // namespace
 
-Result<void> Coordinators::check_addition(const std::string& node_id, bool has_etcd) const {
+Result<void> Coordinators::check_addition(const std::string& node_id, const Value& request) const {
   AccessTable trial = *parts_.store.table();
   if (auto added = trial.add_coordinator(own_entry(), node_id, {}); !added) return added;
   if (trial.authority.is_rotating())
@@ -34,10 +39,17 @@ Result<void> Coordinators::check_addition(const std::string& node_id, bool has_e
   if (!trial.uses_etcd()) return {};
   if (const std::string old = earlier_nodes(parts_.node, etcd_level, "coordinator"); !old.empty())
     return fail(Errc::conflict, "an earlier release supports only two coordinators; first upgrade " + old);
-  if (!parts_.etcd->has_etcd()) return lacks_etcd(parts_.node.facts.node_id);
-  if (!has_etcd)
+  if (parts_.etcd->program().empty()) return lacks_etcd(parts_.node.facts.node_id);
+  const std::string own = parts_.etcd->version();
+  if (const std::string problem = etcd_version_problem(own); !problem.empty())
+    return unfit_etcd(parts_.node.facts.node_id, problem);
+  if (request.is_null()) return {};
+  if (request["etcd"] != Value(true))
     return lacks_etcd(node_id +
                       " (or it runs an earlier release of p2p_admin); the join token is still valid");
+  if (const Value& its = request["etcd_version"]; its.is_string())  // release 1.2.0 does not send it
+    if (const std::string problem = etcd_version_problem(its.as_string(), own, is_shared()); !problem.empty())
+      return unfit_etcd(node_id, problem + "; the join token is still valid");
   return {};
 }
 
@@ -51,7 +63,7 @@ Result<void> Coordinators::add(const AccessTable::SpentToken& use, const Endpoin
 Result<void> Coordinators::check_removal(const std::string& node_id) const {
   const AccessTablePtr table = parts_.store.table();
   if (!is_shared() || !table->is_coordinator(node_id)) return {};
-  const std::size_t members = table->coordinators().size(), needed = members / 2 + 1;
+  const std::size_t members = table->coordinators().size(), needed = parts_.etcd->majority();
   if (members == AccessTable::Roster::min_for_etcd) return parts_.etcd->check_unneeded();
   std::vector<std::string> remaining = voters();
   std::erase(remaining, node_id);

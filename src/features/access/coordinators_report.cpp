@@ -70,22 +70,33 @@ std::vector<std::string> Coordinators::voters() const {
   return ids;
 }
 
+/// A change passes through the writer, so only that one has to reach enough voters. Gossip has no say in it.
+bool Coordinators::has_majority() const {
+  if (parts_.etcd == nullptr) return voters().size() > parts_.store.table()->coordinators().size() / 2;
+  const std::string writer = parts_.etcd->writer();
+  return !writer.empty() &&
+         (parts_.etcd->voters().size() >= parts_.etcd->majority() || parts_.etcd->reaches(writer));
+}
+
 /// Null with fewer than three coordinators.
 Value Coordinators::quorum() const {
   const AccessTablePtr table = parts_.store.table();
   if (!table->uses_etcd()) return {};
   const std::size_t members = table->coordinators().size(), voting = voters().size(),
-                    needed = members / 2 + 1;
+                    needed = is_shared() ? parts_.etcd->majority() : members / 2 + 1;
   const bool is_active = table->roster.is_group_active;
-  const bool has_majority =
-      is_active && voting >= needed && (parts_.etcd == nullptr || !parts_.etcd->writer().empty());
-  return {{"state", has_majority ? "ok"
-                    : is_active  ? "no_majority"
-                                 : "starting"},
+  const bool is_ok = is_active && has_majority();
+  Value alarms = Value::array();
+  if (parts_.etcd != nullptr)
+    for (const std::string& alarm : parts_.etcd->alarms()) alarms.push_back(alarm);
+  return {{"state", is_ok       ? "ok"
+                    : is_active ? "no_majority"
+                                : "starting"},
           {"members", members},
           {"voters", voting},
           {"needed", needed},
-          {"may_fail", has_majority ? voting - needed : 0}};
+          {"may_fail", is_ok && voting > needed ? voting - needed : 0},
+          {"alarms", std::move(alarms)}};
 }
 
 Value Coordinators::report() const {
@@ -124,7 +135,7 @@ std::vector<std::string> Coordinators::problems_of_group() const {
   for (const std::string& id : parts_.node.leadership.coordinators())
     if (std::ranges::count(voting, id) == 0) missing.push_back(id);
   const Value state = quorum();
-  if (parts_.etcd->is_down())
+  if (parts_.etcd->is_down() && parts_.etcd->alarms().empty())
     all.push_back(
         fmt::format("this node reaches no majority of the coordinators ({} of {} vote), so users, labels and "
                     "deployments cannot be changed, machines cannot join, and "
@@ -186,7 +197,7 @@ void Coordinators::add_metrics(MetricsText& text) const {
   text.gauge("p2p_quorum_voters", "Coordinators whose etcd runs and votes, as this one sees it",
              state["voters"].as_double());
   text.gauge("p2p_quorum_has_majority", "Whether this coordinator reaches a majority, and so accepts changes",
-             state["state"] == Value("ok") ? 1 : 0);
+             state["state"] == Value("ok") && state["alarms"].size() == 0 ? 1 : 0);
 }
 
 void add_coordinator_routes(NodeContext& node, Coordinators* coordinators) {
@@ -210,7 +221,8 @@ void add_coordinator_routes(NodeContext& node, Coordinators* coordinators) {
                  "quorum": {"type": "object", "description": "Only with three or more coordinators.",
                  "required": ["state", "members", "voters", "needed", "may_fail"], "properties": {
                  "state": {"type": "string", "enum": ["starting", "ok", "no_majority"]}, "members": {"type": "integer"},
-                 "voters": {"type": "integer"}, "needed": {"type": "integer"}, "may_fail": {"type": "integer"}}}}})",
+                 "voters": {"type": "integer"}, "needed": {"type": "integer"}, "may_fail": {"type": "integer"},
+                 "alarms": {"type": "array", "items": {"type": "string"}, "description": "Changes are refused while etcd has one."}}}}})",
                .errors = {Errc::unavailable}}},
       {.verb = "POST", .pattern = "/admin/coordinators/handover", .handler = bound(&hand_over_writing, coordinators),
        .policy = policies::manage_access, .needs_writer = true,

@@ -188,7 +188,7 @@ Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t us
     if (uses != 1 || terms.is_ephemeral)
       return fail(Errc::invalid_params,
                   "a token for a coordinator admits one permanent machine; omit --uses and --ephemeral");
-    if (auto possible = parts_.check_coordinator(terms.replaces, true); !possible)
+    if (auto possible = parts_.check_coordinator(terms.replaces, Value()); !possible)
       return fail(possible.error());
   }
   if (replace.is_null()) return terms;
@@ -315,7 +315,7 @@ Result<void> Enrolment::check_role(const Value& request, const JoinTerms& terms)
   if (!wants_coordinator) return {};
   if (auto port = read_number(request, "port", usual_coordinator_port, max_port); !port)
     return fail(port.error());
-  return parts_.check_coordinator(text_value(request["node_id"]), request["etcd"] == Value(true));
+  return parts_.check_coordinator(text_value(request["node_id"]), request);
 }
 
 Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const RequestOrigin& from,

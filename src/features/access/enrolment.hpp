@@ -56,8 +56,8 @@ class Enrolment {
     std::function<Result<void>(AccessTable::SpentToken)> spend = {};         ///< AccessControl::spend_token
     std::function<void(AccessTable::SpentToken, Done done)> publish =
         {};  ///< AccessControl::revoke_enrolment_token
-    /// Whether this machine may become a coordinator; the name is empty while a token is issued.
-    std::function<Result<void>(const std::string& node_id, bool has_etcd)> check_coordinator = {};
+    /// Whether this machine may become a coordinator; the name is empty and the request null while a token is issued.
+    std::function<Result<void>(const std::string& node_id, const Value& request)> check_coordinator = {};
     /// As `spend`, for a machine that has become a coordinator.
     std::function<Result<void>(const AccessTable::SpentToken& use, const Endpoint& address)> add_coordinator =
         {};

@@ -6,7 +6,7 @@
 namespace p2p {
 namespace {
 
-constexpr std::size_t max_etcd_response = std::size_t{128} << 20;  // all documents, as base64
+constexpr std::size_t max_etcd_response = std::size_t{128} << 20;  // far more than a page
 constexpr json::Limits etcd_limits{.depth = 16, .values = 2'000'000, .string = std::size_t{4} << 20};
 
 HttpFetchRequest gateway_request(std::string_view path, const Value& body,

@@ -5,6 +5,7 @@
 //   run/client:0       its API, for this node
 //   run/peer:0         where it accepts the other members
 //   run/m-NODE:0       where it reaches the member on that node; EtcdTransport listens there
+//   run/trial/         for a few seconds, while EtcdProcess looks for the cause of failures
 //
 // Threads: one at a time.
 #pragma once

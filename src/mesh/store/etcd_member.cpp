@@ -20,7 +20,7 @@ void EtcdMember::refresh(std::move_only_function<void(bool)> done) {
   keep_running();
   client_.request("maintenance/status", Value::object(), EtcdClient::read_timeout,
                   [this, done = std::move(done)](const Result<Value>& status) mutable {
-                    is_leader_ = status && (*status)["leader"] == (*status)["header"]["member_id"];
+                    status_ = status ? read_etcd_status(*status) : EtcdStatus();
                     if (!status) return done(false);
                     client_.request("cluster/member/list", Value::object(), EtcdClient::read_timeout,
                                     [this, done = std::move(done)](const Result<Value>& list) mutable {
@@ -33,6 +33,7 @@ void EtcdMember::refresh(std::move_only_function<void(bool)> done) {
 void EtcdMember::mark_working() {
   process_.mark_working();
   problem_.clear();
+  refusal_.clear();
 }
 
 bool EtcdMember::votes(const std::string& node) const {
@@ -49,7 +50,7 @@ void EtcdMember::keep_running() {
   if (auto listens = transport_.set_members(others); !listens)
     problem_ = "etcd cannot be connected to the other coordinators: " + listens.error().message();
   if (is_requesting_ || !process_.may_start()) return;
-  if (group_.is_active && (!folder_.has_data() || process_.keeps_failing())) return request_admission();
+  if (group_.is_active && (!folder_.has_data() || process_.has_damaged_data())) return request_admission();
   process_.start(group_.members, !group_.is_active);
 }
 
@@ -60,7 +61,8 @@ void EtcdMember::request_admission() {
       node == parts_.peers.self() ? std::nullopt : parts_.address_of(node);
   if (!address) return take_admission(fail(Errc::node_unreachable, node));
   is_requesting_ = true;
-  parts_.peers.request_at(*address, admission_route, {.body = {{"group", group_.id}}},
+  parts_.peers.request_at(*address, admission_route,
+                          {.body = {{"group", group_.id}, {"etcd_version", process_.version()}}},
                           [this, alive = std::weak_ptr(alive_)](const Result<HttpFetchResponse>& response) {
                             if (alive.expired()) return;
                             is_requesting_ = false;
@@ -70,9 +72,10 @@ void EtcdMember::request_admission() {
 
 /// Files that may be damaged are kept, and tried again, until a majority has admitted this node anew.
 void EtcdMember::take_admission(const Result<HttpFetchResponse>& response) {
-  const Value rows = response && response->status == 200
-                         ? json::parse(response->body).value_or(Value())["members"]
-                         : Value();
+  const Value reply =
+      response && response->status == 200 ? json::parse(response->body).value_or(Value()) : Value();
+  if (!reply.is_null()) refusal_ = reply["refused"].is_string() ? reply["refused"].as_string() : "";
+  const Value& rows = reply["members"];
   std::vector<std::string> members;
   for (std::size_t i = 0; i < rows.size(); ++i)
     if (rows[i].is_string() && is_node_id(rows[i].as_string())) members.push_back(rows[i].as_string());
@@ -95,8 +98,13 @@ bool EtcdMember::hand_over(const std::string& node) {
     return member.node != parts_.peers.self() && (node.empty() || member.node == node) && votes(member.node);
   });
   if (next == listed_.end()) return false;
-  change("maintenance/transfer-leadership", Value{{"targetID", next->id}});
+  transfer_to(next->node);
   return true;
+}
+
+void EtcdMember::transfer_to(const std::string& node) {
+  if (const auto next = std::ranges::find(listed_, node, &ListedMember::node); next != listed_.end())
+    change("maintenance/transfer-leadership", Value{{"targetID", next->id}});
 }
 
 void EtcdMember::update_members() {

@@ -13,6 +13,7 @@
 
 #include "store/etcd_client.hpp"
 #include "store/etcd_process.hpp"
+#include "store/etcd_space.hpp"
 #include "store/etcd_transport.hpp"
 #include "store/store_plan.hpp"
 
@@ -47,14 +48,19 @@ class EtcdMember {
   [[nodiscard]] bool is_running() const noexcept { return process_.is_running(); }
   /// Why etcd does not work on this node; empty when nothing is known to be wrong.
   [[nodiscard]] std::string problem() const {
+    if (!refusal_.empty()) return refusal_;
     return process_.problem().empty() ? problem_ : process_.problem();
   }
   void mark_working();
 
   [[nodiscard]] EtcdClient& client() noexcept { return client_; }
   [[nodiscard]] EtcdTransport& transport() noexcept { return transport_; }
+  [[nodiscard]] EtcdSpace& space() noexcept { return space_; }
   // As of the last `refresh`.
-  [[nodiscard]] bool is_leader() const noexcept { return is_leader_; }
+  [[nodiscard]] bool is_leader() const noexcept { return status_.is_leader; }
+  [[nodiscard]] const EtcdStatus& status() const noexcept { return status_; }
+  /// Empty until etcd has responded.
+  [[nodiscard]] const std::vector<ListedMember>& listed() const noexcept { return listed_; }
   /// Whether that member has a vote, and is this one or is connected to it.
   [[nodiscard]] bool votes(const std::string& node) const;
 
@@ -62,6 +68,8 @@ class EtcdMember {
 
   /// Asks etcd to make another member its leader: `node`, or any if that is empty. False when none is connected.
   bool hand_over(const std::string& node = {});
+  /// The same, also if only `node` can open connections between the two.
+  void transfer_to(const std::string& node);
   /// Gives learners their vote, and removes members that are no longer coordinators.
   void update_members();
   /// For `admission_route`: replaces the member of `node`, if it has one, by a new learner.
@@ -78,12 +86,15 @@ class EtcdMember {
   const StoreGroup& group_;
   const EtcdFolder folder_;
   EtcdClient client_;
+  EtcdSpace space_{client_};
   EtcdTransport transport_;
   EtcdProcess process_;
   std::vector<ListedMember> listed_;
-  bool is_leader_ = false, is_requesting_ = false, is_changing_ = false;
+  EtcdStatus status_;
+  bool is_requesting_ = false, is_changing_ = false;
   std::size_t admission_requests_ = 0;
   std::string problem_;
+  std::string refusal_;  // why the writer does not admit this version of etcd
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

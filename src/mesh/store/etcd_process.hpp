@@ -1,32 +1,25 @@
 // EtcdProcess: runs the machine's etcd as a child process, and says why it does not run. Its owner starts it again when
 // `may_start`.
 //
+// When etcd keeps exiting, either the program or its files are at fault. A *trial* tells which: the same program with the same
+// flags, alone in an empty folder. The files count as damaged only if the trial works, and the next real start fails again.
+//
 // Threads: the loop's. Lifetime: the arguments outlive it. Destroying it kills etcd, and so does the end of this process.
 #pragma once
 
-#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/log.hpp"
 #include "net/child_process.hpp"
+#include "store/etcd_client.hpp"
 #include "store/etcd_folder.hpp"
+#include "store/etcd_program.hpp"
 
 namespace p2p {
-
-/// The path of etcd in the folders of `search_path`, a value of PATH; empty when it is not installed.
-[[nodiscard]] std::string find_etcd(std::string_view search_path);
-/// PATH among these environment variables, or the usual folders.
-[[nodiscard]] inline std::string etcd_search_path(
-    const std::map<std::string, std::string, std::less<>>& variables) {
-  const auto path = variables.find("PATH");
-  return path != variables.end() ? path->second : "/usr/local/bin:/usr/bin";
-}
-/// What to do when it is not installed.
-inline constexpr std::string_view install_etcd =
-    "sudo apt install etcd-server && sudo systemctl disable --now etcd";
 
 class EtcdProcess {
  public:
@@ -38,7 +31,7 @@ class EtcdProcess {
         search_path_(std::move(search_path)) {}
 
   [[nodiscard]] bool is_running() const noexcept { return child_ != nullptr; }
-  /// Whether it is time for the next attempt, and the machine has etcd and room for its files.
+  /// Whether it is time for the next attempt, and the machine has a supported etcd and room for its files.
   [[nodiscard]] bool may_start();
   /// `members` and `is_new_group` matter only if it has no data yet.
   void start(const std::vector<std::string>& members, bool is_new_group);
@@ -47,8 +40,9 @@ class EtcdProcess {
 
   /// Call it when etcd has served a request.
   void mark_working();
-  /// Whether it has exited many times without working in between, so that its files may be damaged.
-  [[nodiscard]] bool keeps_failing() const noexcept { return failures_ >= max_failures; }
+  [[nodiscard]] bool has_damaged_data() const noexcept { return blame_ == Blame::files; }
+  /// As of the last `may_start`; empty if it is not known.
+  [[nodiscard]] const std::string& version() const noexcept { return version_; }
   void erase_data();
   /// Why it does not run, and what to do; empty when nothing is known to be wrong.
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
@@ -56,7 +50,17 @@ class EtcdProcess {
  private:
   static constexpr int max_failures = 5;
 
-  [[nodiscard]] std::string obstacle() const;
+  enum class Blame : std::uint8_t { unknown, trial_due, trial_passed, files };
+  struct Trial {
+    EtcdClient client;
+    std::unique_ptr<ChildProcess> child{};
+  };
+
+  [[nodiscard]] std::string obstacle();
+  [[nodiscard]] ChildSpec spec_for(const std::filesystem::path& run, const std::filesystem::path& data,
+                                   const std::vector<std::string>& members, bool is_new_group) const;
+  void continue_trial();
+  void end_trial(Blame blame);
   void on_exit(const ChildResult& result);
   void report(std::string problem);
 
@@ -65,7 +69,11 @@ class EtcdProcess {
   const EtcdFolder& folder_;
   const std::string node_, search_path_;
   std::unique_ptr<ChildProcess> child_;
-  Instant start_at_{};
+  std::unique_ptr<Trial> trial_;
+  Blame blame_ = Blame::unknown;
+  std::string version_, last_exit_;
+  std::optional<std::filesystem::file_time_type> version_of_;  // the date of the program that has `version_`
+  Instant start_at_{}, trial_at_{};
   int failures_ = 0;
   bool is_stopping_ = false;
   std::string problem_;

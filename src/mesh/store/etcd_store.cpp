@@ -14,8 +14,6 @@ namespace {
 constexpr std::chrono::milliseconds usual_poll_pause{500}, short_poll_pause{100};
 /// An election takes one to two seconds, and twice as long after a split vote.
 constexpr std::chrono::seconds longest_election{5}, time_to_hand_over{2};
-/// Old revisions are dropped after so many commits. etcd reuses their room, so its file stops growing.
-constexpr std::uint64_t commits_per_compaction = 100;
 
 Error not_a_store_member() { return {Errc::unavailable, "this node does not run etcd"}; }
 
@@ -38,6 +36,9 @@ EtcdStore::EtcdStore(Parts parts) : parts_(std::move(parts)) {
         std::ranges::count(group_.members, call.from.subject) == 0)
       return reply(
           fail(Errc::unavailable, "this node is not the writer of a group with " + call.from.subject));
+    if (const Value& its = call.body["etcd_version"]; its.is_string() && !its.as_string().empty())
+      if (const std::string why = etcd_version_problem(its.as_string(), version(), true); !why.empty())
+        return reply(Value{{"refused", why}});
     member_->admit(call.from.subject, outlasting_member(std::move(reply)));
   });
   poll_after({});
@@ -53,7 +54,8 @@ void EtcdStore::use_group(StoreGroup group) {
   applied_.clear();
   own_term_ = stored_term_ = problem_ = {};
   has_majority_ = is_writer_ = false;
-  compacted_at_ = 0;
+  readers_.clear();
+  next_readers_.clear();
   for (auto& [number, done] : std::exchange(waiting_, {}))
     parts_.member.loop.post([late = std::move(done)]() mutable { late(fail(not_a_store_member())); });
   poll_after({});
@@ -102,7 +104,8 @@ void EtcdStore::poll() {
     member_ = std::make_shared<EtcdMember>(parts_.member, group_, *std::move(folder));
   }
   member_->refresh([this](bool is_up) {
-    if (!is_up) return lose_majority();
+    if (!is_up || alarms().contains(corruption_alarm)) return lose_majority();
+    if (alarms().contains(no_space_alarm)) member_->space().reclaim(member_->status(), now());
     group_.is_active ? read_writer() : form();
   });
 }
@@ -125,14 +128,16 @@ void EtcdStore::form() {
 /// etcd answers a read only after a majority has confirmed its leader.
 void EtcdStore::read_writer() {
   member_->client().request(
-      "kv/range", writer_query(), EtcdClient::read_timeout, [this](const Result<Value>& response) {
+      "kv/range", writer_and_objections_query(), EtcdClient::read_timeout,
+      [this](const Result<Value>& response) {
         if (!response) return lose_majority();
         member_->mark_working();
         stored_term_ = term_in(*response);
+        objectors_ = objectors_in(*response);
+        std::erase_if(objectors_,
+                      [this](const auto& node) { return std::ranges::count(group_.members, node) == 0; });
         if (etcd_number((*response)["header"]["revision"]) <= mirror_.revision()) return settle();
-        member_->client().request(
-            "kv/txn", Value{{"success", mirror_.reading()}}, EtcdClient::bulk_timeout,
-            [this](const Result<Value>& changes) { take(changes) ? settle() : lose_majority(); });
+        read([this](const Result<Value>& result) { result ? settle() : lose_majority(); });
       });
 }
 
@@ -159,23 +164,21 @@ void EtcdStore::settle() {
   if (step != WriterStep::keep_writing) step_down();
   switch (step) {
     case WriterStep::follow:
+      check_writer();
       if (!reaches(writer())) poll_after(short_poll_pause);  // its successor is about to take over
       break;
     case WriterStep::keep_writing:
+      yield_to_objectors();
       member_->update_members();
-      compact();
+      member_->space().compact(member_->status());
       break;
     case WriterStep::import_documents: import_documents(); break;
     case WriterStep::hand_to_first: member_->hand_over(group_.members.front()); break;
     case WriterStep::hand_to_any: member_->hand_over(); break;
-    case WriterStep::claim: claim(); break;
+    case WriterStep::claim:
+      if (alarms().empty()) claim();
+      break;
   }
-}
-
-bool EtcdStore::take(const Result<Value>& response) {
-  const Result<void> taken = response ? mirror_.take(*response) : Result<void>();
-  if (!taken) problem_ = taken.error().message();
-  return response && taken;
 }
 
 /// A document may end the group, which resets this object.
@@ -200,34 +203,26 @@ bool EtcdStore::apply_documents() {
   return problem_.empty();
 }
 
-void EtcdStore::catch_up(Confirmed done) {
-  if (!is_shared() || member_ == nullptr) return done(!is_shared());
-  member_->client().request("kv/txn", Value{{"success", mirror_.reading()}}, EtcdClient::read_timeout,
-                            outlasting_member([this, member = std::weak_ptr(member_),
-                                               done = std::move(done)](const Result<Value>& changes) mutable {
-                              const bool is_taken = !member.expired() && take(changes);
-                              if (is_taken) (void)apply_documents();
-                              done(is_taken);
-                            }));
-}
-
 // ---------------------------------------------------------------- becoming the writer
 
 std::string EtcdStore::new_term() const { return fmt::format("{} {:016x}", self(), parts_.random.next()); }
 
-/// The transaction that stores the term also reads all that earlier writers have committed.
+/// Once the term is stored, earlier writers can commit nothing more, so the reading that follows has all of their changes.
 void EtcdStore::claim() {
   parts_.member.loop.cancel(std::exchange(timer_, 0));
   own_term_ = new_term();
-  Array operations = mirror_.reading();
+  Array operations;
   operations.push_back(etcd_put(writer_key, own_term_));
   member_->client().request(
       "kv/txn", Value{{"success", std::move(operations)}}, EtcdClient::write_timeout,
       [this](const Result<Value>& response) {
-        if (!take(response)) return lose_majority();
-        poll_after(usual_poll_pause);
-        applied_.clear();  // this node may have changed its copies during an earlier term
-        if (apply_documents() && !is_stopping_) begin_writing();
+        if (!response) return lose_majority();
+        read([this](const Result<Value>& result) {
+          if (!result) return lose_majority();
+          poll_after(usual_poll_pause);
+          applied_.clear();  // this node may have changed its copies during an earlier term
+          if (apply_documents() && !is_stopping_) begin_writing();
+        });
       });
 }
 
@@ -245,6 +240,7 @@ void EtcdStore::import_documents() {
 
 void EtcdStore::begin_writing() {
   stored_term_ = own_term_;
+  objectors_.clear();
   writer_seen_at_ = now();
   is_writer_ = true;
   const Result<void> begun = parts_.took_over();
@@ -257,14 +253,6 @@ void EtcdStore::step_down() {
   if (!std::exchange(is_writer_, false)) return;
   parts_.member.log.info("Store", "this node is no longer the writer of the coordinators");
   parts_.stepped_down();
-}
-
-void EtcdStore::compact() {
-  if (mirror_.revision() < compacted_at_ + commits_per_compaction) return;
-  compacted_at_ = mirror_.revision();
-  member_->client().request("kv/compaction", Value{{"revision", std::to_string(compacted_at_)}},
-                            EtcdClient::write_timeout,
-                            [](const Result<Value>&) {});  // the next one makes up for a failure
 }
 
 // ---------------------------------------------------------------- its state
@@ -280,8 +268,30 @@ std::vector<std::string> EtcdStore::voters() const {
   return nodes;
 }
 
+std::size_t EtcdStore::majority() const {
+  return member_ == nullptr || member_->listed().empty() ? group_.members.size() / 2 + 1
+                                                         : majority_of(member_->listed());
+}
+
+std::set<std::string, std::less<>> EtcdStore::alarms() const {
+  if (member_ == nullptr) return {};
+  return member_->status().alarms;
+}
+
+std::string EtcdStore::version() const {
+  return member_ == nullptr || member_->status().version.empty() ? etcd_version(program())
+                                                                 : member_->status().version;
+}
+
 std::string EtcdStore::problem() const {
-  return problem_.empty() && member_ != nullptr ? member_->problem() : problem_;
+  if (alarms().contains(corruption_alarm))
+    return "etcd has raised the alarm CORRUPT, and refuses changes because its copies differ; on a "
+           "coordinator whose users and deployments are correct, run: p2p_admin coordinators recover";
+  if (alarms().contains(no_space_alarm))
+    return "etcd has raised the alarm NOSPACE, and refuses changes until the coordinators have dropped its "
+           "old revisions; if this persists, free space on their disks";
+  if (!problem_.empty() || member_ == nullptr) return problem_;
+  return member_->problem().empty() ? objection() : member_->problem();
 }
 
 std::string EtcdStore::writer() const {

@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,7 +48,13 @@ class EtcdStore final : public ControlStore {
   [[nodiscard]] std::vector<std::string> voters() const;
   /// Why the store does not work on this node; empty when nothing is known to be wrong.
   [[nodiscard]] std::string problem() const;
-  [[nodiscard]] bool has_etcd() const { return !find_etcd(parts_.member.search_path).empty(); }
+  /// How many votes etcd needs for a change. A coordinator that is still joining does not count.
+  [[nodiscard]] std::size_t majority() const;
+  [[nodiscard]] std::set<std::string, std::less<>> alarms() const;
+  /// The path of this machine's etcd; empty when it is not installed.
+  [[nodiscard]] std::string program() const { return find_etcd(parts_.member.search_path); }
+  /// That of the etcd that runs, or else of `program`.
+  [[nodiscard]] std::string version() const;
 
   [[nodiscard]] std::string_view group() const override {
     return group_.is_active ? std::string_view(group_.id) : std::string_view();
@@ -72,6 +79,11 @@ class EtcdStore final : public ControlStore {
   struct Attached {
     std::string other, name, text;
   };
+  struct WriterCheck {
+    std::string term{}, fault{};
+    int failures = 0;
+    Instant next_at{};
+  };
 
   void poll_after(std::chrono::milliseconds pause);
   void poll();
@@ -83,8 +95,14 @@ class EtcdStore final : public ControlStore {
   void import_documents();
   void begin_writing();
   void step_down();
-  void compact();
-  [[nodiscard]] bool take(const Result<Value>& response);
+  /// Brings all that has been committed so far into the mirror. `done` is dropped if this node leaves the group first.
+  void read(NodeDone done);
+  void begin_reading();
+  void read_page(Array operations, bool is_first, int attempt);
+  void end_reading(const Result<Value>& result);
+  void check_writer();
+  void yield_to_objectors();
+  [[nodiscard]] std::string objection() const;
   [[nodiscard]] bool apply_documents();
   [[nodiscard]] Result<void> commit_all(const Texts& texts, Array operations, Value condition,
                                         std::chrono::milliseconds timeout);
@@ -104,8 +122,11 @@ class EtcdStore final : public ControlStore {
   std::map<std::uint64_t, NodeDone> waiting_;  // see outlasting_member
   std::string own_term_, stored_term_;         // values of the key `writer`: "NODE RANDOM"
   bool has_majority_ = false, is_writer_ = false, is_stopping_ = false;
-  Instant writer_seen_at_{};
-  std::uint64_t compacted_at_ = 0, last_waiting_ = 0;
+  std::vector<NodeDone> readers_, next_readers_;  // of the reading that is under way, and of the next
+  WriterCheck check_;
+  std::vector<std::string> objectors_;  // against `stored_term_`
+  Instant writer_seen_at_{}, yield_at_{};
+  std::uint64_t last_waiting_ = 0;
   std::string problem_;  // with the folder or a document
   Executor::TimerId timer_ = 0;
 };

@@ -26,7 +26,8 @@ Error EtcdStore::refusal() const {
   if (is_stopping_)
     return Error(Errc::unavailable, "the change was refused, because " + self() + " is stopping", detail)
         .with("hint", "send it to another coordinator");
-  if (const std::string own = problem(); !own.empty() && !has_majority_)
+  if (!alarms().empty()) return {Errc::unavailable, "the change was refused, because " + problem(), detail};
+  if (const std::string own = problem(); !own.empty() && (!has_majority_ || !objection().empty()))
     return Error(Errc::unavailable, fmt::format("the change was refused, because on {}, {}", self(), own),
                  detail)
         .with("hint", "send it to another coordinator: --coord HOST:PORT");
@@ -37,7 +38,7 @@ Error EtcdStore::refusal() const {
   return Error(Errc::unavailable,
                fmt::format("the change was refused, because {} does not reach a majority of the coordinators "
                            "({} of {} are needed)",
-                           self(), members / 2 + 1, members),
+                           self(), majority(), members),
                detail)
       .with("hint",
             "start the other coordinators, or repair the network between them; if they are lost for good: "
@@ -64,6 +65,7 @@ Result<void> EtcdStore::commit(std::string_view name, std::string_view text) {
   if (attached) texts.emplace(attached->name, attached->text);
   const auto stored = documents().find(name);
   if (is_writer_ && !attached && stored != documents().end() && stored->second.text == text) return {};
+  if (!alarms().empty()) return fail(refusal());
   if (auto confirmed = confirm_writer(); !confirmed) return confirmed;
   if (auto committed = commit_all(texts, {}, has_term(own_term_), EtcdClient::write_timeout); !committed)
     return committed;

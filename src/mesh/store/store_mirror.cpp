@@ -3,6 +3,7 @@
 #include <array>
 #include <charconv>
 #include <set>
+#include <utility>
 
 #include <p2p/detail/base64.hpp>
 
@@ -38,11 +39,24 @@ Value etcd_delete(std::string_view key) {
   return {{"request_delete_range", Value{{"key", detail::to_base64(key)}}}};
 }
 
-/// All keys that begin with `letter` and a slash, which is the character before "0".
-Value etcd_range(std::string_view letter, std::uint64_t from_revision) {
-  return {{"request_range", Value{{"key", detail::to_base64(std::string(letter) + '/')},
-                                  {"range_end", detail::to_base64(std::string(letter) + '0')},
-                                  {"min_mod_revision", std::to_string(from_revision)}}}};
+/// Revision 0 is the newest.
+Value key_at(std::string_view key, std::uint64_t revision) {
+  return {{"key", detail::to_base64(key)}, {"revision", std::to_string(revision)}};
+}
+
+/// "0" is the character after the slash.
+Array manifest_page(std::string_view from_key, std::uint64_t revision) {
+  Value range = key_at(from_key, revision);
+  range.set("range_end", detail::to_base64("d0"))
+      .set("limit", std::to_string(StoreMirror::manifests_per_page));
+  return Array(1, Value{{"request_range", std::move(range)}});
+}
+
+std::vector<std::string> chunk_keys(std::string_view name, std::string_view manifest) {
+  std::vector<std::string> keys;
+  for (std::size_t at = manifest_format.size(); at < manifest.size(); at += chunk_hash_length)
+    keys.push_back(chunk_key(name, manifest.substr(at, chunk_hash_length)));
+  return keys;
 }
 
 }  // namespace
@@ -79,8 +93,6 @@ std::vector<std::string_view> split_into_chunks(std::string_view text) {
   return chunks;
 }
 
-Array StoreMirror::reading() const { return {etcd_range("d", 0), etcd_range("c", revision_ + 1)}; }
-
 StoreMirror::Chunks StoreMirror::chunks_of(std::string_view name) const {
   Chunks chunks;
   if (const auto known = documents_.find(name); known != documents_.end())
@@ -89,52 +101,86 @@ StoreMirror::Chunks StoreMirror::chunks_of(std::string_view name) const {
   return chunks;
 }
 
-/// A chunk that was not received has been in every version since the reading began, and so is in the one here.
-std::optional<std::string> StoreMirror::assemble(std::string_view name, std::string_view manifest,
-                                                 const Chunks& received) const {
-  if (!manifest.starts_with(manifest_format)) return std::nullopt;
-  const Chunks own = chunks_of(name);
-  std::string text;
-  for (std::size_t at = manifest_format.size(); at < manifest.size(); at += chunk_hash_length) {
-    const std::string key = chunk_key(name, manifest.substr(at, chunk_hash_length));
-    const Chunks& source = received.contains(key) ? received : own;
-    const auto chunk = source.find(key);
-    if (chunk == source.end()) return std::nullopt;
-    text += chunk->second;
-  }
-  return text;
+Array StoreMirror::first_page() {
+  reading_ = {};
+  return manifest_page(manifest_key(""), 0);
 }
 
-Result<void> StoreMirror::take(const Value& response) {
-  const std::uint64_t revision = etcd_number(response["header"]["revision"]);
-  if (revision <= revision_) return {};
-  const Value &manifests = response["responses"][0]["response_range"]["kvs"],
-              &chunks = response["responses"][1]["response_range"]["kvs"];
-  Chunks received;
-  for (std::size_t i = 0; i < chunks.size(); ++i)
-    received.emplace(etcd_bytes(chunks[i]["key"]), etcd_bytes(chunks[i]["value"]));
-  std::erase_if(removed_at_, [revision](const auto& each) { return each.second <= revision; });
-  std::set<std::string, std::less<>> present;
-  for (std::size_t i = 0; i < manifests.size(); ++i) {
-    const std::string name = etcd_bytes(manifests[i]["key"]).erase(0, manifest_key("").size());
-    const std::uint64_t changed_at = etcd_number(manifests[i]["mod_revision"]);
-    present.insert(name);
-    const auto known = documents_.find(name);
-    if (removed_at_.contains(name) || (known != documents_.end() && known->second.revision >= changed_at))
-      continue;
-    std::optional<std::string> text = assemble(name, etcd_bytes(manifests[i]["value"]), received);
-    if (!text) {
-      *this = {};
-      return fail(Errc::unavailable,
-                  "the document " + name + " in etcd is incomplete, or a newer release has written it");
+Result<Array> StoreMirror::take_page(const Value& response) {
+  if (reading_.revision == 0) reading_.revision = etcd_number(response["header"]["revision"]);
+  if (reading_.revision <= revision_) return Array();
+  if (reading_.missing.empty()) {
+    const Value& range = response["responses"][0]["response_range"];
+    std::string key;
+    for (std::size_t i = 0; i < range["kvs"].size(); ++i) {
+      const Value& row = range["kvs"][i];
+      key = etcd_bytes(row["key"]);
+      reading_.manifests[std::string(key).erase(0, manifest_key("").size())] = {
+          etcd_bytes(row["value"]), etcd_number(row["mod_revision"])};
     }
-    documents_[name] = {*std::move(text), changed_at};
+    if (range["more"] == Value(true)) return manifest_page(key + '\0', reading_.revision);
+    if (auto found = find_missing_chunks(); !found) return fail(found.error());
+  } else if (auto taken = take_chunks(response["responses"]); !taken) {
+    return fail(taken.error());
   }
-  std::erase_if(documents_, [&](const auto& each) {
-    return each.second.revision <= revision && !present.contains(each.first);
-  });
-  revision_ = revision;
+  Array page;
+  for (auto key = reading_.missing.rbegin(); key != reading_.missing.rend() && page.size() < chunks_per_page;
+       ++key)
+    page.push_back(Value{{"request_range", key_at(*key, reading_.revision)}});
+  if (page.empty()) finish_reading();
+  return page;
+}
+
+/// This node may have written or removed the document since the reading began.
+bool StoreMirror::is_newer(const std::string& name, const StoredDocument& manifest) const {
+  const auto known = documents_.find(name);
+  const auto removed = removed_at_.find(name);
+  return (known == documents_.end() || known->second.revision < manifest.revision) &&
+         (removed == removed_at_.end() || removed->second < manifest.revision);
+}
+
+Result<void> StoreMirror::find_missing_chunks() {
+  Chunks known = std::exchange(gathered_, {});
+  std::set<std::string> missing;
+  for (const auto& [name, manifest] : reading_.manifests) {
+    if (!is_newer(name, manifest)) continue;
+    if (!manifest.text.starts_with(manifest_format))
+      return fail(Errc::unavailable, "a newer release has written the document " + name + " in etcd");
+    known.merge(chunks_of(name));
+    for (const std::string& key : chunk_keys(name, manifest.text)) {
+      gathered_.insert(known.extract(key));
+      if (!gathered_.contains(key)) missing.insert(key);
+    }
+  }
+  reading_.missing.assign(missing.begin(), missing.end());
   return {};
+}
+
+Result<void> StoreMirror::take_chunks(const Value& responses) {
+  for (std::size_t i = 0; i < chunks_per_page && !reading_.missing.empty(); ++i) {
+    std::string chunk = etcd_bytes(responses[i]["response_range"]["kvs"][0]["value"]);
+    if (chunk.empty())
+      return fail(Errc::unavailable, "a document in etcd is incomplete: it lacks " + reading_.missing.back());
+    gathered_.emplace(std::move(reading_.missing.back()), std::move(chunk));
+    reading_.missing.pop_back();
+  }
+  return {};
+}
+
+void StoreMirror::finish_reading() {
+  const Reading reading = std::exchange(reading_, {});
+  const Chunks chunks = std::exchange(gathered_, {});
+  for (const auto& [name, manifest] : reading.manifests) {
+    if (!is_newer(name, manifest)) continue;
+    std::string text;
+    for (const std::string& key : chunk_keys(name, manifest.text)) text += chunks.at(key);
+    documents_[name] = {std::move(text), manifest.revision};
+  }
+  revision_ = reading.revision;
+  std::erase_if(removed_at_, [this](const auto& each) { return each.second <= revision_; });
+  std::erase_if(documents_, [&](const auto& each) {
+    return each.second.revision <= revision_ && !reading.manifests.contains(each.first);
+  });
 }
 
 Value StoreMirror::is_unchanged(std::string_view name) const {
@@ -162,8 +208,8 @@ void StoreMirror::add_writing(std::string_view name, std::optional<std::string_v
 void StoreMirror::written(std::string_view name, std::optional<std::string_view> text,
                           const Value& response) {
   const std::uint64_t revision = etcd_number(response["header"]["revision"]);
-  if (revision <= revision_) return;  // a reading has overtaken the response
   const std::string key(name);
+  if (revision <= revision_ || !is_newer(key, {{}, revision})) return;  // the response was overtaken
   if (text) {
     documents_[key] = {std::string(*text), revision};
   } else {

@@ -35,11 +35,15 @@ class StoreMirror {
   /// All changes up to this revision of the store are here.
   [[nodiscard]] std::uint64_t revision() const noexcept { return revision_; }
 
-  /// The operations that read what has changed since.
-  [[nodiscard]] Array reading() const;
-  /// Takes the response of a transaction that begins with `reading`. Responses may arrive in any order. After an error the
-  /// mirror is empty, so that the next reading gets everything.
-  [[nodiscard]] Result<void> take(const Value& response);
+  /// A page of chunks has at most 4 MiB. A manifest has less than a thirtieth of its document's size.
+  static constexpr std::size_t manifests_per_page = 512, chunks_per_page = 128;
+
+  /// Begins to read one revision of the store: its manifests, and then the chunks that are not here. It abandons an earlier
+  /// reading, whose response must not be taken any more.
+  [[nodiscard]] Array first_page();
+  /// Takes the response to a page, and returns the operations of the next. After the last there are none, and only then do the
+  /// documents change.
+  [[nodiscard]] Result<Array> take_page(const Value& response);
 
   /// The condition that a document is as it is here.
   [[nodiscard]] Value is_unchanged(std::string_view name) const;
@@ -51,10 +55,20 @@ class StoreMirror {
  private:
   using Chunks = std::map<std::string, std::string, std::less<>>;
 
-  [[nodiscard]] Chunks chunks_of(std::string_view name) const;
-  [[nodiscard]] std::optional<std::string> assemble(std::string_view name, std::string_view manifest,
-                                                    const Chunks& received) const;
+  struct Reading {
+    std::uint64_t revision = 0;
+    StoredDocuments manifests;
+    std::vector<std::string> missing;  ///< keys of chunks, once all manifests have arrived
+  };
 
+  [[nodiscard]] Chunks chunks_of(std::string_view name) const;
+  [[nodiscard]] bool is_newer(const std::string& name, const StoredDocument& manifest) const;
+  [[nodiscard]] Result<void> find_missing_chunks();
+  [[nodiscard]] Result<void> take_chunks(const Value& responses);
+  void finish_reading();
+
+  Reading reading_;
+  Chunks gathered_;  // of the documents that the reading will replace
   StoredDocuments documents_;
   std::uint64_t revision_ = 0;
   std::map<std::string, std::uint64_t, std::less<>> removed_at_;  // by this node, after `revision_`

@@ -10,19 +10,19 @@
 namespace p2p {
 namespace {
 
-/// The keys of etcd, so that responses can be delayed and reordered at will. tests/network has the real one.
+/// The keys of etcd, so that responses can be delayed at will. tests/network has the real one.
 class KeySpace {
  public:
   Value run(const Array& operations) {
     if (std::ranges::any_of(operations, [](const Value& each) { return each["request_range"].is_null(); }))
-      ++revision_;
+      history_[revision_++] = keys;
     Value responses = Value::array();
     for (const Value& each : operations) {
       if (const Value& put = each["request_put"]; !put.is_null())
         keys[etcd_bytes(put["key"])] = {etcd_bytes(put["value"]), revision_};
       if (const Value& removal = each["request_delete_range"]; !removal.is_null())
         keys.erase(etcd_bytes(removal["key"]));
-      responses.push_back(Value{{"response_range", Value{{"kvs", range(each["request_range"])}}}});
+      responses.push_back(Value{{"response_range", range(each["request_range"])}});
     }
     return {{"header", Value{{"revision", std::to_string(revision_)}}}, {"responses", std::move(responses)}};
   }
@@ -32,15 +32,20 @@ class KeySpace {
  private:
   [[nodiscard]] Value range(const Value& query) const {
     Value rows = Value::array();
-    for (const auto& [key, value] : keys)
-      if (key >= etcd_bytes(query["key"]) && key < etcd_bytes(query["range_end"]) &&
-          value.revision >= etcd_number(query["min_mod_revision"]))
-        rows.push_back(Value{{"key", detail::to_base64(key)},
-                             {"value", detail::to_base64(value.text)},
-                             {"mod_revision", std::to_string(value.revision)}});
-    return rows;
+    const auto old = history_.find(etcd_number(query["revision"]));
+    const StoredDocuments& all = old == history_.end() ? keys : old->second;
+    const std::string first = etcd_bytes(query["key"]);
+    const std::string end = query["range_end"].is_null() ? first + '\0' : etcd_bytes(query["range_end"]);
+    for (auto each = all.lower_bound(first); each != all.end() && each->first < end; ++each) {
+      if (query["limit"] == Value(std::to_string(rows.size()))) return {{"kvs", rows}, {"more", true}};
+      rows.push_back(Value{{"key", detail::to_base64(each->first)},
+                           {"value", detail::to_base64(each->second.text)},
+                           {"mod_revision", std::to_string(each->second.revision)}});
+    }
+    return {{"kvs", rows}};
   }
 
+  std::map<std::uint64_t, StoredDocuments> history_;
   std::uint64_t revision_ = 1;
 };
 
@@ -58,6 +63,49 @@ std::size_t write(StoreMirror& mirror, KeySpace& etcd, const std::string& name,
   return operations.size();
 }
 
+/// Continues a reading from this response to its end. Returns the number of further pages.
+Result<int> read_rest(StoreMirror& mirror, KeySpace& etcd, Value response) {
+  for (int pages = 0;; ++pages) {
+    const Result<Array> next = mirror.take_page(response);
+    if (!next) return fail(next.error());
+    if (next->empty()) return pages;
+    response = etcd.run(*next);
+  }
+}
+
+Result<int> read_all(StoreMirror& mirror, KeySpace& etcd) {
+  return read_rest(mirror, etcd, etcd.run(mirror.first_page()));
+}
+
+TEST(StoreMirror, all_pages_of_a_large_store_are_of_one_revision) {
+  KeySpace etcd;
+  StoreMirror writer, reader;
+  Array operations;
+  for (int i = 1000; i < 1600; ++i) writer.add_writing(std::to_string(i), "old", operations);
+  etcd.run(operations);
+  ASSERT_TRUE(read_all(writer, etcd));
+  const Value first = etcd.run(reader.first_page());
+  write(writer, etcd, "1599", "new");
+  EXPECT_EQ(read_rest(reader, etcd, first).value(), 6);
+  EXPECT_EQ(reader.documents().size(), 600U);
+  EXPECT_EQ(reader.documents().at("1599").text, "old");
+  EXPECT_EQ(read_all(reader, etcd).value(), 2);
+  EXPECT_EQ(reader.documents().at("1599").text, "new");
+}
+
+TEST(StoreMirror, an_interrupted_reading_shows_nothing_and_keeps_its_chunks) {
+  std::mt19937 chance(1);
+  KeySpace etcd;
+  StoreMirror writer, reader;
+  const std::string text = noise(chance, 1'000'000);
+  write(writer, etcd, "table", text);
+  const Array chunks = reader.take_page(etcd.run(reader.first_page())).value();
+  ASSERT_TRUE(reader.take_page(etcd.run(chunks)));
+  EXPECT_TRUE(reader.documents().empty());
+  EXPECT_EQ(read_all(reader, etcd).value(), 1);
+  EXPECT_EQ(reader.documents().at("table").text, text);
+}
+
 TEST(StoreMirror, a_small_edit_of_a_large_document_writes_few_chunks) {
   std::mt19937 chance(1);
   KeySpace etcd;
@@ -69,22 +117,23 @@ TEST(StoreMirror, a_small_edit_of_a_large_document_writes_few_chunks) {
   EXPECT_TRUE(etcd.keys.empty());
 }
 
-TEST(StoreMirror, readers_get_each_document_whatever_the_order_of_responses) {
+TEST(StoreMirror, readers_get_each_document_although_writes_overtake_their_readings) {
   for (unsigned seed = 0; seed < 10; ++seed) {
     std::mt19937 chance(seed);
     KeySpace etcd;
     std::array<StoreMirror, 3> mirrors;
     std::map<std::string, std::string> expected;
-    std::vector<std::pair<StoreMirror*, Value>> delayed;
+    std::map<StoreMirror*, Value> delayed;
     for (int step = 0; step < 100; ++step) {
       StoreMirror& mirror = mirrors.at(chance() % mirrors.size());
-      delayed.emplace_back(&mirror, etcd.run(mirror.reading()));
-      std::swap(delayed.back(), delayed.at(chance() % delayed.size()));
-      if (chance() % 3 == 0) continue;
-      ASSERT_TRUE(delayed.back().first->take(delayed.back().second)) << "seed " << seed;
-      delayed.pop_back();
-
-      ASSERT_TRUE(mirror.take(etcd.run(mirror.reading()))) << "seed " << seed;
+      if (const auto late = delayed.extract(&mirror)) {
+        ASSERT_TRUE(read_rest(mirror, etcd, late.mapped())) << "seed " << seed;
+      }
+      if (chance() % 3 == 0) {
+        delayed[&mirror] = etcd.run(mirror.first_page());
+        continue;
+      }
+      ASSERT_TRUE(read_all(mirror, etcd)) << "seed " << seed;
       std::map<std::string, std::string> found;
       for (const auto& [name, document] : mirror.documents()) found[name] = document.text;
       ASSERT_EQ(found, expected) << "seed " << seed;
@@ -92,7 +141,12 @@ TEST(StoreMirror, readers_get_each_document_whatever_the_order_of_responses) {
       std::string& text = expected[name];
       text.replace(chance() % (text.size() + 1), chance() % 3000, noise(chance, chance() % 6000));
       const bool is_removed = chance() % 10 == 0;
+      etcd.run(Array(1, etcd_put("other", "key")));
+      const Value overtaken = etcd.run(mirror.first_page());
       write(mirror, etcd, name, is_removed ? std::nullopt : std::optional(text));
+      ASSERT_TRUE(read_rest(mirror, etcd, overtaken));
+      ASSERT_EQ(mirror.documents().contains(name), !is_removed);
+      ASSERT_TRUE(is_removed || mirror.documents().at(name).text == text);
       if (is_removed) expected.erase(name);
     }
   }
@@ -104,7 +158,7 @@ TEST(StoreMirror, a_document_without_one_of_its_chunks_is_an_error) {
   StoreMirror writer, reader;
   write(writer, etcd, "table", noise(chance, 20'000));
   etcd.keys.erase(etcd.keys.begin());
-  EXPECT_FALSE(reader.take(etcd.run(reader.reading())));
+  EXPECT_FALSE(read_all(reader, etcd));
   EXPECT_TRUE(reader.documents().empty());
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "store/etcd_folder.hpp"
+#include "store/store_mirror.hpp"
 
 namespace p2p {
 
@@ -13,6 +14,37 @@ WriterStep next_writer_step(const WriterFacts& facts) {
   if (facts.stored_term.empty())  // the first coordinator was interrupted before the import
     return facts.is_first ? WriterStep::import_documents : WriterStep::hand_to_first;
   return facts.is_current ? WriterStep::claim : WriterStep::hand_to_any;
+}
+
+bool is_writer_rejected(const std::vector<std::string>& voters, const std::vector<std::string>& objectors) {
+  const auto accepts = [&](const std::string& node) { return std::ranges::count(objectors, node) == 0; };
+  return std::ssize(objectors) > std::ranges::count_if(voters, accepts);
+}
+
+/// An alarm is among the errors as "memberID:7 alarm:NOSPACE".
+EtcdStatus read_etcd_status(const Value& response) {
+  EtcdStatus status{.is_leader = response["leader"] == response["header"]["member_id"],
+                    .version = response["version"].is_string() ? response["version"].as_string() : "",
+                    .revision = etcd_number(response["header"]["revision"]),
+                    .used_bytes = etcd_number(response["dbSizeInUse"])};
+  for (std::size_t i = 0; i < response["errors"].size(); ++i)
+    for (const std::string_view alarm : {no_space_alarm, corruption_alarm})
+      if (const Value& error = response["errors"][i]; error.is_string() && error.as_string().contains(alarm))
+        status.alarms.emplace(alarm);
+  return status;
+}
+
+bool CompactionSchedule::begin(const EtcdStatus& status) {
+  least_bytes_ = std::min(least_bytes_, status.used_bytes);
+  const bool has_grown = status.revision > revision_ && status.used_bytes >= least_bytes_ + max_growth;
+  if (!has_grown && status.revision < revision_ + max_commits) return false;
+  revision_ = status.revision;
+  least_bytes_ = status.used_bytes;
+  return true;
+}
+
+std::size_t majority_of(const std::vector<ListedMember>& members) {
+  return static_cast<std::size_t>(std::ranges::count(members, false, &ListedMember::is_learner)) / 2 + 1;
 }
 
 std::vector<ListedMember> read_etcd_members(const Value& response) {

@@ -1,4 +1,4 @@
-// Decides which coordinator writes, and which members etcd has. EtcdStore and EtcdMember carry it out.
+// Decides which coordinator writes, which members etcd has, and when it compacts. EtcdStore and EtcdMember carry it out.
 //
 // No I/O. Threads: any.
 #pragma once
@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +36,33 @@ enum class WriterStep : std::uint8_t {
 /// A writer steps down before any step but `keep_writing`.
 [[nodiscard]] WriterStep next_writer_step(const WriterFacts& facts);
 
+/// Whether more coordinators reject the writer than accept it, itself included. A tie does not tell whose fault it is.
+[[nodiscard]] bool is_writer_rejected(const std::vector<std::string>& voters,
+                                      const std::vector<std::string>& objectors);
+
+inline constexpr std::string_view no_space_alarm = "NOSPACE", corruption_alarm = "CORRUPT";
+
+struct EtcdStatus {
+  bool is_leader = false;
+  std::string version{};
+  std::uint64_t revision = 0, used_bytes = 0;
+  std::set<std::string, std::less<>> alarms{};  ///< of all members; etcd refuses changes while there is one
+};
+
+/// From the response of maintenance/status.
+[[nodiscard]] EtcdStatus read_etcd_status(const Value& response);
+
+/// Old revisions are dropped after many commits, or after a few large ones.
+class CompactionSchedule {
+ public:
+  static constexpr std::uint64_t max_commits = 100, max_growth = std::uint64_t{8} << 20;
+  /// Whether to compact now.
+  [[nodiscard]] bool begin(const EtcdStatus& status);
+
+ private:
+  std::uint64_t revision_ = 0, least_bytes_ = 0;  // at and since the last compaction
+};
+
 /// A member as etcd lists it.
 struct ListedMember {
   std::string id, node;
@@ -45,6 +73,9 @@ struct ListedMember {
 
 /// From the response to a request for cluster/member/*.
 [[nodiscard]] std::vector<ListedMember> read_etcd_members(const Value& response);
+
+/// Learners do not count, but members that are off do.
+[[nodiscard]] std::size_t majority_of(const std::vector<ListedMember>& members);
 
 struct EtcdMemberChange {
   std::string_view path;  ///< of the request to etcd

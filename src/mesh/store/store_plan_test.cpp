@@ -46,6 +46,24 @@ TEST_F(WriterPlan, only_the_first_coordinator_imports_and_only_into_an_empty_sto
   EXPECT_EQ(next_writer_step(facts), WriterStep::claim);
 }
 
+TEST_F(WriterPlan, a_writer_yields_only_when_more_reject_it_than_accept_it) {
+  EXPECT_TRUE(is_writer_rejected({"a", "b", "c"}, {"b", "c"}));
+  EXPECT_TRUE(is_writer_rejected({"a"}, {"b", "c"}));
+  EXPECT_FALSE(is_writer_rejected({"a", "b"}, {"b"}));
+  EXPECT_FALSE(is_writer_rejected({"a", "b", "c", "d", "e"}, {"b", "c"}));
+  EXPECT_FALSE(is_writer_rejected({}, {}));
+}
+
+TEST(CompactionSchedule, a_few_large_commits_count_like_many_small_ones) {
+  CompactionSchedule schedule;
+  EXPECT_FALSE(schedule.begin({.revision = 99}));
+  EXPECT_TRUE(schedule.begin({.revision = 100}));
+  EXPECT_TRUE(schedule.begin({.revision = 101, .used_bytes = 30'000'000}));
+  EXPECT_FALSE(schedule.begin({.revision = 102, .used_bytes = 31'000'000}));
+  EXPECT_FALSE(schedule.begin({.revision = 103, .used_bytes = 1'000'000}));
+  EXPECT_TRUE(schedule.begin({.revision = 104, .used_bytes = 10'000'000}));
+}
+
 struct MemberPlan : testing::Test {
   std::vector<ListedMember> members = read_etcd_members(json::parse(R"({"members": [
       {"ID": "1", "peerURLs": ["unix://m-a:0"], "clientURLs": ["unix://client:0"]},
@@ -65,6 +83,13 @@ TEST_F(MemberPlan, learners_and_members_that_never_started_have_no_vote) {
   EXPECT_TRUE(members[0].has_vote());
   EXPECT_FALSE(members[1].has_vote());
   EXPECT_FALSE(members[2].has_vote());
+}
+
+TEST_F(MemberPlan, a_learner_does_not_raise_the_majority) {
+  members.push_back({"4", "d"});
+  EXPECT_EQ(majority_of(members), 2U);
+  members.at(2).is_learner = false;
+  EXPECT_EQ(majority_of(members), 3U);
 }
 
 TEST_F(MemberPlan, a_learner_is_promoted_once_it_has_started) {

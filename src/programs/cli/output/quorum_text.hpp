@@ -12,13 +12,17 @@ namespace p2p {
 
 /// `quorum`: that member of GET /cluster/coordinators.
 [[nodiscard]] inline bool is_full_quorum(const Value& quorum) {
-  return quorum["state"] == Value("ok") && quorum["voters"] == quorum["members"];
+  return quorum["state"] == Value("ok") && quorum["voters"] == quorum["members"] &&
+         quorum["alarms"].size() == 0;
 }
 
 /// "3 of 3; one may fail"
 [[nodiscard]] inline std::string quorum_text(const Value& quorum) {
   const std::string count =
       fmt::format("{} of {}; ", cell_text(quorum["voters"]), cell_text(quorum["members"]));
+  if (quorum["alarms"].size() > 0)
+    return count + fmt::format("etcd has raised the alarm {}, so changes are refused",
+                               cell_text(quorum["alarms"][0]));
   if (quorum["state"] == Value("starting"))
     return count + "etcd is starting, and until all vote, no other coordinator takes over by itself";
   if (quorum["state"] != Value("ok")) return count + "no majority, so changes are refused";

@@ -289,7 +289,10 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
                 {"certificate_request", *signing_request},
                 {"dial_out", order.through_hub.has_value()}};
   if (order.coordinator_port)
-    request.set("role", "coordinator").set("port", *order.coordinator_port).set("etcd", order.has_etcd);
+    request.set("role", "coordinator")
+        .set("port", *order.coordinator_port)
+        .set("etcd", order.etcd_version.has_value());
+  if (order.etcd_version) request.set("etcd_version", *order.etcd_version);
   const Result<JoinResponse> response =
       request_certificate(order, *token, request, own ? &*own : nullptr, cli);
   if (!response && order.coordinator_port && response.error().code() == Errc::unauthenticated &&

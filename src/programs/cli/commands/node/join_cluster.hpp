@@ -23,8 +23,8 @@ struct JoinOrder {
   std::chrono::milliseconds timeout{0};  ///< to reach a coordinator; 0: no limit
   bool is_copy = false;  ///< the certificates in the state directory belong to another machine
   std::optional<std::uint16_t> coordinator_port{};  ///< set when the machine joins as a coordinator
-  bool has_etcd = false;
-  std::optional<ProxyRules> through_hub{};  ///< if set, `coordinators` are the addresses of hubs
+  std::optional<std::string> etcd_version{};        ///< none if etcd is not installed
+  std::optional<ProxyRules> through_hub{};          ///< if set, `coordinators` are the addresses of hubs
 };
 
 /// With the addresses and the timeout of `config`.

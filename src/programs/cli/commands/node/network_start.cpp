@@ -18,7 +18,7 @@
 #include "state/network_files.hpp"
 #include "state/node_id.hpp"
 #include "state/saved_start.hpp"
-#include "store/etcd_process.hpp"
+#include "store/etcd_program.hpp"
 
 namespace p2p {
 namespace {
@@ -302,7 +302,9 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
   if (!planned) return fail(std::move(planned.error()));
   JoinOrder& order = *planned;
   if (config.role == "coordinator") order.coordinator_port = config.port.value_or(default_port);
-  order.has_etcd = !find_etcd(etcd_search_path(config.variables)).empty();
+  if (const std::string etcd = find_etcd(etcd_search_path(config.variables));
+      order.coordinator_port && !etcd.empty())
+    order.etcd_version = etcd_version(etcd);
   if (order.node_id.empty()) order.node_id = config.node_id = machine_name();
   const Result<std::string> copy = copy_notice(*state, config);
   if (!copy) return fail(Error(copy.error()).with("refused", true));
