@@ -90,6 +90,10 @@ void GossipDriver::set_degraded_reasons(std::string reasons) {
   });
 }
 
+void GossipDriver::join(const Endpoint& at) {
+  impl_->post([at](GossipLoop& gossip) { gossip.join(at); });
+}
+
 void GossipDriver::withdraw() {
   impl_->post([](GossipLoop& gossip) { gossip.set_withdrawn(true); });
 }

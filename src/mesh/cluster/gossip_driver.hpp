@@ -102,6 +102,8 @@ class GossipDriver {
   /// For a node that the others cannot reach: stops telling them that it is alive, so that they declare it dead once
   /// instead of again and again. That ends when one of them connects to it, or its address changes.
   void withdraw();
+  /// Tries once to join the node at this address, also when this one has joined others.
+  void join(const Endpoint& at);
   /// Probes a node soon, since a connection to it broke.
   void probe_soon(std::string node);
   /// Makes all nodes forget a dead member. node_not_found; conflict when it is alive. `done` runs on the main

@@ -101,6 +101,10 @@ class NodeCluster final : private GossipListener {
   }
   /// Probes the node soon, because a connection to it was lost.
   void probe_soon(const std::string& node);
+  /// As GossipDriver::join.
+  void join(const Endpoint& at) {
+    if (driver_) driver_->join(at);
+  }
   /// As GossipDriver::withdraw.
   void withdraw() {
     if (driver_) driver_->withdraw();

@@ -56,6 +56,10 @@ void GossipLoop::try_seeds_when_due() {
   if (joiner_.is_log_due(now())) dependencies_.log.info("Gossip", "waiting for {}", joiner_.status());
 }
 
+void GossipLoop::join(const Endpoint& at) {
+  if (phase_ == Phase::joining || phase_ == Phase::joined) join_seed(at.text());
+}
+
 /// Names are resolved again for each attempt, since a coordinator may have moved; a lookup that hangs is not
 /// repeated.
 void GossipLoop::join_seed(const std::string& seed) {

@@ -55,6 +55,7 @@ class GossipLoop final : private StreamListener {
   void set_keys(const std::vector<Secret>& keys);
   void set_degraded_reasons(std::string reasons);
   void set_withdrawn(bool is_withdrawn);
+  void join(const Endpoint& at);
   void probe_soon(const std::string& node);
   void forget(const std::string& node, std::move_only_function<void(Result<void>)> done);
   void user_event(std::string name, std::string payload);
