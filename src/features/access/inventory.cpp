@@ -121,6 +121,8 @@ bool Inventory::observe(const ClusterView& view, const ServicesOf& services_of, 
                                 std::tie(known->state, known->endpoint, known->tags))
       continue;
     seen.last_seen = wall;
+    seen.dropped_at = {};
+    resume_labels(seen);
     if ((known == nullptr || known->is_dropped()) && member.role() == "worker")
       presumed_permanent_.insert(member.id);
     has_entered =
@@ -149,6 +151,10 @@ Result<void> Inventory::enrol(Machine joining, WallTime wall) {
       !done)
     return done;
   joining.state = MachineState::joining;
+  if (known != nullptr)
+    joining.replaced_at = known->state == MachineState::joining ? known->replaced_at
+                          : known->dropped_at != WallTime()     ? known->dropped_at
+                                                                : wall;
   presumed_permanent_.erase(joining.name);
   if (known != nullptr && known->is_expected()) {
     joining.tags = known->tags;
@@ -163,6 +169,8 @@ void Inventory::drop(const std::string& name, MachineState state, WallTime wall)
   const Machine* const known = find(name);
   if (known == nullptr) return;
   Machine dropped{.name = name, .state = state, .is_ephemeral = known->is_ephemeral};
+  dropped.dropped_at = wall;
+  dropped.replaced_at = known->replaced_at;
   if (state == MachineState::forgotten) {
     dropped.joined_with = known->joined_with;
     dropped.shares_name = known->shares_name;
@@ -194,16 +202,26 @@ void Inventory::drop_oldest(bool is_ephemeral) {
   machines_.erase(machines_.find(oldest->name));
 }
 
-std::vector<std::string> Inventory::expire_ephemeral(Instant now, WallTime wall) {
+std::vector<std::string> Inventory::expire_ephemeral(Instant now, WallTime wall, bool lacks_hubs) {
+  const auto may_be_cut_off = [](const Machine& machine) {
+    return machine.state == MachineState::dead && machine.tags.contains(dial_out_tag);
+  };
   std::vector<std::string> expired;
   for (const auto& [name, machine] : machines_) {
     if (!machine.is_ephemeral || machine.is_dropped() || machine.state == MachineState::online) continue;
+    if (lacks_hubs && may_be_cut_off(machine)) away_since_.erase(name);
     const auto grace = machine.state == MachineState::left   ? grace_left
                        : machine.state == MachineState::dead ? grace_dead
                                                              : grace_joining;
     if (now - away_since_.try_emplace(name, now).first->second >= grace) expired.push_back(name);
   }
-  for (const std::string& name : expired) drop(name, MachineState::forgotten, wall);
+  for (const std::string& name : expired) {
+    // A hub that runs may still be out of the machine's reach, even right after the machine has joined through it.
+    const Machine before = machines_.at(name);
+    drop(name, MachineState::forgotten, wall);
+    if (may_be_cut_off(before) || before.state == MachineState::joining)
+      machines_.at(name).suspended_labels = before.labels;
+  }
   return expired;
 }
 
@@ -231,7 +249,7 @@ void Inventory::seed(Machine machine) {
 
 void Inventory::recover(Machine machine) {
   if (machine.is_dropped()) return;
-  machine.labels = {};
+  machine.labels = machine.suspended_labels = {};
   machine.joined_with.clear();  // it is not signed, and could prevent a revocation
   const Machine* const known = find(machine.name);
   if (known == nullptr) return seed(std::move(machine));

@@ -51,9 +51,16 @@ struct Machine {
   bool shares_name = false;  ///< an earlier ephemeral machine still has a valid certificate for this name
   std::string
       issuer{};  ///< the key hash of the CA of its certificate; empty until the CA is replaced for the first time
+  /// Of an ephemeral machine that has expired while it may only have lost its hubs: the labels that it gets back.
+  SignedLabels suspended_labels{};
+  /// When it was dropped, and when an earlier machine of this name was dropped or replaced. Zero: never, or unknown.
+  WallTime dropped_at{}, replaced_at{};
 
   [[nodiscard]] bool is_dropped() const noexcept {
     return state == State::forgotten || state == State::removed;
+  }
+  [[nodiscard]] bool can_be_forgotten() const noexcept {
+    return !is_dropped() || !suspended_labels.values.empty();
   }
   /// Whether it is missing when it does not run.
   [[nodiscard]] bool is_expected() const noexcept {
@@ -103,6 +110,9 @@ class Inventory {
   [[nodiscard]] bool is_full() const noexcept { return machines_.size() >= max_machines; }
   /// The members of `view` with what the inventory knows of them, and the expected machines that gossip does not know.
   [[nodiscard]] ClusterView complete(const ClusterView& view, Instant now, WallTime wall) const;
+  /// The machines that were dropped or replaced, the latest first: {"node_id", "reason", "retired_at"}. The time is null if
+  /// an earlier release has written the entry.
+  [[nodiscard]] Array retired() const;
   /// Notes that the live members were seen. This is not a change that workers need.
   void touch(const ClusterView& view, WallTime wall);
 
@@ -117,8 +127,10 @@ class Inventory {
   void drop(const std::string& name, Machine::State state, WallTime wall = {});
   /// Replaces the labels of a machine that has an entry.
   [[nodiscard]] Result<void> set_labels(std::string_view name, Labels values, WallTime wall);
-  /// Forgets the ephemeral machines that have been away for long enough, and returns their names.
-  [[nodiscard]] std::vector<std::string> expire_ephemeral(Instant now, WallTime wall = {});
+  /// Forgets the ephemeral machines that have been away for long enough, and returns their names. While the cluster
+  /// `lacks_hubs`, it cannot tell whether those that dial out are away.
+  [[nodiscard]] std::vector<std::string> expire_ephemeral(Instant now, WallTime wall = {},
+                                                          bool lacks_hubs = false);
   void set_hostname(std::string_view name, const std::string& hostname);
   void set_issuer(std::string_view name, const std::string& issuer);
   /// Enters a machine from the time before the inventory, unless there is an entry of this name.
@@ -147,6 +159,7 @@ class Inventory {
 
  private:
   void store(Machine machine);
+  void resume_labels(Machine& returned) const;
   void drop_oldest(bool is_ephemeral);
   /// Gives them a serial number greater than `after`.
   [[nodiscard]] Result<void> sign_labels(Machine& machine, Labels values, std::uint64_t after,

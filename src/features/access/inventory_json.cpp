@@ -20,6 +20,15 @@ bool is_count(const Value& value, std::int64_t most) {
   return value.kind() == Value::Kind::integer && value.as_int() >= 0 && value.as_int() <= most;
 }
 
+std::int64_t inventory_seconds(WallTime time) {
+  return std::clamp<std::int64_t>(std::chrono::floor<std::chrono::seconds>(time).time_since_epoch().count(),
+                                  0, latest_last_seen);
+}
+
+WallTime optional_inventory_time(const Value& value) {
+  return WallTime(std::chrono::seconds(is_count(value, latest_last_seen) ? value.as_int() : 0));
+}
+
 std::unexpected<Error> invalid_inventory(std::string_view member) {
   return fail(Errc::invalid_params, "inventory: '" + std::string(member) + "' is missing or invalid");
 }
@@ -40,7 +49,6 @@ Result<gossip::Tags> read_machine_tags(const Value& document) {
 Value Machine::document() const {
   Value all_tags = Value::object();
   for (const auto& [key, value] : tags) all_tags.set(key, value);
-  const std::int64_t seen = std::chrono::floor<std::chrono::seconds>(last_seen).time_since_epoch().count();
   Value row{{"name", name},
             {"hostname", hostname},
             {"address", endpoint.address_text()},
@@ -48,12 +56,15 @@ Value Machine::document() const {
             {"tags", std::move(all_tags)},
             {"state", machine_states.at(static_cast<std::size_t>(state))},
             {"ephemeral", is_ephemeral},
-            {"last_seen", std::clamp<std::int64_t>(seen, 0, latest_last_seen)},
+            {"last_seen", inventory_seconds(last_seen)},
             {"revision", static_cast<std::int64_t>(revision)}};
   if (labels.serial != 0) row.set("labels", labels.document());
   if (!joined_with.empty()) row.set("joined_with", joined_with);
   if (shares_name) row.set("shares_name", true);
   if (!issuer.empty()) row.set("issuer", issuer);
+  if (!suspended_labels.values.empty()) row.set("suspended_labels", suspended_labels.document());
+  if (dropped_at != WallTime()) row.set("dropped_at", inventory_seconds(dropped_at));
+  if (replaced_at != WallTime()) row.set("replaced_at", inventory_seconds(replaced_at));
   return row;
 }
 
@@ -75,6 +86,8 @@ Result<Machine> Machine::read(const Value& document) {
   if (!tags) return fail(std::move(tags.error()));
   Result<SignedLabels> labels = SignedLabels::read(document["labels"]);
   if (!labels) return fail(std::move(labels.error()));
+  Result<SignedLabels> suspended = SignedLabels::read(document["suspended_labels"]);
+  if (!suspended) return fail(std::move(suspended.error()));
   return Machine{.name = name,
                  .hostname = hostname,
                  .endpoint = *endpoint,
@@ -88,7 +101,25 @@ Result<Machine> Machine::read(const Value& document) {
                  .shares_name = document["shares_name"] == Value(true),
                  .issuer = document["issuer"].is_string()
                                ? document["issuer"].as_string().substr(0, Inventory::max_text)
-                               : ""};
+                               : "",
+                 .suspended_labels = *std::move(suspended),
+                 .dropped_at = optional_inventory_time(document["dropped_at"]),
+                 .replaced_at = optional_inventory_time(document["replaced_at"])};
+}
+
+Array Inventory::retired() const {
+  std::multimap<WallTime, const Machine*, std::greater<>> by_time;
+  for (const auto& [name, machine] : machines_)
+    if (machine.is_dropped() || machine.replaced_at != WallTime())
+      by_time.emplace(machine.is_dropped() ? machine.dropped_at : machine.replaced_at, &machine);
+  Array rows;
+  for (const auto& [time, machine] : by_time)
+    rows.push_back(
+        Value{{"node_id", machine->name},
+              {"reason", machine->is_dropped() ? machine_states.at(static_cast<std::size_t>(machine->state))
+                                               : "replaced"},
+              {"retired_at", time == WallTime() ? Value() : Value(rfc3339(time))}});
+  return rows;
 }
 
 Value Inventory::changes(std::uint64_t since) const {

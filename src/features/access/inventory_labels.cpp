@@ -26,12 +26,22 @@ Result<void> Inventory::sign_labels(Machine& machine, Labels values, std::uint64
   return {};
 }
 
+/// Without the time, they get the lowest possible serial number: after a restore, later changes must overrule them.
+void Inventory::resume_labels(Machine& returned) const {
+  const SignedLabels& labels = returned.suspended_labels;
+  const bool are_valid = !labels.values.empty() && labels.epoch == notary_.epoch_of(returned.name) &&
+                         notary_.is_genuine(returned.name, labels);
+  if (!are_valid || sign_labels(returned, labels.values, returned.labels.serial, {}))
+    returned.suspended_labels = {};
+}
+
 Result<void> Inventory::set_labels(std::string_view name, Labels values, WallTime wall) {
   const auto known = machines_.find(name);
   if (known == machines_.end()) return {};
   Machine& machine = known->second;
   if (auto done = sign_labels(machine, std::move(values), machine.labels.serial, wall); !done) return done;
   machine.joined_with.clear();
+  machine.suspended_labels = {};
   machine.revision = ++revision_;
   return {};
 }
@@ -48,6 +58,7 @@ Result<void> Inventory::recover_labels(std::string_view name, SignedLabels offer
   else if (auto done = sign_labels(machine, {}, offered.serial, wall); !done)
     return done;
   machine.joined_with.clear();
+  machine.suspended_labels = {};
   machine.revision = ++revision_;
   return {};
 }

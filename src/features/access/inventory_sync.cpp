@@ -31,6 +31,15 @@ const ClusterMember* coordinator_with_inventory(const ClusterView& view, const A
   return found == view.members().end() ? nullptr : &*found;
 }
 
+bool are_all_hubs_off(const ClusterView& view, const AccessTablePtr& table) {
+  const std::vector<AccessTable::Hub> hubs =
+      table == nullptr ? std::vector<AccessTable::Hub>() : table->hubs();
+  return !hubs.empty() && std::ranges::none_of(hubs, [&view](const AccessTable::Hub& hub) {
+    const ClusterMember* const member = view.find(hub.node_id);
+    return member != nullptr && member->is_living();
+  });
+}
+
 /// Returns whether a release without labels has written it.
 Result<bool> merge_inventory_file(Inventory& inventory, std::string_view text,
                                   const std::string& cluster_id) {
@@ -221,8 +230,10 @@ void InventorySync::tick() {
   const ClusterViewPtr members = parts_.peers.members();
   if (parts_.is_coordinator) {
     observe();
+    const bool lacks_hubs = are_all_hubs_off(*members, parts_.access_table ? parts_.access_table() : nullptr);
     if (!members->detached)  // otherwise it is the coordinator that is away
-      for (const std::string& name : inventory_.expire_ephemeral(parts_.clock.now(), parts_.clock.wall())) {
+      for (const std::string& name :
+           inventory_.expire_ephemeral(parts_.clock.now(), parts_.clock.wall(), lacks_hubs)) {
         changed();
         parts_.peers.forget(name);
       }
