@@ -129,6 +129,7 @@ ROUTES = [
     ("POST", "/admin/tokens/revoke", "admin"),
     ("POST", "/admin/keys/rotate", "admin"),
     ("POST", "/admin/nodes/nobody/remove", "admin"),
+    ("POST", "/admin/removal-plan", "admin"),
     ("GET", "/cluster/reachability", "viewer"),
     ("GET", "/peer/reachability", "node"),
     ("GET", "/peer/access", "node"),
@@ -166,6 +167,7 @@ ROUTES = [
     ("GET", "/openapi.json", "viewer"),
 ]
 BODIES = {
+    "/admin/removal-plan": {"nodes": ["nobody"]},
     "/admin/nodes/{self}/audit/acknowledge": {"reason": "a test"},
     "/admin/broadcast": {"method": "probe/echo", "dry_run": True},
     "/admin/cache/invalidate": {"tag": "nothing"},

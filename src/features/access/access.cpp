@@ -62,6 +62,7 @@ void AccessFeature::tick() {
   inventory_->set_hostname(node_.facts.hostname);
   if (store_->table()->authority.serial != 0) inventory_->set_issuer(tls_->issuer());
   inventory_->tick();
+  if (search_) search_->tick();
   control_->forget_removed(node_.peers.members());
   const bool has_rules =
       std::ranges::any_of(store_->table()->users, [](const User& user) { return !user.rules.empty(); });
@@ -117,7 +118,7 @@ void AccessFeature::save() {
 
 std::optional<ClusterMember> AccessFeature::unlisted_machine(const std::string& id) const {
   const Machine* const machine = inventory_ ? inventory_->inventory().find(id) : nullptr;
-  if (machine == nullptr || machine->is_dropped()) return std::nullopt;
+  if (machine == nullptr || !machine->can_be_forgotten()) return std::nullopt;
   ClusterMember member;
   member.id = id;
   member.endpoint = machine->endpoint;
@@ -134,7 +135,7 @@ void AccessFeature::forget_machine(std::string id, std::move_only_function<void(
   if (store_ && store_->table()->uses_etcd() && store_->table()->is_coordinator(id))
     return done(fail(Errc::conflict, id + " is a coordinator, and would still count for the majority",
                      Value{{"hint", "p2p_admin coordinators rm " + id}}));
-  if (machine != nullptr && !machine->is_dropped() && (member == nullptr || !member->is_living())) {
+  if (machine != nullptr && machine->can_be_forgotten() && (member == nullptr || !member->is_living())) {
     if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(allowed);
     if (auto dropped = inventory_->drop(id, Machine::State::forgotten); !dropped)
       return done(is_store_error(dropped.error())

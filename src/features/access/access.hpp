@@ -16,6 +16,7 @@
 #include "access/ca_rotation.hpp"
 #include "access/certificate_files.hpp"
 #include "access/certificate_renewal.hpp"
+#include "access/cluster_search.hpp"
 #include "access/coordinators.hpp"
 #include "access/peer_identity.hpp"
 #include "feature/feature.hpp"
@@ -31,6 +32,7 @@ class AccessFeature final : public Feature {
   struct Hooks {
     std::function<void(const TlsServerPtr& server)> use_tls;
     std::function<void(const AccessTablePtr& table)> use_table;
+    std::function<void(const Endpoint& at)> join;  ///< joins gossip there
     /// Each loop needs a key ring of its own.
     std::function<Result<void>(const std::function<Result<KeyRing>()>& make_ring)> use_token_keys;
     std::function<void(const std::string& why)> exit;  ///< as in Coordinators::Parts
@@ -61,6 +63,10 @@ class AccessFeature final : public Feature {
   [[nodiscard]] std::shared_ptr<const Rights> rights(const AccessTable& table) const;
   /// The same for the other loops, which see a change of labels up to a second later.
   [[nodiscard]] std::shared_ptr<const Rights> rights_for_side_loops(const AccessTable& table) const;
+  /// Inventory::retired; empty in local mode.
+  [[nodiscard]] Array retired_machines() const {
+    return inventory_ ? inventory_->inventory().retired() : Array();
+  }
   /// When the certificates of this node end; null in local mode.
   [[nodiscard]] Value certificates() const;
   /// What an administrator types next, until someone has logged in. It contains secrets.
@@ -114,6 +120,7 @@ class AccessFeature final : public Feature {
   std::optional<Coordinators> coordinators_;
   std::optional<CaRotation> rotation_;
   std::optional<CertificateRenewal> renewal_;
+  std::optional<ClusterSearch> search_;  // only on a worker that takes part in gossip
   std::optional<CertificateFiles> certificate_files_;
   Instant drop_expired_at_{};
   struct SharedMachines {
@@ -128,6 +135,7 @@ class AccessFeature final : public Feature {
 [[nodiscard]] std::vector<Route> token_routes(AccessControl* access);
 [[nodiscard]] std::vector<Route> session_routes(AccessControl* access);
 [[nodiscard]] std::vector<Route> access_routes(AccessControl* control);
+[[nodiscard]] std::vector<Route> removal_routes(AccessControl* control);
 void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync* inventory);
 /// The error of a request about users in local mode.
 [[nodiscard]] Error no_users();

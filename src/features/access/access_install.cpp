@@ -61,8 +61,8 @@ Result<std::unique_ptr<AccessFeature>> AccessFeature::install(NodeContext& node,
 
 void AccessFeature::add_routes() {
   AccessControl* const control = control_ ? &*control_ : nullptr;
-  for (const auto& routes :
-       {token_routes(control), session_routes(control), access_routes(control), rule_routes(control)})
+  for (const auto& routes : {token_routes(control), session_routes(control), access_routes(control),
+                             rule_routes(control), removal_routes(control)})
     node_.add_routes(routes);
   add_enrolment_routes(node_, enrolment(), inventory_ ? &*inventory_ : nullptr);
   add_coordinator_routes(node_, coordinators_ ? &*coordinators_ : nullptr);
@@ -96,6 +96,9 @@ Result<void> AccessFeature::open_network() {
   renewal_.emplace(node_, tls, *identity_, enrolment(), [this] { hooks_.use_tls(tls_->server()); });
   make_control();
   if (etcd_) add_shared_documents();
+  if (!enrolment_ && !config.dials_out())
+    search_.emplace(
+        ClusterSearch::Parts{node_, inventory_->inventory(), *identity_, sync_->table(), hooks_.join});
   const SavedStart start{config.address,
                          facts.listen.port,
                          facts.node_id,

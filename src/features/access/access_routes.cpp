@@ -3,6 +3,7 @@
 #include "access/access.hpp"
 #include "access/change_outcome.hpp"
 #include "access/login_guard.hpp"
+#include "fleet/hub_loss.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/audit_start.hpp"
 
@@ -77,8 +78,13 @@ void revoke_tokens(AccessControl* control, ApiContext& api, const Request& reque
 
 void remove_node(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
   const std::string id(request.path_params[0].substr(0, 64));
-  run_recorded(control, api, request, exchange, "node.remove", id,
-               [&](AccessControl& access, NodeDone done) { access.remove_node(id, std::move(done)); });
+  run_recorded(control, api, request, exchange, "node.remove", id, [&](AccessControl& access, NodeDone done) {
+    const HubLoss loss = HubLoss::of({id}, *access.table(), *api.node.peers().machines());
+    access.remove_node(id, [loss, done = std::move(done)](Result<Value> removed) mutable {
+      if (removed) loss.add_to(*removed);
+      done(std::move(removed));
+    });
+  });
 }
 
 void rotate_key(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {

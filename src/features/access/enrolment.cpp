@@ -8,6 +8,7 @@
 #include "access/change_outcome.hpp"
 #include "base/digest.hpp"
 #include "base/json.hpp"
+#include "fleet/hub_loss.hpp"
 #include "pki/serial_number.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/network_files.hpp"
@@ -223,11 +224,14 @@ Result<Value> Enrolment::issue_join_token(const Value& parameters, const Caller&
                     ca_.key_hash(), parts_.random, parts_.clock.wall(), {}, *terms, issuer_of(by));
   if (!token) return fail(std::move(token.error()));
   if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
-  return with_terms({{"token", std::string(token->text().reveal())},
-                     {"id", token->id},
-                     {"uses", *uses},
-                     {"expires_in", *ttl}},
-                    *terms);
+  Value issued = with_terms({{"token", std::string(token->text().reveal())},
+                             {"id", token->id},
+                             {"uses", *uses},
+                             {"expires_in", *ttl}},
+                            *terms);
+  if (!terms->replaces.empty())
+    HubLoss::of({terms->replaces}, *parts_.access_table(), *parts_.inventory->view()).add_to(issued);
+  return issued;
 }
 
 Value Enrolment::tokens() const {

@@ -149,6 +149,7 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                .example = R"({"uses": 40, "ttl_seconds": 86400})",
                .response = R"({"type": "object", "required": ["token", "id", "uses", "expires_in"],
                  "properties": {"token": {"type": "string"}, "id": {"type": "string"},
+                 "hub_loss": {"$ref": "#/components/schemas/HubLoss"},
                  "uses": {"type": "integer"}, "expires_in": {"type": "integer"}, "coordinator": {"type": "boolean"},
                  "dial_out": {"type": "boolean"}, "no_calls": {"type": "boolean"},
                  "ephemeral": {"type": "boolean"}, "replace": {"type": "string"}, "labels": {"type": "object"}}})",

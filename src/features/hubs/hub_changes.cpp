@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "fleet/hub_loss.hpp"
 #include "hubs/hub_plan.hpp"
 #include "hubs/hubs.hpp"
 
@@ -25,14 +26,18 @@ void Hubs::add(const std::string& id, const Value& request, NodeDone done) {
   if (!hub) return done(fail(hub.error()));
   if (auto fits = check_hub_candidate(*node_.peers.machines(), id); !fits) return done(fail(fits.error()));
   const auto addition = std::make_shared<Addition>(*hub, parts_.table()->find_hub(id), std::move(done));
+  const std::optional<AccessTable::Hub>& before = addition->before;
+  const bool is_moved = before && (before->address != hub->address || before->port != hub->port);
+  const HubLoss loss = is_moved ? HubLoss::of({id}, *parts_.table(), *node_.peers.machines()) : HubLoss();
   parts_.change_table([&hub](AccessTable& table) { return table.set_hub(*hub); },
-                      [this, addition](Result<Value> changed) {
+                      [this, addition, loss](Result<Value> changed) {
                         if (!changed) return addition->done(std::move(changed));
                         const AccessTable::Hub& added = addition->hub;
                         addition->result = changed->set("node_id", added.node_id)
                                                .set("address", added.address)
                                                .set("port", added.port)
                                                .set("users", added.admits_users);
+                        loss.add_to(addition->result);
                         addition->deadline = node_.clock.now() + connect_time;
                         follow_table();
                         check_listening(addition);
@@ -100,9 +105,10 @@ void Hubs::remove(const std::string& id, bool is_forced, NodeDone done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
   if (auto spare = check_hub_removal(*parts_.table(), *node_.peers.machines(), id); !spare && !is_forced)
     return done(fail(spare.error()));
+  const HubLoss loss = HubLoss::of({id}, *parts_.table(), *node_.peers.machines());
   parts_.change_table([&id](AccessTable& table) { return table.remove_hub(id); },
-                      [id, done = std::move(done)](Result<Value> changed) mutable {
-                        if (changed) changed->set("removed", id);
+                      [id, loss, done = std::move(done)](Result<Value> changed) mutable {
+                        if (changed) loss.add_to(changed->set("removed", id));
                         done(std::move(changed));
                       });
 }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "config/dial_out.hpp"
+#include "fleet/hub_loss.hpp"
 #include "pki/certificate.hpp"
 #include "pki/cluster_ca.hpp"
 #include "pki/serial_number.hpp"
@@ -91,16 +92,9 @@ Result<void> check_hub_candidate(const ClusterView& view, const std::string& id)
 }
 
 Result<void> check_hub_removal(const AccessTable& table, const ClusterView& view, const std::string& id) {
-  const bool is_last = table.hubs().size() == 1 && table.find_hub(id);
-  const auto is_stranded = [&](const ClusterMember& member) {
-    return member.dials_out() && !member.is_dropped && (is_last || member.via == std::vector{id});
-  };
-  const auto first = std::ranges::find_if(view.members(), is_stranded);
-  if (first == view.members().end()) return {};
-  const auto others = std::ranges::count_if(view.members(), is_stranded) - 1;
-  return fail(Errc::conflict,
-              fmt::format("{} is the only hub of {}{}; nothing was changed", id, first->id,
-                          others > 0 ? fmt::format(" and {} more", others) : ""),
+  const HubLoss loss = HubLoss::of({id}, table, view);
+  if (loss.stranded.empty()) return {};
+  return fail(Errc::conflict, loss.text() + "; nothing was changed",
               Value{{"hint", "add another hub first, or use --force to cut those machines off"}});
 }
 

@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "fleet/hub_loss.hpp"
+
 namespace p2p {
 namespace {
 
@@ -116,8 +118,21 @@ TEST_F(HubPlan, a_hub_is_not_removed_while_it_is_the_only_way_to_a_machine) {
   add_edge("a", {"hub1", "hub2"});
   add_edge("b", {"hub1"});
   add_edge("c", {"hub1"});
-  EXPECT_THAT(removing("hub1"), HasSubstr("only hub of b and 1 more;"));
+  EXPECT_THAT(removing("hub1"), HasSubstr("only hub of b, c;"));
   EXPECT_EQ(removing("hub2"), "ok");
+}
+
+TEST_F(HubPlan, the_loss_of_hubs_names_the_machines_that_depend_or_may_depend_on_them) {
+  const auto losing = [this](const std::set<std::string>& nodes) {
+    return HubLoss::of(nodes, table, ClusterView(members)).text();
+  };
+  add_hub("hub2");
+  add_edge("a", {"hub1", "hub2"});
+  EXPECT_EQ(losing({"a"}), "");
+  EXPECT_EQ(losing({"hub1"}), "hub1 is a hub that no machine depends on");
+  add_edge("off", {}).status = MemberStatus::dead;
+  EXPECT_THAT(losing({"hub1"}), HasSubstr("may have no other hub: off"));
+  EXPECT_EQ(losing({"hub1", "hub2"}), "hub1, hub2 are the only hubs of a, off");
 }
 
 TEST_F(HubPlan, the_last_hub_is_kept_for_machines_that_are_off_but_not_for_forgotten_ones) {

@@ -69,6 +69,7 @@ void add_hub_routes(NodeContext& node, Hubs& hubs) {
                  "node_id": {"type": "string"}, "address": {"type": "string"}, "port": {"type": "integer"},
                  "users": {"type": "boolean"}, "error": {"type": "string"},
                  "connected": {"type": "boolean", "description": "Whether the coordinator has a tunnel to it."},
+                 "hub_loss": {"$ref": "#/components/schemas/HubLoss"},
                  "earlier_release": {"type": "array", "items": {"type": "string"}},
                  "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}}}})",
                .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::node_unreachable,
@@ -79,6 +80,7 @@ void add_hub_routes(NodeContext& node, Hubs& hubs) {
                .body = R"({"type": "object", "properties": {"force": {"type": "boolean", "default": false,
                  "description": "Also if machines lose their only hub."}}})",
                .response = R"({"type": "object", "required": ["removed"], "properties": {"removed": {"type": "string"},
+                 "hub_loss": {"$ref": "#/components/schemas/HubLoss"},
                  "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}}}})",
                .errors = {Errc::not_found, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
   });

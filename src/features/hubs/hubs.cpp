@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "fleet/hub_loss.hpp"
 #include "hubs/hub_plan.hpp"
 
 namespace p2p {
@@ -99,6 +100,17 @@ std::vector<FeatureProblem> Hubs::problems() const {
     if (const ClusterMember* const hub = view->find(uplink.hub);
         !uplink.error.empty() && hub != nullptr && hub->status == MemberStatus::alive)
       all.push_back({"hubs", "no tunnel to the hub " + uplink.hub + ": " + uplink.error});
+  if (const AccessTablePtr table = parts_.table();
+      node_.leadership.is_leader() && table->hub_list.serial != 0 && table->hubs().empty()) {
+    std::vector<std::string> stranded;
+    const ClusterViewPtr machines = node_.peers.machines();
+    for (const ClusterMember& machine : machines->members())
+      if (machine.dials_out() && !machine.is_dropped) stranded.push_back(machine.id);
+    if (!stranded.empty())
+      all.push_back(
+          {"hubs", "the cluster has no hub left for " + machine_names_text(stranded) +
+                       "; add one at the earlier address: p2p_admin hub add NODE --address HOST:PORT"});
+  }
   return all;
 }
 

@@ -85,8 +85,22 @@ void audit(ApiContext& api, const Request& request, HttpExchange& exchange) {
   });
 }
 
+/// The retired machines that may have matching records. Only their names are known, so other filters exclude none.
+Value retired_members(Array rows, const NodeFilter& nodes, const std::string& since) {
+  constexpr std::size_t max_listed = 100;
+  const NodeSelector names = NodeSelector{.nodes = nodes.selector().nodes}.resolved(Value(rows));
+  std::erase_if(rows, [&](const Value& row) {
+    return !names.matches(row) || (row["retired_at"].is_string() && row["retired_at"].as_string() < since);
+  });
+  const std::size_t total = rows.size();
+  if (total == 0) return Value::object();
+  if (total > max_listed) rows.resize(max_listed);
+  return {{"retired", std::move(rows)}, {"retired_total", total}};
+}
+
 /// Recorded once, here, and not on each node that is read, nor for each further page or look.
-void cluster_audit(ApiContext& api, const Request& request, HttpExchange& exchange) {
+void cluster_audit(const RetiredMachines& retired, ApiContext& api, const Request& request,
+                   HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
   const Result<NodeFilter> nodes = NodeFilter::read(*query, query->all("status"));
@@ -102,6 +116,7 @@ void cluster_audit(ApiContext& api, const Request& request, HttpExchange& exchan
   const Result<std::string> since = since_of(api, *query);
   if (!since) return respond_error(api, request, exchange, since.error());
   if (!since->empty()) page->params.set("since", *since);
+  page->further_members = retired_members(retired(), *nodes, *since);
   const std::string login = request.caller->subject + ' ' + request.caller->jti;
   if (!page->position.empty() || !api.audit_readers.begins_to_read(login, api.clock.now()))
     return respond_cluster_page(api, request, exchange, *nodes, *std::move(page));
@@ -117,7 +132,7 @@ void cluster_audit(ApiContext& api, const Request& request, HttpExchange& exchan
 
 }  // namespace
 
-std::vector<Route> audit_routes() {
+std::vector<Route> audit_routes(RetiredMachines retired) {
   const std::vector<std::string_view> audit_query{"limit", "cursor", "fields", "q",   "user",    "action",
                                                   "since", "node",   "role",   "tag", "service", "status"};
   // clang-format off
@@ -129,13 +144,17 @@ std::vector<Route> audit_routes() {
                .response = R"({"type": "object", "required": ["audit", "next_cursor"], "properties": {
                  "audit": {"type": "array", "items": {"type": "object"}},
                  "total": {"type": ["integer", "null"]}, "next_cursor": {"type": ["string", "null"]}}})"}},
-      {.verb = "GET", .pattern = "/cluster/audit", .handler = &cluster_audit,
+      {.verb = "GET", .pattern = "/cluster/audit", .handler = std::bind_front(&cluster_audit, std::move(retired)),
        .policy = {.min_role = Role::admin, .scope = "read:audit"}, .query = audit_query,
        .doc = {.id = "listClusterAudit", .tag = "Observation",
                .summary = "List the audit records of all nodes",
                .response = R"({"type": "object", "required": ["audit", "nodes", "next_cursor"],
                  "properties": {"audit": {"type": "array", "items": {"type": "object"}},
                  "nodes": {"$ref": "#/components/schemas/ReadNodes"},
+                 "retired": {"type": "array", "description": "The last 100 machines whose records have left the cluster.",
+                 "items": {"type": "object", "properties": {"node_id": {"type": "string"},
+                 "reason": {"type": "string", "enum": ["forgotten", "removed", "replaced"]},
+                 "retired_at": {"type": ["string", "null"]}}}}, "retired_total": {"type": "integer"},
                  "next_cursor": {"type": ["string", "null"]}}})"}},
   };
   // clang-format on

@@ -48,9 +48,11 @@ struct PageRows {
     Array shown = rows.take();
     if (page.reversed) std::ranges::reverse(shown);
     for (Value& row : shown) row = projected(std::move(row));
-    return {{std::string(page.name), Value(std::move(shown))},
-            {"nodes", Value(std::move(accounts))},
-            {"next_cursor", std::move(next)}};
+    Value all{{std::string(page.name), Value(std::move(shown))},
+              {"nodes", Value(std::move(accounts))},
+              {"next_cursor", std::move(next)}};
+    for (const auto& [name, value] : page.further_members.as_object()) all.set(name, value);
+    return all;
   }
 
   [[nodiscard]] Value projected(Value row) const {

@@ -30,6 +30,7 @@ struct ClusterPage {
   bool reversed = false;                       ///< in the response: the last row of the page comes first
   std::string_view limit_parameter = "limit";  ///< its name in `method`
   std::chrono::milliseconds timeout = cluster_read_timeout;
+  Value further_members = Value::object();  ///< of the response
 
   /// Reads limit=, cursor= and fields=. `list` tells the cursors of this list from others.
   [[nodiscard]] static Result<ClusterPage> read(const Query& query, const ListShape& shape,

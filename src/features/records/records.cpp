@@ -88,7 +88,7 @@ std::string program_path(const Config& config) {
 
 class RecordsFeature final : public Feature {
  public:
-  RecordsFeature(NodeContext& node, Loop& loop, std::string installation)
+  RecordsFeature(NodeContext& node, Loop& loop, std::string installation, RetiredMachines retired)
       : node_(node),
         traces_(node.traces),
         witnesses_({.executor = node.loop,
@@ -105,7 +105,8 @@ class RecordsFeature final : public Feature {
             {node.log.ring(), node.audit, node.traces, [&node] { return node.view.own_load(); }, node.clock,
              [&node] { return node.view.own_problems(); }, [this] { return checks_.verify(); }, &journal_},
             node.facts.node_id) {
-    for (const auto& routes : {log_routes(), journal_routes(), event_routes(node), audit_routes()})
+    for (const auto& routes :
+         {log_routes(), journal_routes(), event_routes(node), audit_routes(std::move(retired))})
       node.add_routes(routes);
     add_audit_check_routes(node, checks_);
     add_trace_routes(node);
@@ -171,10 +172,10 @@ class RecordsFeature final : public Feature {
 
 }  // namespace
 
-Installed install_records(NodeContext& node, Loop& loop) {
+Installed install_records(NodeContext& node, Loop& loop, RetiredMachines retired) {
   Result<std::string> installation = installation_of(node);
   if (!installation) return fail(std::move(installation.error()));
-  return std::make_unique<RecordsFeature>(node, loop, *std::move(installation));
+  return std::make_unique<RecordsFeature>(node, loop, *std::move(installation), std::move(retired));
 }
 
 }  // namespace p2p

@@ -7,11 +7,14 @@
 
 namespace p2p {
 
-[[nodiscard]] Installed install_records(NodeContext& node, Loop& loop);
+/// The machines whose audit logs have left the cluster, as from Inventory::retired.
+using RetiredMachines = std::function<Array()>;
+
+[[nodiscard]] Installed install_records(NodeContext& node, Loop& loop, RetiredMachines retired);
 
 [[nodiscard]] std::vector<Route> log_routes();
 [[nodiscard]] std::vector<Route> journal_routes();
-[[nodiscard]] std::vector<Route> audit_routes();
+[[nodiscard]] std::vector<Route> audit_routes(RetiredMachines retired);
 [[nodiscard]] std::vector<Route> event_routes(NodeContext& context);
 void add_audit_check_routes(NodeContext& node, AuditChecks& checks);
 void add_trace_routes(NodeContext& node);

@@ -158,6 +158,7 @@ constexpr RoleRow role_table[] = {
     {"POST", "/admin/tokens/revoke", "----y-"},
     {"POST", "/admin/keys/rotate", "----y-"},
     {"POST", "/admin/nodes/{id}/remove", "----y-"},
+    {"POST", "/admin/removal-plan", "----y-"},
     {"GET", "/peer/access", "-----y"},
     {"POST", "/peer/access", "-----y"},
     {"GET", "/admin/join-tokens", "----y-"},

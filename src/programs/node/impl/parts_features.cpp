@@ -44,7 +44,9 @@ Result<void> P2PAdminSystem::Parts::install_features() {
       for (const auto& hub : table->hub_list.members) ids.push_back(hub.node_id);
     return ids;
   };
-  const auto records = [this](NodeContext& given) { return install_records(given, loop); };
+  const auto records = [this](NodeContext& given) {
+    return install_records(given, loop, [this] { return access->retired_machines(); });
+  };
   const auto exec = [this](NodeContext& given) { return install_exec(given, loop); };
   const std::vector<std::function<Installed(NodeContext&)>> all{records,
                                                                 install_jobs,
@@ -122,6 +124,7 @@ Result<void> P2PAdminSystem::Parts::install_access() {
     Result<KeyRing> ring = make_ring();
     return ring ? authenticator->replace_keys(*std::move(ring)) : fail(ring.error());
   };
+  hooks.join = [this](const Endpoint& at) { cluster->join(at); };
   hooks.exit = [this](const std::string& why) { stop_as_removed_coordinator(why); };
   auto installed = AccessFeature::install(*context, loop, *authenticator, is_networked, std::move(hooks));
   if (!installed) return fail(std::move(installed.error()));

@@ -6,6 +6,7 @@
 #include "base/interrupted.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/connection/removal_plan.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
 #include "cli/output/errors.hpp"
@@ -99,6 +100,8 @@ Result<int> remove_coordinator(const Invocation& args, CliContext& cli, NodeSess
   if (is_writer && quorum["state"] != Value("ok"))
     return fail(Errc::conflict, name + " is the writer, and only the standby can be removed",
                 Value{{"hint", "to replace the writer, stop it, and run: p2p_admin coordinators recover"}});
+  if (const Result<Value> plan = show_removal_plan(cli, session, Array{Value(name)}); !plan)
+    return fail(plan.error());
   const char* const effect = rows.size() == 3 ? ", and the other two will be a writer and its standby" : "";
   if (auto agreed = confirm_risk(args, cli, name + " will be removed from the cluster" + effect); !agreed)
     return fail(agreed.error());
@@ -153,6 +156,7 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
   Array others;
   for (const Value& row : rows)
     if (row["node_id"] != Value(*survivor)) others.push_back(row["node_id"]);
+  if (const Result<Value> plan = show_removal_plan(cli, session, others); !plan) return fail(plan.error());
   const std::string effect = fmt::format(
       "{} will become the writer, {} will be removed from the cluster, and unused join and claim tokens will "
       "stop working",

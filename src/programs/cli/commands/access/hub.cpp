@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "cli/command_line/invocation.hpp"
+#include "cli/connection/removal_plan.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
 #include "cli/output/errors.hpp"
@@ -75,6 +76,10 @@ Result<int> make_hub(const Invocation& args, CliContext& cli, NodeSession& sessi
       report_change(cli, *added,
                     fmt::format("{} is a hub for {}, and listens on port {}", name,
                                 args.has("users") ? "machines and users" : "machines only", listens));
+  if (strands_machines(*added))
+    cli.terminal.err("warning: " + cell_text((*added)["hub_loss"]["message"]) +
+                     "; a machine that misses this change, or cannot reach the new address, is cut off until "
+                     "you start it with another --hub\n");
   if (const Value& earlier = (*added)["earlier_release"]; earlier.size() > 0)
     cli.terminal.err(fmt::format(
         "warning: these nodes run an earlier release, and cannot reach machines that dial out: {}\n",
@@ -95,6 +100,7 @@ Result<int> make_hub(const Invocation& args, CliContext& cli, NodeSession& sessi
 Result<int> end_hub(const Invocation& args, CliContext& cli, NodeSession& session) {
   const Result<Value> removed = post_to_hub(args, session, "/remove", Value{{"force", args.has("force")}});
   if (!removed) return fail(removed.error());
+  warn_of_hub_loss(cli, *removed);
   return report_change(cli, *removed, cell_text((*removed)["removed"]) + " is no longer a hub");
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/interrupted.hpp"
 #include "cli/command_line/confirmation.hpp"
+#include "cli/connection/removal_plan.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
 #include "pki/certificate_identity.hpp"
@@ -112,6 +113,12 @@ Result<int> finish_ca_rotation(const Invocation& args, CliContext& cli, NodeSess
   const Array& rows = (*status)["unmoved"].as_array();
   if (!rows.empty())
     cli.terminal.err("these still depend on the old CA, and would be cut off:\n" + unmoved_text(rows));
+  Array machines;
+  for (const Value& row : rows)
+    if (row["kind"] == Value("machine")) machines.push_back(row["name"]);
+  if (!machines.empty())
+    if (const Result<Value> plan = show_removal_plan(cli, session, machines); !plan)
+      return fail(plan.error());
   const Result<void> agreed =
       rows.empty()
           ? confirm(args, cli, session, "keys rotate ca --finish")

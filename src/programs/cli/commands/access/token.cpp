@@ -11,6 +11,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_session.hpp"
+#include "cli/connection/removal_plan.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
@@ -263,9 +264,17 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   if (args.has("ephemeral")) request.set("ephemeral", true);
   if (args.has("replace")) request.set("replace", args.text("replace"));
   if (!labels->empty()) request.set("labels", labels_value(*labels));
+  if (args.has("replace"))
+    if (const Result<Value> plan = show_removal_plan(cli, **session, Array{request["replace"]}); !plan)
+      return fail(plan.error());
   const Result<Value> issued = client.post("/admin/join-tokens", request);
   if (!issued) return fail(issued.error());
   if (auto understood = check_terms(client, request, *issued); !understood) return fail(understood.error());
+  if (!(*issued)["hub_loss"].is_null())
+    cli.terminal.err(
+        fmt::format("warning: the new machine will not be a hub until you run: p2p_admin hub add {} "
+                    "--address HOST:PORT\n",
+                    args.text("replace")));
   if (args.has("replace") && labels->empty()) warn_of_lost_labels(cli, client, args.text("replace"));
   if (is_machine_readable(cli.output)) {
     print_document(cli.terminal, cli.output, *issued);

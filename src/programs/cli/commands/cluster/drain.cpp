@@ -8,6 +8,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_session.hpp"
+#include "cli/connection/removal_plan.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
 #include "cli/output/errors.hpp"
@@ -110,13 +111,34 @@ Result<int> resume_node(const Invocation& args, CliContext& cli) {
   return print_node_operation(cli, *row, name + " accepts calls again");
 }
 
+Result<int> finish_forget_preview(CliContext& cli, P2PClient& client, const std::string& name,
+                                  const Value& plan) {
+  if (plan.is_null())
+    return fail(Errc::unavailable, "--dry-run: there is no plan to show; nothing was changed");
+  if (plan["hub_loss"].is_null())  // a forgotten hub is not listed
+    if (const Result<Value> known = client.get("/cluster/nodes/" + percent_encoded(name)); !known)
+      return fail(with_node_hint(client, name, known.error()));
+  return print_node_operation(cli, Value(plan).set("node_id", name), "dry run: nothing was changed");
+}
+
 Result<int> forget_node(const Invocation& args, CliContext& cli) {
-  const Result<std::unique_ptr<NodeSession>> session = open_confirmed(args, cli);
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
   const std::string name = args.text("NODE");
   P2PClient& client = (*session)->client();
-  const std::string node = "/admin/nodes/" + percent_encoded(name);
+  const Result<Value> plan = show_removal_plan(cli, **session, Array{Value(name)});
+  if (!plan) return fail(plan.error());
+  if (args.has("dry-run")) return finish_forget_preview(cli, client, name, *plan);
   const bool removes = args.has("remove");
+  if (auto agreed =
+          removes && strands_machines(*plan)
+              ? confirm_risk(args, cli,
+                             "removing the hub " + name + " will cut off the machines that depend on it")
+              : confirm(args, cli, **session, "forget " + name);
+      !agreed)
+    return fail(agreed.error());
+  client.set_timeout((*session)->timeout());
+  const std::string node = "/admin/nodes/" + percent_encoded(name);
   const Result<Value> row = removes ? client.post(node + "/remove", Value::object()) : client.remove(node);
   if (!row) return fail(with_node_hint(client, name, row.error()));
   if (removes) return report_change(cli, *row, name + " was removed from the cluster");
@@ -149,15 +171,21 @@ Command resume_command() {
 }
 
 Command forget_command() {
-  return {.name = "forget",
-          .purpose = "remove a machine that is off from the cluster's inventory",
-          .run = &forget_node,
-          .arguments = {acted_node},
-          .options = {{.names = "--remove",
-                       .purpose = "also revoke the machine's certificate, so that it needs a new join token "
-                                  "to rejoin the cluster"}},
-          .option_sets = request_options | confirmation_options,
-          .examples = {"p2p_admin forget web-1", "p2p_admin forget web-1 --remove"}};
+  return {
+      .name = "forget",
+      .purpose = "remove a machine that is off from the cluster's inventory",
+      .run = &forget_node,
+      .arguments = {acted_node},
+      .options = {{.names = "--remove",
+                   .purpose = "also revoke the machine's certificate, so that it needs a new join token "
+                              "to rejoin the cluster"},
+                  {.names = "--dry-run", .purpose = "only show what leaves the cluster with the machine"}},
+      .option_sets = request_options | confirmation_options,
+      .examples = {"p2p_admin forget web-1", "p2p_admin forget web-1 --remove"},
+      .description =
+          "The machine's audit records and shell recordings leave with it. To save them, first run "
+          "`p2p_admin backup FILE` on that machine.\n"
+          "If other machines depend on it as their hub, --remove needs confirmation or --yes."};
 }
 
 }  // namespace p2p

@@ -43,6 +43,25 @@ bool note_missing(CliContext& cli, const Value& nodes) {
   return complete;
 }
 
+/// These do not change the exit status: they never respond again, so every later command would fail.
+void note_retired(CliContext& cli, const Value& document) {
+  constexpr std::size_t max_named = 10;
+  const Value& rows = document["retired"];
+  const std::size_t named = std::min(rows.size(), max_named);
+  if (named == 0) return;
+  std::string names;
+  for (std::size_t i = 0; i < named; ++i) {
+    const Value& time = rows[i]["retired_at"];
+    names += fmt::format("{}{} ({}{})", i == 0 ? "" : ", ", cell_text(rows[i]["node_id"]),
+                         cell_text(rows[i]["reason"]),
+                         time.is_string() ? ' ' + cell_text(time).substr(0, 10) : "");
+  }
+  if (const auto total = document["retired_total"].get<std::size_t>(0); total > named)
+    names += fmt::format(" and {} more", total - named);
+  cli.terminal.err("the records of retired machines are missing: " + names +
+                   "; they are in audit.jsonl on those machines, or in their backups\n");
+}
+
 /// The last `wanted` records, oldest first, as the document of the API.
 Result<Value> fetch_audit(P2PClient& client, const QueryBuilder& filters, std::int64_t wanted) {
   Value document;
@@ -194,6 +213,7 @@ Result<int> show_audit(const Invocation& args, CliContext& cli) {
     cli.terminal.err(
         fmt::format("older records are not shown, only the last {}; {}\n", *tail,
                     *tail < max_records ? "use --tail N or --since to see more" : "narrow the filters"));
+  note_retired(cli, *document);
   const bool complete = note_missing(cli, (*document)["nodes"]);
   if ((*document)["audit"].size() == 0 && *tail > 0 && (*document)["nodes"].size() > 0)
     cli.terminal.note("no record matches\n");

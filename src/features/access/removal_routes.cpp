@@ -1,0 +1,69 @@
+// POST /admin/removal-plan: what the cluster would lose with some machines. Any node responds, also without a writer.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "access/access.hpp"
+#include "fleet/hub_loss.hpp"
+#include "service_layer/api_context.hpp"
+
+namespace p2p {
+namespace {
+
+std::string leaving_records_text(const std::string& id, bool has_copy) {
+  return fmt::format(
+      "the audit records of the calls, commands and file transfers on {0}, and the recordings of its shells, "
+      "are stored on "
+      "that machine, and leave the cluster with it{1}; to save them, run 'p2p_admin backup FILE' there "
+      "before you erase its disk",
+      id,
+      has_copy ? " (the other coordinators keep its recent records in audit-copies/" + id + ".jsonl)" : "");
+}
+
+void plan_removal(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const Result<Value> body = read_body(api, request);
+  if (!body) return respond_error(api, request, exchange, body.error());
+  const Value& names = (*body)["nodes"];
+  if (!names.is_array() || names.size() > Inventory::max_machines ||
+      !std::ranges::all_of(names.as_array(), &Value::is_string))
+    return respond_error(api, request, exchange,
+                         Error(Errc::invalid_params, fmt::format("nodes: expected a list of at most {} names",
+                                                                 Inventory::max_machines)));
+  Value plan = Value::object(), records = Value::array();
+  if (control != nullptr) {  // in local mode, all records stay on this machine
+    const AccessTablePtr table = control->table();
+    const ClusterViewPtr machines = api.node.peers().machines();
+    std::set<std::string> nodes;
+    for (const Value& name : names.as_array()) nodes.insert(name.as_string());
+    HubLoss::of(nodes, *table, *machines).add_to(plan);
+    for (const std::string& id : nodes)
+      if (const ClusterMember* const machine = machines->find(id); machine != nullptr && machine->is_node())
+        records.push_back(Value{{"node_id", id},
+                                {"message", leaving_records_text(id, table->is_coordinator(id) &&
+                                                                         table->coordinators().size() > 1)}});
+  }
+  respond_json(api, request, exchange, plan.set("records", std::move(records)));
+}
+
+}  // namespace
+
+std::vector<Route> removal_routes(AccessControl* control) {
+  // clang-format off
+  return {
+      {.verb = "POST", .pattern = "/admin/removal-plan", .handler = bound(&plan_removal, control),
+       .policy = policies::manage_nodes,
+       .doc = {.id = "planRemoval", .tag = "Access", .summary = "Show which hubs and records would leave with some machines",
+               .description = "Changes nothing.",
+               .body = R"({"type": "object", "required": ["nodes"],
+                 "properties": {"nodes": {"type": "array", "items": {"type": "string"}}}})",
+               .example = R"({"nodes": ["dmz1"]})",
+               .response = R"({"type": "object", "required": ["records"], "properties": {
+                 "hub_loss": {"$ref": "#/components/schemas/HubLoss"},
+                 "records": {"type": "array", "items": {"type": "object",
+                 "properties": {"node_id": {"type": "string"}, "message": {"type": "string"}}}}}})",
+               .errors = {Errc::invalid_params}}},
+  };
+  // clang-format on
+}
+
+}  // namespace p2p

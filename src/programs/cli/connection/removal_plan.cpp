@@ -1,0 +1,43 @@
+#include "cli/connection/removal_plan.hpp"
+
+#include <algorithm>
+
+#include "cli/output/cells.hpp"
+
+namespace p2p {
+
+bool strands_machines(const Value& response) {
+  return response["hub_loss"]["stranded"].size() + response["hub_loss"]["disconnected"].size() > 0;
+}
+
+void warn_of_hub_loss(CliContext& cli, const Value& response) {
+  if (!strands_machines(response)) return;
+  cli.terminal.err("warning: " + cell_text(response["hub_loss"]["message"]) +
+                   "; without it, a machine is cut off until a hub has the same address (p2p_admin hub add), "
+                   "or you start the machine with another --hub\n");
+}
+
+Result<Value> show_removal_plan(CliContext& cli, NodeSession& session, const Array& nodes) {
+  constexpr std::size_t max_shown = 5;
+  Result<Value> plan = session.client().post("/admin/removal-plan", Value{{"nodes", nodes}});
+  if (!plan) {
+    const Errc code = plan.error().code();
+    if (code != Errc::not_found && code != Errc::forbidden) return plan;
+    cli.terminal.err("warning: cannot check which hubs and audit records would leave the cluster: " +
+                     (code == Errc::not_found ? session.address() + " runs an earlier release"
+                                              : "that requires the admin role and the scope admin:nodes") +
+                     '\n');
+    return Value();
+  }
+  if (const Value& loss = (*plan)["hub_loss"]; !loss.is_null() && !strands_machines(*plan))
+    cli.terminal.err("warning: " + cell_text(loss["message"]) + '\n');
+  warn_of_hub_loss(cli, *plan);
+  const Value& records = (*plan)["records"];
+  for (std::size_t i = 0; i < std::min(records.size(), max_shown); ++i)
+    cli.terminal.note(cell_text(records[i]["message"]) + '\n');
+  if (records.size() > max_shown)
+    cli.terminal.note("the same applies to " + quantity(records.size() - max_shown, "more machine") + '\n');
+  return plan;
+}
+
+}  // namespace p2p

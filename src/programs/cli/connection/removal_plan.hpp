@@ -1,0 +1,17 @@
+// Shows what the cluster loses with machines, before a command removes or replaces them.
+#pragma once
+
+#include "cli/connection/node_session.hpp"
+
+namespace p2p {
+
+/// Prints the warnings of POST /admin/removal-plan, and returns its response. If the node cannot provide it, because of its
+/// release or the token's scopes, that is printed instead, and the result is null.
+[[nodiscard]] Result<Value> show_removal_plan(CliContext& cli, NodeSession& session, const Array& nodes);
+
+/// Whether machines depend on the hubs in the member `hub_loss` of a response.
+[[nodiscard]] bool strands_machines(const Value& response);
+/// Names those machines, if there are any.
+void warn_of_hub_loss(CliContext& cli, const Value& response);
+
+}  // namespace p2p
