@@ -120,6 +120,7 @@ test('on a network tokens, users and machines are revoked after a question', asy
     '/cluster/nodes': { nodes: [] },
     '/services': { services: [] },
     '/admin/rules': { rules: [] },
+    '/admin/removal-plan': { hub_loss: { message: 'web2 is the only hub of edge1' }, records: [] },
     '/cluster/facts': { machines: [] },
     '/cluster/status': { cluster_id: 'c' },
   };
@@ -149,6 +150,7 @@ test('on a network tokens, users and machines are revoked after a question', asy
     await page.getByLabel('What to revoke').selectOption(what);
     await page.getByLabel('ID or name').fill(name);
     await page.locator('form').filter({ hasText: 'What to revoke' }).getByRole('button').click();
+    if (what === 'machine') await page.getByRole('dialog').getByText('only hub of edge1').waitFor();
     await answer(effect);
   }
   assert.deepEqual(orders, [
@@ -156,6 +158,7 @@ test('on a network tokens, users and machines are revoked after a question', asy
     ['POST', '/admin/tokens/revoke', { id: '1234567890ab' }],
     ['DELETE', '/admin/join-tokens/ba0987654321', null],
     ['POST', '/admin/tokens/revoke', { subject: 'eve' }],
+    ['POST', '/admin/removal-plan', { nodes: ['web2'] }],
     ['POST', '/admin/nodes/web2/remove', {}],
   ]);
   await context.close();

@@ -24,6 +24,8 @@ export interface AuditEntry {
 export interface AuditList {
   audit: AuditEntry[];
   nodes?: Account[];
+  retired?: { node_id: string }[];
+  retired_total?: number;
   next_cursor: string | null;
 }
 

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { getExact } from '../api.ts';
 import { type AuditEntry, type AuditList, recordingOf, textOfAct, whoDid } from '../audit.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
-import { Missing } from '../parts/missing.tsx';
+import { Missing, Reasons } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
@@ -15,10 +15,12 @@ import { clockOrDate } from '../units.ts';
 
 const t = texts({
   en: {
+    retired: 'the records of retired machines are missing ({total} in all)',
     title: 'Audit log', role: 'Viewing the audit log requires the admin role.', user: 'User', action: 'Action', node: 'Node', since: 'Since', show: 'Show', when: 'Time', who: 'User', outcome: 'Outcome', what: 'Action',
     none: 'No records match.', earlier: 'Show earlier records', denied: 'denied', unknown: 'outcome unknown', times: '{n} times', trace: 'trace', replay: 'replay', records: 'Records', hint: 'User, action and node accept wildcards, such as deploy*, system.* or web-*. Since accepts 2h, 7d or a date.', loading: 'Loading records from the nodes …',
   },
   ru: {
+    retired: 'записи выведенных из кластера машин отсутствуют (всего машин: {total})',
     title: 'Журнал аудита', role: 'Действия других видят только администраторы: нужна роль admin.', user: 'Пользователь', action: 'Действие', node: 'Узел', since: 'С', show: 'Показать', when: 'Время', who: 'Кто', outcome: 'Итог', what: 'Что',
     none: 'Нет подходящих записей.', earlier: 'Показать более ранние', denied: 'отказано', unknown: 'итог неизвестен', times: 'раз: {n}', trace: 'трассировка', replay: 'запись', records: 'Записи', hint: 'В пользователе, действии и узле можно писать *: deploy*, system.*, web-*. С: 2h, 7d или дата.', loading: 'Загрузка записей с узлов …',
   },
@@ -100,6 +102,7 @@ function Viewer() {
       <p class="mute" id="filter-hint">{t('hint')}</p>
       {error !== null && <ProblemBox error={error} />}
       <Missing nodes={last?.nodes} />
+      {last?.retired && <Reasons reasons={last.retired.map(({ node_id }) => [node_id, t('retired', { total: last.retired_total ?? 0 })])} />}
       {!entries && error === null && <p class="mute" role="status">{t('loading')}</p>}
       {entries && <Table label={t('records')} rows={entries} columns={columns} id={(entry) => `${entry.node} ${entry.seq}`} empty={<Empty title={t('none')} />} />}
       {last?.next_cursor && entries && <button type="button" class="more" onClick={() => load(entries, last.next_cursor!)}>{t('earlier')}</button>}

@@ -13,6 +13,7 @@ import { FactValue, StaleMark } from '../parts/fact.tsx';
 import { LabelForm, Labels, pairsOf } from '../parts/labels.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
+import { askToRemove } from '../parts/removal.ts';
 import { Status } from '../parts/status.tsx';
 import { link } from '../route.ts';
 import { texts } from '../texts.ts';
@@ -51,7 +52,7 @@ type Order = 'drain' | 'resume' | 'forget';
 function order(node: Node, what: Order): void {
   const { node_id } = node;
   const run = what === 'forget' ? () => send('DELETE', path`/admin/nodes/${node_id}`) : () => post(path`/admin/nodes/${node_id}/${what}`);
-  ask({ title: t(what), effect: t(`${what}Effect`), nodes: [node_id], command: `p2p_admin ${what} ${node_id}`, run });
+  (what === 'forget' ? askToRemove : ask)({ title: t(what), effect: t(`${what}Effect`), nodes: [node_id], command: `p2p_admin ${what} ${node_id}`, run });
 }
 
 const tabs = ['summary', 'facts', 'packages', 'processes', 'units', 'jobs', 'journal', 'shell'] as const;

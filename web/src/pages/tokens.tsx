@@ -8,6 +8,7 @@ import { ask } from '../parts/dialog.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { Missing } from '../parts/missing.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
+import { askToRemove } from '../parts/removal.ts';
 import { type Column, Table } from '../parts/table.tsx';
 import { isLocal, session } from '../session.ts';
 import { texts } from '../texts.ts';
@@ -167,7 +168,7 @@ function askToRevoke(known: Token[], what: Revoked, name: string, onDone: (text:
     if (what === 'machine') return send('POST', path`/admin/nodes/${name}/remove`, {});
     return send('POST', '/admin/tokens/revoke', what === 'user' ? { subject: name } : { id: name });
   };
-  ask({
+  (what === 'machine' ? askToRemove : ask)({
     title: t('revoke'),
     effect: t(letsIn ? 'joinEffect' : `${what}Effect`, { name }),
     nodes: what === 'machine' ? [name] : [],
