@@ -26,6 +26,7 @@ struct DetachedOrder {
   bool has_input = false;
   p2p::Value reboot{};      ///< instead of a command: the member `reboot` of POST /jobs
   bool is_by_rule = false;  ///< then `user` must not be the node's own account
+  p2p::Value credential{};  ///< of the job's user; the command is stopped when that is revoked. Null: none
 };
 
 class DetachedCommands {

@@ -69,10 +69,13 @@ class NodeJobs {
   /// `options`: the body of POST /jobs/{id}/retry.
   virtual void retry(const p2p::Context& call, const std::string& job, const p2p::Value& options,
                      DetachedCommands::Reply reply) = 0;
-  /// Calls `end` if the token behind `call` is revoked while the result exists. The calls of a job have none, since the job
-  /// stops its commands itself.
+  /// Calls `end` if the token behind `call` is revoked while the result exists. The calls of a job have none, since they
+  /// must still stop and read its commands then; for them `credential` counts, the parameter of start_command.
   [[nodiscard]] virtual std::shared_ptr<const void> when_revoked(const p2p::Context& call,
+                                                                 const p2p::Value& credential,
                                                                  std::function<void()> end) = 0;
+  /// Throws invalid_params if `credential` is malformed.
+  [[nodiscard]] virtual bool is_revoked(const p2p::Value& credential) const = 0;
   /// Whether the token behind `call` can be revoked, as above.
   [[nodiscard]] virtual bool is_revocable(const p2p::Context& call) const = 0;
   /// Whether a rule has admitted `call`, and not the role of its caller.

@@ -28,6 +28,8 @@ constexpr std::int64_t max_read_bytes = std::int64_t{1} << 20;
 constexpr std::size_t max_line_item_bytes = std::size_t{4} << 10;
 /// Output that comes in quick succession is read together, and so is the end of a short command.
 constexpr Duration pause_for_output = 2_ms;
+constexpr Duration pause_for_access_table = 250_ms;
+constexpr int max_revocation_checks = 40;
 
 /// Tells a coroutine of new lines or rows. `Source` has `notify(callback)`.
 class Arrival {
@@ -157,7 +159,16 @@ Task<Value> Run::await_reply(std::function<void(DetachedCommands::Reply)> ask) {
   co_return *std::move(awaited->reply);
 }
 
-/// A job ends its commands when its token is revoked. After a restart, this node could not do that for a direct call.
+/// A machine that has just returned may have an outdated access table, by which a newer token looks revoked.
+Task<> Run::refuse_if_revoked(Value credential) {
+  for (int checks = 0; jobs().is_revoked(credential); ++checks) {
+    if (checks == max_revocation_checks)
+      throw Error(Errc::forbidden, "the command was not started: the access of the job's user was revoked");
+    co_await sleep(pause_for_access_table);
+  }
+}
+
+/// A direct call could name another credential than its own, and so outlast its revocation.
 Task<> Run::start_detached(DetachedOrder order) {
   DetachedCommands* const detached = jobs().detached();
   const Context& call = co_await this_call();
@@ -177,9 +188,13 @@ Task<> Run::start_detached(DetachedOrder order) {
 Task<Value> Run::start_command(std::string job, std::string command, std::string script,
                                std::vector<std::string> arguments, std::int64_t timeout_ms,
                                std::string working_dir, std::string script_base64, std::optional<Value> env,
-                               std::string user, bool input, std::optional<Value> reboot) {
+                               std::string user, bool input, std::optional<Value> reboot,
+                               std::optional<Value> credential) {
   const Value started{{"job", job}, {"started", true}}, known{{"job", job}, {"started", false}};
-  if (job_commands_.find(job) != nullptr || detached_for(job) != nullptr) co_return known;
+  const auto is_known = [&] { return job_commands_.find(job) != nullptr || detached_for(job) != nullptr; };
+  const Value owner = std::move(credential).value_or(Value());
+  if (!owner.is_null() && !is_known()) co_await refuse_if_revoked(owner);
+  if (is_known()) co_return known;
   const AdminWork::Entry entry = admin_work_.begin(Role::admin);
   const Value values = std::move(env).value_or(Value());
   CommandRequest request;
@@ -216,7 +231,8 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
                         .working_dir = std::move(working_dir),
                         .timeout_ms = request.timeout_ms,
                         .has_input = input,
-                        .reboot = std::move(reboot).value_or(Value())};
+                        .reboot = std::move(reboot).value_or(Value()),
+                        .credential = owner};
     co_await start_detached(std::move(order));
     co_return started;
   }
@@ -236,7 +252,9 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
   job_commands_.start(job, std::move(request), std::move(file));
   if (jobs_ != nullptr)
     job_commands_.find(job)->revocation =
-        jobs_->when_revoked(call, [this, job] { (void)job_commands_.cancel(job); });
+        jobs_->when_revoked(call, owner, [this, job] { (void)job_commands_.cancel(job); });
+  // It may have been revoked while the script was written.
+  if (jobs_ != nullptr && jobs_->is_revoked(owner)) (void)job_commands_.cancel(job);
   co_return started;
 }
 

@@ -51,6 +51,7 @@ std::unique_ptr<MachineCall> JobKind::make_call(CommandCalls& calls, MachineCall
 
 Value JobKind::call_params(const JobRecord& job, const JobNode& node) const {
   constexpr std::array<std::string_view, 4> texts{"command", "script", "script_base64", "arguments"};
+  constexpr std::int64_t credential_level = 9;  // earlier releases refuse the parameter
   Value params{{"job", job.id}}, request = Value::object();
   if (job.spec.timeout) params.set("timeout_ms", job.spec.timeout->count());
   write(job.spec, request);
@@ -60,6 +61,8 @@ Value JobKind::call_params(const JobRecord& job, const JobNode& node) const {
     params.set(member == "as" ? "user" : member == "stdin" ? "input" : member, std::move(value));
   }
   if (job.spec.env.size() > 0) params.set("env", job.spec.env);
+  if (job.by.credential && node.protocol_level >= credential_level)
+    params.set("credential", job.by.credential->to_value());
   return params;
 }
 

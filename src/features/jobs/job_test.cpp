@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "base/json.hpp"
+#include "jobs/job_kind.hpp"
 #include "jobs/jobs_feature.hpp"
 
 namespace p2p {
@@ -27,6 +28,16 @@ void begin(JobRecord& job) {
 std::string wrong(const Value& body) {
   const Result<JobSpec> request = read_job_spec(body);
   return request ? "accepted" : request.error().message();
+}
+
+TEST(JobKind, only_machines_that_accept_it_get_the_credential_of_the_user) {
+  JobRecord job = job_on(1);
+  job.by.credential = TokenOrigin{"eve", "0123456789"};
+  const JobKind& kind = kind_of(job.spec);
+  job.nodes[0].protocol_level = 8;
+  EXPECT_EQ(kind.call_params(job, job.nodes[0]).find("credential"), nullptr);
+  job.nodes[0].protocol_level = 9;
+  EXPECT_EQ(kind.call_params(job, job.nodes[0])["credential"]["subject"], Value("eve"));
 }
 
 TEST(JobRequest, names_the_member_that_is_wrong) {

@@ -380,8 +380,17 @@ Value Jobs::cancel(const std::string& job) {
   return run.document(true);
 }
 
-std::shared_ptr<const void> Jobs::when_revoked(const Context& call, std::function<void()> end) {
-  return parts_.peers.revocations().watch(caller_behind(call)->credential, std::move(end));
+std::shared_ptr<const void> Jobs::when_revoked(const Context& call, const Value& credential,
+                                               std::function<void()> end) {
+  return parts_.peers.revocations().watch(
+      is_revocable(call) ? caller_behind(call)->credential : TokenOrigin::read(credential), std::move(end));
+}
+
+bool Jobs::is_revoked(const Value& credential) const {
+  const std::optional<TokenOrigin> origin = TokenOrigin::read(credential);
+  if (!origin && !credential.is_null())
+    throw Error(Errc::invalid_params, "credential: is malformed; omit it, since only jobs need it");
+  return parts_.peers.revocations().is_revoked(origin);
 }
 
 bool Jobs::is_revocable(const Context& call) const { return caller_behind(call)->credential.has_value(); }

@@ -100,8 +100,9 @@ class Jobs final : public system_service::NodeJobs {
   Value cancel(const std::string& job) override;
   void retry(const Context& call, const std::string& job, const Value& options,
              system_service::DetachedCommands::Reply reply) override;
-  [[nodiscard]] std::shared_ptr<const void> when_revoked(const Context& call,
+  [[nodiscard]] std::shared_ptr<const void> when_revoked(const Context& call, const Value& credential,
                                                          std::function<void()> end) override;
+  [[nodiscard]] bool is_revoked(const Value& credential) const override;
   [[nodiscard]] bool is_revocable(const Context& call) const override;
   [[nodiscard]] bool is_by_rule(const Context& call) const override;
   void check_visible(const Context& call, const std::string& job) const override;

@@ -39,7 +39,11 @@ Reboot::Machine NodeDetached::machine() {
               },
           .stop_command = [this] { tasks_.stop(reboot_step_, [](const Result<Value>&) {}); },
           .save = std::bind_front(&NodeDetached::save_reboot, this),
-          .on_progress = [this] { answer_readers(); }};
+          .on_progress = [this] { answer_readers(); },
+          .is_revoked =
+              [this](const Value& credential) {
+                return node_.peers.revocations().is_revoked(TokenOrigin::read(credential));
+              }};
 }
 
 Value NodeDetached::saved_reboot() const {
@@ -67,6 +71,7 @@ void NodeDetached::save_reboot(const Value& record, std::function<void(Result<vo
 
 void NodeDetached::tick() {
   tasks_.tick();
+  owners_.tick();
   if (!node_.is_stopping) reboot_.step();
   answer_readers();
 }
@@ -78,9 +83,12 @@ void NodeDetached::answer_readers() {
 bool NodeDetached::knows(const std::string& job) const { return reboot_.knows(job) || tasks_.knows(job); }
 
 void NodeDetached::start(system_service::DetachedOrder order, Reply done) {
-  if (order.reboot.is_null()) return tasks_.start(order, std::move(done));
+  if (order.reboot.is_null()) {
+    owners_.add(order.job, order.credential);
+    return tasks_.start(order, std::move(done));
+  }
   const Result<void> started =
-      reboot_.start(order.job, order.reboot, std::chrono::milliseconds(order.timeout_ms));
+      reboot_.start(order.job, order.reboot, std::chrono::milliseconds(order.timeout_ms), order.credential);
   done(started ? Result<Value>() : fail(started.error()));
 }
 
@@ -96,6 +104,7 @@ void NodeDetached::stop(const std::string& job, Reply done) {
 }
 
 void NodeDetached::release(const std::string& job) {
+  owners_.remove(job);
   if (!reboot_.knows(job)) tasks_.release(job);
 }
 

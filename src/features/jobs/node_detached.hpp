@@ -9,6 +9,7 @@
 #include <system/detached_commands.hpp>
 
 #include "feature/feature.hpp"
+#include "jobs/command_owners.hpp"
 #include "jobs/command_tasks.hpp"
 #include "jobs/reboot.hpp"
 
@@ -40,6 +41,7 @@ class NodeDetached final : public system_service::DetachedCommands {
   NodeContext& node_;
   const std::string reboot_file_;
   CommandTasks tasks_;
+  CommandOwners owners_{node_, tasks_};
   Reboot reboot_;
   std::vector<std::function<void()>> readers_;  // of the reboot; they wait for a second at most
   std::string reboot_step_;                     // names the task of the reboot's latest command

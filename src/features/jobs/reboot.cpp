@@ -40,7 +40,8 @@ Value Reboot::Record::to_value() const {
                {"unchecked", is_unchecked},
                {"holds_drain", holds_drain},
                {"output", output},
-               {"ended", ended}};
+               {"ended", ended},
+               {"credential", credential}};
 }
 
 Reboot::Record Reboot::Record::of(const Value& saved) {
@@ -57,7 +58,8 @@ Reboot::Record Reboot::Record::of(const Value& saved) {
           .is_unchecked = saved["unchecked"] == Value(true),
           .holds_drain = saved["holds_drain"] == Value(true),
           .output = text_in(saved["output"]),
-          .ended = saved["ended"]};
+          .ended = saved["ended"],
+          .credential = saved["credential"]};
 }
 
 Reboot::Reboot(const Clock& clock, Machine machine, const Value& saved)
@@ -79,7 +81,8 @@ std::int64_t Reboot::elapsed_ms() const {
   return std::max<std::int64_t>(0, now.count() - record_.started_ms);
 }
 
-Result<void> Reboot::start(const std::string& job, const Value& options, std::chrono::milliseconds limit) {
+Result<void> Reboot::start(const std::string& job, const Value& options, std::chrono::milliseconds limit,
+                           const Value& credential) {
   if (!machine_.has_systemd)
     return fail(Errc::conflict,
                 "the machine was not booted with systemd, which `p2p_admin reboot` requires; reboot it by "
@@ -97,7 +100,8 @@ Result<void> Reboot::start(const std::string& job, const Value& options, std::ch
              .limit_ms = limit.count(),
              .was_drained = machine_.is_drained() && !record_.holds_drain,
              .is_unchecked = record_.is_unchecked,
-             .holds_drain = record_.holds_drain && machine_.is_drained()};
+             .holds_drain = record_.holds_drain && machine_.is_drained(),
+             .credential = credential};
   record_.started_ms = elapsed_ms();
   reported_ = record_;
   is_cancelled_ = false;
@@ -123,6 +127,7 @@ bool Reboot::cancel() {
 }
 
 void Reboot::step() {
+  if (!is_cancelled_ && machine_.is_revoked(record_.credential) && cancel()) return;
   if (is_busy_) return;
   switch (record_.phase) {
     case Phase::preparing: return prepare();

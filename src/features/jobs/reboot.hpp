@@ -39,6 +39,7 @@ class Reboot {
     /// Durably. `done` runs later.
     std::function<void(const Value& record, std::function<void(Result<void>)> done)> save;
     std::function<void()> on_progress;  ///< `read` has something new
+    std::function<bool(const Value& credential)> is_revoked = [](const Value&) { return false; };
   };
 
   /// `saved`: the last record that was saved, or null.
@@ -47,9 +48,10 @@ class Reboot {
   void resume();
 
   [[nodiscard]] bool knows(const std::string& job) const { return !job.empty() && job == record_.job; }
-  /// `options`: the member `reboot` of POST /jobs. After an error nothing was done.
+  /// `options`: the member `reboot` of POST /jobs. After an error nothing was done. It is cancelled when
+  /// `credential` is revoked.
   [[nodiscard]] Result<void> start(const std::string& job, const Value& options,
-                                   std::chrono::milliseconds limit);
+                                   std::chrono::milliseconds limit, const Value& credential = {});
   /// Returns whether it was still running. A reboot that systemd has begun cannot be stopped.
   bool cancel();
   /// Call it once a second.
@@ -68,7 +70,7 @@ class Reboot {
         false;  ///< the machine has rebooted, in this job or an earlier one, and has not passed a check since
     bool holds_drain = false;  ///< a failed reboot has left the node drained, and nobody has resumed it
     std::string output{};
-    Value ended{};
+    Value ended{}, credential{};
 
     [[nodiscard]] Value to_value() const;
     [[nodiscard]] static Record of(const Value& saved);

@@ -15,6 +15,7 @@ struct RebootWorld {
   ManualClock clock;
   std::optional<Reboot> reboot;
   Value saved;
+  int revoked_from_boot = -1;
   std::function<void(bool succeeds)> pending;
   int boots = 0, requests = 0;
   std::uint64_t running_calls = 0;
@@ -34,7 +35,11 @@ struct RebootWorld {
                                    .run = std::bind_front(&RebootWorld::run, this),
                                    .stop_command = [] {},
                                    .save = std::bind_front(&RebootWorld::save, this),
-                                   .on_progress = [] {}},
+                                   .on_progress = [] {},
+                                   .is_revoked =
+                                       [this](const Value& credential) {
+                                         return credential == Value("eve") && boots == revoked_from_boot;
+                                       }},
                    saved);
     reboot->resume();
   }
@@ -69,7 +74,7 @@ struct RebootWorld {
   }
   /// Runs a job to its end. Only the check can fail, once the machine is back.
   Value finish(const std::string& job, bool passes, std::chrono::seconds limit = std::chrono::minutes(1)) {
-    EXPECT_TRUE(reboot->start(job, Value{{"check", "check"}, {"if_needed", true}}, limit));
+    EXPECT_TRUE(reboot->start(job, Value{{"check", "check"}, {"if_needed", true}}, limit, "eve"));
     while (reboot->read(0)["ended"].is_null()) {
       if (pending) {
         std::exchange(pending, nullptr)(passes || !std::exchange(is_checking, false));
@@ -91,6 +96,17 @@ TEST(Reboot, a_machine_without_systemd_is_refused) {
   EXPECT_EQ(world.reboot->start("job", Value::object(), std::chrono::minutes(1)).error().code(),
             Errc::conflict);
   EXPECT_FALSE(world.pending || world.is_drained);
+}
+
+TEST(Reboot, a_revocation_cancels_it_before_the_reboot_and_also_after_it) {
+  for (const int boot : {0, 1}) {
+    RebootWorld world;
+    world.revoked_from_boot = boot;
+    world.start_node();
+    EXPECT_EQ(world.finish("job", true), Value("cancelled"));
+    EXPECT_EQ(world.requests, boot);
+    EXPECT_FALSE(world.has_passed);
+  }
 }
 
 TEST(Reboot, a_retry_checks_a_machine_that_failed_its_check_and_then_ends_the_drain) {
