@@ -1,6 +1,8 @@
 #include "access/ca_rotation.hpp"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -34,6 +36,45 @@ void end_unmoved_credentials(AccessTable& table) {
       if (is_old(key)) table.removed_api_keys.push_back(key.id);
     std::erase_if(user.api_keys, is_old);
   }
+}
+
+/// TLS checks the CA only for new connections, and running work does not check its token's signature again.
+Result<void> revoke_cut_off(AccessTable& table, const Array& rows, WallTime now) {
+  std::set<std::string> users;
+  for (const Value& row : rows) {
+    const std::string& name = row["name"].as_string();
+    Result<void> revoked;
+    if (row["kind"] != Value("machine")) {
+      if (users.insert(name).second) revoked = table.revoke_subject(name, now);
+    } else if (row["running"] == Value(true) || table.removed_nodes.size() < AccessTable::max_removed / 2) {
+      // Removals are kept for ever, so machines that are off, and have no connections, must not use up their room.
+      revoked = table.remove_node(name, now);
+    }
+    if (!revoked) return revoked;
+  }
+  return {};
+}
+
+using MachinesByLabels = std::map<Labels, std::set<std::string>>;
+
+MachinesByLabels labels_of_cut_off(const Inventory& inventory, const Array& rows) {
+  MachinesByLabels all;
+  for (const Value& row : rows)
+    if (const Machine* const machine = inventory.find(row["name"].as_string());
+        machine != nullptr && row["kind"] == Value("machine"))
+      all[inventory.labels_of(*machine)].insert(machine->name);
+  all.erase(Labels());
+  return all;
+}
+
+/// Labels end with the certificate. Without them, a selection would leave these machines out instead of reporting them.
+Result<void> label_again(InventorySync& inventory, const MachinesByLabels& all) {
+  for (const auto& [labels, machines] : all)
+    if (auto set = inventory.change_labels({machines, labels, {}}); !set)
+      return fail(partly_done(
+          set.error(),
+          "the old CA is no longer trusted, but machines that were cut off have lost their labels"));
+  return {};
 }
 
 }  // namespace
@@ -237,6 +278,8 @@ void CaRotation::finish(const Value& request, NodeDone done) {
       [this, request](AccessTable& table) -> Result<void> {
         if (auto possible = check_end(request); !possible)
           return possible;  // another change of keys may have come first
+        if (auto revoked = revoke_cut_off(table, unmoved(), parts_.node.clock.wall()); !revoked)
+          return revoked;
         end_unmoved_credentials(table);
         parts_.enrolment->revoke_all_tokens(table);
         table.authority = {table.authority.serial + 1, parts_.tls.ca()->certificate()};
@@ -246,11 +289,15 @@ void CaRotation::finish(const Value& request, NodeDone done) {
         if (!std::ranges::all_of(table.token_keys, is_replaced)) std::erase_if(table.token_keys, is_replaced);
         return {};
       },
-      [this, cut_off = unmoved(),
+      [this, cut_off = unmoved(), labels = labels_of_cut_off(parts_.inventory.inventory(), unmoved()),
        done = std::make_shared<NodeDone>(std::move(done))](Result<Confirmations> confirmations) {
+        const Result<void> labelled = parts_.store.table()->authority.is_rotating()
+                                          ? Result<void>()
+                                          : label_again(parts_.inventory, labels);
         if (!confirmations && !parts_.store.table()->authority.is_rotating())
           return (*done)(fail(partly_done(confirmations.error(), "the old CA is no longer trusted")));
         if (!confirmations) return (*done)(fail(confirmations.error()));
+        if (!labelled) return (*done)(fail(labelled.error()));
         for (const Value& row : cut_off)
           if (row["kind"] == Value("machine"))
             std::erase(confirmations->unreachable, row["name"].as_string());

@@ -119,10 +119,11 @@ Result<int> finish_ca_rotation(const Invocation& args, CliContext& cli, NodeSess
   if (!machines.empty())
     if (const Result<Value> plan = show_removal_plan(cli, session, machines); !plan)
       return fail(plan.error());
-  const Result<void> agreed =
-      rows.empty()
-          ? confirm(args, cli, session, "keys rotate ca --finish")
-          : confirm_risk(args, cli, "the machines, logins and API keys in this list will be cut off");
+  const Result<void> agreed = rows.empty()
+                                  ? confirm(args, cli, session, "keys rotate ca --finish")
+                                  : confirm_risk(args, cli,
+                                                 "the machines, logins and API keys in this list will be cut "
+                                                 "off, and all jobs and shells of the listed users will end");
   if (!agreed) return fail(agreed.error());
   Value ids = Value::array();
   for (const Value& row : rows) ids.push_back(row["id"]);
