@@ -36,6 +36,7 @@ class AccessFeature final : public Feature {
     /// Each loop needs a key ring of its own.
     std::function<Result<void>(const std::function<Result<KeyRing>()>& make_ring)> use_token_keys;
     std::function<void(const std::string& why)> exit;  ///< as in Coordinators::Parts
+    std::function<void(bool is_held)> hold_requests;   ///< as in AccessSync::Hooks
   };
 
   [[nodiscard]] static Result<std::unique_ptr<AccessFeature>> install(NodeContext& node, Loop& loop,

@@ -237,6 +237,18 @@ void AccessFeature::make_control() {
   };
   hooks.find_writer = [this] { use_roster(); };
   hooks.find_addresses = std::bind_front(&AccessFeature::find_addresses, this);
+  hooks.dialling_machines = [this] {
+    std::vector<std::string> ids;
+    const ClusterView machines = inventory_->inventory().complete({}, node_.clock.now(), node_.clock.wall());
+    for (const ClusterMember& machine : machines.members())
+      if (machine.dials_out()) ids.push_back(machine.id);
+    return ids;
+  };
+  hooks.was_running = [this](const std::string& id) {
+    const Machine* const machine = inventory_->inventory().find(id);
+    return machine != nullptr && machine->state == Machine::State::online;
+  };
+  hooks.hold_requests = hooks_.hold_requests;
   sync_.emplace(node_.peers, node_.leadership, node_.log, *store_, std::move(hooks));
   control_.emplace(AccessControl::Parts{
       .table = sync_->table(),

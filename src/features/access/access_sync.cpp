@@ -10,8 +10,11 @@ namespace p2p {
 namespace {
 
 /// The coordinator's start waits for a survey. No further request begins after the total timeout.
-constexpr FanOutRules survey_rules{.total_timeout = std::chrono::seconds(10)};
+constexpr std::chrono::seconds longest_survey{10};
+constexpr FanOutRules survey_rules{.total_timeout = longest_survey};
 constexpr std::chrono::seconds survey_timeout{2}, direct_timeout{5};
+constexpr std::chrono::milliseconds dialling_check_interval{100};
+constexpr std::size_t max_asked_at_once = 64;
 
 std::string merge_report(const std::vector<std::string>& notes) {
   return fmt::format(
@@ -87,6 +90,7 @@ std::vector<std::string> AccessSync::problems() const {
   std::vector<std::string> all;
   if (is_alone())
     all.emplace_back(
+        "the access table is unchecked: "
         "no other machine has responded since the coordinator started, so it has not compared its users and "
         "revocations with theirs; if it was restored from a backup, access that was revoked after the backup "
         "is accepted until another machine responds; if other machines should be running, check them and the "
@@ -108,6 +112,7 @@ std::vector<std::string> AccessSync::problems() const {
 
 void AccessSync::tick() {
   table_.tick();
+  if (is_alone()) ask_dialling_machines();
   const Instant now = peers_.loop().clock().now();
   if (now < poll_at_) return;
   poll_at_ = now + Replication::poll_interval;
@@ -129,6 +134,7 @@ void AccessSync::tick() {
 // ---------------------------------------------------------------- without gossip
 
 bool AccessSync::survey_before_start() {
+  const Instant until = peers_.loop().clock().now() + longest_survey;
   std::vector<ServerAddress> machines;
   hooks_.find_addresses([&](std::vector<ServerAddress> found) { machines = std::move(found); });
   bool has_answer = false;
@@ -150,8 +156,20 @@ bool AccessSync::survey_before_start() {
   if (!machines.empty())
     run_before_start(peers_.loop().clock(),
                      [&](Peers& peers, Job done) { survey(peers, machines, take, std::move(done)); });
-  had_no_answer_ = !has_answer && !machines.empty();
-  if (had_no_answer_)
+  const std::vector<std::string> dialling = hooks_.dialling_machines();
+  had_no_answer_ = !has_answer && !(machines.empty() && dialling.empty());
+  // With etcd, the other coordinators have every change.
+  if (!dialling.empty() && !(has_answer && store_.table()->uses_etcd())) {
+    for (const std::string& id : dialling)
+      if (hooks_.was_running(id)) awaited_.insert(id);
+    log_.info("Access",
+              "requests wait up to {} s while the coordinator compares its users and revocations with those "
+              "of the machines that dial out",
+              longest_survey.count());
+    hooks_.hold_requests(true);
+    await_dialling_machines(until);
+  }
+  if (!has_answer && !machines.empty())
     log_.warn(
         "Access",
         "no other machine has responded to the coordinator yet; it will compare its users and "
@@ -161,17 +179,48 @@ bool AccessSync::survey_before_start() {
   return has_answer;
 }
 
+void AccessSync::await_dialling_machines(Instant until) {
+  const Instant now = peers_.loop().clock().now();
+  if (now >= until || (awaited_.empty() && !is_alone())) return hooks_.hold_requests(false);
+  peers_.loop().post_at(now + dialling_check_interval, [this, until] {
+    ask_dialling_machines();
+    await_dialling_machines(until);
+  });
+}
+
+/// A machine whose table is not newer would not send it by itself.
+void AccessSync::ask_dialling_machines() {
+  const ClusterViewPtr view = peers_.members();
+  for (const ClusterMember& member : view->members()) {
+    if (being_asked_.size() >= max_asked_at_once) return;
+    if (!member.dials_out() || !member.is_living() || answered_.contains(member.id) ||
+        !being_asked_.insert(member.id).second)
+      continue;
+    peers_.request_text(access_spec.read_route(), {.node = member.id, .timeout = direct_timeout},
+                        [this, id = member.id](const Result<std::string>& document) {
+                          being_asked_.erase(id);
+                          if (!document) return;
+                          take_machines_table(*document);
+                          answered_.insert(id);
+                          awaited_.erase(id);
+                        });
+  }
+}
+
+void AccessSync::take_machines_table(std::string_view document) {
+  if (const Result<bool> accepted = table_.accept(document); !accepted)
+    log_.warn("Access",
+              "another machine's access table (users and revocations) could not be applied and is ignored: "
+              "{}; the coordinator keeps its own, so if a user or a revocation is missing, add the user or "
+              "revoke the access again",
+              accepted.error().message());
+}
+
 void AccessSync::ask_machines(std::vector<ServerAddress> machines) {
-  if (machines.empty()) had_no_answer_ = false;  // they were forgotten meanwhile
-  const auto take = [this](std::string_view document) {
-    if (const Result<bool> accepted = table_.accept(document); !accepted)
-      log_.warn("Access",
-                "another machine's access table (users and revocations) could not be applied and is ignored: "
-                "{}; the coordinator keeps its own, so if a user or a revocation is missing, add the user or "
-                "revoke the access again",
-                accepted.error().message());
-  };
-  survey(peers_, std::move(machines), take, [this] { is_polling_ = false; });
+  if (machines.empty() && hooks_.dialling_machines().empty())
+    had_no_answer_ = false;  // they were forgotten meanwhile
+  survey(peers_, std::move(machines), std::bind_front(&AccessSync::take_machines_table, this),
+         [this] { is_polling_ = false; });
 }
 
 /// One after the other, until one responds.

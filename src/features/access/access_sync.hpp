@@ -9,6 +9,7 @@
 #include <chrono>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,12 @@ class AccessSync {
     std::function<void(const std::string& report)> merged;
     /// The addresses with which tables are exchanged without gossip. On the coordinator it calls `found` inside.
     std::function<void(Found found)> find_addresses;
+    /// The machines of the inventory that have no such address, because they dial out.
+    std::function<std::vector<std::string>()> dialling_machines = [] { return std::vector<std::string>(); };
+    /// Whether the inventory has this machine as running.
+    std::function<bool(const std::string& id)> was_running = [](const std::string&) { return true; };
+    /// Makes the requests of users wait, or lets them continue.
+    std::function<void(bool is_held)> hold_requests = [](bool) {};
   };
 
   AccessSync(Peers& peers, const Leadership& leadership, Log& log, AccessStore& store, Hooks hooks);
@@ -44,7 +51,8 @@ class AccessSync {
   [[nodiscard]] ReplicatedTable<AccessStore>& table() noexcept { return table_; }
 
   /// On the coordinator, which may have been restored from a backup and cannot tell: collects the tables of the other
-  /// machines before the node's loop runs. False when none has answered.
+  /// machines before the node's loop runs. False when none has answered. Machines that dial out can answer only
+  /// once it runs, so requests are held for them, within the same time limit.
   [[nodiscard]] bool survey_before_start();
   /// Call it once a second.
   void tick();
@@ -55,6 +63,9 @@ class AccessSync {
   void merge();
   [[nodiscard]] bool has_recent_merge() const;
   [[nodiscard]] bool is_alone() const { return had_no_answer_ && !table_.has_received(); }
+  void await_dialling_machines(Instant until);
+  void ask_dialling_machines();
+  void take_machines_table(std::string_view document);
   void ask_machines(std::vector<ServerAddress> machines);
   void ask_coordinators(std::vector<ServerAddress> coordinators);
   void take_coordinators_table(const ServerAddress& coordinator, std::string_view its_document);
@@ -70,6 +81,8 @@ class AccessSync {
   std::vector<std::string> merge_notes_;  // of the merges that are shown; each worker may cause one
   std::optional<Instant> merged_at_;
   Instant poll_at_;
+  // Of the machines that dial out.
+  std::set<std::string> awaited_, answered_, being_asked_;
 };
 
 }  // namespace p2p

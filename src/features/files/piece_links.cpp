@@ -2,6 +2,7 @@
 
 #include "channel/sockets.hpp"
 #include "model/error_table.hpp"
+#include "model/machine_credential.hpp"
 #include "model/rights.hpp"
 
 namespace p2p {
@@ -29,9 +30,14 @@ struct PieceLinks::Serving {
   AuditEvent event;
 };
 
+void PieceLinks::close_at_removal(Number number, const std::string& machine) {
+  links_[number].removal =
+      node_.peers.revocations().watch(machine_credential(machine), [this, number] { links_.erase(number); });
+}
+
 void PieceLinks::connect(const std::string& source, const Value& ticket, SocketDone done) {
   node_.peers.connect(pieces_route, {.node = source, .body = Value{{"ticket", ticket}}},
-                      [this, done = std::move(done)](Result<RawConnection> connection) mutable {
+                      [this, source, done = std::move(done)](Result<RawConnection> connection) mutable {
                         auto ends = connection ? socket_pair() : fail(connection.error());
                         if (!ends) return done(fail(ends.error()));
                         const Number number = ++last_;
@@ -39,6 +45,7 @@ void PieceLinks::connect(const std::string& source, const Value& ticket, SocketD
                             {std::move(ends->first)},
                             {std::move(connection->socket), std::move(connection->read)},
                             [this, number](const SpliceTotals&) { links_.erase(number); });
+                        close_at_removal(number, source);
                         done(std::move(ends->second));
                       });
 }
@@ -98,6 +105,7 @@ void PieceLinks::start_serving(const PieceTicket& ticket, std::shared_ptr<Servin
           node_.channels.relay({std::move(task)}, {std::move(receiver.socket), std::move(receiver.read)},
                                on_end),
           node_.peers.revocations().watch(credential, [this, number] { links_.erase(number); })};
+      close_at_removal(number, serving->event.object);
     });
   };
   node_.channels.start_task({.kind = "files",

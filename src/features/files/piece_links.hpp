@@ -31,11 +31,12 @@ class PieceLinks {
   using Number = std::uint64_t;
   struct Link {
     ChannelHost::Relay relay{};
-    Revocations::Watch revocation{};
+    Revocations::Watch revocation{}, removal{};
   };
   /// Writes the closing audit record when it is destroyed.
   struct Serving;
 
+  void close_at_removal(Number number, const std::string& machine);
   void start_serving(const PieceTicket& ticket, std::shared_ptr<Serving> serving,
                      std::move_only_function<void(Result<RawConnectionHandler>)> reply);
 

@@ -2,6 +2,7 @@
 
 #include "channel/login_user.hpp"
 #include "model/error_table.hpp"
+#include "model/machine_credential.hpp"
 #include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 
@@ -68,6 +69,10 @@ void OpenChannels::open(Opening opening, Reply reply) {
   entry.revocation = node_.peers.revocations().watch(
       entry.opening.request.caller->credential,
       [this, number] { close(number, Error(Errc::forbidden, "your access has been revoked")); });
+  const std::string other = entry.opening.from_node.empty() ? event.object : entry.opening.from_node;
+  entry.removal = node_.peers.revocations().watch(machine_credential(other), [this, number, other] {
+    close(number, Error(Errc::forbidden, other + " was removed from the cluster"));
+  });
   event.call =
       node_.audit.record_start(event, [this, number, alive = std::weak_ptr(alive_)](bool is_written) {
         if (alive.expired() || !entries_.contains(number)) return;

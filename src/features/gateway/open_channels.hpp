@@ -1,6 +1,6 @@
 // OpenChannels: the channels that pass through this node or end here. Each is recorded in the audit log before anything
-// is started for it and again when it closes. It is closed when its caller's access is revoked, or when gossip says that
-// the node at its other side is gone.
+// is started for it and again when it closes. It is closed when its caller's access is revoked, or when the node at its
+// other side is removed or gone.
 //
 // Threads: the main loop. Lifetime: destroying it closes them all.
 #pragma once
@@ -49,7 +49,7 @@ class OpenChannels {
     Opening opening;
     std::string opened_at;
     Reply reply{};  ///< null once it has been called
-    Revocations::Watch revocation{};
+    Revocations::Watch revocation{}, removal{};
     ChannelHost::Relay relay{};
   };
   using Number = std::uint64_t;

@@ -17,7 +17,7 @@ SideLoop::SideLoop(unsigned number, const Shared& shared, std::unique_ptr<Authen
              shared.random),
       relay_(thread_.loop(), shared.main, shared.main_handler),
       handler_(layer_, rpc_, runner_, relay_),
-      server_(thread_.loop(), handler_, shared.log, HttpLimits{}, P2PServiceLayer::constant_headers()) {
+      server_(thread_.loop(), gate_, shared.log, HttpLimits{}, P2PServiceLayer::constant_headers()) {
   runner_.set_home(shared.home);
 }
 
@@ -38,6 +38,11 @@ void SideLoop::set_limits(const LoopLimits& limits) {
 void SideLoop::start() {
   pulse_.start();
   thread_.start();
+}
+
+void SideLoop::hold_requests(bool is_held) {
+  if (is_held) return gate_.hold(true);
+  loop().post([this] { gate_.hold(false); });
 }
 
 void SideLoop::replace_keys(KeyRing keys) {

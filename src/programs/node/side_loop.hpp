@@ -14,6 +14,7 @@
 #include "net/http_relay.hpp"
 #include "net/loop_thread.hpp"
 #include "node/loop_pulse.hpp"
+#include "node/request_gate.hpp"
 #include "registry/rpc_methods.hpp"
 #include "service_layer/http/side_loop_handler.hpp"
 
@@ -60,6 +61,8 @@ class SideLoop {
   void set_limits(const LoopLimits& limits);
   /// As Authenticator::use and CallRunner::end_revoked. Takes effect on the loop's next turn.
   void use_access_table(const AccessTablePtr& table, const RevocationRule& rule);
+  /// As RequestGate::hold; true only before `start`.
+  void hold_requests(bool is_held);
   void replace_keys(KeyRing keys);
   /// Starts the thread, which handles connections that were accepted before.
   void start();
@@ -85,6 +88,7 @@ class SideLoop {
   P2PServiceLayer layer_;
   HttpRelay relay_;
   SideLoopHandler handler_;
+  RequestGate gate_{handler_};
   HttpServer server_;
 };
 

@@ -42,6 +42,7 @@
 #include "node/node_state.hpp"
 #include "node/own_catalogue.hpp"
 #include "node/p2p_admin_system.hpp"
+#include "node/request_gate.hpp"
 #include "node/side_loop.hpp"
 #include "node/watchdog.hpp"
 #include "peer/peer_links.hpp"
@@ -94,7 +95,7 @@ struct P2PAdminSystem::Parts {
         calls(static_cast<unsigned>(live.current().threads)),
         remote_calls(1),
         traces(static_cast<std::size_t>(live.current().threads)),
-        server(loop, handler, log, limits_of_loop(live.current()), P2PServiceLayer::constant_headers()) {}
+        server(loop, gate, log, limits_of_loop(live.current()), P2PServiceLayer::constant_headers()) {}
 
   SystemClock clock;
   SystemRandom random;
@@ -105,6 +106,7 @@ struct P2PAdminSystem::Parts {
   CallStatsTable calls, remote_calls;  // calls that run here; calls of this node that run on others
   std::vector<TraceRing> traces;       // one per loop
   HandlerProxy handler;
+  RequestGate gate{handler};
   HttpServer server;
   Endpoint listen;
   std::optional<StateDir> state;

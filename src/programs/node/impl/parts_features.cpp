@@ -10,6 +10,7 @@
 #include "hosting/builtin_instance.hpp"
 #include "hubs/hubs_feature.hpp"
 #include "jobs/jobs_feature.hpp"
+#include "model/machine_credential.hpp"
 #include "node/impl/parts.hpp"
 #include "node/problem_metrics.hpp"
 #include "node/reachability_feature.hpp"
@@ -125,6 +126,10 @@ Result<void> P2PAdminSystem::Parts::install_access() {
     return ring ? authenticator->replace_keys(*std::move(ring)) : fail(ring.error());
   };
   hooks.join = [this](const Endpoint& at) { cluster->join(at); };
+  hooks.hold_requests = [this](bool is_held) {
+    gate.hold(is_held);
+    for (const auto& side : sides) side->hold_requests(is_held);
+  };
   hooks.exit = [this](const std::string& why) { stop_as_removed_coordinator(why); };
   auto installed = AccessFeature::install(*context, loop, *authenticator, is_networked, std::move(hooks));
   if (!installed) return fail(std::move(installed.error()));
@@ -140,19 +145,25 @@ void P2PAdminSystem::Parts::use_access_table(const AccessTablePtr& table) {
         "the updated list of users, revocations and keys cannot be used: {}; this node still checks "
         "tokens against the previous list, so the latest changes, including revocations, have no effect here",
         used.error().message());
+  const AccessTablePtr before = std::exchange(applied_table, table);
+  const auto is_removed = [table, before](std::string_view id) {
+    return before != nullptr && table->node_epoch(id) != before->node_epoch(id);
+  };
   RevocationRule rule{++applied_tables,
-                      [table](const TokenOrigin& token) { return table->is_revoked(token); },
+                      [table, is_removed](const TokenOrigin& token) {
+                        return token.subject == machine_subject ? is_removed(token.id)
+                                                                : table->is_revoked(token);
+                      },
                       access->rights_for_side_loops(*table)};
   for (const auto& side : sides) side->use_access_table(table, rule);
   rule.rights = access->rights(*table);
   runner->end_revoked(rule);
   cluster->set_keys(std::vector<Secret>(table->gossip_keys.begin(), table->gossip_keys.end()));
   if (RedisCache* const redis = results->redis()) redis->use_gossip_keys(table->gossip_keys);
-  const AccessTablePtr before = std::exchange(applied_table, table);
   if (before == nullptr) return;
   const ClusterViewPtr view = cluster->view();
   links->update_health([&](std::string_view id, std::string_view inst) {  // closes the links to removed nodes
-    return table->node_epoch(id) != before->node_epoch(id) ? PeerHealth::gone : peer_health(*view, id, inst);
+    return is_removed(id) ? PeerHealth::gone : peer_health(*view, id, inst);
   });
 }
 
