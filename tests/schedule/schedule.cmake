@@ -18,6 +18,7 @@ takes(10 api.host_python api.map api.metrics api.privilege api.trace_export cli.
   guide.cluster guide.service-health guide.services-in-other-languages network.revocation)
 
 slow(200 api.deploy browser.dashboard network.quorum)
+slow(60 network.ending_access)
 slow(150 network.dial_out_faults network.quorum_failover)
 slow(80 network.quorum_etcd)
 slow(40 network.stranded)
