@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <utility>
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/file.h>
 #include <sys/random.h>
 
@@ -41,6 +43,11 @@ UniqueFd open_locked_part(int folder, const std::string& part, int flags) {
   return is_usable ? std::move(file) : UniqueFd();
 }
 
+/// If it is not, `file` holds the lock until it is closed.
+bool is_part_locked(const UniqueFd& file) {
+  return ::flock(file.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
 }  // namespace
 
 std::string unique_part_name() {
@@ -51,6 +58,26 @@ std::string unique_part_name() {
 
 UniqueFd PartFile::find(int folder, const std::string& name) {
   return open_locked_part(folder, resumable_part_name(name), 0);
+}
+
+UniqueFd PartFile::find_in_use(int folder, const std::string& name) {
+  UniqueFd file = open_part(folder, resumable_part_name(name), 0);
+  struct stat facts{};
+  const bool is_in_use =
+      file && ::fstat(file.get(), &facts) == 0 && facts.st_uid == ::geteuid() && is_part_locked(file);
+  return is_in_use ? std::move(file) : UniqueFd();
+}
+
+void PartFile::wait_for_release(UniqueFd in_use, std::chrono::milliseconds& budget, int interrupt) {
+  constexpr int pause_ms = 100;
+  constexpr int growths_of_live_copy = 10;  // one that is ending also writes what it has buffered
+  off_t size = ::lseek(in_use.get(), 0, SEEK_END);
+  for (int growths = 0; growths < growths_of_live_copy && budget.count() > 0 && is_part_locked(in_use);) {
+    if (pollfd watched{interrupt, POLLIN, 0}; ::poll(&watched, 1, pause_ms) > 0) return;
+    budget -= std::chrono::milliseconds(pause_ms);
+    const off_t before = std::exchange(size, ::lseek(in_use.get(), 0, SEEK_END));
+    if (size != before) ++growths;
+  }
 }
 
 Result<PartFile> PartFile::open(int folder, const std::string& name, bool is_resumable, std::uint64_t offset,

@@ -4,6 +4,7 @@
 // Threads: one at a time. Lifetime: it removes the file unless `keep` was called.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -24,6 +25,11 @@ class PartFile {
  public:
   /// What an earlier copy to `name` has left. None when there is nothing, or it is in use or belongs to someone else.
   [[nodiscard]] static UniqueFd find(int folder, const std::string& name);
+  /// The file of another copy to `name` by the same account, if that copy still holds its lock.
+  [[nodiscard]] static UniqueFd find_in_use(int folder, const std::string& name);
+  /// A copy that has lost its connection holds the lock until it notices. Waits for that, and subtracts the time from `budget`.
+  /// Returns early when the file keeps growing, or `interrupt` is readable.
+  static void wait_for_release(UniqueFd in_use, std::chrono::milliseconds& budget, int interrupt);
   /// Writing continues at `offset`, which is 0 unless `find` has found as much.
   [[nodiscard]] static Result<PartFile> open(int folder, const std::string& name, bool is_resumable,
                                              std::uint64_t offset, std::string shown);

@@ -153,7 +153,13 @@ std::string TreeWriter::digest_if_size(const std::string& path, const Existing& 
 }
 
 Result<CopyMessage> TreeWriter::examine(const CopyMessage& offer) {
-  const Result<Existing> old = look_at(offer.path);
+  Result<Existing> old = look_at(offer.path);
+  if (old && !options_.is_dry_run && offer.size.value_or(0) >= min_resumed_file)
+    if (UniqueFd in_use = PartFile::find_in_use(old->folder, old->name)) {
+      commit();  // releases this copy's own locks, for which the other may be waiting
+      PartFile::wait_for_release(std::move(in_use), time_for_lost_copies_, options_.interrupt);
+      old = look_at(offer.path);
+    }
   if (!old) return fail(old.error());
   CopyMessage reply{.op = CopyMessage::Op::want, .id = offer.id};
   if (offer.size) reply.sha256 = digest_if_size(offer.path, *old, *offer.size);

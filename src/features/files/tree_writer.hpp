@@ -87,6 +87,7 @@ class TreeWriter {
   TargetFolder target_;
   CommitBatch batch_;
   PieceReader reader_;
+  std::chrono::milliseconds time_for_lost_copies_{35'000};  // what is left of it, for all files together
 };
 
 }  // namespace p2p
