@@ -55,6 +55,9 @@ void detect_dead_peer(const StreamSocket& socket) {
   set(IPPROTO_TCP, TCP_KEEPIDLE, 10);
   set(IPPROTO_TCP, TCP_KEEPINTVL, 5);
   set(IPPROTO_TCP, TCP_KEEPCNT, 3);
+  // TCP_RTO_MAX_MS of Linux 6.15. Without it, the probes of a reader that pauses are up to two minutes apart.
+  constexpr int longest_probe_interval = 44;
+  set(IPPROTO_TCP, longest_probe_interval, 10'000);
 }
 
 Result<void> send_descriptors(int socket, const std::vector<UniqueFd>& descriptors) {

@@ -6,6 +6,7 @@
 
 #include <poll.h>
 
+#include "channel/tcp_state.hpp"
 #include "channel/websocket.hpp"
 
 namespace p2p {
@@ -17,6 +18,7 @@ constexpr std::size_t splice_buffer_size = std::size_t{256} << 10;
 constexpr int linger_ms = 10'000;
 /// How much of such data is discarded before the socket is closed anyway.
 constexpr std::uint64_t max_discarded = std::uint64_t{64} << 20;
+constexpr int loss_check_ms = 2'000;
 
 bool would_block() { return errno == EAGAIN || errno == EINTR; }
 
@@ -103,6 +105,11 @@ pollfd watch_socket(const SpliceEnd& end, const SpliceDirection& from_it, const 
   return {events == 0 ? -1 : end.socket.fd(), events, 0};
 }
 
+void abandon_if_lost(const SpliceEnd& end) {
+  if (const auto state = read_tcp_state(end.socket.fd()); state && state->is_lost())
+    abandon_connection(end.socket.fd());
+}
+
 }  // namespace
 
 SpliceTotals splice_sockets(SpliceEnd first, SpliceEnd second, int stop) {
@@ -115,9 +122,14 @@ SpliceTotals splice_sockets(SpliceEnd first, SpliceEnd second, int stop) {
     std::array<pollfd, 3> watched{
         {watch_socket(first, forth, back), watch_socket(second, back, forth), {stop, POLLIN, 0}}};
     const bool has_moved = has_moved_forth || has_moved_back;
-    const int idle_limit = forth.is_done() || back.is_done() ? linger_ms : -1;
+    const bool is_closing = forth.is_done() || back.is_done();
+    if (!has_moved) {
+      abandon_if_lost(first);
+      abandon_if_lost(second);
+    }
+    const int idle_limit = is_closing ? linger_ms : loss_check_ms;
     const int ready = ::poll(watched.data(), watched.size(), has_moved ? 0 : idle_limit);
-    if (watched[2].revents != 0 || (ready == 0 && !has_moved)) break;
+    if (watched[2].revents != 0 || (ready == 0 && !has_moved && is_closing)) break;
   }
   return {forth.total(), back.total()};
 }

@@ -6,6 +6,7 @@
 #include "base/json.hpp"
 #include "client/connection_error.hpp"
 #include "client/line_buffer.hpp"
+#include "client/liveness_probe.hpp"
 #include "client/query_builder.hpp"
 #include "client/response_error.hpp"
 #include "net/dial_host.hpp"
@@ -19,9 +20,6 @@ std::string_view field_of(std::string_view fields, std::string_view name) {
   return HttpResponseHead{0, fields}.field(name);
 }
 
-// Streams have a keep-alive every 15 s. The sum is above the default timeout, and below the 35 s that the manual promises.
-constexpr std::chrono::seconds silence_before_probe{17}, time_for_probe{14};
-
 constexpr int brief_token_seconds = 60;  // a node issues such a token also when it cannot record it
 
 /// Which node is at the address, and which one the token or credential is for: the URIs in their certificates. Empty:
@@ -31,6 +29,12 @@ struct ServerIdentity {
 
   [[nodiscard]] bool is_other() const { return !token_issuer.empty() && !uri.empty() && uri != token_issuer; }
 };
+
+/// Whether the response has the first page of all live nodes, rather than a selection.
+bool lists_all_nodes(std::string_view target) {
+  return target == "/cluster/nodes" || target == "/cluster/nodes?limit=1000" ||
+         target == "/cluster/nodes?status=alive";
+}
 
 std::string timeout_text(std::chrono::milliseconds time) {
   if (time.count() % 1000 == 0) return std::to_string(time.count() / 1000) + " s";
@@ -105,19 +109,17 @@ struct P2PClient::Impl final : HttpResponseListener {
     });
   }
 
-  /// A response may take hours, so a second connection tells whether the node is still there. A refusal is a sign of life:
-  /// a node that stops finishes its requests. TCP keep-alives notice when only the first connection is lost.
+  /// A response may take hours. TCP keep-alives notice when the node is there, and only this connection is lost.
   void probe_when_silent() {
     silence_timer = loop.post_at(heard_at + silence_before_probe, [this] {
       silence_timer = 0;
       if (loop.clock().now() < heard_at + silence_before_probe) return probe_when_silent();
-      probe = http_fetch(loop, server, {.target = "/livez", .timeout = time_for_probe},
-                         [this, before = heard_at](const Result<HttpFetchResponse>& reply) {
-                           if (heard_at == before && !reply && reply.error().code() == Errc::timeout)
-                             return end(fail(silence_error(silence_before_probe + time_for_probe)));
-                           if (heard_at == before) heard_at = loop.clock().now();
-                           probe_when_silent();
-                         });
+      probe = probe_liveness(loop, server, [this, before = heard_at](bool is_alive) {
+        if (heard_at == before && !is_alive)
+          return end(fail(silence_error(silence_before_probe + time_for_probe)));
+        if (heard_at == before) heard_at = loop.clock().now();
+        probe_when_silent();
+      });
     });
   }
 
@@ -437,8 +439,12 @@ Result<void> P2PClient::reconnect(Settings settings) {
 Result<ClientResponse> P2PClient::send(ClientRequest request) { return impl_->send(request); }
 
 Result<Value> P2PClient::get(std::string target, bool open) {
+  const bool has_nodes = impl_->settings.on_nodes && lists_all_nodes(target);
   const Result<ClientResponse> response = send({.target = std::move(target), .without_token = open});
-  return response ? parse_response(*response, impl_->settings.address) : fail(response.error());
+  Result<Value> document =
+      response ? parse_response(*response, impl_->settings.address) : fail(response.error());
+  if (document && has_nodes) impl_->settings.on_nodes(*document);
+  return document;
 }
 
 Result<Value> P2PClient::health() {

@@ -83,7 +83,8 @@ class P2PClient {
     std::function<void(const Value& issued, const std::string& server)> on_token{};
     /// With the same arguments: a request to send with the new token, if one is needed. Its result is ignored.
     std::function<std::optional<ClientRequest>(const Value& issued, const std::string& server)> follow_up{};
-    /// Called with GET /cluster/nodes after each such exchange: the nodes to which one may turn when this one is down.
+    /// Called with GET /cluster/nodes after each such exchange, and whenever `get` lists all nodes:
+    /// those to which one may turn when this one is down.
     std::function<void(const Value& nodes)> on_nodes{};
     /// Connects to the coordinator when a node names it as the one for a request. The node may lie: check_server of the
     /// new client must insist on a coordinator. Null: that stays an error.

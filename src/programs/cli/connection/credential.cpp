@@ -56,11 +56,16 @@ void use_credential(P2PClient::Settings& settings, CredentialPtr credential, con
   if (!credential->user().empty()) {  // only coordinators take API keys
     settings.subject = credential->user();
     settings.on_nodes = [credential](const Value& document) {
-      std::vector<std::string> addresses;
+      std::vector<std::string> addresses, coordinators;
       const Value& nodes = document["nodes"];
-      for (std::size_t i = 0; i < nodes.size(); ++i)
+      for (std::size_t i = 0; i < nodes.size(); ++i) {
+        if (nodes[i]["status"] != Value("alive") || nodes[i]["via"].is_array())
+          continue;  // via: it dials out
         addresses.push_back(cell_text(Cell::address, nodes[i], {}));
+        if (nodes[i]["role"] == Value("coordinator")) coordinators.push_back(addresses.back());
+      }
       credential->tokens().write_nodes(addresses);
+      credential->tokens().add_coordinators(std::move(coordinators));
     };
   }
   settings.make_credential = [credential, &clock](const std::string& node_uri) {

@@ -236,6 +236,7 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open_unchecked(const Invocatio
   if (session) {
     (*session)->args_ = &args;
     (*session)->cli_ = &cli;
+    (*session)->refresh_nodes();
   }
   return session;
 }
@@ -292,6 +293,30 @@ Result<void> NodeSession::check_connection() {
   return response ? Result<void>() : fail(response.error());
 }
 
+void NodeSession::refresh_nodes() {
+  if (credential_ == nullptr || has_limit_)
+    return;  // a limit that the user has set is for the command's own work
+  const SavedTokens& saved = credential_->tokens();
+  const WallTime now = loop_.clock().wall();
+  if (!saved.has_stale_nodes(now) || saved.read(address(), now).token.empty())
+    return;                               // a new token brings them
+  saved.write_nodes(saved.read_nodes());  // so that a failure does not delay every command
+  const auto left = client_->time_left();
+  client_->set_timeout(other_node_wait);
+  (void)client_->get("/cluster/nodes?status=alive");  // Settings::on_nodes saves them
+  client_->set_timeout(left.value_or(std::chrono::milliseconds(0)));
+}
+
+Result<ChannelAccess> NodeSession::channel_access(const std::string& node, std::chrono::milliseconds limit) {
+  client_->set_timeout(std::min(limit, other_node_wait));
+  Result<ChannelAccess> access = client_->channel_access(node);
+  if (access || (access.error().code() != Errc::node_unreachable && access.error().code() != Errc::timeout))
+    return access;
+  client_->set_timeout(limit);
+  fail_over();
+  return client_->channel_access(node);
+}
+
 bool NodeSession::fail_over() {
   if (args_ == nullptr) return false;
   Result<NodeTarget> target = resolve_node(*args_, cli_->environment);
@@ -301,12 +326,13 @@ bool NodeSession::fail_over() {
   addresses.push_back(target->coord);
   const std::string lost = address();
   std::erase(addresses, lost);
+  addresses.push_back(lost);  // if no other responds, the client stays there: the link may only be slow
   for (const std::string& next : addresses) {
     target->coord = next;
     Result<P2PClient::Settings> settings = connection_settings(*target, *cli_);
     if (!settings) continue;
     settings->timeout = client_->time_left().value_or(std::chrono::milliseconds(0));
-    if (!client_->reconnect(*std::move(settings)) || !check_connection()) continue;
+    if (!client_->reconnect(*std::move(settings)) || next == lost || !check_connection()) continue;
     cli_->terminal.note(fmt::format("{} does not respond; connected to {} instead\n", lost, next));
     return true;
   }

@@ -63,9 +63,13 @@ class NodeSession {
   /// From now on cancels the running request when the reader of stdout has gone (`| head`). For streams that
   /// may be silent for a long time.
   void cancel_without_reader(Terminal& terminal);
-  /// For a command that follows a job or a rollout, after its connection has broken: if the node does not respond, the client
+  /// For a long-lived command, after its connection has broken: if the node does not respond, the client
   /// continues with another coordinator. Returns whether it does.
   bool fail_over();
+  /// P2PClient::channel_access for a command that has run for a while. Without a prompt response it connects again, to another
+  /// coordinator if necessary, and then waits for up to `limit`.
+  [[nodiscard]] Result<ChannelAccess> channel_access(const std::string& node,
+                                                     std::chrono::milliseconds limit);
   /// The login or API key; null with an access token, and on the node's own machine.
   [[nodiscard]] const CredentialPtr& credential() const noexcept { return credential_; }
   /// Saves the addresses in these rows of GET /cluster/coordinators for later commands.
@@ -85,6 +89,8 @@ class NodeSession {
                                                                      const NodeTarget& target, bool limited);
   /// An error when the node does not respond, within a short time.
   [[nodiscard]] Result<void> check_connection();
+  /// Updates the saved addresses of the nodes if they are stale. A failure leaves them as they are.
+  void refresh_nodes();
   explicit NodeSession(const Clock& clock) : loop_(clock, nullptr) {}
   /// Lets the client of a user who is logged in repeat at the coordinator what the node leaves to it.
   void follow_to_coordinator(P2PClient::Settings& settings, const NodeTarget& target, const CliContext& cli);

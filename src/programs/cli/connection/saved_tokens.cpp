@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <filesystem>
 
+#include <sys/stat.h>
+
 #include "base/digest.hpp"
 #include "base/json.hpp"
 #include "cli/connection/secret_file.hpp"
@@ -67,6 +69,13 @@ std::vector<std::string> SavedTokens::read_addresses(const char* list) const {
   for (const Value& address : saved->as_array())
     if (address.is_string() && addresses.size() < max_nodes) addresses.push_back(address.as_string());
   return addresses;
+}
+
+bool SavedTokens::has_stale_nodes(WallTime now) const {
+  constexpr std::int64_t fresh_seconds = 60;
+  struct stat facts{};
+  return !cache_dir_.empty() && ::stat((cache_dir_ + '/' + prefix_ + "nodes").c_str(), &facts) == 0 &&
+         std::abs(seconds_of(now) - facts.st_mtime) > fresh_seconds;
 }
 
 void SavedTokens::add_coordinators(std::vector<std::string> addresses) const {

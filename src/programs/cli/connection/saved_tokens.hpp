@@ -32,6 +32,8 @@ class SavedTokens {
   /// Addresses of nodes that take this credential; at most max_nodes are kept.
   void write_nodes(const std::vector<std::string>& addresses) const { write_addresses("nodes", addresses); }
   [[nodiscard]] std::vector<std::string> read_nodes() const { return read_addresses("nodes"); }
+  /// Whether there is a list of nodes that was written more than a minute ago.
+  [[nodiscard]] bool has_stale_nodes(WallTime now) const;
   /// Adds to the addresses of the coordinators. Earlier ones stay at the end, since a context may still name one of them.
   void add_coordinators(std::vector<std::string> addresses) const;
   [[nodiscard]] std::vector<std::string> read_coordinators() const { return read_addresses("coordinators"); }

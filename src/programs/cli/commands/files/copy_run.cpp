@@ -12,6 +12,7 @@
 #include "base/file_io.hpp"
 #include "cli/commands/files/copy_report.hpp"
 #include "cli/output/errors.hpp"
+#include "client/channel_watch.hpp"
 #include "files/copy_spread.hpp"
 #include "files/file_names.hpp"
 #include "files/tree_receiver.hpp"
@@ -121,8 +122,12 @@ class CopyRun {
   Result<ChannelAccess> access_to(const CopyNode& node) {
     if (node.is_off) return fail(Errc::node_unreachable, "not copied: the machine is off");
     if (stopped_) return fail(*stopped_);
-    session_.client().set_timeout(session_.timeout());
-    return session_.client().channel_access(node.id);
+    if (unreachable_) return fail(*unreachable_);
+    Result<ChannelAccess> access = session_.channel_access(node.id, session_.timeout());
+    if (!access &&
+        (access.error().code() == Errc::node_unreachable || access.error().code() == Errc::timeout))
+      unreachable_ = access.error();
+    return access;
   }
 
   void start(const CopySpread::Step& step, int finished) {
@@ -150,10 +155,16 @@ class CopyRun {
     }
     if (!channel) return fail(channel.error());
     channel->set_interrupt(interrupt_);
+    return watch_.during(access, *channel,
+                         [&] { return transfer(*channel, node, !request.source.empty(), listener); });
+  }
+
+  Result<void> transfer(Channel& channel, const std::string& node, bool has_other_source,
+                        const CopyListener& listener) {
     if (plan_.direction == CopyPlan::Direction::to_nodes)
-      return send_tree(*channel, {plan_.sources, !request.source.empty(), &digests_, interrupt_}, listener);
-    if (plan_.direction == CopyPlan::Direction::from_nodes) return fetch(*channel, node, listener);
-    return receive_stream(*channel, [&](std::string_view piece) {
+      return send_tree(channel, {plan_.sources, has_other_source, &digests_, interrupt_}, listener);
+    if (plan_.direction == CopyPlan::Direction::from_nodes) return fetch(channel, node, listener);
+    return receive_stream(channel, [&](std::string_view piece) {
       listener.on_bytes(piece.size(), false);
       return write_all(STDOUT_FILENO, piece, "standard output");
     });
@@ -181,6 +192,9 @@ class CopyRun {
   const int interrupt_;
   DigestCache digests_;
   std::optional<Error> stopped_;
+  std::optional<Error>
+      unreachable_;  // no coordinator responds, so the remaining nodes do not each wait for one
+  ChannelWatch watch_{cli_.clock};
   std::list<Running> running_;
 };
 

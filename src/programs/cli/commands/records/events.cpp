@@ -88,7 +88,9 @@ class EventFollower {
         cli_.terminal.note("--- " + place() + (end_ == "node_stops" ? " is stopping" : " is not reachable") +
                            ", reconnecting ---\n");
       end_.clear();
-      const bool waited = session_.client().wait(reconnect_interval);
+      const bool has_moved = session_.fail_over();
+      has_failed_over_ |= has_moved;
+      const bool waited = has_moved || session_.client().wait(reconnect_interval);
       if (cli_.terminal.reader_has_gone()) return 0;
       if (!waited) return fail(interrupted_error());
     }
@@ -135,6 +137,8 @@ class EventFollower {
       cli_.terminal.note(
           event.data["reset"] == Value("too_old")
               ? "--- too many events occurred while this command was disconnected; some are missing ---\n"
+          : std::exchange(has_failed_over_, false)
+              ? "--- now following another node: events may be missing ---\n"
               : "--- the node was restarted: events may be missing ---\n");
     } else if (event.name == "dropped") {
       cli_.terminal.note(
@@ -154,7 +158,7 @@ class EventFollower {
   EventStreamParser reader_;
   std::optional<Error> parse_error_;
   std::string end_;  // why the node has ended the stream
-  bool seen_any_ = false, lost_ = false;
+  bool seen_any_ = false, lost_ = false, has_failed_over_ = false;
 };
 
 Result<int> show_events(const Invocation& args, CliContext& cli) {

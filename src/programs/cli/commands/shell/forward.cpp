@@ -17,6 +17,7 @@
 #include "cli/connection/node_session.hpp"
 #include "cli/connection/one_node.hpp"
 #include "cli/output/errors.hpp"
+#include "client/channel_watch.hpp"
 #include "gateway/forwarded_bytes.hpp"
 #include "net/fd_watch.hpp"
 #include "net/host_port.hpp"
@@ -44,11 +45,15 @@ Result<Value> forward_params(const std::string& text) {
 }
 
 /// Returns once the node has connected to the port.
-Result<Channel> open_forward(const ChannelAccess& access, const ChannelAddress& to, int interrupt) {
+Result<Channel> open_forward(ChannelWatch& watch, const ChannelAccess& access, const ChannelAddress& to,
+                             int interrupt) {
   Result<Channel> channel = open_channel(access, to);
   if (!channel) return channel;
   channel->set_interrupt(interrupt);
-  const Result<Value> connected = channel->receive_message();
+  const Result<void> connected = watch.during(access, *channel, [&] {
+    const Result<Value> message = channel->receive_message();
+    return message ? Result<void>() : fail(message.error());
+  });
   if (connected) return channel;
   const Error& error = connected.error();
   return fail(error.code(), to.node + ": " + error.message(), error.detail());
@@ -79,17 +84,20 @@ Result<int> forward_standard_streams(CliContext& cli, P2PClient& client, const C
   const Result<ChannelAccess> access = client.channel_access(to.node);
   if (!access) return fail(access.error());
   Result<void> done;
+  ChannelWatch watch(cli.clock);
   std::jthread copying([&] {
-    Result<Channel> channel = open_forward(*access, to, interrupt);
+    Result<Channel> channel = open_forward(watch, *access, to, interrupt);
     const NonBlockingStream in(STDIN_FILENO);
     std::optional<NonBlockingStream> out(std::in_place, STDOUT_FILENO);
     const auto end_output = [&out] {
       out.reset();
       close_standard_output();
     };
-    done = channel ? forward_bytes(*channel, {STDIN_FILENO, STDOUT_FILENO, end_output,
-                                              !cli.terminal.info().in_is_terminal, interrupt})
-                   : fail(channel.error());
+    const auto forward = [&] {
+      return forward_bytes(*channel, {STDIN_FILENO, STDOUT_FILENO, end_output,
+                                      !cli.terminal.info().in_is_terminal, interrupt});
+    };
+    done = channel ? watch.during(*access, *channel, forward) : fail(channel.error());
     client.loop().post([&client] { client.loop().stop(); });
   });
   client.run_loop([interrupt] { (void)::eventfd_write(interrupt, 1); });
@@ -100,8 +108,8 @@ Result<int> forward_standard_streams(CliContext& cli, P2PClient& client, const C
 /// The connections of a local port, each with a thread. Destroying it breaks them.
 class ForwardedConnections {
  public:
-  ForwardedConnections(Terminal& terminal, ChannelAddress to, int interrupt)
-      : terminal_(terminal), to_(std::move(to)), interrupt_(interrupt) {}
+  ForwardedConnections(CliContext& cli, ChannelAddress to, int interrupt)
+      : terminal_(cli.terminal), to_(std::move(to)), interrupt_(interrupt), watch_(cli.clock) {}
   ForwardedConnections(const ForwardedConnections&) = delete;
   ForwardedConnections& operator=(const ForwardedConnections&) = delete;
   ~ForwardedConnections() { (void)::eventfd_write(interrupt_, 1); }
@@ -111,10 +119,12 @@ class ForwardedConnections {
     Running& added = running_.emplace_back();
     added.thread =
         std::jthread([this, &added, socket = std::move(socket), access = std::move(access)]() mutable {
-          Result<Channel> channel = access ? open_forward(*access, to_, interrupt_) : fail(access.error());
+          Result<Channel> channel =
+              access ? open_forward(watch_, *access, to_, interrupt_) : fail(access.error());
           if (!channel) socket.break_at_close();
+          const auto forward = [&] { return forward_socket(*channel, std::move(socket), interrupt_); };
           const Result<void> done =
-              channel ? forward_socket(*channel, std::move(socket), interrupt_) : fail(channel.error());
+              channel ? watch_.during(*access, *channel, forward) : fail(channel.error());
           if (!done && done.error().code() != Errc::cancelled) warn(done.error());
           added.is_done = true;
         });
@@ -134,6 +144,7 @@ class ForwardedConnections {
   std::mutex terminal_mutex_;
   const ChannelAddress to_;
   const int interrupt_;
+  ChannelWatch watch_;
   std::list<Running> running_;
 };
 
@@ -153,7 +164,7 @@ Result<int> forward_local_port(const Invocation& args, CliContext& cli, NodeSess
   cli.terminal.out(fmt::format("127.0.0.1:{}\n", listener->port));
   cli.terminal.note(fmt::format("forwarding to {} on {}; press Ctrl-C to stop\n",
                                 escape_control(args.text("PORT")), to.node));
-  ForwardedConnections connections(cli.terminal, to, interrupt);
+  ForwardedConnections connections(cli, to, interrupt);
   while (true) {
     {
       const FdWatch watch(client.loop(), listener->socket.get(), [&client] { client.loop().stop(); });
@@ -162,8 +173,7 @@ Result<int> forward_local_port(const Invocation& args, CliContext& cli, NodeSess
     if (client.cancelled()) return 0;
     UniqueFd accepted = accept_connection(listener->socket.get());
     if (!accepted || ::fcntl(accepted.get(), F_SETFL, O_NONBLOCK) != 0) continue;
-    client.set_timeout(session.timeout());
-    Result<ChannelAccess> access = client.channel_access(to.node);
+    Result<ChannelAccess> access = session.channel_access(to.node, session.timeout());
     if (!access &&
         (access.error().code() == Errc::unauthenticated || access.error().code() == Errc::forbidden))
       return fail(access.error());

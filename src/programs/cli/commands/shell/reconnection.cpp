@@ -25,19 +25,18 @@ bool is_final_refusal(const Error& error, bool has_access) {
 
 }  // namespace
 
-/// open_channel cannot be interrupted, so the thread is never joined. It uses the client only under the mutex.
+/// open_channel cannot be interrupted, so the thread is never joined. It uses the session only under the mutex.
 struct Reconnection::Shared {
   std::mutex mutex;
-  P2PClient* client = nullptr;  // null: abandoned
+  NodeSession* session = nullptr;  // null: abandoned
   Result<Channel> result = fail(interrupted_error());
   const UniqueFd done{::eventfd(0, EFD_CLOEXEC)};
 
   void run(const ChannelAddress& to) {
     std::unique_lock lock(mutex);
-    for (std::uint64_t failures = 0; client != nullptr && client->wait(reconnection_pauses.pause(failures));
-         ++failures) {
-      client->set_timeout(reconnection_request_time);
-      const Result<ChannelAccess> access = client->channel_access(to.node);
+    for (std::uint64_t failures = 0;
+         session != nullptr && session->client().wait(reconnection_pauses.pause(failures)); ++failures) {
+      const Result<ChannelAccess> access = session->channel_access(to.node, reconnection_request_time);
       lock.unlock();
       Result<Channel> channel = access ? open_channel(*access, to) : fail(access.error());
       lock.lock();
@@ -48,17 +47,17 @@ struct Reconnection::Shared {
   }
 };
 
-Reconnection::Reconnection(P2PClient& client, ChannelAddress to)
-    : client_(client), shared_(std::make_shared<Shared>()) {
-  shared_->client = &client;
+Reconnection::Reconnection(NodeSession& session, ChannelAddress to)
+    : client_(session.client()), loop_(client_.loop()), shared_(std::make_shared<Shared>()) {
+  shared_->session = &session;
   std::thread([shared = shared_, to = std::move(to)] { shared->run(to); }).detach();
 }
 
 Reconnection::~Reconnection() {
   if (!shared_) return;
-  client_.loop().post([&client = client_] { client.cancel(); });
+  loop_.post([&client = client_] { client.cancel(); });
   const std::scoped_lock lock(shared_->mutex);
-  shared_->client = nullptr;
+  shared_->session = nullptr;
 }
 
 int Reconnection::fd() const { return shared_->done.get(); }

@@ -36,7 +36,7 @@ Result<int> run_shell(const Invocation& args, CliContext& cli, NodeSession& sess
   const Result<ChannelAccess> access = client.channel_access(*node);
   Result<Channel> channel = access ? open_channel(*access, to) : fail(access.error());
   if (!channel) return fail(channel.error());
-  return ShellClient(cli, client, std::move(to), local_term()).run(*std::move(channel));
+  return ShellClient(cli, session, std::move(to), local_term()).run(*std::move(channel));
 }
 
 }  // namespace

@@ -120,7 +120,7 @@ Result<void> ShellClient::lose_connection(const Error& why) {
   if (id_.empty()) return fail(why);
   if (std::exchange(is_welcomed_, false))
     terminal_.say(fmt::format("the connection to {} was lost; reconnecting for up to 10 minutes", to_.node));
-  reconnection_.emplace(client_, to_);
+  reconnection_.emplace(session_, to_);
   return {};
 }
 

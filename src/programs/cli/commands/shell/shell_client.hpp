@@ -17,8 +17,8 @@ class ShellClient {
   static constexpr int exit_without_status = 255;
 
   /// `term`: the value of TERM for the shell, which is used if stdin is a terminal.
-  ShellClient(CliContext& cli, P2PClient& client, ChannelAddress to, std::string term)
-      : cli_(cli), client_(client), to_(std::move(to)), term_(std::move(term)), terminal_(cli.terminal) {}
+  ShellClient(CliContext& cli, NodeSession& session, ChannelAddress to, std::string term)
+      : cli_(cli), session_(session), to_(std::move(to)), term_(std::move(term)), terminal_(cli.terminal) {}
 
   /// Returns the exit status for this program. An error when the shell did not start.
   [[nodiscard]] Result<int> run(Channel channel);
@@ -42,7 +42,7 @@ class ShellClient {
   void explain_end(const Error& why);
 
   CliContext& cli_;
-  P2PClient& client_;
+  NodeSession& session_;
   ChannelAddress to_;
   const std::string term_;
   const LocalTerminal terminal_;
