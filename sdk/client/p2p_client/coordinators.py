@@ -40,7 +40,7 @@ class Coordinators:
             return []
 
     def add(self, listed: object, issuer: Address | None) -> None:
-        """From a token response. Earlier addresses stay at the end, since a context may still name one of them."""
+        """Earlier addresses stay at the end, since a context may still name one of them."""
         saved = self._read()
         merged = [*_addresses(listed), *([issuer] if issuer else []), *saved, *self.addresses]
         self.addresses = list(dict.fromkeys(merged))[:_MAX_ADDRESSES]

@@ -135,6 +135,10 @@ async def cp(session: Session, /, source: Path | Sequence[Path], target: Path, *
     async def work() -> None:
         for node in waiting:
             results[node.id] = await _copy_one(session, node, plan, user, selection)
+            error = results[node.id].error
+            if isinstance(error, Unreachable) and not error.from_node and error.detail.get("sent") is False:
+                # No coordinator responds, so the remaining machines do not each wait for one.
+                results.update((other.id, CopyResult(other.id, [], error)) for other in waiting)
 
     with Tasks() as tasks:
         for _ in range(min(_PARALLEL_COPIES, len(nodes))):

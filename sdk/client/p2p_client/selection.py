@@ -87,7 +87,9 @@ def _node(row: Document) -> Node:
 
 
 async def selected_nodes(session: Session, selection: Selection) -> list[Node]:
-    return [_node(row) for row in await _pages(session, "nodes", "nodes", [], selection)]
+    rows = await _pages(session, "nodes", "nodes", [], selection)
+    await session.remember_coordinators(rows)
+    return [_node(row) for row in rows]
 
 
 async def nodes(session: Session, /, **selectors: Selector) -> list[Node]:

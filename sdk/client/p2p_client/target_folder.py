@@ -15,10 +15,16 @@ from collections.abc import Iterator
 from io import BufferedReader
 
 _FOLDER = os.O_RDONLY | os.O_DIRECTORY
+MIN_RESUMED_BYTES = 1 << 20  # smaller files are sent again, and leave nothing behind
 
 
 def _hidden_name() -> str:
     return f".p2p-part-{os.urandom(8).hex()}"
+
+
+def _kept_name(name: str) -> str:
+    """Differs from the command line's name, under which a running copy writes."""
+    return f".p2p-part-{hashlib.sha256(os.fsencode(name)).hexdigest()[:24]}"
 
 
 def _existing(folder: int, name: str) -> os.stat_result | None:
@@ -80,6 +86,17 @@ class IncomingFile:
         os.rename(self._hidden, self._name, src_dir_fd=self._folder, dst_dir_fd=self._folder)
         os.fsync(self._folder)
         return "contents" if self._old else "new file"
+
+    def keep(self) -> None:
+        """Leaves what has arrived for the next copy. After a failure, that starts from the beginning."""
+        with contextlib.suppress(OSError):
+            self._file.flush()
+            os.fchmod(self._file.fileno(), 0o600)
+            os.rename(self._hidden, _kept_name(self._name), src_dir_fd=self._folder, dst_dir_fd=self._folder)
+
+    def remove_kept(self) -> None:
+        with contextlib.suppress(OSError):
+            os.unlink(_kept_name(self._name), dir_fd=self._folder)
 
     def close(self) -> None:
         """Removes the hidden file, unless it was renamed."""
@@ -152,6 +169,14 @@ class TargetFolder:
         with self._parent(path) as (folder, name):
             old = _existing(folder, name)
             return _open_file(folder, name) if old and stat.S_ISREG(old.st_mode) and old.st_size == size else None
+
+    def open_kept(self, path: str) -> BufferedReader | None:
+        """What an earlier copy of this user has left."""
+        with self._parent(path) as (folder, name), contextlib.suppress(OSError):
+            kept = _existing(folder, _kept_name(name))
+            if kept and kept.st_uid == os.geteuid() and kept.st_nlink == 1:
+                return _open_file(folder, _kept_name(name))
+        return None
 
     def begin_file(self, path: str, mode: int) -> IncomingFile:
         with self._parent(path) as (folder, name):

@@ -2,25 +2,32 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import os
 import socket
 import ssl
+import sys
+import time
+from collections.abc import Awaitable, Callable
 from typing import Any
 
 from .errors import ConnectionLost, Timeout
+from .liveness import CHECK_SECONDS, Liveness
 from .trust import SERVER_NAME, Identity
-from .waiting import READ, WRITE, ready, sleep
+from .waiting import READ, WRITE, Tasks, after, ready, sleep
 
 _READ_BYTES = 256 * 1024
 _WOULD_BLOCK = (BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError)
-_DEAD_PEER = {"TCP_KEEPIDLE": 15, "TCP_KEEPINTVL": 5, "TCP_KEEPCNT": 4}  # noticed after 35 s
+_DEAD_PEER = {"TCP_KEEPIDLE": 10, "TCP_KEEPINTVL": 5, "TCP_KEEPCNT": 4}  # noticed after 30 s
+_TCP_RTO_MAX_MS = 44  # of Linux 6.15; without it, the probes of a reader that pauses are up to two minutes apart
 
 
 class Wire:
     def __init__(self, connection: socket.socket, name: str) -> None:
         self.socket, self.name = connection, name
         self.identity = Identity()
+        self.liveness: Liveness | None = None
         self.unsent = bytearray()
         self.is_broken = False  # for writing; what the peer has sent can still be read, and may say why
         self._may_have_input = False
@@ -37,6 +44,9 @@ class Wire:
             for option, value in _DEAD_PEER.items():
                 if hasattr(socket, option):
                     self.socket.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
+            if sys.platform == "linux":
+                with contextlib.suppress(OSError):
+                    self.socket.setsockopt(socket.IPPROTO_TCP, _TCP_RTO_MAX_MS, 10_000)
         status = self.socket.connect_ex(place)
         if status == errno.EINPROGRESS:
             is_ready = await ready(self.socket.fileno(), WRITE, deadline)
@@ -94,8 +104,38 @@ class Wire:
             raise self.lost("it was closed")
         if for_input and self._may_have_input:
             await sleep(0)
-        elif not await ready(self.socket.fileno(), (READ if for_input else 0) | (WRITE if self.unsent else 0), deadline):
+        elif not await self._ready((READ if for_input else 0) | (WRITE if self.unsent else 0), deadline):
             raise Timeout(f"{self.name} did not respond in time")
+
+    async def _ready(self, events: int, deadline: float) -> bool:
+        """False at the deadline. Raises ConnectionLost."""
+        liveness, began = self.liveness, time.monotonic()
+        if not liveness or self.socket.family == socket.AF_UNIX:
+            return await ready(self.socket.fileno(), events, deadline)
+        is_ready = await ready(self.socket.fileno(), events, min(deadline, after(CHECK_SECONDS)))
+        if not is_ready and time.monotonic() < deadline:
+            is_ready = await self._ready_unless_lost(events, deadline, liveness, began)
+        if is_ready:
+            liveness.heard_at = time.monotonic()
+        return is_ready
+
+    async def _ready_unless_lost(self, events: int, deadline: float, liveness: Liveness, began: float) -> bool:
+        results: list[bool] = []
+
+        async def wait() -> None:
+            results.append(await ready(self.socket.fileno(), events, deadline))
+
+        async def fail_after(loss: Callable[[], Awaitable[None]]) -> None:
+            await loss()
+            if not results:
+                raise self.lost("it no longer responds")
+
+        with Tasks() as tasks:
+            tasks.start(wait())
+            tasks.start(fail_after(lambda: liveness.until_lost(self.socket)))
+            tasks.start(fail_after(lambda: liveness.until_hung(began)))
+            await tasks.run(until=lambda: bool(results))
+        return results[0]
 
     async def read(self, deadline: float) -> bytes:
         """Writes while it waits."""

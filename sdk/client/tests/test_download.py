@@ -72,6 +72,18 @@ class Download(unittest.TestCase):
         self.assertEqual((self.target / "web-1/a").read_text(), "first")
         self.assert_contained()
 
+    def test_a_large_file_resumes_after_a_lost_connection(self):
+        self.enterContext(mock.patch("p2p_client.download.MIN_RESUMED_BYTES", 4))
+        for offset, content in ((3, b"abcdef"), (0, b"changed")):
+            offer, begin, _, end = file("a", content)
+            self.assertRaises(ConnectionLost, self.receive, [offer, begin, b"abc"], ends=False)
+            with mock.patch.object(Channel, "queue_message", autospec=True, side_effect=Channel.queue_message) as sent:
+                self.assertEqual(self.receive([offer, begin | {"offset": offset}, content[offset:], end]), ["changed"])
+            self.assertEqual(sent.call_args.args[1],
+                             {"op": "want", "id": 1, "offset": 3, "part_sha256": hashlib.sha256(b"abc").hexdigest()})
+            self.assertEqual((self.target / "web-1/a").read_bytes(), content)
+            self.assert_contained()
+
     def test_the_contents_of_a_private_folder_stay_private(self):
         self.receive([{"op": "folder", "mode": 0o700}, *file("a")])
         self.assertEqual((self.target / "web-1").stat().st_mode & 0o777, 0o700)

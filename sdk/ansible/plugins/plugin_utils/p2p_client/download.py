@@ -9,10 +9,10 @@ from collections.abc import Callable
 
 from .channel import Channel
 from .copy_messages import MAX_ENTRIES, MAX_OPEN_OFFERS, MAX_SILENCE_SECONDS, CopyMessage, means_contents, unexpected
-from .errors import Forbidden, InvalidParams, TooLarge
+from .errors import ConnectionLost, Forbidden, InvalidParams, TooLarge
 from .local_files import HashingReader, reason
 from .results import CopiedEntry
-from .target_folder import IncomingFile, TargetFolder
+from .target_folder import MIN_RESUMED_BYTES, IncomingFile, TargetFolder
 from .waiting import blocking
 
 
@@ -30,13 +30,17 @@ def was_requested(offer: CopyMessage, sources: list[str]) -> bool:
     return wants_contents or (is_named and (offer.op != "link" or bool(rest)))
 
 
+def _is_resumable(offer: CopyMessage) -> bool:
+    return (offer.size or 0) >= MIN_RESUMED_BYTES
+
+
 class Receiver:
     def __init__(self, channel: Channel, entries: list[CopiedEntry], warn: Callable[[str], None], sources: list[str],
                  target: TargetFolder, file_name: str) -> None:
         """With a `file_name`, it accepts one file and gives it this name."""
         self._channel, self._entries, self._warn = channel, entries, warn
         self._sources, self._target, self._file_name = sources, target, file_name
-        self._offers: dict[int, CopyMessage] = {}  # with the hash of the existing file
+        self._offers: dict[int, CopyMessage] = {}  # with the hash of the existing file, and the offset to resume at
         self._count = 0
 
     async def receive(self) -> None:
@@ -97,8 +101,14 @@ class Receiver:
         if old := await blocking(lambda: self._target.open_if_size(offer.path, offer.size)):
             with old:
                 sha256 = await HashingReader(old.fileno()).skip_to(offer.size)
-        self._offers[offer.id] = dataclasses.replace(offer, sha256=sha256)
-        self._channel.queue_message(CopyMessage("want", offer.id, sha256=sha256).document())
+        want = CopyMessage("want", offer.id, sha256=sha256)
+        if _is_resumable(offer) and (kept := await blocking(lambda: self._target.open_kept(offer.path))):
+            with kept:
+                reader = HashingReader(kept.fileno())
+                await reader.skip_to(offer.size)
+            want = dataclasses.replace(want, offset=reader.size, part_sha256=reader.sha256)
+        self._offers[offer.id] = dataclasses.replace(offer, sha256=sha256, offset=want.offset)
+        self._channel.queue_message(want.document())
 
     async def _take_answer(self, answer: CopyMessage) -> None:
         offer = self._offers.pop(answer.id, None)
@@ -106,17 +116,28 @@ class Receiver:
             self._report(offer, "", offer.sha256)
         elif offer and answer.op == "abort":
             self._fail(offer, answer.text)
-        elif offer and answer.op == "begin" and not answer.offset:
-            await self._receive_file(offer)
+        elif offer and answer.op == "begin" and answer.offset in (0, offer.offset):
+            await self._receive_file(offer, answer.offset)
         else:
             raise unexpected()
 
-    async def _receive_file(self, offer: CopyMessage) -> None:
+    async def _resume(self, file: IncomingFile, path: str, offset: int) -> None:
+        """If the kept file has changed meanwhile, the hash of the whole file shows it."""
+        if offset and (kept := await blocking(lambda: self._target.open_kept(path))):
+            with kept:
+                reader = HashingReader(kept.fileno())
+                while piece := await reader.read(offset):
+                    await blocking(lambda: file.write(piece))
+        await blocking(file.remove_kept)
+
+    async def _receive_file(self, offer: CopyMessage, offset: int) -> None:
         opened: list[IncomingFile] = []  # filled by the worker, so that an interrupt cannot lose the hidden file
         last = None
         try:
             await blocking(lambda: opened.append(self._target.begin_file(offer.path, offer.mode)))
             file = opened[0]
+            if offer.offset:
+                await self._resume(file, offer.path, offset)
             while (frame := await self._channel._receive(MAX_SILENCE_SECONDS)).type == "data":
                 await blocking(lambda: file.write(frame.data))
             last = self._last_message(CopyMessage.read(frame))
@@ -127,6 +148,10 @@ class Receiver:
             else:
                 self._report(offer, await blocking(file.commit), last.sha256, last.text)
             return
+        except ConnectionLost:
+            if _is_resumable(offer) and file.size:
+                await blocking(file.keep)
+            raise
         except OSError as error:
             self._give_up(offer, error)
         finally:

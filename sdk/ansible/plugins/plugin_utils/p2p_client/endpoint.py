@@ -20,6 +20,7 @@ from .dialer import Dialer, is_on_this_machine
 from .documents import Document, dump, member, number
 from .errors import ConfigError, ConnectionLost, P2PError, Timeout, Unauthenticated, UntrustedServer
 from .exchange import Request, Response, exchange
+from .liveness import Liveness
 from .settings import Settings
 from .trust import Identity
 from .waiting import NEVER, blocking, sleep
@@ -32,11 +33,22 @@ _BRIEF_TOKEN_SECONDS = 60  # a node issues such a token even if it cannot write 
 _LOCK_POLL_SECONDS = 0.005
 
 
+async def _gives_sign_of_life(dialer: Dialer, deadline: float) -> bool:
+    """A refusal is one: a node that stops finishes its requests."""
+    try:
+        with contextlib.closing(await dialer.connect(deadline)) as wire:
+            await exchange(wire, Request("GET", "/livez"), "", deadline)
+        return True
+    except P2PError:
+        return time.monotonic() < deadline
+
+
 class Endpoint:
     def __init__(self, address: Address, settings: Settings, coordinators: Coordinators,
                  must_be_coordinator: bool = False) -> None:
         self.address, self._settings, self._must_be_coordinator = address, settings, must_be_coordinator
         self._dialer, self._coordinators = Dialer(address, settings), coordinators
+        self._liveness = Liveness(functools.partial(_gives_sign_of_life, self._dialer))
         self._given_token = settings.token
         self._token: Token | None = None
         credential, cache_dir = settings.credential, settings.cache_dir
@@ -72,6 +84,7 @@ class Endpoint:
                 pass
             idle[0].close()
         wire = await self._dialer.connect(deadline)
+        wire.liveness = self._liveness
         if self._must_be_coordinator and wire.identity.role != "coordinator":
             wire.close()
             raise UntrustedServer(f"{self.address} is not the coordinator, so nothing was sent to it",

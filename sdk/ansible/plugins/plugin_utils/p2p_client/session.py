@@ -21,7 +21,7 @@ from .errors import P2PError, ProtectedContext, Timeout, Unavailable, Unreachabl
 from .exchange import Request, Response, exchange
 from .results import warn
 from .settings import Settings, find_settings
-from .waiting import NEVER, after, sleep
+from .waiting import NEVER, after, blocking, sleep
 from .wire import Wire
 
 _FIRST_PAUSE, _LONGEST_PAUSE = 0.1, 5.0
@@ -74,6 +74,14 @@ class Session:
         if context.is_protected and not self._allow_protected:
             raise ProtectedContext(f"{action}: the context '{context.name}' is protected, so nothing was sent",
                                    "confirm it by creating the client with allow_protected=True")
+
+    async def remember_coordinators(self, rows: list[Document]) -> None:
+        """From rows of GET /cluster/nodes."""
+        found = [Address(row["address"], row["port"]) for row in rows
+                 if row.get("role") == "coordinator" and row.get("status") == "alive"
+                 and isinstance(row.get("address"), str) and isinstance(row.get("port"), int)]
+        if self.settings.credential and not set(found) <= set(self._coordinators.addresses):
+            await blocking(lambda: self._coordinators.add(list(map(str, found)), None))
 
     def account(self, user: str | None) -> str:
         return self.settings.context.user if user is None else user
