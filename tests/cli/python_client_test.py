@@ -450,12 +450,15 @@ class Copy(Case):
             self.cluster.cp(self.place / "data", f"web-1:{self.mark}").check()
         self.assertEqual((self.mark.read_bytes() == BINARY, sum(sent)), (True, len(BINARY)))
 
-    def test_a_cut_download_leaves_the_old_file(self):
+    def test_a_cut_download_leaves_the_old_file_and_resumes(self):
         (self.place / "data").write_bytes(BINARY)
         self.mark.write_text("old")
         result, = self.through_cutter((b"/channels/", 2_000_000)).cp(f"web-1:{self.place}/data", self.mark)
         self.assertIsInstance(result.error, p2p.ConnectionLost)
-        self.assertEqual((self.mark.read_text(), sorted(os.listdir(self.place))), ("old", ["data", "mark"]))
+        self.assertEqual((self.mark.read_text(), len(list(self.place.glob(".p2p-part-*")))), ("old", 1))
+        self.cluster.cp(f"web-1:{self.place}/data", self.mark).check()
+        self.assertTrue(self.mark.read_bytes() == (self.place / "data").read_bytes())
+        self.assertEqual(sorted(os.listdir(self.place)), ["data", "mark"])
 
 
 class Channels(Case):

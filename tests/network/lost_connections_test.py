@@ -66,6 +66,7 @@ class LostConnections(NetworkCase):
         server.settimeout(30)
         port = server.getsockname()[1]
 
+        events = self.spawn(left, "events", "--timeout", "3m")
         shell = self.spawn(left, "shell", "web")
         shell.stdin.write("word=kept; echo ready\n")
         self.assertEqual(shell.stdout.readline(), "ready\n")
@@ -100,6 +101,7 @@ class LostConnections(NetworkCase):
             self.assertIn("was lost", command.stderr.read())
             python.wait(deadline - time.monotonic())
             self.assertIn("was lost", python.stdout.read())
+        self.assertTrue(any(f"{hub2.at} is responding" in line for line in events.stderr))
         self.assertIn("resumed after", repeated.communicate(timeout=30)[0])
         self.assertEqual((folders[0] / "command").stat().st_size, SIZE)
 

@@ -1,4 +1,5 @@
-"""Tells a lost connection or a hung node from a slow link or a reader that pauses, as src/programs/client/channel_watch.cpp does.
+"""Tells a lost connection or a hung node from a slow link or a reader that pauses.
+The command line does the same in src/programs/cli/connection/channel_watch.cpp.
 
 Threads: any. A race costs at most one more probe.
 """

@@ -11,8 +11,8 @@
 
 #include "base/file_io.hpp"
 #include "cli/commands/files/copy_report.hpp"
+#include "cli/connection/channel_watch.hpp"
 #include "cli/output/errors.hpp"
-#include "client/channel_watch.hpp"
 #include "files/copy_spread.hpp"
 #include "files/file_names.hpp"
 #include "files/tree_receiver.hpp"

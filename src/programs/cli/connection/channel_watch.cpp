@@ -1,4 +1,4 @@
-#include "client/channel_watch.hpp"
+#include "cli/connection/channel_watch.hpp"
 
 #include "channel/tcp_state.hpp"
 #include "client/liveness_probe.hpp"
