@@ -22,6 +22,7 @@ slow(60 network.ending_access)
 slow(150 network.dial_out_faults network.quorum_failover)
 slow(80 network.quorum_etcd)
 slow(40 network.stranded)
+slow(130 network.seeded)
 slow(120 api.services network.dial_out network.job_faults)
 slow(90 api.cache_redis_refusals api.hostile api.service_toml hosting network.standby network.wait_offline)
 slow(60 api.health_checks api.host_packages api.reload_storm api.threads_reload api.watchdog network.addresses network.deploy

@@ -1,0 +1,106 @@
+"""The base of workloads that start jobs. Each job runs `trace NAME`; every outcome that is ever reported must fit the traces."""
+
+import dataclasses
+from collections.abc import Iterator
+from typing import Any
+
+from seeded.host import Host
+from seeded.ledger import Reply
+from seeded.workload import KEPT, ONCE, SELECTED, TRUE, Workload
+from seeded.world import World
+
+
+@dataclasses.dataclass
+class Work:
+    name: str
+    selected: list[str]
+    attempts: list[Reply] = dataclasses.field(default_factory=list)  # the first request, and the retries
+
+
+class JobWorkload(Workload):
+    def __init__(self, world: World) -> None:
+        super().__init__(world)
+        self.works: list[Work] = []
+        self.latest: dict[str, Any] = {}  # by job id
+        self.outcomes: dict[tuple[str, str], set[str]] = {}  # all that were reported, by job id and machine
+
+    def submit(self, via: Host, name: str, nodes: list[str], **request: object) -> Work:
+        self.ledger.open_trace(name)
+        self.works.append(work := Work(name, nodes))
+        self.attempt(work, via.request("POST", "/jobs", {"select": {"nodes": nodes}, **request}))
+        return work
+
+    def attempt(self, work: Work, reply: Reply) -> None:
+        if not reply.ok or reply.json["job_id"]:  # a retry may find nothing to do
+            work.attempts.append(reply)
+            if reply.ok:
+                self.record(reply.json)
+
+    def record(self, job: Any) -> None:
+        self.latest[job["job_id"]] = job
+        for row in job["nodes"]:
+            seen = self.outcomes.setdefault((job["job_id"], row["node_id"]), set())
+            if row["outcome"] and row["outcome"] not in seen:
+                seen.add(row["outcome"])
+                self.ledger.note(f"{job['node_id']} reports {job['job_id']} on {row['node_id']}: {row['outcome']} "
+                                 f"{row['error'] or ''}")
+
+    def acknowledged(self) -> list[tuple[Work, str, Reply]]:
+        return [(work, reply.json["job_id"], reply) for work in self.works for reply in work.attempts if reply.ok]
+
+    def read(self, host: Host, job_id: str) -> Reply:
+        if (reply := host.request("GET", f"/jobs/{job_id}")).ok:
+            self.record(reply.json)
+        return reply
+
+    def observe(self) -> None:
+        for job_id, job in list(self.latest.items()):
+            if job["status"] == "running":
+                self.read(self.world.hosts[job["node_id"]], job_id)
+
+    def unsettled(self) -> Iterator[str]:
+        for work, job_id, started in self.acknowledged():
+            for host in self.world.members("coordinator"):
+                reply = self.read(host, job_id)
+                if not reply.ok and not self.ledger.may_lose(started):
+                    yield f"{host.name} has lost the job {job_id} ({work.name}): {reply.json.get('detail', reply.text)}"
+                elif reply.ok and reply.json["status"] == "running":
+                    rows = [row for row in reply.json["nodes"] if not row["outcome"]]
+                    if not rows or not any(row["node_id"] in self.world.removed for row in rows):
+                        yield f"{host.name}: the job {job_id} ({work.name}) still runs: {rows}"
+
+    def has_succeeded(self, work: Work, machine: str) -> bool:
+        return self.ledger.runs(work.name)[machine] > 0
+
+    def check(self) -> None:
+        for work in self.works:
+            for machine in self.world.hosts:
+                self.check_machine(work, machine)
+        for work, job_id, started in self.acknowledged():
+            self.check_waiting(work, self.latest[job_id], started)
+
+    def check_machine(self, work: Work, machine: str) -> None:
+        runs = self.ledger.runs(work.name)[machine]
+        reports = [self.outcomes.get((reply.json["job_id"], machine), {"not_run"}) if reply.ok else set()
+                   for reply in work.attempts]
+        evidence = (f"{work.name} ran {runs} times on {machine}; the jobs "
+                    f"{[reply.json.get('job_id') for reply in work.attempts]} reported {reports}")
+        if machine not in work.selected:
+            self.ledger.require(runs == 0, SELECTED, evidence)
+            return
+        # A retry repeats what has failed. An attempt without a report may have failed too.
+        repeatable = sum("failed" in seen or not seen or self.ledger.may_lose(reply)
+                         for seen, reply in zip(reports[:-1], work.attempts))
+        self.ledger.require(runs <= 1 + repeatable, ONCE, evidence)
+        self.ledger.require(runs <= sum("not_run" not in seen for seen in reports), TRUE, evidence)
+        if any("ok" in seen for seen in reports):
+            self.ledger.require(self.has_succeeded(work, machine), TRUE, evidence)
+
+    def check_waiting(self, work: Work, job: Any, started: Reply) -> None:
+        """A job that has promised to wait for a machine tries it when it returns."""
+        if self.ledger.had("restore recover", started.begin) or job["stopped_by"] == "max_failures":
+            return
+        awaited = {row["node_id"] for row in started.json["nodes"] if row.get("offline")} - self.world.removed
+        for row in job["nodes"]:
+            if row["node_id"] in awaited:
+                self.ledger.require(row["outcome"] != "not_run", KEPT, f"{job['job_id']} ({work.name}) stopped waiting: {row}")

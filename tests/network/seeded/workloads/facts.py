@@ -1,0 +1,29 @@
+"""Facts, and jobs that select by them."""
+
+from seeded.host import Host
+from seeded.ledger import Reply
+from seeded.selection import SelectorWorkload
+
+KEY = "local.app.wave"
+
+
+class Facts(SelectorWorkload):
+    def change(self, via: Host, names: list[str], value: int) -> Reply:
+        written = Reply(ok=True)
+        for name in names:
+            self.world.hosts[name].write("facts.d/app.json", f'{{"wave": {value}}}')
+        via.command("facts", KEY, "--refresh", "--node", ",".join(names), "--timeout", "3s")
+        return written
+
+    def shown(self, via: Host) -> dict[str, int]:
+        return {name: row["facts"].get(KEY, 0) for name, row in via.rows(f"/cluster/facts?keys={KEY}", "machines").items()}
+
+    def selector(self, value: int) -> dict[str, list[str]]:
+        return {"where": [f"{KEY}={value}"]}
+
+    def may_be_stale(self, via: Host, name: str) -> bool:
+        is_standby = via.name == "ctl2" and "ctl3" not in self.world.hosts  # see docs/guide/coordinators.md
+        return is_standby or super().may_be_stale(via, name)
+
+    def final_values(self, name: str) -> set[int]:
+        return {max(self.changes[name])}

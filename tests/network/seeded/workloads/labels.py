@@ -1,0 +1,20 @@
+"""Labels, and jobs that select by them."""
+
+from seeded.host import Host
+from seeded.ledger import Reply
+from seeded.selection import SelectorWorkload
+
+
+class Labels(SelectorWorkload):
+    def change(self, via: Host, names: list[str], value: int) -> Reply:
+        return via.request("POST", "/admin/labels", {"nodes": names, "set": {"wave": str(value)}})
+
+    def shown(self, via: Host) -> dict[str, int]:
+        return {name: int(row.get("labels", {}).get("wave", 0)) for name, row in via.rows("/cluster/nodes", "nodes").items()}
+
+    def selector(self, value: int) -> dict[str, list[str]]:
+        return {"labels": [f"wave={value}"]}
+
+    def final_values(self, name: str) -> set[int]:
+        kept = [value for value, reply in self.changes[name].items() if reply.ok and not self.ledger.may_lose(reply)]
+        return self.values_since(name, max(kept, default=0))
