@@ -17,7 +17,7 @@ import sys
 sys.dont_write_bytecode = True
 from machines import HERE, NFT, PATH, WHY_NOT
 
-FIXED_SEEDS = [1, 2, 3]
+FIXED_SEEDS = [18, 40, 47]  # three coordinators and a new CA; two and `recover`; one, restored, whose machines all dial out
 SKIPPED = 77
 # All processes, mounts and networks of a seed end with these namespaces. The shell reaps orphans.
 ISOLATED = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c",

@@ -18,7 +18,7 @@ import uuid
 from typing import Any
 
 from machines import HERE, IP, PROGRAM, Machine, done, network_of
-from seeded.ledger import Ledger, Reply
+from seeded.ledger import Ledger, Reply, Span
 from wire import Answer, exchange
 
 DISK_SIZE, REFUSES_TO_START, NOBODY = "1g", 78, 65534
@@ -47,7 +47,7 @@ class Host(Machine):
         done("chown", "-R", f"{self.user}:{self.user}", self.root, self.home)
         shared = {str(HERE.parents[1]), str(PROGRAM.parent)}
         self.namespaces = subprocess.Popen(
-            [IP, "netns", "exec", self.space, "unshare", "--uts", "sh", "-c", BUILD_ROOT, self.name, self.root, self.home,
+            [str(IP), "netns", "exec", self.space, "unshare", "--uts", "sh", "-c", BUILD_ROOT, self.name, self.root, self.home,
              ledger.traces, HERE / "seeded/stand_ins", " ".join(sorted(shared))], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert self.namespaces.stdout and self.namespaces.stdout.readline() == b"ready\n"
         self.accounts = (self.user, self.user + 500)
@@ -100,10 +100,13 @@ class Host(Machine):
     def supervise(self) -> None:
         """Does what systemd would: reboots on request, and restarts a node that has exited."""
         with self.power:
-            if self.is_on and ((self.root / "run/reboot").exists() or self.node.poll() not in (None, REFUSES_TO_START)):
-                self.ledger.note(f"{self.name} reboots; exit status of its node: {self.node.poll()}")
+            status = self.node.poll() if self.node else None
+            if self.is_on and ((self.root / "run/reboot").exists() or status not in (None, REFUSES_TO_START)):
+                self.ledger.note(f"{self.name} reboots; exit status of its node: {status}")
+                self.ledger.faults.append(("reboot", self.name, span := Span()))
                 self.switch_off(signal.SIGTERM)
                 self.boot()
+                span.close()
 
     def command(self, *args: str, quiet: bool = False) -> Reply:
         """Runs the command line. Status 7 counts as acknowledged: the document says which machines are missing."""
@@ -141,7 +144,7 @@ class Host(Machine):
 
     def exchange(self, to: http.client.HTTPSConnection, *request: object) -> Answer:
         with network_of(self):
-            answer = exchange(to, *request)
+            answer: Answer = exchange(to, *request)
         self.idle.append(to)
         return answer
 

@@ -1,6 +1,7 @@
 """The base of workloads that start jobs. Each job runs `trace NAME`; every outcome that is ever reported must fit the traces."""
 
 import dataclasses
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -23,11 +24,13 @@ class JobWorkload(Workload):
         self.works: list[Work] = []
         self.latest: dict[str, Any] = {}  # by job id
         self.outcomes: dict[tuple[str, str], set[str]] = {}  # all that were reported, by job id and machine
+        self.reported_at: dict[tuple[str, str], float] = {}
 
     def submit(self, via: Host, name: str, nodes: list[str], **request: object) -> Work:
         self.ledger.open_trace(name)
         self.works.append(work := Work(name, nodes))
-        self.attempt(work, via.request("POST", "/jobs", {"select": {"nodes": nodes}, **request}))
+        request.setdefault("select", {"nodes": nodes})
+        self.attempt(work, via.request("POST", "/jobs", request))
         return work
 
     def attempt(self, work: Work, reply: Reply) -> None:
@@ -42,6 +45,7 @@ class JobWorkload(Workload):
             seen = self.outcomes.setdefault((job["job_id"], row["node_id"]), set())
             if row["outcome"] and row["outcome"] not in seen:
                 seen.add(row["outcome"])
+                self.reported_at[job["job_id"], row["node_id"]] = time.monotonic()
                 self.ledger.note(f"{job['node_id']} reports {job['job_id']} on {row['node_id']}: {row['outcome']} "
                                  f"{row['error'] or ''}")
 
@@ -103,4 +107,15 @@ class JobWorkload(Workload):
         awaited = {row["node_id"] for row in started.json["nodes"] if row.get("offline")} - self.world.removed
         for row in job["nodes"]:
             if row["node_id"] in awaited:
-                self.ledger.require(row["outcome"] != "not_run", KEPT, f"{job['job_id']} ({work.name}) stopped waiting: {row}")
+                is_dropped = row["outcome"] == "not_run" or row["outcome"] == "unknown" and not (
+                    self.ledger.runs(work.name)[row["node_id"]] or self.was_disturbed(started, row["node_id"]))
+                self.ledger.require(not is_dropped, KEPT, f"{job['job_id']} ({work.name}) stopped waiting for {row['node_id']}: "
+                                    f"{row['outcome']}: {row['error']}")
+
+    def was_disturbed(self, started: Reply, machine: str) -> bool:
+        """Whether another fault came between the machine's return and the outcome, and so may have met the command's start."""
+        returned = max((span.end for _, name, span in self.ledger.faults if name == machine and span.begin < started.end),
+                       default=0)
+        since, until = max(returned, started.begin), self.reported_at[started.json["job_id"], machine]
+        return any(since < span.end and span.begin < until and (name == machine or self.world.hosts[name].role == "coordinator")
+                   for _, name, span in self.ledger.faults)

@@ -14,9 +14,9 @@ class Commands(JobWorkload):
         failing = chance.choice(list(self.world.hosts))
         line = f"trace {name}; sleep {chance.choice((0, 1, 3))}; [ $(uname -n) != {failing} ] && trace {name}-ended"
         request: dict[str, object] = {chance.choice(("command", "script")): line}
-        for option in ({"as": "root"}, {"batch": 1, "max_failures": chance.choice((0, 9))}, {"env": {"WORD": "secret"}}):
+        for option, value in {"as": "root", "batch": 1, "max_failures": 9, "env": {"WORD": "secret"}}.items():
             if chance.random() < 0.4:
-                request.update(option)
+                request[option] = value
         if earlier := self.acknowledged():
             work, job_id, started = chance.choice(earlier)
             env = {"env": {"WORD": "secret"}} if started.json.get("env") else {}

@@ -10,6 +10,8 @@ from seeded.ledger import Reply
 from seeded.workload import ENDED, SELECTED, Workload
 from seeded.world import World
 
+NOT_FOUND = 5
+
 
 @dataclasses.dataclass
 class User:
@@ -31,9 +33,10 @@ class Users(Workload):
     def step(self, number: int, chance: Random) -> None:
         via, machine = self.world.coordinator(chance), chance.choice(list(self.world.hosts))
         present = [user for user in self.users
-                   if user.added.ok and not any(each.ok or each.status == 5 for each in user.removals)]
+                   if user.added.ok and not self.endings(user) and all(each.status != NOT_FOUND for each in user.removals)]
         if len(present) > chance.randrange(1, 3):
-            present[0].removals.append(via.command("user", "rm", present[0].name, "--yes"))
+            leaving = chance.choice(present)
+            leaving.removals.append(via.command("user", "rm", leaving.name, "--yes"))
         name = f"user-{number:02}"
         self.ledger.open_trace(name)
         self.users.append(user := User(name, machine, via.command("user", "add", name, "--role", "viewer", "--api-key")))

@@ -19,11 +19,11 @@ class Waiting(JobWorkload):
 
     def step(self, number: int, chance: Random) -> None:
         off = [host.name for host in self.world.members() if not host.is_on]
-        for via in self.world.members("coordinator") if off else [self.world.coordinator(chance)]:
-            name, others = f"waiting-{number}-{via.name}", self.world.some(chance)
-            nodes = off if chance.random() < 0.5 and off else sorted({*off, *others})
-            if via.is_on:
-                self.submit(via, name, nodes, command=f"trace {name}; echo result", wait_offline_ms=WEEK_MS)
+        for via in dict.fromkeys([self.world.writer(), self.world.coordinator(chance)]):
+            for kind, nodes in (("off", off), ("mixed", sorted({*off, *self.world.some(chance)}))):
+                if via.is_on and nodes:
+                    name = f"waiting-{number}-{via.name}-{kind}"
+                    self.submit(via, name, nodes, command=f"trace {name}; echo result", wait_offline_ms=WEEK_MS)
 
     @staticmethod
     def output(host: Host, job_id: str) -> set[str]:
