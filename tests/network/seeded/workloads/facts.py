@@ -22,8 +22,9 @@ class Facts(SelectorWorkload):
         return {"where": [f"{KEY}={value}"]}
 
     def may_be_stale(self, via: Host, name: str) -> bool:
-        is_standby = via.name == "ctl2" and "ctl3" not in self.world.hosts  # see docs/guide/coordinators.md
-        return is_standby or super().may_be_stale(via, name)
+        """With fewer than three coordinators, a standby may lag, and a crash loses the reports that are not saved yet."""
+        may_lag = "ctl3" not in self.world.hosts and (via.name == "ctl2" or self.ledger.had("kill full_disk", on="ctl"))
+        return may_lag or super().may_be_stale(via, name)
 
     def final_values(self, name: str) -> set[int]:
         return {max(self.changes[name])}
