@@ -17,7 +17,8 @@ import sys
 sys.dont_write_bytecode = True
 from machines import HERE, NFT, PATH, WHY_NOT
 
-FIXED_SEEDS = [18, 40, 47]  # three coordinators and a new CA; two and `recover`; one, restored, whose machines all dial out
+# 9: three coordinators, a clock step and a full disk. 18: three, restarts and a new CA. 47: one, restored; all workers dial out.
+FIXED_SEEDS = [9, 18, 47]
 SKIPPED = 77
 # All processes, mounts and networks of a seed end with these namespaces. The shell reaps orphans.
 ISOLATED = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c",

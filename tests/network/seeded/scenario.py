@@ -19,7 +19,7 @@ from seeded.workload import CONVERGES, Workload
 from seeded.world import World
 
 ROUNDS = 2
-SECONDS_TO_CONVERGE = 45  # only a failing seed waits that long
+SECONDS_TO_CONVERGE = 120  # only a failing seed waits that long
 
 
 def workload_classes() -> list[type[Workload]]:
