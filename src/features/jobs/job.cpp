@@ -123,6 +123,7 @@ Value JobRecord::to_value(bool with_nodes) const {
   if (!by.rules.empty()) document.set("rules", Array(by.rules.begin(), by.rules.end()));
   if (attempt > 0) document.set("attempt", attempt);
   if (!successor.empty()) document.set("successor", successor);
+  if (is_restored) document.set("restored", true);
   if (with_nodes && !earlier_outcomes.empty())
     document.set("earlier_outcomes", outcomes_value(earlier_outcomes));
   if (!with_nodes) return document;
@@ -220,6 +221,7 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   job.spec.is_attached = saved["attached"] == Value(true);
   job.spec.allows_outage = saved["allow_outage"] == Value(true);
   job.attempt = unsigned_in(saved["attempt"]);
+  job.is_restored = saved["restored"] == Value(true);
   job.successor = text_in(saved["successor"]);
   if (const Value& earlier = saved["earlier_outcomes"]; earlier.is_object())
     for (const auto& [node, outcome] : earlier.as_object())

@@ -93,6 +93,7 @@ struct JobRecord {
   /// Of a retry: what the next one must know of earlier attempts, which may be deleted or on another coordinator by then.
   std::map<std::string, std::string> earlier_outcomes;
   std::uint64_t attempt = 0;  ///< orders the retries of a job
+  bool is_restored = false;   ///< from a backup, which lacks the retries that followed it
   std::string successor;      ///< a later attempt that another coordinator has taken over
 
   [[nodiscard]] Value to_value(bool with_nodes) const;

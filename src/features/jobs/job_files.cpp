@@ -141,11 +141,13 @@ bool JobFiles::is_restored() const {
 Result<void> JobFiles::stop_restored_jobs(std::vector<Loaded>& all, Log& log) const {
   Result<void> result;
   for (Loaded& each : all) {
-    if (!give_up_waiting_nodes(each.job)) continue;
-    log.warn("Jobs",
-             "job {} was restored from a backup, so it does not start on its remaining nodes; check whether "
-             "the command has already run there before you use `jobs retry`",
-             each.job.id);
+    each.job.is_restored = true;
+    if (give_up_waiting_nodes(each.job))
+      log.warn(
+          "Jobs",
+          "job {} was restored from a backup, so it does not start on its remaining nodes; check whether "
+          "the command has already run there before you use `jobs retry`",
+          each.job.id);
     if (auto saved = save(each.job.id, json::dump(each.job.to_saved()) + '\n'); !saved) result = saved;
   }
   return result;

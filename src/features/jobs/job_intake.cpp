@@ -8,6 +8,7 @@
 #include "base/digest.hpp"
 #include "base/json.hpp"
 #include "jobs/job_keepers.hpp"
+#include "jobs/restart_rule.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -193,6 +194,9 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
                   Value{{"hint", "p2p_admin jobs retry " + first}});
     for (const std::string& id : known->unknown) job.earlier_outcomes.emplace(id, "unknown");
     for (const std::string& id : known->again) job.earlier_outcomes.emplace(id, "failed");
+    for (const Value& attempt : attempts)
+      if (const JobRecord* const earlier = jobs_.record_of(text_in(attempt["job_id"])))
+        expect_same_tunnels(*earlier, job);
     return {};
   }
 

@@ -315,6 +315,12 @@ TEST(RestartRule, a_hub_has_finished_when_its_tunnels_are_back_and_fails_if_they
     if (returns) behind.set("via", Value::array({"web-1"}));
     keeper.pass(returns ? 2s : time_to_reconnect);
     EXPECT_EQ(keeper.row()["outcome"], Value(returns ? "ok" : "failed"));
+    if (returns) continue;
+    ASSERT_TRUE(
+        keeper.submit({.work = RebootJob(), .retry_of = text_in(keeper.jobs->list().at(0)["job_id"])}));
+    keeper.succeed();
+    keeper.pass(time_to_reconnect + 2s);
+    EXPECT_EQ(keeper.row()["outcome"], Value("failed"));
   }
 }
 

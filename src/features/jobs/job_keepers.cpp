@@ -61,8 +61,11 @@ struct KeeperSearch {
       if (!search->error || search->error->code() == Errc::not_found)
         search->error = std::move(result.error());
       if (index + 1 < search->nodes.size()) return ask(search, index + 1);
-      if (!is_keeper_away(*search->error) || !search->expects_takeover())
-        return search->done(fail(*search->error));
+      if (!is_keeper_away(*search->error)) return search->done(fail(*search->error));
+      if (!search->expects_takeover())
+        return search->done(fail(search->error->with("hint",
+                                                     "the job is stored on that node; try again when it is "
+                                                     "back, or see what ran with `p2p_admin audit`")));
       search->api.node.peers().loop().post_at(search->api.clock.now() + pause, [search] { begin(search); });
     });
   }

@@ -58,7 +58,7 @@ std::vector<std::size_t> JobRun::hold_by_restart_rule(std::vector<std::size_t> n
     JobNode& node = job_.nodes[index];
     const std::optional<StartObstacle> obstacle = obstacle_to_restart(node.id, machines, restarting);
     if (obstacle) hold(index, *obstacle);
-    node.tunnels = machines.tunnels_to(node.id);
+    node.tunnels = std::max(node.tunnels, machines.tunnels_to(node.id));
     return obstacle.has_value();
   });
   return nodes;

@@ -73,6 +73,14 @@ void order_for_restart(std::vector<JobNode>& nodes, const JobMachines& machines)
   for (auto& [turn, node] : by_turn) nodes.push_back(std::move(node));
 }
 
+void expect_same_tunnels(const JobRecord& earlier, JobRecord& retry) {
+  for (const JobNode& hub : earlier.nodes) {
+    if (hub.tunnels == 0) continue;
+    if (const auto again = std::ranges::find(retry.nodes, hub.id, &JobNode::id); again != retry.nodes.end())
+      again->tunnels = hub.tunnels;
+  }
+}
+
 OtherRestarts::OtherRestarts(const RestartingNodes& nodes, const JobMachines& machines) {
   for (const auto& [node, job] : nodes) {
     const StartObstacle obstacle{fmt::format("job {} is restarting {}", job, node)};

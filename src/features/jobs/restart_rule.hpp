@@ -54,6 +54,9 @@ class OtherRestarts {
 /// that goes last.
 void order_for_restart(std::vector<JobNode>& nodes, const JobMachines& machines);
 
+/// A hub that failed because its tunnels stayed away must not succeed in a retry for having none.
+void expect_same_tunnels(const JobRecord& earlier, JobRecord& retry);
+
 [[nodiscard]] std::optional<StartObstacle> obstacle_to_restart(const std::string& node,
                                                                const JobMachines& machines,
                                                                const OtherRestarts& others);

@@ -42,7 +42,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
   context->hubs = [this] {
     std::vector<std::string> ids;
     if (const AccessTablePtr table = access->table())
-      for (const auto& hub : table->hub_list.members) ids.push_back(hub.node_id);
+      for (const auto& hub : table->hubs()) ids.push_back(hub.node_id);
     return ids;
   };
   const auto records = [this](NodeContext& given) {
