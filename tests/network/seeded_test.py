@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """The whole system under faults. A seed draws a topology, a workload and faults; then all that the cluster has reported is
 compared with a ledger of what really happened. The parts are in seeded/.
 

@@ -109,6 +109,18 @@ class WaitOfflineWithQuorum(Waiting, QuorumCase):
         self.assertEqual(self.hub2.run("jobs", "attach", job).count("rotated"), 2)
         self.assertEqual([self.mark(each) for each in (on, off)], ["x\n"] * 2)
 
+    def test_waiting_jobs_neither_prevent_the_removal_of_a_coordinator_nor_leave_with_it(self):
+        self.start_three("off")
+        off, = self.workers
+        self.stop_worker(off, self.hub)
+        jobs = [self.start_job(each, "--node", "off") for each in self.hubs]
+        self.hub.ran("coordinators", "rm", "hub3", "--yes")
+        self.assertNotIn("hub3", self.hub.run("coordinators"))
+        off.start("worker")
+        for job in jobs:
+            self.assertIn("rotated", self.hub.run("jobs", "attach", job))
+        self.assertEqual(self.mark(off), "x\n" * 3)
+
     def test_output_and_the_newest_facts_outlast_the_loss_of_each_coordinator(self):
         self.start_three("on", "off")
         on, off = self.workers

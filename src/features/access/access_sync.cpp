@@ -6,9 +6,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "model/value_text.hpp"
+
 namespace p2p {
 namespace {
 
+constexpr std::chrono::minutes time_to_dial{1};
 /// The coordinator's start waits for a survey. No further request begins after the total timeout.
 constexpr std::chrono::seconds longest_survey{10};
 constexpr FanOutRules survey_rules{.total_timeout = longest_survey};
@@ -95,6 +98,10 @@ std::vector<std::string> AccessSync::problems() const {
         "revocations with theirs; if it was restored from a backup, access that was revoked after the backup "
         "is accepted until another machine responds; if other machines should be running, check them and the "
         "network");
+  else if (!awaited_.empty())
+    all.push_back(
+        "the access table is unchecked: " + names_text({awaited_.begin(), awaited_.end()}, 5) +
+        " did not reconnect yet, and may know of revocations that a restore from a backup has lost");
   if (store_.has_diverged())
     all.push_back(
         "the access tables have diverged between nodes, so access that any of them revokes is refused; " +
@@ -112,8 +119,9 @@ std::vector<std::string> AccessSync::problems() const {
 
 void AccessSync::tick() {
   table_.tick();
-  if (is_alone()) ask_dialling_machines();
   const Instant now = peers_.loop().clock().now();
+  if (now >= awaited_until_) awaited_.clear();  // they count as off
+  if (is_alone() || !awaited_.empty()) ask_dialling_machines();
   if (now < poll_at_) return;
   poll_at_ = now + Replication::poll_interval;
   if (!store_.save_error().empty()) {
@@ -162,6 +170,7 @@ bool AccessSync::survey_before_start() {
   if (!dialling.empty() && !(has_answer && store_.table()->uses_etcd())) {
     for (const std::string& id : dialling)
       if (hooks_.was_running(id)) awaited_.insert(id);
+    awaited_until_ = until + time_to_dial;
     log_.info("Access",
               "requests wait up to {} s while the coordinator compares its users and revocations with those "
               "of the machines that dial out",

@@ -83,6 +83,7 @@ class AccessSync {
   Instant poll_at_;
   // Of the machines that dial out.
   std::set<std::string> awaited_, answered_, being_asked_;
+  Instant awaited_until_{};
 };
 
 }  // namespace p2p

@@ -64,7 +64,7 @@ Result<void> Coordinators::check_removal(const std::string& node_id) const {
   const AccessTablePtr table = parts_.store.table();
   if (!is_shared() || !table->is_coordinator(node_id)) return {};
   const std::size_t members = table->coordinators().size(), needed = parts_.etcd->majority();
-  if (members == AccessTable::Roster::min_for_etcd) return parts_.etcd->check_unneeded();
+  if (members == AccessTable::Roster::min_for_etcd) return parts_.etcd->give_up_records(node_id);
   std::vector<std::string> remaining = voters();
   std::erase(remaining, node_id);
   if (remaining.size() >= needed) return {};

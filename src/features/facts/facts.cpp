@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::int64_t facts_level = 5;   // the protocol level that has added them
 constexpr std::int64_t copies_level = 9;  // and their copies on all coordinators
+constexpr std::uint64_t max_followed_version = std::uint64_t{1} << 52;  // later ones stay exact in JSON
 constexpr std::chrono::seconds fact_save_interval{10}, time_to_find_coordinators{8};
 /// A new coordinator gets about 50 reports per second. The least delay lets it learn of a node that has just joined.
 constexpr std::chrono::milliseconds report_spacing{20}, least_report_delay{200};
@@ -190,7 +191,9 @@ void Facts::take_report(const std::string& from, const Value& report, NodeDone r
   MachineFacts& facts = applied->facts;
   facts.as_of = node_.clock.wall();
   const auto time = std::chrono::floor<std::chrono::milliseconds>(facts.as_of).time_since_epoch();
-  facts.version = 1 + std::max({before.version, fact_number(report["follows"]), fact_number(time.count())});
+  facts.version =
+      1 + std::max({before.version, std::min(fact_number(report["follows"]), max_followed_version),
+                    fact_number(time.count())});
   store_.put(from, facts);
   Job confirm = [version = facts.version, reply = std::move(reply)]() mutable {
     reply(Value{{"resend", Value::array()}, {"version", version}});

@@ -111,6 +111,7 @@ void JobRun::cancel() {
 void JobRun::tick() {
   if (is_suspended_ || on_first_save_ || !job_.ended_at.empty()) return;
   join_group();
+  if (job_.spec.wait_offline && !is_writing_) share();  // its group may be ending
   if (!job_.spec.wait_offline && holds_.empty() && reconnecting_.empty() && !unfollowed_since_) return;
   look_for_absent();
   check_tunnels();
@@ -151,7 +152,7 @@ Value JobRun::document(bool with_nodes) const {
   if (is_running() && job_.is_cancelled && !job_.group.empty() && !is_cancel_shared_)
     document.set("cancel_pending", true);
   if (is_running() && hooks_.shared != nullptr && !hooks_.shared->group().empty())
-    document.set("shared", !job_.group.empty() && !job_.is_joining);
+    document.set("shared", job_.group == hooks_.shared->group() && !job_.is_joining);
   if (!write_error_.empty()) document.set("write_error", write_error_);
   return document;
 }

@@ -137,7 +137,7 @@ class JobRun final : private RemoteCommandListener {
 
   // job_run_sharing.cpp
   void share();
-  void on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_t>& starts, bool has_ended);
+  void on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_t>& starts, bool is_last);
   void join_group();
   void leave_group();
   void give_up_unstarted(const std::vector<std::size_t>& starts);

@@ -32,35 +32,40 @@ void JobRun::share() {
   if (job_.group.empty() || is_sharing_ || share_timer_ != 0 || is_suspended_) return;
   if (known_ == SharedJobs::Known::never_sent && !is_group_saved_)
     return;  // after a restart it would run beside its copy
-  if (known_ == SharedJobs::Known::stored && unshared_.empty() && !has_ended &&
+  const bool is_stored = known_ == SharedJobs::Known::stored,
+             withdraws = is_stored && job_.ended_at.empty() && hooks_.shared->must_withdraw(job_);
+  if (is_stored && unshared_.empty() && !has_ended && !withdraws && job_.group == hooks_.shared->group() &&
       (stop_state() == shared_stop_state_ || !job_.ended_at.empty()))
     return;
   is_sharing_ = true;
-  hooks_.shared->share(job_, known_,
-                       [this, alive = std::weak_ptr(alive_), starts = std::exchange(unshared_, {}), has_ended,
-                        stop = stop_state(), is_cancelled = job_.is_cancelled](SharedJobs::Outcome outcome) {
+  if (withdraws) shared_stop_state_ = "withdrawn";  // if that stays unconfirmed, the record is written again
+  hooks_.shared->share(job_, known_, withdraws,
+                       [this, alive = std::weak_ptr(alive_), starts = std::exchange(unshared_, {}),
+                        is_last = has_ended || withdraws, stop = stop_state(),
+                        is_cancelled = job_.is_cancelled](SharedJobs::Outcome outcome) {
                          if (alive.expired() || is_suspended_) return;
                          is_sharing_ = false;
                          if (outcome == SharedJobs::Outcome::stored) {
                            shared_stop_state_ = stop;
                            is_cancel_shared_ = is_cancelled;
                          }
-                         on_shared(outcome, starts, has_ended);
+                         on_shared(outcome, starts, is_last);
                        });
 }
 
-void JobRun::on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_t>& starts, bool has_ended) {
+void JobRun::on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_t>& starts, bool is_last) {
   using Outcome = SharedJobs::Outcome;
-  if (outcome == Outcome::stored) job_.is_joining = false;
+  if (outcome == Outcome::stored && std::exchange(job_.is_joining, false) && job_.spec.wait_offline)
+    needs_save_ = true;
   acknowledge({});
   if (outcome == Outcome::taken_over) return suspend();
   if (outcome == Outcome::stored) {
     known_ = SharedJobs::Known::stored;
     failed_shares_ = 0;
     send_starts(starts);
-    if (has_ended) leave_group();
+    if (is_last) leave_group();
   } else if (known_ == SharedJobs::Known::never_sent && outcome != Outcome::unconfirmed) {
-    if (!has_ended)
+    if (!is_last)
       add_notice_row(job_.node_id,
                      "this node reaches no majority of the coordinators, so no other one could continue this "
                      "job until it does",
@@ -90,7 +95,7 @@ void JobRun::join_group() {
       now() < next_join_ || !hooks_.shared->has_majority())
     return;
   next_join_ = now() + join_retry_interval;
-  if (hooks_.shared->has(job_.id) || !hooks_.shared->check_room(job_)) return;
+  if (!hooks_.shared->may_join(job_)) return;
   job_.group = hooks_.shared->group();
   job_.is_joining = needs_save_ = true;
   known_ = SharedJobs::Known::never_sent;

@@ -10,6 +10,9 @@ namespace p2p {
 namespace {
 
 constexpr std::string_view job_record_prefix = "job/";
+constexpr const char* withdrawal_record = "job-withdrawal";
+/// After that the jobs are shared again, because the removal has not followed.
+constexpr std::chrono::seconds time_for_removal{30};
 constexpr json::Limits shared_record_limits{.values = 1'000'000, .string = std::size_t{4} << 20};
 /// Each coordinator holds all records in memory, and reads them at its start.
 constexpr std::size_t max_shared_bytes = std::size_t{48} << 20;
@@ -31,7 +34,7 @@ Value stored_record(const ControlStore& store, const std::string& id) {
 
 SharedJobs::SharedJobs(Peers& peers, const Leadership& leadership, Hooks hooks)
     : peers_(peers), leadership_(leadership), store_(leadership.store()), hooks_(std::move(hooks)) {
-  store_.check_unneeded = [this] { return check_none_runs(); };
+  store_.give_up_records = std::bind_front(&SharedJobs::withdraw_all, this);
 }
 
 bool SharedJobs::has(std::string_view id) const {
@@ -58,9 +61,11 @@ std::string SharedJobs::instance_of(const std::string& node) const {
   return member == nullptr ? std::string() : std::string(member->tag("inst"));
 }
 
-std::string SharedJobs::text_of(const JobRecord& job) const {
+std::string SharedJobs::text_of(const JobRecord& job, bool withdraws) const {
   const auto now = std::chrono::floor<std::chrono::seconds>(peers_.loop().clock().wall());
-  return json::dump(job.to_saved().set("shared_seconds", now.time_since_epoch().count()));
+  Value record = job.to_saved();
+  if (withdraws) record.set("ended_at", rfc3339(now));
+  return json::dump(record.set("shared_seconds", now.time_since_epoch().count()));
 }
 
 std::vector<std::string> SharedJobs::stored_ids() const {
@@ -77,7 +82,7 @@ const SharedJobs::Header* SharedJobs::header_of(const std::string& id) {
   if (header.revision == stored->second.revision) return &header;
   const Value record = stored_record(store_, id);
   header = {stored->second.revision, unsigned_in(record["takeovers"]), text_in(record["node_id"]),
-            !record["ended_at"].is_null()};
+            !record["ended_at"].is_null(), !record["request"]["wait_offline_ms"].is_null()};
   if (record["restarts_nodes"] == Value(true))
     for (const Value& node : record["nodes"].as_array())
       if (node["status"] == Value("running")) header.restarting.push_back(text_in(node["node_id"]));
@@ -100,15 +105,44 @@ RestartingNodes SharedJobs::restarting() {
   return nodes;
 }
 
-Result<void> SharedJobs::check_none_runs() {
-  for (const std::string& id : stored_ids())
-    if (!header_of(id)->has_ended)
-      return fail(Errc::conflict, "job " + id + " is running, and needs three coordinators until it ends",
-                  Value{{"hint", "wait for it, or cancel it: p2p_admin jobs cancel " + id}});
-  return {};
+std::string_view SharedJobs::leaving_coordinator() const {
+  const auto found = store_.documents().find(withdrawal_record);
+  return found == store_.documents().end() ? std::string_view() : found->second.text;
 }
 
-void SharedJobs::share(const JobRecord& job, Known known, std::function<void(Outcome)> done) {
+bool SharedJobs::must_withdraw(const JobRecord& job) const {
+  return job.spec.wait_offline && !leaving_coordinator().empty() && leaving_coordinator() != peers_.self();
+}
+
+bool SharedJobs::may_join(const JobRecord& job) {
+  const Header* const header = header_of(job.id);
+  const bool is_free = header == nullptr || (header->has_ended && header->takeovers == job.takeovers);
+  return is_free && !must_withdraw(job) && check_room(job);
+}
+
+Result<void> SharedJobs::withdraw_all(const std::string& leaving) {
+  std::string waiting;
+  for (const std::string& id : stored_ids()) {
+    const Header& header = *header_of(id);
+    if (header.has_ended) continue;
+    if (!header.waits_offline)
+      return fail(Errc::conflict, "job " + id + " is running, and needs three coordinators until it ends",
+                  Value{{"hint", "wait for it, or cancel it: p2p_admin jobs cancel " + id}});
+    waiting = id;
+  }
+  if (const std::string_view other = leaving_coordinator(); !other.empty() && other != leaving)
+    return fail(Errc::conflict,
+                "the removal of " + std::string(other) + " has begun; finish it, or try again in a minute");
+  if (waiting.empty()) return {};
+  withdraw_until_ = peers_.loop().clock().now() + time_for_removal;
+  if (leaving_coordinator().empty()) store_.replace(withdrawal_record, leaving, [](bool) {});
+  return fail(
+      Errc::conflict, "the waiting job " + waiting + " has not moved to a remaining coordinator yet",
+      Value{{"reason", "jobs_moving"},
+            {"hint", "try again in a few seconds; if its coordinator runs release 1.2.0, cancel the job"}});
+}
+
+void SharedJobs::share(const JobRecord& job, Known known, bool withdraws, std::function<void(Outcome)> done) {
   if (store_.group() != job.group || !store_.has_majority())
     return peers_.loop().post(
         [done = std::move(done),
@@ -120,20 +154,21 @@ void SharedJobs::share(const JobRecord& job, Known known, std::function<void(Out
       store.catch_up([next](bool is_current) { next(is_current ? Outcome::stored : Outcome::unconfirmed); });
     };
   const bool is_obsolete = !job.ended_at.empty() && job.takeovers == 0;
-  store_.catch_up([this, alive = std::weak_ptr(alive_), id = job.id, takeovers = job.takeovers, known,
-                   done = std::move(done),
-                   text = is_obsolete ? std::nullopt : std::optional(text_of(job))](bool is_current) mutable {
-    if (alive.expired()) return;
-    if (!is_current) return done(Outcome::no_majority);
-    const Header* const header = header_of(id);
-    if (header != nullptr && (header->keeper != peers_.self() || header->takeovers != takeovers))
-      return done(Outcome::taken_over);
-    if (header == nullptr && !text) return done(Outcome::stored);
-    if (header == nullptr && known == Known::stored) return done(Outcome::missing);
-    store_.replace(record_name(id), std::move(text), [done](bool is_confirmed) {
-      done(is_confirmed ? Outcome::stored : Outcome::unconfirmed);
-    });
-  });
+  store_.catch_up(
+      [this, alive = std::weak_ptr(alive_), id = job.id, takeovers = job.takeovers, known,
+       done = std::move(done),
+       text = is_obsolete ? std::nullopt : std::optional(text_of(job, withdraws))](bool is_current) mutable {
+        if (alive.expired()) return;
+        if (!is_current) return done(Outcome::no_majority);
+        const Header* const header = header_of(id);
+        if (header != nullptr && (header->keeper != peers_.self() || header->takeovers != takeovers))
+          return done(Outcome::taken_over);
+        if (header == nullptr && !text) return done(Outcome::stored);
+        if (header == nullptr && known == Known::stored) return done(Outcome::missing);
+        store_.replace(record_name(id), std::move(text), [done](bool is_confirmed) {
+          done(is_confirmed ? Outcome::stored : Outcome::unconfirmed);
+        });
+      });
 }
 
 // ---------------------------------------------------------------- the jobs of others
@@ -144,6 +179,8 @@ void SharedJobs::tick() {
   if (!store_.is_shared() || !store_.has_majority()) return lost_since_.clear();
   const std::string& self = peers_.self();
   std::erase_if(lost_since_, [this](const auto& each) { return store_.reaches(each.first); });
+  if (store_.may_write() && !leaving_coordinator().empty() && peers_.loop().clock().now() >= withdraw_until_)
+    store_.replace(withdrawal_record, std::nullopt, [](bool) {});
   for (const std::string& id : stored_ids()) {
     if (busy_.contains(id)) continue;
     const Header header = *header_of(id);
@@ -157,6 +194,9 @@ void SharedJobs::tick() {
       if (is_origin_gone || (origin == self && own == nullptr)) replace(id, std::nullopt, [] {});
     } else if (own == nullptr && (header.keeper == self || (store_.may_write() && is_lost(header.keeper)))) {
       take_over(id);  // with this node's name: its disk was lost
+    } else if (own == nullptr && store_.may_write() && header.waits_offline &&
+               header.keeper == leaving_coordinator()) {
+      take_over(id);
     }
   }
 }

@@ -5,6 +5,9 @@
 // still has its name. So two coordinators never start the same command. The record is removed when the job ends; that of a job
 // that was taken over stays until its first coordinator has seen it, and has dropped its own copy.
 //
+// Before one of three coordinators is removed, the writer asks in a record that waiting jobs be *withdrawn*. Their coordinators mark
+// them as ended in the store, and continue them alone. The writer first takes over those of the one that leaves.
+//
 // Threads:  the main loop.
 // Lifetime: the constructor's arguments outlive it. After its destruction no callback runs.
 #pragma once
@@ -50,6 +53,9 @@ class SharedJobs {
   [[nodiscard]] Result<void> check_room(const JobRecord& job, std::size_t bytes_on_their_way = 0) const;
   /// Whether the store had a record of the job when this node last read it.
   [[nodiscard]] bool has(std::string_view id) const;
+  [[nodiscard]] bool must_withdraw(const JobRecord& job) const;
+  /// For a job that is in no group.
+  [[nodiscard]] bool may_join(const JobRecord& job);
   /// The jobs as the store has them.
   [[nodiscard]] Array documents() const;
   /// By the jobs of other coordinators.
@@ -58,7 +64,7 @@ class SharedJobs {
   [[nodiscard]] std::string instance_of(const std::string& node) const;
 
   /// Stores the job as it is now. `done` runs in a later turn of the loop.
-  void share(const JobRecord& job, Known known, std::function<void(Outcome)> done);
+  void share(const JobRecord& job, Known known, bool withdraws, std::function<void(Outcome)> done);
   /// Call it once a second.
   void tick();
 
@@ -66,7 +72,7 @@ class SharedJobs {
   struct Header {
     std::uint64_t revision = 0, takeovers = 0;
     std::string keeper;
-    bool has_ended = false;
+    bool has_ended = false, waits_offline = false;
     std::vector<std::string> restarting{};
   };
 
@@ -76,8 +82,10 @@ class SharedJobs {
   void take_over(const std::string& id);
   void replace(const std::string& id, std::optional<std::string> text, std::function<void()> confirmed);
   [[nodiscard]] std::vector<std::string> stored_ids() const;
-  [[nodiscard]] std::string text_of(const JobRecord& job) const;
-  [[nodiscard]] Result<void> check_none_runs();
+  [[nodiscard]] std::string text_of(const JobRecord& job, bool withdraws) const;
+  [[nodiscard]] Result<void> withdraw_all(const std::string& leaving);
+  /// Empty when no withdrawal is requested.
+  [[nodiscard]] std::string_view leaving_coordinator() const;
 
   Peers& peers_;
   const Leadership& leadership_;
@@ -86,6 +94,7 @@ class SharedJobs {
   std::map<std::string, Header> headers_;  // what has been read of the records
   std::set<std::string> busy_;             // jobs whose record `tick` is replacing
   std::map<std::string, Instant> lost_since_;
+  Instant withdraw_until_{};
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

@@ -106,8 +106,10 @@ class ControlStore {
   virtual void replace(const std::string& /*name*/, std::optional<std::string> /*text*/, Confirmed done) {
     done(false);
   }
-  /// Says why the records are still needed, which keeps the cluster from returning to two coordinators.
-  std::function<Result<void>()> check_unneeded = [] { return Result<void>(); };
+  /// Says why the records are still needed, which keeps the cluster from returning to two coordinators by removing `node`.
+  std::function<Result<void>(const std::string& node)> give_up_records = [](const std::string&) {
+    return Result<void>();
+  };
 
  protected:
   [[nodiscard]] const std::map<std::string, Document, std::less<>>& owners() const noexcept {

@@ -3,8 +3,22 @@
 #include <algorithm>
 
 #include "cli/output/cells.hpp"
+#include "client/query_builder.hpp"
 
 namespace p2p {
+
+Result<Value> remove_machine(CliContext& cli, NodeSession& session, const std::string& name) {
+  constexpr int max_tries = 30;
+  for (int tries = 1;; ++tries) {
+    session.client().set_timeout(session.timeout());
+    Result<Value> removed =
+        session.client().post("/admin/nodes/" + percent_encoded(name) + "/remove", Value::object());
+    if (removed || removed.error().detail()["reason"] != Value("jobs_moving") || tries == max_tries)
+      return removed;
+    if (tries == 1) cli.terminal.note("moving the waiting jobs to the remaining coordinators\n");
+    if (!session.client().wait(std::chrono::seconds(1))) return removed;
+  }
+}
 
 bool strands_machines(const Value& response) {
   return response["hub_loss"]["stranded"].size() + response["hub_loss"]["disconnected"].size() > 0;

@@ -9,6 +9,9 @@ namespace p2p {
 /// release or the token's scopes, that is printed instead, and the result is null.
 [[nodiscard]] Result<Value> show_removal_plan(CliContext& cli, NodeSession& session, const Array& nodes);
 
+/// POST /admin/nodes/{id}/remove, repeated while waiting jobs move to the remaining coordinators.
+[[nodiscard]] Result<Value> remove_machine(CliContext& cli, NodeSession& session, const std::string& name);
+
 /// Whether machines depend on the hubs in the member `hub_loss` of a response.
 [[nodiscard]] bool strands_machines(const Value& response);
 /// Names those machines, if there are any.

@@ -16,7 +16,9 @@ class Facts(SelectorWorkload):
         return written
 
     def shown(self, via: Host) -> dict[str, int]:
-        return {name: row["facts"].get(KEY, 0) for name, row in via.rows(f"/cluster/facts?keys={KEY}", "machines").items()}
+        """Leaves out machines for which it says that it cannot reach the writer."""
+        return {name: row["facts"].get(KEY, 0) for name, row in via.rows(f"/cluster/facts?keys={KEY}", "machines").items()
+                if not row.get("error", "").startswith(("the coordinator did not answer", "no coordinator is reachable"))}
 
     def selector(self, value: int) -> dict[str, list[str]]:
         return {"where": [f"{KEY}={value}"]}

@@ -108,8 +108,7 @@ Result<int> remove_coordinator(const Invocation& args, CliContext& cli, NodeSess
   session.client().set_timeout(session.timeout());
   if (auto handed = is_writer ? hand_over_from(name, cli, session) : Result<void>(); !handed)
     return fail(handed.error());
-  const Result<Value> removed =
-      session.client().post("/admin/nodes/" + percent_encoded(name) + "/remove", Value::object());
+  const Result<Value> removed = remove_machine(cli, session, name);
   if (!removed) return fail(removed.error());
   const int status = report_change(cli, *removed, name + " is removed from the cluster");
   cli.terminal.note(

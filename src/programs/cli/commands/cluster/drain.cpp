@@ -139,7 +139,7 @@ Result<int> forget_node(const Invocation& args, CliContext& cli) {
     return fail(agreed.error());
   client.set_timeout((*session)->timeout());
   const std::string node = "/admin/nodes/" + percent_encoded(name);
-  const Result<Value> row = removes ? client.post(node + "/remove", Value::object()) : client.remove(node);
+  const Result<Value> row = removes ? remove_machine(cli, **session, name) : client.remove(node);
   if (!row) return fail(with_node_hint(client, name, row.error()));
   if (removes) return report_change(cli, *row, name + " was removed from the cluster");
   return print_node_operation(cli, *row, name + " was removed from the list of nodes");
