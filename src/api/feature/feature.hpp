@@ -68,6 +68,8 @@ struct NodeContext {
   std::function<std::optional<ClusterMember>(const std::string& id)> unlisted_machine{};
   /// The ids of the hubs.
   std::function<std::vector<std::string>()> hubs{};
+  /// InventorySync::refresh; null in local mode.
+  std::function<void(std::function<void(bool is_current)> done)> refresh_labels{};
   /// Starts jobs (job_spec.hpp). It is set for the features that are installed after `jobs`.
   JobSubmitter* jobs = nullptr;
 

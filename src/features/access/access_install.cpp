@@ -145,6 +145,7 @@ std::vector<std::string> AccessFeature::coordinator_seeds() const {
 
 Result<void> AccessFeature::open_inventory() {
   const bool is_coordinator = node_.facts.role == "coordinator";
+  node_.refresh_labels = [this](const auto& done) { inventory_->refresh(done); };
   InventorySync& inventory = inventory_.emplace(InventorySync::Parts{
       .state = node_.state,
       .clock = node_.clock,

@@ -88,7 +88,7 @@ std::optional<Machine> machine_of_record(const std::string& line) {
 // ---------------------------------------------------------------- the file
 
 Result<void> InventorySync::load() {
-  saved_at_ = parts_.clock.now();
+  loaded_at_ = saved_at_ = parts_.clock.now();
   const Result<Secret> text = parts_.state.read(parts_.file);
   if (!text && text.error().code() == Errc::not_found) return {};
   const Result<bool> stored =
@@ -394,6 +394,26 @@ Result<void> InventorySync::take_own_labels(const Value& document) {
 
 // ---------------------------------------------------------------- a worker
 
+void InventorySync::refresh(const std::function<void(bool)>& done) {
+  not_before_ = {};
+  await_refresh(parts_.clock.now(), done);
+}
+
+void InventorySync::await_refresh(Instant asked, const std::function<void(bool)>& done) {
+  constexpr std::chrono::milliseconds longest_wait{3000}, time_to_find_writer{8000}, pause{5};
+  if (parts_.is_coordinator || current_at_ >= asked) return done(true);
+  const Instant now = parts_.clock.now();
+  const bool may_respond =
+      now - loaded_at_ < time_to_find_writer ||
+      coordinator_with_inventory(*parts_.peers.members(), parts_.access_table()) != nullptr;
+  if (!may_respond || now - asked >= longest_wait) return done(false);
+  if (!is_requesting_) poll_at_ = {};
+  request_when_due();
+  parts_.loop->post_at(now + pause, [this, alive = std::weak_ptr(alive_), asked, done] {
+    if (!alive.expired()) await_refresh(asked, done);
+  });
+}
+
 void InventorySync::request_when_due() {
   const Instant now = parts_.clock.now();
   const ClusterViewPtr members = parts_.peers.members();
@@ -414,6 +434,7 @@ void InventorySync::request_when_due() {
                 {"lost", std::move(lost)}};
   if (!issuer_.empty()) request.set("issuer", issuer_);
   is_requesting_ = true;
+  requested_at_ = now;
   // Changes come in series. The regular polls are further apart than a connection is kept.
   PeerRoute this_request = route;
   this_request.keeps_connection = poll_at_ == Instant{};
@@ -455,6 +476,11 @@ void InventorySync::finish_request(const Result<Value>& response, const std::str
   const Result<void> taken = take_response(response);
   if (taken) {
     synced_instance_ = instance;
+    current_at_ = requested_at_;
+    // A standby may have to work with this copy after a crash.
+    if (const AccessTablePtr table = parts_.access_table ? parts_.access_table() : nullptr;
+        is_unsaved_ && table != nullptr && table->is_coordinator(parts_.node_id) && !table->uses_etcd())
+      save();
     return;
   }
   parts_.log.debug(

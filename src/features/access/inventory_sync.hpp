@@ -80,6 +80,8 @@ class InventorySync {
   void cluster_changed(bool was_announced);
   /// Call it once a second.
   void tick();
+  /// Waits a few seconds at most until this copy has all changes that the writer has made so far. `done` may run inside the call.
+  void refresh(const std::function<void(bool is_current)>& done);
   /// Call it with this machine's current name. The next `tick` passes a new one on.
   void set_hostname(const std::string& hostname) {
     if (hostname != parts_.hostname) poll_at_ = {};
@@ -129,6 +131,7 @@ class InventorySync {
   void changed();
   void announce_when_due();
   void request_when_due();
+  void await_refresh(Instant asked, const std::function<void(bool)>& done);
   void verify_labels(const Result<Value>& changes, Job done);
   void finish_request(const Result<Value>& response, const std::string& instance, std::size_t returned);
   [[nodiscard]] Result<void> take_response(const Result<Value>& changes);
@@ -152,7 +155,8 @@ class InventorySync {
   std::string synced_instance_;  // on a worker: the writer and its term, to which the revision belongs
   std::vector<Machine> lost_;    // what the coordinator lacks
   bool is_requesting_ = false;
-  Instant poll_at_{}, not_before_{};
+  Instant poll_at_{}, not_before_{}, loaded_at_{}, requested_at_{};
+  Instant current_at_{};      // when the last successful request was sent
   LabelsByMachine verified_;  // the genuine labels of the response that is being merged
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
 };

@@ -131,6 +131,17 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   }
 
   void select() {
+    if (std::as_const(spec_.select)["labels"].size() == 0 || !parts_.refresh_labels) return select_by_facts();
+    parts_.refresh_labels(
+        [next = then([this](bool is_current) {
+           if (!is_current)
+             warnings_.emplace_back(
+                 "the writer does not respond, so machines were selected by this node's copy of the labels");
+           select_by_facts();
+         })](bool is_current) { next(Result<bool>(is_current)); });
+  }
+
+  void select_by_facts() {
     if (std::as_const(spec_.select)["where"].is_null()) return plan();
     parts_.resolve_where(*origin_.by, spec_.select, then([this](const Value& resolved) {
       spec_.select = resolved["select"];

@@ -42,6 +42,7 @@ class JobIntake final : public JobSubmitter {
     std::function<void(const AuditEvent& event, Recorded done)> record;
     /// Replaces `where` in a selection. `done` gets {"select", "lacking", "stale_facts"}.
     std::function<void(const Caller& by, Value select, NodeDone done)> resolve_where{};
+    std::function<void(std::function<void(bool is_current)> done)> refresh_labels{};
   };
   explicit JobIntake(Parts parts);
 

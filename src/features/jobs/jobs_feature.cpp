@@ -40,7 +40,9 @@ class JobsFeature final : public Feature {
               node.facts.node_id, node.home + "/jobs"),
         intake_({jobs_, node.peers, node.leadership, node.state, node.home + "/job-keys.json",
                  std::bind_front(&record_job_start, std::ref(node.audit)),
-                 std::bind_front(&resolve_job_where, std::cref(node))}) {
+                 std::bind_front(&resolve_job_where, std::cref(node)), [&node](const auto& done) {
+                   node.refresh_labels ? node.refresh_labels(done) : done(true);
+                 }}) {
     node.jobs = &intake_;
     node.add_routes(job_routes(jobs_, intake_));
     node.channels.add({.name = "input",
