@@ -14,6 +14,7 @@ class Stranded(HubCase):
         net.dial("edge1")
         ctl, warning = net.ctl, "dmz1 is the only hub of edge1"
         self.assertIn(warning, ctl.ran("token", "join", "--replace", "dmz1").stderr)
+        self.assertIn("still a member", ctl.run("forget", "dmz1", "--dry-run", code=1))
         preview = ctl.ran("forget", "dmz1", "--remove", "--dry-run")
         self.assertEqual(preview.returncode, 0, preview.stderr)
         self.assertRegex(preview.stderr, "audit records.*recordings.*p2p_admin backup")

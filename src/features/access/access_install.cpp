@@ -247,7 +247,9 @@ void AccessFeature::make_control() {
   };
   hooks.was_running = [this](const std::string& id) {
     const Machine* const machine = inventory_->inventory().find(id);
-    return machine != nullptr && machine->state == Machine::State::online;
+    const AccessTable::RemovedNode* const removed = table()->find_removed_node(id);
+    return machine != nullptr && machine->state == Machine::State::online &&
+           (removed == nullptr || !removed->is_forgotten);
   };
   hooks.hold_requests = hooks_.hold_requests;
   sync_.emplace(node_.peers, node_.leadership, node_.log, *store_, std::move(hooks));

@@ -135,7 +135,8 @@ std::vector<std::string> Coordinators::problems_of_group() const {
   for (const std::string& id : parts_.node.leadership.coordinators())
     if (std::ranges::count(voting, id) == 0) missing.push_back(id);
   const Value state = quorum();
-  if (parts_.etcd->is_down() && parts_.etcd->alarms().empty())
+  if (parts_.etcd->is_down() && parts_.etcd->alarms().empty() &&
+      (all.empty() || voting.size() < parts_.etcd->majority()))
     all.push_back(
         fmt::format("this node reaches no majority of the coordinators ({} of {} vote), so users, labels and "
                     "deployments cannot be changed, machines cannot join, and "
@@ -150,10 +151,13 @@ std::vector<std::string> Coordinators::problems_of_group() const {
                     fmt::join(missing, ", ")));
   else
     all.push_back(fmt::format(
-        "only {} of {} coordinators vote, so {} may fail; start {} again, or use: p2p_admin coordinators rm "
+        "only {} of {} coordinators vote, so {} may fail; {} {}, or use: p2p_admin coordinators rm "
         "NODE",
         voting.size(), state["members"].as_int(),
-        state["may_fail"] == Value(0) ? "no further one" : "only one more", fmt::join(missing, " and ")));
+        state["may_fail"] == Value(0) ? "no further one" : "only one more",
+        std::ranges::all_of(missing, std::bind_front(&Coordinators::is_alive, this)) ? "fix the problems of"
+                                                                                     : "start",
+        fmt::join(missing, " and ")));
   return all;
 }
 

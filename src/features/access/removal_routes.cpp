@@ -17,7 +17,9 @@ std::string leaving_records_text(const std::string& id, bool has_copy) {
       "that machine, and leave the cluster with it{1}; to save them, run 'p2p_admin backup FILE' there "
       "before you erase its disk",
       id,
-      has_copy ? " (the other coordinators keep its recent records in audit-copies/" + id + ".jsonl)" : "");
+      has_copy ? " (the other coordinators keep its recent records in audit-copies/" + id +
+                     ".jsonl); so do the finished jobs that it has run or taken over"
+               : "");
 }
 
 void plan_removal(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {

@@ -173,6 +173,11 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     const Result<CallerPtr> by = kind_of(spec_).admit(spec_, parts_.peers.rights(), origin_.by, nodes_);
     if (!by) return fail(by.error());
     JobRecord job = plan_job(spec_, nodes_, jobs_.machines());
+    for (JobNode& node : job.nodes) {
+      if (!parts_.leadership.is_networked() || !jobs_.machines()[node.id].id.empty()) continue;
+      node.leave_out(JobNodeStatus::unreachable, "not run: the machine has been removed from the inventory");
+      node.certainty = Certainty::was_off;
+    }
     job.by = **by;
     job.trace = origin_.request.trace;
     job.by.expires = WallTime::max();  // it continues when the token of its user has expired

@@ -63,9 +63,9 @@ struct KeeperSearch {
       if (index + 1 < search->nodes.size()) return ask(search, index + 1);
       if (!is_keeper_away(*search->error)) return search->done(fail(*search->error));
       if (!search->expects_takeover())
-        return search->done(fail(search->error->with("hint",
-                                                     "the job is stored on that node; try again when it is "
-                                                     "back, or see what ran with `p2p_admin audit`")));
+        return search->done(fail(search->error->with(
+            "hint",
+            "the job is stored only on that node; `p2p_admin audit` shows what has run on the others")));
       search->api.node.peers().loop().post_at(search->api.clock.now() + pause, [search] { begin(search); });
     });
   }

@@ -12,6 +12,7 @@
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
 #include "cli/output/errors.hpp"
+#include "fleet/broadcast.hpp"
 
 namespace p2p {
 namespace {
@@ -112,12 +113,16 @@ Result<int> resume_node(const Invocation& args, CliContext& cli) {
 }
 
 Result<int> finish_forget_preview(CliContext& cli, P2PClient& client, const std::string& name,
-                                  const Value& plan) {
+                                  const Value& plan, bool removes) {
   if (plan.is_null())
     return fail(Errc::unavailable, "--dry-run: there is no plan to show; nothing was changed");
-  if (plan["hub_loss"].is_null())  // a forgotten hub is not listed
-    if (const Result<Value> known = client.get("/cluster/nodes/" + percent_encoded(name)); !known)
-      return fail(with_node_hint(client, name, known.error()));
+  const Result<Value> known = client.get("/cluster/nodes/" + percent_encoded(name));
+  if (!known && plan["hub_loss"].is_null())  // a forgotten hub is not listed
+    return fail(with_node_hint(client, name, known.error()));
+  if (known && !removes && !is_off(*known))
+    return fail(Errc::conflict, name + " is still a member of the cluster, so it would not be forgotten",
+                Value{{"hint", "stop it first, or add --remove"}});
+  if (removes) cli.terminal.note("the certificate of " + name + " would be revoked\n");
   return print_node_operation(cli, Value(plan).set("node_id", name), "dry run: nothing was changed");
 }
 
@@ -128,7 +133,7 @@ Result<int> forget_node(const Invocation& args, CliContext& cli) {
   P2PClient& client = (*session)->client();
   const Result<Value> plan = show_removal_plan(cli, **session, Array{Value(name)});
   if (!plan) return fail(plan.error());
-  if (args.has("dry-run")) return finish_forget_preview(cli, client, name, *plan);
+  if (args.has("dry-run")) return finish_forget_preview(cli, client, name, *plan, args.has("remove"));
   const bool removes = args.has("remove");
   if (auto agreed =
           removes && strands_machines(*plan)
