@@ -187,7 +187,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   }
 
   /// Clients of release 1.2.0 choose the nodes of a retry themselves, so the choice is checked here.
-  [[nodiscard]] Result<void> link_to_attempts(JobRecord& job) const {
+  [[nodiscard]] Result<void> link_to_attempts(JobRecord& job) {
     const std::string &first = spec_.retry_of, keeper = first.substr(first.find('-') + 1);
     const std::vector<Value> attempts = jobs_.attempts_of(first);
     if (attempts.empty() && keeper != parts_.peers.self())
@@ -210,10 +210,16 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
                   Value{{"hint", "p2p_admin jobs retry " + first}});
     for (const std::string& id : known->unknown) job.earlier_outcomes.emplace(id, "unknown");
     for (const std::string& id : known->again) job.earlier_outcomes.emplace(id, "failed");
+    if (!attempts.empty() && attempts.back()["restored"] == Value(true))
+      warn_once("the job comes from a backup, so a retry that succeeded after the backup would be repeated");
     for (const Value& attempt : attempts)
       if (const JobRecord* const earlier = jobs_.record_of(text_in(attempt["job_id"])))
         expect_same_tunnels(*earlier, job);
     return {};
+  }
+
+  void warn_once(std::string text) {
+    if (std::ranges::count(warnings_, text) == 0) warnings_.push_back(std::move(text));
   }
 
   void prepare(const JobRecord& job) {
@@ -243,10 +249,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
           std::erase_if(
               all, [this](const Value& job) { return reserved_ && job["job_id"] == Value(reserved_->id); });
           for (const std::string& node : found.silent)
-            if (std::string text =
-                    "the jobs of " + node + " could not be read, and are not taken into account";
-                std::ranges::count(warnings_, text) == 0)
-              warnings_.push_back(std::move(text));
+            warn_once("the jobs of " + node + " could not be read, and are not taken into account");
           (*reply)(Value(std::move(all)));
         }));
   }

@@ -196,6 +196,18 @@ TEST(WaitingJob, is_shared_before_it_is_acknowledged_or_as_soon_as_there_is_a_ma
   EXPECT_EQ(keeper.row()["status"], Value("waiting"));
 }
 
+TEST(JobRetry, warns_that_a_restored_job_may_have_succeeded_since) {
+  TestKeeper keeper;
+  JobSpec spec{.work = CommandJob{.text = "false"}};
+  spec.retry_of = text_in(keeper.submit(spec).value()["job_id"]);
+  keeper.respond(fail(Errc::forbidden, "no"));
+  spec.is_dry_run = true;
+  EXPECT_EQ(keeper.submit(spec).value()["warnings"].size(), 0U);
+  ASSERT_TRUE(keeper.state->write("jobs/origin", "another disk"));
+  keeper.restart();
+  EXPECT_TRUE(text_in(keeper.submit(spec).value()["warnings"][0]).contains("backup"));
+}
+
 TEST(WaitingJob, is_refused_before_it_overfills_the_store_which_keeps_room_for_an_urgent_job) {
   MemoryStore store;
   store.replace("other", std::string((std::size_t{32} << 20) - 50'000, ' '), [](bool) {});

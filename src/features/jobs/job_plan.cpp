@@ -119,8 +119,6 @@ Result<RetryNodes> nodes_to_retry(std::span<const Value> attempts) {
         earlier.is_object() && unsigned_in(job["attempt"]) != next_attempt)
       for (const auto& [id, outcome] : earlier.as_object()) note(id, outcome);
     for (const Value& node : job["nodes"].as_array()) note(text_in(node["node_id"]), node["outcome"]);
-    if (job["restored"] == Value(true))
-      for (const auto& [id, outcome] : outcomes) note(id, "unknown");
     next_attempt = unsigned_in(job["attempt"]) + 1;
   }
   RetryNodes nodes;

@@ -154,18 +154,6 @@ TEST(JobPlan, a_retry_knows_the_outcomes_of_an_attempt_that_another_coordinator_
   EXPECT_THAT(nodes_to_retry(attempts).value().again, testing::ElementsAre("y"));
 }
 
-TEST(JobPlan, what_had_failed_when_a_backup_was_made_may_have_succeeded_since) {
-  const auto row = [](const char* id, const char* outcome) {
-    return Value{{"node_id", id}, {"outcome", outcome}};
-  };
-  const std::array attempts{
-      Value{{"restored", true},
-            {"nodes", Value::array({row("x", "ok"), row("y", "failed"), row("z", "not_run")})}},
-      Value{{"attempt", 1}, {"nodes", Value::array({row("y", "failed")})}}};
-  EXPECT_THAT(nodes_to_retry(std::span(attempts).first(1)).value().unknown, testing::ElementsAre("y", "z"));
-  EXPECT_THAT(nodes_to_retry(attempts).value().again, testing::ElementsAre("y"));
-}
-
 TEST(RestartRule, a_coordinator_restarts_only_if_a_majority_remains) {
   const JobMachines without_c3 = fleet_of(small_fleet, {"c3"});
   EXPECT_FALSE(obstacle_to_restart("c2", fleet_of(small_fleet), {}));

@@ -69,6 +69,7 @@ void JobRun::acknowledge(const Result<void>& saved) {
 }
 
 void JobRun::resume() {
+  expires_at_ = now();  // a deadline that has passed while the node was off is no jump of the clock
   if (job_.is_joining) known_ = SharedJobs::Known::perhaps_stored;
   wait_for_nodes_until_ = now() + RemoteCommand::grace_after_restart;
   for (std::size_t i = 0; i < job_.nodes.size(); ++i) {

@@ -274,8 +274,7 @@ void name_left_unknown(CliContext& cli, const Value& left) {
   for (const Value& id : left.as_array()) names.push_back(cell_text(id));
   if (!names.empty())
     cli.terminal.err(
-        fmt::format("{}: not retried, because the command may have run there, also in an attempt that a "
-                    "restore has lost; check those nodes, then add "
+        fmt::format("{}: not retried, because the command may have run there; check those nodes, then add "
                     "--unknown to retry on them too\n",
                     names_text(names, all_names)));
 }
