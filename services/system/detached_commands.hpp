@@ -27,6 +27,8 @@ struct DetachedOrder {
   p2p::Value reboot{};      ///< instead of a command: the member `reboot` of POST /jobs
   bool is_by_rule = false;  ///< then `user` must not be the node's own account
   p2p::Value credential{};  ///< of the job's user; the command is stopped when that is revoked. Null: none
+  p2p::Value patch{};       ///< instead of a command: the member `patch` of POST /jobs
+  p2p::Value restart{};     ///< how to treat what is in the way of a reboot
 };
 
 class DetachedCommands {
@@ -35,6 +37,8 @@ class DetachedCommands {
 
   /// Whether the job's command was started here, also before the node was restarted.
   [[nodiscard]] virtual bool knows(const std::string& job) const = 0;
+  /// For a command that restarts the node. `done` gets a warning or "", overloaded if it has to wait, or conflict.
+  virtual void check_restart(const p2p::Value& options, Reply done) = 0;
   /// The job must be unknown here. After an error nothing has run.
   virtual void start(DetachedOrder order, Reply done) = 0;
   /// `done` gets the result of system.read_command, with the bytes as an attachment.

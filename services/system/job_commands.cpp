@@ -57,6 +57,13 @@ bool JobCommands::has_unreported() const {
   return std::ranges::any_of(all_, [](const auto& each) { return !each->is_end_read; });
 }
 
+std::vector<std::string> JobCommands::running_jobs() const {
+  std::vector<std::string> jobs;
+  for (const auto& each : all_)
+    if (each->ticket && !each->is_end_read) jobs.push_back(each->job);
+  return jobs;
+}
+
 void JobCommands::wake_readers() const {
   for (const auto& each : all_)
     if (each->ticket) each->output->wake_reader();

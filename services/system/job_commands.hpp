@@ -59,6 +59,7 @@ class JobCommands {
   void refuse_if_cancelled(const std::string& job) const;
   /// Whether a command runs, or has ended without anybody having read how.
   [[nodiscard]] bool has_unreported() const;
+  [[nodiscard]] std::vector<std::string> running_jobs() const;
   /// Lets readers that wait for output respond, which shows their callers that this node is reachable.
   void wake_readers() const;
   /// `find` knows every command that was started within this time: since the node started, unless it has dropped outcomes.

@@ -56,6 +56,7 @@ struct CommandHooks {
   std::function<bool()>
       has_admin_work;  ///< whether the end of the instance would end a command, or lose its outcome
   std::function<void(bool is_closed)> set_closed;  ///< a closed instance starts no commands of administrators
+  std::function<std::vector<std::string>()> running_jobs{};
 };
 
 class NodeJobs {

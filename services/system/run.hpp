@@ -120,14 +120,16 @@ class Run : public p2p::BaseService {
   // Called by the job's node for each of its nodes.
   SERVICE_METHOD(start_command,
                  (job, command = "", script = "", arguments = [], timeout_ms = 0, working_dir = "/",
-                  script_base64 = "", env = null, user = "", input = false, reboot = null, credential = null),
+                  script_base64 = "", env = null, user = "", input = false, reboot = null, credential = null,
+                  patch = null, restart = null),
                  description = "Starts a job's command on this node, at most once per job", public = true,
                  role = "admin", timeout = 30, broadcastable = false, max_body = 2097152, secret = "env");
   Task<Value> start_command(std::string job, std::string command, std::string script,
                             std::vector<std::string> arguments, std::int64_t timeout_ms,
                             std::string working_dir, std::string script_base64, std::optional<Value> env,
                             std::string user, bool input, std::optional<Value> reboot,
-                            std::optional<Value> credential);
+                            std::optional<Value> credential, std::optional<Value> patch,
+                            std::optional<Value> restart);
 
   SERVICE_METHOD(read_command, (job, after = 0, max_bytes = 65536, attach = false, release = false),
                  description =
@@ -282,6 +284,8 @@ class Run : public p2p::BaseService {
   [[nodiscard]] DetachedCommands* detached_for(const std::string& job) const;
   Task<Value> await_reply(std::function<void(DetachedCommands::Reply)> ask);
   Task<> refuse_if_revoked(Value credential);
+  [[nodiscard]] DetachedCommands& detached_for_job(const p2p::Context& call) const;
+  Task<Value> check_restart(Value options);
   Task<> start_detached(DetachedOrder order);
   Task<> wake_command_readers();
   [[nodiscard]] std::string position_in(const Positions& positions) const;

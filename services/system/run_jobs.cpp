@@ -105,7 +105,8 @@ void Run::set_jobs(NodeJobs& jobs) {
   jobs.add_hooks(
       this, {.stop = [this] { job_pool_.stop_all(); },
              .has_admin_work = [this] { return admin_work_.is_running() || job_commands_.has_unreported(); },
-             .set_closed = [this](bool is_closed) { admin_work_.set_closed(is_closed); }});
+             .set_closed = [this](bool is_closed) { admin_work_.set_closed(is_closed); },
+             .running_jobs = [this] { return job_commands_.running_jobs(); }});
 }
 
 Run::~Run() {
@@ -169,37 +170,52 @@ Task<> Run::refuse_if_revoked(Value credential) {
 }
 
 /// A direct call could name another credential than its own, and so outlast its revocation.
-Task<> Run::start_detached(DetachedOrder order) {
-  DetachedCommands* const detached = jobs().detached();
-  const Context& call = co_await this_call();
-  if (detached == nullptr || jobs().is_revocable(call))
+DetachedCommands& Run::detached_for_job(const Context& call) const {
+  if (jobs().detached() == nullptr || jobs().is_revocable(call))
     throw Error(Errc::invalid_params,
-                "the parameters user, input and reboot are only for jobs, not for direct calls; start a job "
+                "the parameters user, input, reboot, patch and restart are only for jobs, not for direct "
+                "calls; start a job "
                 "with POST /jobs");
+  return *jobs().detached();
+}
+
+Task<Value> Run::check_restart(Value options) {
+  DetachedCommands& detached = detached_for_job(co_await this_call());
+  co_return co_await await_reply(
+      [&](DetachedCommands::Reply reply) { detached.check_restart(options, std::move(reply)); });
+}
+
+Task<> Run::start_detached(DetachedOrder order) {
+  const Context& call = co_await this_call();
+  DetachedCommands& detached = detached_for_job(call);
   job_commands_.refuse_if_cancelled(order.job);
   order.is_by_rule = jobs().is_by_rule(call);
   if (order.user.empty())
     order.variables.insert(order.variables.begin(), job_pool_.environment().begin(),
                            job_pool_.environment().end());
   (void)co_await await_reply(
-      [&](DetachedCommands::Reply reply) { detached->start(std::move(order), std::move(reply)); });
+      [&](DetachedCommands::Reply reply) { detached.start(std::move(order), std::move(reply)); });
 }
 
 Task<Value> Run::start_command(std::string job, std::string command, std::string script,
                                std::vector<std::string> arguments, std::int64_t timeout_ms,
                                std::string working_dir, std::string script_base64, std::optional<Value> env,
                                std::string user, bool input, std::optional<Value> reboot,
-                               std::optional<Value> credential) {
-  const Value started{{"job", job}, {"started", true}}, known{{"job", job}, {"started", false}};
+                               std::optional<Value> credential, std::optional<Value> patch,
+                               std::optional<Value> restart) {
+  const bool is_command = !reboot && !patch;
+  Value started{{"job", job}, {"started", true}};
+  const Value known{{"job", job}, {"started", false}};
   const auto is_known = [&] { return job_commands_.find(job) != nullptr || detached_for(job) != nullptr; };
   const Value owner = std::move(credential).value_or(Value());
+  if (restart && is_command && !is_known()) started.set("warning", co_await check_restart(*restart));
   if (!owner.is_null() && !is_known()) co_await refuse_if_revoked(owner);
   if (is_known()) co_return known;
   const AdminWork::Entry entry = admin_work_.begin(Role::admin);
   const Value values = std::move(env).value_or(Value());
   CommandRequest request;
   request.variables = variables_of(values);
-  if (!reboot && command.empty() && script.empty() &&
+  if (is_command && command.empty() && script.empty() &&
       script_base64.empty()) {  // it is a job of this node, whose audit log has the text already
     const Value body = jobs().request_of(job);
     throw_unless_empty(missing_value_error(body["env"], values));
@@ -210,7 +226,7 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
   }
   ParameterValidator parameters;
   parameters.check_length("job", job, 1, max_job_id);
-  parameters.check_length("command", command, !reboot && script.empty() && script_base64.empty() ? 1 : 0,
+  parameters.check_length("command", command, is_command && script.empty() && script_base64.empty() ? 1 : 0,
                           max_command);
   parameters.check_length("script", script, 0, max_script);
   parameters.check_length("script_base64", script_base64, 0, max_script);
@@ -221,7 +237,7 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
   if (!p2p::detail::append_from_base64(script_base64, script))
     throw Error(Errc::invalid_params, "script_base64: expected base64");
   request.timeout_ms = timeout_ms == 0 ? no_time_limit_ms : timeout_ms;
-  if (!user.empty() || input || reboot) {
+  if (!user.empty() || input || !is_command) {
     DetachedOrder order{.job = job,
                         .user = std::move(user),
                         .command = std::move(command),
@@ -232,7 +248,9 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
                         .timeout_ms = request.timeout_ms,
                         .has_input = input,
                         .reboot = std::move(reboot).value_or(Value()),
-                        .credential = owner};
+                        .credential = owner,
+                        .patch = std::move(patch).value_or(Value()),
+                        .restart = std::move(restart).value_or(Value())};
     co_await start_detached(std::move(order));
     co_return started;
   }

@@ -29,6 +29,22 @@ void LiveConfig::tick() {
   run_on_pool(loop_, alive_, read_, [this](const Result<Config>& checked) { on_checked(checked); });
 }
 
+void LiveConfig::check(const std::function<void(const std::string&)>& done) {
+  if (!read_) return done({});
+  if (std::exchange(reading_, true)) {
+    loop_.post_at(loop_.clock().now() + std::chrono::milliseconds(50),
+                  [this, alive = std::weak_ptr(alive_), done] {
+                    if (!alive.expired()) check(done);
+                  });
+    return;
+  }
+  run_on_pool(loop_, alive_, read_, [this, done](const Result<Config>& checked) {
+    reading_ = false;
+    if (reload_pending_) reload();
+    done(checked ? std::string() : place_of_mistake(checked.error()));
+  });
+}
+
 void LiveConfig::on_checked(const Result<Config>& checked) {
   reading_ = false;
   refusal_ = checked ? std::string() : place_of_mistake(checked.error());

@@ -40,6 +40,8 @@ class LiveConfig {
   [[nodiscard]] const std::string& refusal() const noexcept { return refusal_; }
   /// Call it once a second: after a refusal it checks whether the files have been corrected, and applies nothing.
   void tick();
+  /// Reads the configuration as the next start would, and applies nothing. `done` gets a text like `refusal`.
+  void check(const std::function<void(const std::string& mistake)>& done);
 
  private:
   void on_checked(const Result<Config>& checked);

@@ -70,8 +70,12 @@ struct NodeContext {
   std::function<std::vector<std::string>()> hubs{};
   /// InventorySync::refresh; null in local mode.
   std::function<void(std::function<void(bool is_current)> done)> refresh_labels{};
+  std::function<std::string()> reboot_reason{};
+  std::function<void(Job done)> refresh_facts{};
   /// Starts jobs (job_spec.hpp). It is set for the features that are installed after `jobs`.
   JobSubmitter* jobs = nullptr;
+  /// LiveConfig::check.
+  std::function<void(std::function<void(const std::string& mistake)> done)> check_config{};
 
   void add_routes(const std::vector<Route>& routes) const {
     api.routes.insert(api.routes.end(), routes.begin(), routes.end());

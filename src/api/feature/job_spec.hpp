@@ -47,9 +47,17 @@ struct UpgradeJob {
   bool is_prepared = false;     ///< the machines are checked, and their order is chosen
 };
 
+struct PatchJob {
+  bool security = false;  ///< only security updates
+  bool reboot = false;    ///< where the machine then needs it
+  bool preview = false;   ///< changes nothing, and prints what would be installed
+  std::optional<std::string> check{};
+  std::chrono::milliseconds reboot_timeout = std::chrono::minutes(10);  ///< for the reboot and the check
+};
+
 /// What is left unset gets the default of the job's kind.
 struct JobSpec {
-  std::variant<CommandJob, RebootJob, UnitJob, UpgradeJob> work{};
+  std::variant<CommandJob, RebootJob, UnitJob, UpgradeJob, PatchJob> work{};
   Value select{};  ///< as in POST /jobs; null: all machines
   std::optional<Amount> batch{}, max_failures{};
   std::chrono::milliseconds batch_wait{};
@@ -61,8 +69,10 @@ struct JobSpec {
   std::string name{};                                         ///< for lists
   std::string retry_of{};                                     ///< the id of the first attempt
   bool is_dry_run = false;
-  bool is_attached = false;    ///< further machines start only while someone follows the job
-  bool allows_outage = false;  ///< overrides the checks of the restart rule
+  bool is_attached = false;     ///< further machines start only while someone follows the job
+  bool allows_outage = false;   ///< overrides the checks of the restart rule
+  bool is_forced = false;       ///< overrides each machine's own checks before a restart
+  bool waits_for_jobs = false;  ///< a machine restarts only when that ends no other job
   Value spelled_out{};  ///< members of the request with an empty value, which clients expect to read back
 };
 

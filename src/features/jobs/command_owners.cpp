@@ -44,8 +44,7 @@ Result<void> CommandOwners::save(const std::string& job, const TokenOrigin& cred
 /// A full disk must not refuse the command that would free it.
 void CommandOwners::add(const std::string& job, const Value& credential) {
   const std::optional<TokenOrigin> origin = TokenOrigin::read(credential);
-  if (!origin) return;
-  const Result<void> saved = save(job, *origin);
+  const Result<void> saved = origin ? save(job, *origin) : Result<void>();
   if (!saved)
     node_.log.warn("Jobs",
                    "job {}: cannot save who started it: {}; the node keeps retrying, but if it restarts "
@@ -56,6 +55,13 @@ void CommandOwners::add(const std::string& job, const Value& credential) {
 
 void CommandOwners::remove(const std::string& job) {
   if (owners_.erase(job) > 0) (void)::unlink(file_of(job).c_str());
+}
+
+std::vector<std::string> CommandOwners::running_jobs() const {
+  std::vector<std::string> jobs;
+  for (const auto& [job, owner] : owners_)
+    if (tasks_.is_alive(job)) jobs.push_back(job);
+  return jobs;
 }
 
 void CommandOwners::tick() {

@@ -19,6 +19,7 @@ class CommandOwners {
   /// Call it before the command starts. `credential`: a TokenOrigin, or null.
   void add(const std::string& job, const Value& credential);
   void remove(const std::string& job);
+  [[nodiscard]] std::vector<std::string> running_jobs() const;
   /// Call it once a second.
   void tick();
 

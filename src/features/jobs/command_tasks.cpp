@@ -88,6 +88,13 @@ Value task_params(const system_service::DetachedOrder& order) {
 
 }  // namespace
 
+std::string failure_of_step(const Value& ended) {
+  std::string text = text_in(ended["error"]);
+  if (text.empty()) text = "exit code " + std::to_string(ended["return_code"].get<std::int64_t>());
+  const std::string line = text_in(ended["last_line"]);
+  return line.empty() ? text : text + ": " + line;
+}
+
 CommandTasks::CommandTasks(Executor& loop, ChannelHost& channels, const StateDir& state, std::string folder)
     : loop_(loop),
       channels_(channels),
@@ -193,16 +200,25 @@ void CommandTasks::run(const system_service::DetachedOrder& order, std::function
 
 void CommandTasks::read_to_end(const std::string& job, const Value& previous,
                                std::function<void(Value)> done) {
-  constexpr std::size_t bytes_per_read = std::size_t{256} << 10;
+  static constexpr std::size_t bytes_per_read = std::size_t{256} << 10,
+                               max_kept_output = std::size_t{64} << 10;
   read(job, unsigned_in(previous["next"]), bytes_per_read,
-       [this, job, earlier = previous["last_line"], done = std::move(done)](const Result<Value>& item) {
+       [this, job, previous, done = std::move(done)](const Result<Value>& item) {
          if (!item) return done(Value{{"status", "failed"}, {"error", item.error().message()}});
-         const Value& line = (*item)["last_line"].is_null() ? earlier : (*item)["last_line"];
-         if (!(*item)["ended"].is_object())
-           return read_to_end(job, Value{{"next", (*item)["next"]}, {"last_line", line}}, done);
-         release(job);
-         done(Value((*item)["ended"]).set("last_line", line));
+         const bool has_ended = (*item)["ended"].is_object();
+         Value seen = has_ended ? (*item)["ended"] : Value{{"next", (*item)["next"]}};
+         seen.set("last_line", ((*item)["last_line"].is_null() ? previous : *item)["last_line"])
+             .set("output", (text_in(previous["output"]) + text_in((*item)[detail::attachment_member]))
+                                .substr(0, max_kept_output));
+         if (!has_ended) return read_to_end(job, seen, done);
+         ask(job, Value{{"do", "release"}},
+             [path = socket_of(job)](const Result<Value>&) { (void)::unlink(path.c_str()); });
+         done(std::move(seen));
        });
+}
+
+bool CommandTasks::is_alive(const std::string& job) const {
+  return connect_to_task(socket_of(job)).has_value();
 }
 
 void CommandTasks::open_input(const ChannelRequest& request, SocketDone done) {

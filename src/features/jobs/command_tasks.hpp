@@ -18,6 +18,9 @@
 
 namespace p2p {
 
+/// Why a command of CommandTasks::run has failed.
+[[nodiscard]] std::string failure_of_step(const Value& ended);
+
 class CommandTasks {
  public:
   using Reply = system_service::DetachedCommands::Reply;
@@ -35,8 +38,11 @@ class CommandTasks {
   void stop(const std::string& job, Reply done);
   void release(const std::string& job);
 
-  /// Starts a command and waits for its end. `done` gets the member `ended` of system.read_command, with `last_line`.
+  /// Starts a command and waits for its end. `done` gets the member `ended` of system.read_command, with `last_line`,
+  /// and the first 64 KiB of `output`. `order.job` must be new.
   void run(const system_service::DetachedOrder& order, std::function<void(Value ended)> done);
+  /// Whether the task still exists. It stays until its outcome has been read.
+  [[nodiscard]] bool is_alive(const std::string& job) const;
   /// Opens a channel of the kind `input`.
   void open_input(const ChannelRequest& request, SocketDone done);
   /// Call it regularly: it removes old sockets.

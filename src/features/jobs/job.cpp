@@ -138,6 +138,8 @@ void JobRecord::add_options(Value& document) const {
   if (!spec.first.empty()) document.set("first", string_array(spec.first));
   if (spec.wait_offline) document.set("wait_offline_ms", spec.wait_offline->count());
   if (spec.allows_outage) document.set("allow_outage", true);
+  if (spec.is_forced) document.set("force", true);
+  if (spec.waits_for_jobs) document.set("wait_jobs", true);
 }
 
 void JobRecord::describe(Value& document) const {
@@ -220,6 +222,8 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   job.spec.name = text_in(saved["name"]);
   job.spec.is_attached = saved["attached"] == Value(true);
   job.spec.allows_outage = saved["allow_outage"] == Value(true);
+  job.spec.is_forced = saved["force"] == Value(true);
+  job.spec.waits_for_jobs = saved["wait_jobs"] == Value(true);
   job.attempt = unsigned_in(saved["attempt"]);
   job.is_restored = saved["restored"] == Value(true);
   job.successor = text_in(saved["successor"]);

@@ -56,6 +56,10 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     Step step;
 
     template <class T>
+    void operator()(T value) const {
+      (*this)(Result<T>(std::move(value)));
+    }
+    template <class T>
     void operator()(Result<T> result) const {
       if (alive.expired()) return;
       if (!result) return self->finish(fail(result.error()));
@@ -132,13 +136,12 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
 
   void select() {
     if (std::as_const(spec_.select)["labels"].size() == 0 || !parts_.refresh_labels) return select_by_facts();
-    parts_.refresh_labels(
-        [next = then([this](bool is_current) {
-           if (!is_current)
-             warnings_.emplace_back(
-                 "the writer does not respond, so machines were selected by this node's copy of the labels");
-           select_by_facts();
-         })](bool is_current) { next(Result<bool>(is_current)); });
+    parts_.refresh_labels(then([this](bool is_current) {
+      if (!is_current)
+        warnings_.emplace_back(
+            "the writer does not respond, so machines were selected by this node's copy of the labels");
+      select_by_facts();
+    }));
   }
 
   void select_by_facts() {
@@ -155,7 +158,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     if (!job) return finish(fail(job.error()));
     if (kind_of(spec_).needs_preparation(spec_)) return prepare(*job);
     std::ranges::move(plan_warnings(*job, jobs_.machines()), std::back_inserter(warnings_));
-    if (spec_.is_dry_run) return finish(plan_document(*job));
+    if (spec_.is_dry_run) return finish_dry_run(*job);
     Result<std::shared_ptr<JobRecord>> reserved = jobs_.reserve(*std::move(job));
     if (!reserved) return finish(fail(reserved.error()));
     reserved_ = *std::move(reserved);
@@ -163,6 +166,14 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     list_others(then([this](const Value& others) {
       then([this] { claim_key(); })(kind_of(spec_).check_rivals(spec_, others));
     }));
+  }
+
+  void finish_dry_run(const JobRecord& job) {
+    if (!traits_of(spec_).restarts_nodes || !parts_.forecast_restart) return finish(plan_document(job));
+    parts_.forecast_restart(job, then([this, plan = plan_document(job)](std::vector<std::string> found) {
+                              std::ranges::move(found, std::back_inserter(warnings_));
+                              finish(plan);
+                            }));
   }
 
   [[nodiscard]] Result<JobRecord> authorised_plan() {

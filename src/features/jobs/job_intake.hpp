@@ -24,7 +24,7 @@ struct JobRetryOptions {
   std::optional<std::vector<std::string>> among{};  ///< the nodes of the plan that the user has confirmed
   Value env{};
   bool includes_unknown = false, has_input = false;
-  bool is_dry_run = false, is_attached = false, allows_outage = false;
+  bool is_dry_run = false, is_attached = false, allows_outage = false, is_forced = false;
 
   [[nodiscard]] static Result<JobRetryOptions> read(const Value& body);
 };
@@ -43,6 +43,9 @@ class JobIntake final : public JobSubmitter {
     /// Replaces `where` in a selection. `done` gets {"select", "lacking", "stale_facts"}.
     std::function<void(const Caller& by, Value select, NodeDone done)> resolve_where{};
     std::function<void(std::function<void(bool is_current)> done)> refresh_labels{};
+    /// RestartChecks::forecast.
+    std::function<void(const JobRecord& plan, std::function<void(std::vector<std::string>)> done)>
+        forecast_restart{};
   };
   explicit JobIntake(Parts parts);
 

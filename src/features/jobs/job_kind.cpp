@@ -5,11 +5,13 @@
 
 #include "auth/policy.hpp"
 #include "jobs/remote_command.hpp"
+#include "jobs/restart_findings.hpp"
 
 namespace p2p {
 
 std::span<const JobKind* const> job_kinds() {
-  static const std::array kinds{&command_kind(), &reboot_kind(), &unit_kind(), &upgrade_kind()};
+  static const std::array kinds{&command_kind(), &reboot_kind(), &unit_kind(), &upgrade_kind(),
+                                &patch_kind()};
   static_assert(kinds.size() == std::variant_size_v<decltype(JobSpec::work)>);
   return kinds;
 }
@@ -63,6 +65,8 @@ Value JobKind::call_params(const JobRecord& job, const JobNode& node) const {
   if (job.spec.env.size() > 0) params.set("env", job.spec.env);
   if (job.by.credential && node.protocol_level >= credential_level)
     params.set("credential", job.by.credential->to_value());
+  if (traits(job.spec).restarts_nodes && node.protocol_level >= patch_level)
+    params.set("restart", RestartOptions{job.spec.is_forced, job.spec.waits_for_jobs}.to_value());
   return params;
 }
 

@@ -1,4 +1,4 @@
-// JobKind: all that differs between commands, reboots, unit changes and upgrades. The engine names none of them.
+// JobKind: all that differs between commands, reboots, unit changes, upgrades and patches. The engine names none.
 //
 // To add a kind, add its struct to JobSpec::work, write one file in kinds/, and list it in `job_kinds`.
 //
@@ -20,7 +20,9 @@ namespace p2p {
 /// How the engine treats one job.
 struct JobTraits {
   WantedAction right{};
-  bool restarts_nodes = false;     ///< restart_rule.hpp applies
+  bool restarts_nodes = false;  ///< restart_rule.hpp applies
+  bool reboots = false;         ///< and not only the node restarts
+  bool reboots_if_needed_now = false;
   bool completes_batches = false;  ///< no machine starts while one of the batch before is unfinished
   bool has_input = false;
   bool runs_in_task = false;           ///< the machine keeps the outcome until the job has saved it
@@ -28,7 +30,10 @@ struct JobTraits {
   bool keeps_latest = false;           ///< the newest such job is kept beyond the limits
   std::string_view quota = "job";      ///< the limits on running and kept jobs apply to each quota
   std::int64_t coordinator_level = 1;  ///< the protocol level from which a coordinator can continue it
+  std::int64_t worker_level = 0;       ///< and from which a machine can do the work
   std::chrono::milliseconds time_to_return{};
+  std::chrono::milliseconds
+      time_for_locks{};  ///< how long the job waits for a machine that cannot restart yet
   std::string_view away_notice =
       "the node does not respond; the job waits for it, because the command keeps running even if the node "
       "has stopped";
@@ -112,6 +117,7 @@ class JobKind {
 [[nodiscard]] const JobKind& reboot_kind();
 [[nodiscard]] const JobKind& unit_kind();
 [[nodiscard]] const JobKind& upgrade_kind();
+[[nodiscard]] const JobKind& patch_kind();
 
 /// In the order of JobSpec::work.
 [[nodiscard]] std::span<const JobKind* const> job_kinds();

@@ -5,7 +5,9 @@
 
 #include "fleet/broadcast.hpp"
 #include "jobs/job_kind.hpp"
+#include "jobs/restart_findings.hpp"
 #include "jobs/restart_rule.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 namespace {
@@ -63,6 +65,8 @@ JobRecord plan_job(JobSpec spec, const std::vector<std::string>& nodes, const Jo
     } else if (!status.empty()) {
       node.leave_out(JobNodeStatus::unreachable, "not run: the machine is off (" + status + ')');
       node.certainty = Certainty::was_off;
+    } else if (node.protocol_level < traits_of(job.spec).worker_level) {
+      node.leave_out(JobNodeStatus::failed, "not run: the node runs an earlier release; upgrade it first");
     }
   }
   if (traits_of(job.spec).restarts_nodes) order_for_restart(job.nodes, machines);
@@ -75,7 +79,16 @@ std::vector<std::string> plan_warnings(const JobRecord& job, const JobMachines& 
     if (machines[id].is_up && machines[id].protocol_level < traits_of(job.spec).coordinator_level)
       warnings.push_back("the coordinator " + id +
                          " runs an earlier release, and could not continue this job");
-  if (!traits_of(job.spec).restarts_nodes || job.spec.allows_outage) return warnings;
+  if (!traits_of(job.spec).restarts_nodes) return warnings;
+  std::vector<std::string> older;
+  for (const JobNode& node : job.nodes)
+    if (!node.has_ended() && node.protocol_level < patch_level) older.push_back(node.id);
+  if (!older.empty())
+    warnings.push_back(
+        names_text(older, 10) +
+        ": the earlier release there restarts without checking for locks, other jobs and invalid settings" +
+        (traits_of(job.spec).reboots_if_needed_now ? ", and only if /run/reboot-required exists" : ""));
+  if (job.spec.allows_outage) return warnings;
   for (const JobNode& node : job.nodes)
     if (const auto obstacle = node.has_ended() ? std::nullopt : obstacle_to_restart(node.id, machines, {}))
       warnings.push_back(node.id + " will not restart while " + obstacle->why + "; " + obstacle->remedy);

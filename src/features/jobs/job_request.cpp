@@ -20,7 +20,7 @@ constexpr std::size_t max_job_name = 255;
 
 /// The last kind whose first member the request has; else the first kind.
 Result<const JobKind*> kind_of_request(const Value& body) {
-  std::vector<std::string_view> known{"name", "key", "attached", "allow_outage"};
+  std::vector<std::string_view> known{"name", "key", "attached", "allow_outage", "force", "wait_jobs"};
   known.insert(known.end(), saved_members.begin(), saved_members.end());
   const JobKind* chosen = job_kinds().front();
   for (const JobKind* kind : job_kinds()) {
@@ -50,6 +50,8 @@ Result<void> read_pace(const Value& body, JobSpec& spec) {
   spec.time_to_return = time_in(body["time_to_return_ms"]);
   if (auto read = read_job_flag(body, "attached", spec.is_attached); !read) return read;
   if (auto read = read_job_flag(body, "allow_outage", spec.allows_outage); !read) return read;
+  if (auto read = read_job_flag(body, "force", spec.is_forced); !read) return read;
+  if (auto read = read_job_flag(body, "wait_jobs", spec.waits_for_jobs); !read) return read;
   return read_job_texts(body, "first", spec.first);
 }
 
@@ -105,6 +107,9 @@ Result<void> complete_job_spec(JobSpec& spec) {
   if (auto completed = kind_of(spec).complete(spec); !completed) return completed;
   if (std::string error = system_service::environment_error(spec.env); !error.empty())
     return invalid_job(std::move(error));
+  if ((spec.is_forced || spec.waits_for_jobs) && !traits_of(spec).restarts_nodes)
+    return invalid_job(
+        "force (--force), wait_jobs (--wait-jobs): only valid for a job that reboots or upgrades");
   if (spec.first.size() > max_first_nodes) return invalid_job("first: expected a list of up to 64 node ids");
   if (spec.retry_of.size() > max_job_name) return invalid_job("retry_of: expected the id of a job");
   if (spec.name.size() > max_job_name) return invalid_job("name: longer than 255 bytes");

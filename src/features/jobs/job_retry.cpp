@@ -25,6 +25,7 @@ Result<JobSpec> spec_for_retry(const JobRecord& job, const JobRetryOptions& opti
   spec.is_dry_run = options.is_dry_run;
   spec.is_attached = options.is_attached;
   spec.allows_outage = options.allows_outage;
+  spec.is_forced = options.is_forced;
   kind_of(spec).renew(spec);
   return spec;
 }
@@ -42,8 +43,8 @@ std::vector<std::string> chosen_for_retry(const RetryNodes& known, const JobRetr
 }  // namespace
 
 Result<JobRetryOptions> JobRetryOptions::read(const Value& body) {
-  constexpr std::array<std::string_view, 7> members{"dry_run",      "unknown", "stdin", "attached",
-                                                    "allow_outage", "env",     "nodes"};
+  constexpr std::array<std::string_view, 8> members{"dry_run",      "unknown", "stdin", "attached",
+                                                    "allow_outage", "env",     "nodes", "force"};
   if (auto known = check_known_members(body, members); !known) return fail(known.error());
   JobRetryOptions options{.env = body["env"]};
   if (!options.env.is_null() && !options.env.is_object()) return invalid_job("env: expected an object");
@@ -51,7 +52,8 @@ Result<JobRetryOptions> JobRetryOptions::read(const Value& body) {
                                      {"unknown", &options.includes_unknown},
                                      {"stdin", &options.has_input},
                                      {"attached", &options.is_attached},
-                                     {"allow_outage", &options.allows_outage}})
+                                     {"allow_outage", &options.allows_outage},
+                                     {"force", &options.is_forced}})
     if (auto valid = read_job_flag(body, member, *flag); !valid) return fail(valid.error());
   if (body["nodes"].is_null()) return options;
   if (auto valid = read_job_texts(body, "nodes", options.among.emplace()); !valid) return fail(valid.error());

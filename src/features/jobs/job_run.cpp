@@ -221,9 +221,11 @@ void JobRun::send_starts(const std::vector<std::size_t>& nodes) {
 
 MachineCall& JobRun::make_command(std::size_t index) {
   RemoteCommandListener& listener = *this;
+  // A machine may wait for locks before it reboots, so only it knows when its time is up.
+  const auto timeout = traits_.reboots ? std::chrono::milliseconds(0) : job_.timeout();
   commands_[index] = kind_of(job_.spec).make_call(
       calls_,
-      MachineCall::Where{job_.id, index, by_, job_.timeout(), wait_for_nodes_until_,
+      MachineCall::Where{job_.id, index, by_, timeout, wait_for_nodes_until_,
                          job_.spec.time_to_return.value_or(traits_.time_to_return),
                          job_.spec.wait_offline.has_value(), job_.trace},
       recalls_.contains(index) ? recalls_[index].read : job_.nodes[index], listener);
@@ -246,7 +248,9 @@ void JobRun::on_output(std::size_t index, const Value& item) {
 void JobRun::on_end(std::size_t index, CommandEnd end) {
   if (recalls_.contains(index)) return end_recall(index);
   if (end.was_never_sent && await_again(index)) return step();
-  if (end.is_busy)
+  if (end.is_busy && end.is_locked)
+    hold(index, {shortened(end.error, max_error), traits_.time_for_locks, "raise --timeout, or use --force"});
+  else if (end.is_busy)
     queue_busy(index, end.error);
   else if (!await_tunnels(index, end))
     record_end(index, std::move(end));
@@ -286,6 +290,11 @@ void JobRun::on_started(std::size_t index) {
   if (!traits_.has_input || recalls_.contains(index)) return;
   job_.nodes[index].accepts_input = true;
   add_state_row(job_.nodes[index], pending_);
+  flush();
+}
+
+void JobRun::on_warning(std::size_t index, const std::string& text) {
+  add_notice_row(job_.nodes[index].id, "warning: " + shortened(text, max_error), pending_);
   flush();
 }
 

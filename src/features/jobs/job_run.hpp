@@ -150,6 +150,7 @@ class JobRun final : private RemoteCommandListener {
   void on_end(std::size_t index, CommandEnd end) override;
   void on_found(std::size_t index) override;
   void on_started(std::size_t index) override;
+  void on_warning(std::size_t index, const std::string& text) override;
   void on_away(std::size_t index) override;
   [[nodiscard]] std::size_t room() override;
 

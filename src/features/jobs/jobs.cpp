@@ -409,6 +409,13 @@ Result<void> Jobs::close_commands() {
   return {};
 }
 
+std::vector<std::string> Jobs::running_commands() const {
+  std::vector<std::string> jobs;
+  for (const auto& [instance, hooks] : hooks_)
+    std::ranges::move(hooks.running_jobs(), std::back_inserter(jobs));
+  return jobs;
+}
+
 void Jobs::reopen_commands() {
   for (const auto& [instance, hooks] : hooks_) hooks.set_closed(false);
 }

@@ -76,6 +76,8 @@ class Jobs final : public system_service::NodeJobs {
   /// Before an operator restarts `system`: conflict while it runs a command of an administrator. Otherwise its present
   /// instance starts no such command until `reopen_commands`.
   [[nodiscard]] Result<void> close_commands();
+  /// The jobs whose commands run inside this node, and end with it.
+  [[nodiscard]] std::vector<std::string> running_commands() const;
   void reopen_commands();
   [[nodiscard]] bool has(std::string_view job) const { return find_run(job) != nullptr; }
   /// Whether another coordinator would continue the job if its own were lost.

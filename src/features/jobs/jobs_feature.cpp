@@ -28,7 +28,7 @@ void resolve_job_where(const NodeContext& node, const Caller& by, Value select, 
 class JobsFeature final : public Feature {
  public:
   explicit JobsFeature(NodeContext& node)
-      : detached_(node),
+      : detached_(node, [this] { return jobs_.running_commands(); }),
         jobs_({node.loop, node.peers, node.state, node.log, node.random,
                [&node] { return node.view.known_nodes(); },
                [&node](const JobRecord& job) { node.audit.append(job_end_record(job)); }, &detached_,
@@ -40,9 +40,9 @@ class JobsFeature final : public Feature {
               node.facts.node_id, node.home + "/jobs"),
         intake_({jobs_, node.peers, node.leadership, node.state, node.home + "/job-keys.json",
                  std::bind_front(&record_job_start, std::ref(node.audit)),
-                 std::bind_front(&resolve_job_where, std::cref(node)), [&node](const auto& done) {
-                   node.refresh_labels ? node.refresh_labels(done) : done(true);
-                 }}) {
+                 std::bind_front(&resolve_job_where, std::cref(node)),
+                 [&node](const auto& done) { node.refresh_labels ? node.refresh_labels(done) : done(true); },
+                 std::bind_front(&RestartChecks::forecast, &detached_.checks())}) {
     node.jobs = &intake_;
     node.add_routes(job_routes(jobs_, intake_));
     node.channels.add({.name = "input",

@@ -23,6 +23,7 @@ struct CommandEnd {
   std::int64_t duration_ms = 0;
   bool was_never_sent = false;  ///< the node was unreachable, and would still accept the command
   bool is_busy = false;         ///< it has no room for the command now
+  bool is_locked = false;       ///< it is busy with something that a restart would interrupt
   Value call{};                 ///< for JobNode::call
 };
 
@@ -38,6 +39,7 @@ class RemoteCommandListener {
   virtual void on_started(std::size_t /*index*/) {}
   /// The node has become unreachable, and is waited for as long as Where::time_to_return says.
   virtual void on_away(std::size_t /*index*/) {}
+  virtual void on_warning(std::size_t /*index*/, const std::string& /*text*/) {}
   /// How many bytes of output it takes now. After 0, MachineCall::proceed continues.
   [[nodiscard]] virtual std::size_t room() = 0;
 

@@ -7,11 +7,33 @@
 #include "service_layer/node_view.hpp"
 
 namespace p2p {
+namespace {
 
-NodeDetached::NodeDetached(NodeContext& node)
+std::string patch_task(const std::string& job) { return "patch " + job; }
+
+system_service::DetachedOrder patch_command(const system_service::DetachedOrder& order, std::string task) {
+  std::string command = "exec p2p_admin __patch";
+  for (const std::string option : {"security", "preview"})
+    if (order.patch[option] == Value(true)) command += " --" + option;
+  return {.job = std::move(task),
+          .user = "root",
+          .command = std::move(command),
+          .timeout_ms = order.timeout_ms,
+          .credential = order.credential};
+}
+
+}  // namespace
+
+NodeDetached::NodeDetached(NodeContext& node, std::function<std::vector<std::string>()> jobs_in_node)
     : node_(node),
       reboot_file_(node.home + "/reboot.json"),
       tasks_(node.loop, node.channels, node.state, node.home + "/commands"),
+      checks_(node, tasks_,
+              [this, jobs_in_node = std::move(jobs_in_node)](bool is_reboot) {
+                std::vector<std::string> jobs = jobs_in_node();
+                if (is_reboot) std::ranges::move(owners_.running_jobs(), std::back_inserter(jobs));
+                return jobs;
+              }),
       reboot_(node.clock, machine(), saved_reboot()) {
   node.loop.post([this, alive = std::weak_ptr(alive_)] {
     if (!alive.expired()) reboot_.resume();
@@ -22,7 +44,7 @@ Reboot::Machine NodeDetached::machine() {
   const std::string boot_id = read_text("/proc/sys/kernel/random/boot_id");
   return {.boot_id = boot_id.substr(0, boot_id.find('\n')),
           .has_systemd = ::access("/run/systemd/system/", F_OK) == 0,  // see sd_booted(3)
-          .needs_reboot = [] { return ::access("/run/reboot-required", F_OK) == 0; },
+          .reboot_reason = [this] { return node_.reboot_reason(); },
           .is_drained = [this] { return node_.view.health()["state"] == Value("draining"); },
           .set_drained =
               [this](bool is_drained) {
@@ -43,7 +65,37 @@ Reboot::Machine NodeDetached::machine() {
           .is_revoked =
               [this](const Value& credential) {
                 return node_.peers.revocations().is_revoked(TokenOrigin::read(credential));
-              }};
+              },
+          .check_restart = std::bind_front(&RestartChecks::check, &checks_, true),
+          .start_patch =
+              [this](const Reboot::Order& order, Reply done) {
+                tasks_.start(patch_command(order, patch_task(order.job)), std::move(done));
+              },
+          .read_patch = std::bind_front(&NodeDetached::read_patch, this),
+          .stop_patch =
+              [this](const std::string& job) { tasks_.stop(patch_task(job), [](const Result<Value>&) {}); }};
+}
+
+/// Whoever sees the end of the patch also sees the new facts.
+void NodeDetached::read_patch(const std::string& job, std::uint64_t after, Reply done) {
+  constexpr std::size_t bytes_per_read = std::size_t{256} << 10;
+  tasks_.read(patch_task(job), after, bytes_per_read,
+              [this, done = std::move(done)](const Result<Value>& item) {
+                if (node_.is_stopping) return;  // its next start continues
+                if (!item || (*item)["ended"].is_null()) return done(item);
+                node_.refresh_facts([alive = std::weak_ptr(alive_), done, item] {
+                  if (!alive.expired()) done(item);
+                });
+              });
+}
+
+void NodeDetached::check_restart(const Value& options, Reply done) {
+  checks_.check(false, RestartOptions::of(options), [done = std::move(done)](const RestartVerdict& verdict) {
+    if (verdict.kind == RestartVerdict::Kind::proceed) return done(Value(verdict.text));
+    done(verdict.kind == RestartVerdict::Kind::wait
+             ? fail(Errc::overloaded, verdict.text, Value{{"reason", "locked"}})
+             : fail(Errc::conflict, verdict.text));
+  });
 }
 
 Value NodeDetached::saved_reboot() const {
@@ -83,12 +135,14 @@ void NodeDetached::answer_readers() {
 bool NodeDetached::knows(const std::string& job) const { return reboot_.knows(job) || tasks_.knows(job); }
 
 void NodeDetached::start(system_service::DetachedOrder order, Reply done) {
-  if (order.reboot.is_null()) {
+  if (!order.patch.is_null() && order.is_by_rule)
+    return done(fail(Errc::forbidden, "patch: requires the admin role"));
+  if (std::as_const(order.patch)["preview"] == Value(true)) order = patch_command(order, order.job);
+  if (order.reboot.is_null() && order.patch.is_null()) {
     owners_.add(order.job, order.credential);
     return tasks_.start(order, std::move(done));
   }
-  const Result<void> started =
-      reboot_.start(order.job, order.reboot, std::chrono::milliseconds(order.timeout_ms), order.credential);
+  const Result<void> started = reboot_.start(order);
   done(started ? Result<Value>() : fail(started.error()));
 }
 
@@ -105,7 +159,8 @@ void NodeDetached::stop(const std::string& job, Reply done) {
 
 void NodeDetached::release(const std::string& job) {
   owners_.remove(job);
-  if (!reboot_.knows(job)) tasks_.release(job);
+  if (reboot_.knows(job)) reboot_.release();
+  tasks_.release(reboot_.knows(job) ? patch_task(job) : job);
 }
 
 }  // namespace p2p

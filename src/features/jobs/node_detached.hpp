@@ -12,12 +12,16 @@
 #include "jobs/command_owners.hpp"
 #include "jobs/command_tasks.hpp"
 #include "jobs/reboot.hpp"
+#include "jobs/restart_checks.hpp"
 
 namespace p2p {
 
 class NodeDetached final : public system_service::DetachedCommands {
  public:
-  explicit NodeDetached(NodeContext& node);
+  /// `jobs_in_node`: those whose commands end with this node.
+  NodeDetached(NodeContext& node, std::function<std::vector<std::string>()> jobs_in_node);
+
+  [[nodiscard]] RestartChecks& checks() { return checks_; }
 
   /// Call it once a second.
   void tick();
@@ -27,6 +31,7 @@ class NodeDetached final : public system_service::DetachedCommands {
   }
 
   [[nodiscard]] bool knows(const std::string& job) const override;
+  void check_restart(const Value& options, Reply done) override;
   void start(system_service::DetachedOrder order, Reply done) override;
   void read(const std::string& job, std::uint64_t after, std::size_t max_bytes, Reply done) override;
   void stop(const std::string& job, Reply done) override;
@@ -36,12 +41,14 @@ class NodeDetached final : public system_service::DetachedCommands {
   [[nodiscard]] Reboot::Machine machine();
   [[nodiscard]] Value saved_reboot() const;
   void save_reboot(const Value& record, std::function<void(Result<void>)> done);
+  void read_patch(const std::string& job, std::uint64_t after, Reply done);
   void answer_readers();
 
   NodeContext& node_;
   const std::string reboot_file_;
   CommandTasks tasks_;
   CommandOwners owners_{node_, tasks_};
+  RestartChecks checks_;
   Reboot reboot_;
   std::vector<std::function<void()>> readers_;  // of the reboot; they wait for a second at most
   std::string reboot_step_;                     // names the task of the reboot's latest command

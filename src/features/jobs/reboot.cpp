@@ -6,23 +6,26 @@
 #include <fmt/format.h>
 #include <system/job_items.hpp>
 
+#include "base/units.hpp"
+#include "jobs/command_tasks.hpp"
 #include "jobs/job_request.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::array<std::string_view, 5> reboot_phases{"ended", "preparing", "draining", "rebooting",
-                                                        "checking"};
+constexpr std::array<std::string_view, 6> reboot_phases{"ended",    "patching",  "preparing",
+                                                        "draining", "rebooting", "checking"};
 constexpr const char* reboot_command_line = "test -d /run/systemd/system && exec systemctl reboot";
 constexpr std::chrono::seconds shortest_drain{1};  // for the other nodes to learn of it
 /// A machine that returns late is still checked once.
 constexpr std::chrono::milliseconds shortest_step_limit{10'000};
+constexpr std::chrono::minutes time_to_read_report{2};
+constexpr std::size_t max_report_read = std::size_t{64} << 10;
 
-std::string failure_of_step(const Value& ended) {
-  std::string text = text_in(ended["error"]);
-  if (text.empty()) text = fmt::format("exit code {}", ended["return_code"].get<std::int64_t>());
-  const std::string line = text_in(ended["last_line"]);
-  return line.empty() ? text : text + ": " + line;
+/// Offsets in the output must survive JSON, whatever bytes a package has printed.
+std::string saved_output(std::string output) {
+  std::ranges::replace_if(output, [](unsigned char byte) { return byte > 127; }, '?');
+  return output;
 }
 
 Value failed_reboot(std::string why) { return Value{{"status", "failed"}, {"error", std::move(why)}}; }
@@ -39,9 +42,12 @@ Value Reboot::Record::to_value() const {
                {"was_drained", was_drained},
                {"unchecked", is_unchecked},
                {"holds_drain", holds_drain},
-               {"output", output},
+               {"output", saved_output(output)},
                {"ended", ended},
-               {"credential", credential}};
+               {"credential", credential},
+               {"patch", patch},
+               {"restart", restart},
+               {"patch_read", patch_read}};
 }
 
 Reboot::Record Reboot::Record::of(const Value& saved) {
@@ -59,7 +65,10 @@ Reboot::Record Reboot::Record::of(const Value& saved) {
           .holds_drain = saved["holds_drain"] == Value(true),
           .output = text_in(saved["output"]),
           .ended = saved["ended"],
-          .credential = saved["credential"]};
+          .credential = saved["credential"],
+          .patch = saved["patch"],
+          .restart = saved["restart"],
+          .patch_read = unsigned_in(saved["patch_read"])};
 }
 
 Reboot::Reboot(const Clock& clock, Machine machine, const Value& saved)
@@ -68,11 +77,12 @@ Reboot::Reboot(const Clock& clock, Machine machine, const Value& saved)
 void Reboot::resume() {
   if (record_.holds_drain) machine_.set_drained(true);
   if (record_.phase == Phase::ended) return;
+  if (record_.phase == Phase::patching) return step();
   if (record_.phase < Phase::rebooting)
     return give_up(
         "the machine was not rebooted, because its node was restarted before the reboot began; use `jobs "
         "retry`");
-  machine_.set_drained(true);
+  if (record_.phase == Phase::rebooting || record_.is_unchecked) machine_.set_drained(true);
   step();
 }
 
@@ -81,47 +91,69 @@ std::int64_t Reboot::elapsed_ms() const {
   return std::max<std::int64_t>(0, now.count() - record_.started_ms);
 }
 
-Result<void> Reboot::start(const std::string& job, const Value& options, std::chrono::milliseconds limit,
-                           const Value& credential) {
-  if (!machine_.has_systemd)
+Result<void> Reboot::start(const Order& order) {
+  const bool is_patch = !order.patch.is_null(),
+             may_reboot = !is_patch || order.patch["reboot"] == Value(true);
+  if (may_reboot && !machine_.has_systemd)
     return fail(Errc::conflict,
                 "the machine was not booted with systemd, which `p2p_admin reboot` requires; reboot it by "
                 "other means");
-  if (machine_.boot_id.empty())
+  if (may_reboot && machine_.boot_id.empty())
     return fail(
         Errc::conflict,
         "the machine was not rebooted: its boot id cannot be read from /proc, so a reboot could not be "
         "verified; make /proc/sys/kernel/random/boot_id readable for the node, then restart the node");
-  if (record_.phase != Phase::ended || is_busy_)
-    return fail(Errc::conflict, "job " + record_.job + " is already rebooting this machine");
-  record_ = {.job = job,
+  if (record_.phase != Phase::ended || is_busy_ || clock_.now() < unread_until_)
+    return record_.patch.is_null()
+               ? fail(is_patch ? Errc::overloaded : Errc::conflict,
+                      "job " + record_.job + " is already rebooting this machine")
+               : fail(Errc::overloaded, "job " + record_.job + " is patching this machine");
+  record_ = {.job = order.job,
              .boot_id = machine_.boot_id,
-             .check = text_in(options["check"]),
-             .limit_ms = limit.count(),
+             .check = text_in((is_patch ? order.patch : order.reboot)["check"]),
+             .limit_ms = order.timeout_ms,
              .was_drained = machine_.is_drained() && !record_.holds_drain,
              .is_unchecked = record_.is_unchecked,
              .holds_drain = record_.holds_drain && machine_.is_drained(),
-             .credential = credential};
+             .credential = order.credential,
+             .patch = order.patch,
+             .restart = order.restart};
   record_.started_ms = elapsed_ms();
   reported_ = record_;
   is_cancelled_ = false;
-  if (options["if_needed"] != Value(true) || machine_.needs_reboot()) {
+  time_for_reboot_ = std::chrono::milliseconds(order.timeout_ms);
+  wait_until_ = clock_.now() + time_for_reboot_;
+  waiting_since_ = {};
+  obstacle_.clear();
+  if (is_patch)
+    start_patch(order);
+  else if (order.reboot["if_needed"] == Value(true))
+    reboot_if_needed();
+  else
     enter(Phase::preparing, {});
+  return {};
+}
+
+void Reboot::reboot_if_needed() {
+  if (const std::string reason = machine_.reboot_reason(); !reason.empty()) {
+    enter(Phase::preparing, "a reboot is needed: " + reason);
   } else if (record_.is_unchecked) {
     machine_.set_drained(true);
     enter(Phase::checking,
           "no reboot needed, but the machine has not passed a check since an earlier job rebooted it; "
           "running the --check command, if there is one");
+  } else if (!record_.patch["check"].is_null()) {
+    enter(Phase::checking, "no reboot needed");
   } else {
-    end(Value{{"status", "done"}}, "no reboot needed: /run/reboot-required does not exist");
+    end(Value{{"status", "done"}}, "no reboot needed");
   }
-  return {};
 }
 
 bool Reboot::cancel() {
   if (record_.phase == Phase::ended) return false;
   is_cancelled_ = true;
   if (record_.phase == Phase::checking) machine_.stop_command();
+  if (record_.phase == Phase::patching) machine_.stop_patch(record_.job);
   step();
   return true;
 }
@@ -130,6 +162,7 @@ void Reboot::step() {
   if (!is_cancelled_ && machine_.is_revoked(record_.credential) && cancel()) return;
   if (is_busy_) return;
   switch (record_.phase) {
+    case Phase::patching: return follow_patch();
     case Phase::preparing: return prepare();
     case Phase::draining: return drain();
     case Phase::rebooting: return await_boot();
@@ -144,11 +177,34 @@ void Reboot::notice_resume() {
   enter(Phase::ended, {});
 }
 
-/// A node that cannot run commands as root is not even drained.
+void Reboot::check_restart(std::function<void(const std::string&)> then) {
+  is_busy_ = true;
+  machine_.check_restart(
+      RestartOptions::of(record_.restart), [this, then = std::move(then)](const RestartVerdict& verdict) {
+        is_busy_ = false;
+        if (is_cancelled_ || verdict.kind == RestartVerdict::Kind::refuse) return give_up(verdict.text);
+        verdict.kind == RestartVerdict::Kind::wait ? wait_for(verdict.text) : then(verdict.text);
+      });
+}
+
+/// The node serves calls while it waits.
+void Reboot::wait_for(const std::string& obstacle) {
+  if (clock_.now() >= wait_until_)
+    return give_up(fmt::format("gave up after waiting {}: {}; allow more time, or use --force",
+                               rounded_text(time_for_reboot_), obstacle));
+  if (record_.phase == Phase::draining) machine_.set_drained(record_.was_drained || record_.holds_drain);
+  record_.phase = Phase::preparing;
+  waiting_since_ = clock_.now();
+  if (std::exchange(obstacle_, obstacle) != obstacle && record_.output.size() < max_output)
+    enter(Phase::preparing, "waiting: " + obstacle);
+}
+
 void Reboot::prepare() {
-  run("true", [this](const Value& ended) {
-    if (is_cancelled_ || ended["status"] != Value("done"))
-      return give_up("a reboot needs root: " + failure_of_step(ended));
+  if (is_cancelled_) return give_up({});
+  if (!obstacle_.empty() && clock_.now() - waiting_since_ < pause_between_checks) return;
+  check_restart([this](const std::string&) {
+    record_.limit_ms = elapsed_ms() + time_for_reboot_.count();
+    obstacle_.clear();
     record_.was_drained = machine_.is_drained() && !record_.holds_drain;
     machine_.set_drained(true);
     waiting_since_ = clock_.now();
@@ -166,19 +222,24 @@ void Reboot::drain() {
           ? "rebooting"
           : fmt::format("rebooting without waiting any longer; method calls that are still running: {}",
                         calls);
-  enter(Phase::rebooting, line, [this](const Result<void>& saved) {
-    if (!saved) return give_up("the reboot cannot be recorded: " + saved.error().message());
-    is_cancelled_ ? give_up({}) : request_reboot();
+  check_restart([this, line](const std::string& warning) {
+    enter(Phase::rebooting, warning.empty() ? line : "warning: " + warning + '\n' + line,
+          [this](const Result<void>& saved) {
+            if (!saved) return give_up("the reboot cannot be recorded: " + saved.error().message());
+            is_cancelled_ ? give_up({}) : request_reboot();
+          });
   });
 }
 
 /// The shutdown may kill the command before it reports its success.
 void Reboot::request_reboot() {
-  run(reboot_command_line, [this](const Value& ended) {
-    if (ended["started"] != Value(false) && ended["return_code"].get<std::int64_t>() <= 0) return;
-    machine_.set_drained(record_.was_drained || record_.holds_drain);
-    end(failed_reboot("systemctl reboot failed: " + failure_of_step(ended)));
-  });
+  const bool is_forced = RestartOptions::of(record_.restart).is_forced;
+  run(std::string(reboot_command_line) + (is_forced ? " --ignore-inhibitors" : ""),
+      [this](const Value& ended) {
+        if (ended["started"] != Value(false) && ended["return_code"].get<std::int64_t>() <= 0) return;
+        machine_.set_drained(record_.was_drained || record_.holds_drain);
+        end(failed_reboot("systemctl reboot failed: " + failure_of_step(ended)));
+      });
 }
 
 void Reboot::await_boot() {
@@ -195,6 +256,7 @@ void Reboot::await_boot() {
 
 void Reboot::check() {
   const auto succeed = [this](const std::string& prefix) {
+    if (!record_.is_unchecked) return end(Value{{"status", "done"}}, "the check has passed");
     record_.is_unchecked = record_.holds_drain = false;
     machine_.set_drained(record_.was_drained);
     end(Value{{"status", "done"}},
@@ -204,15 +266,14 @@ void Reboot::check() {
   };
   if (record_.check.empty()) return succeed({});
   if (is_cancelled_)
-    return end_drained(
-        "cancelled",
-        "the job was cancelled after the machine had rebooted, but before the --check command passed");
+    return end_drained("cancelled", "the job was cancelled before the --check command passed");
   if (waiting_since_ != Instant() && clock_.now() - waiting_since_ < pause_between_checks) return;
   run(record_.check, [this, succeed](const Value& ended) {
     waiting_since_ = clock_.now();
     if (ended["status"] == Value("done")) return succeed("the check has passed; ");
     if (!is_cancelled_ && elapsed_ms() >= record_.limit_ms)
-      end_drained("failed", "rebooted, but the check did not pass within the time limit (" +
+      end_drained("failed", std::string(record_.is_unchecked ? "rebooted" : "patched") +
+                                ", but the check did not pass within the time limit (" +
                                 failure_of_step(ended) + ')');
   });
 }
@@ -245,16 +306,22 @@ void Reboot::enter(Phase phase, const std::string& line, std::function<void(cons
 void Reboot::end(Value ended, const std::string& line) {
   if (ended["status"] == Value("done")) ended.set("return_code", 0);
   record_.ended = std::move(ended.set("duration_ms", elapsed_ms()));
+  if (!record_.patch.is_null()) unread_until_ = clock_.now() + time_to_read_report;
   enter(Phase::ended, line);
 }
 
 /// Before systemd was asked to reboot.
 void Reboot::give_up(const std::string& why) {
   if (record_.phase != Phase::preparing) machine_.set_drained(record_.was_drained || record_.holds_drain);
+  if (!record_.patch.is_null())
+    return end(Value{{"status", is_cancelled_ ? "cancelled" : "failed"},
+                     {"error", "patched, but not rebooted: " + (is_cancelled_ ? "cancelled" : why)}});
   end((is_cancelled_ ? Value{{"status", "cancelled"}} : failed_reboot(why)).set("started", false));
 }
 
 void Reboot::end_drained(std::string status, const std::string& why) {
+  if (record_.phase == Phase::checking && !record_.is_unchecked)  // only a reboot drains the node
+    return end(Value{{"status", std::move(status)}, {"error", why}});
   record_.holds_drain = !record_.was_drained;
   end(Value{{"status", std::move(status)},
             {"error", why + "; the node stays drained until you run `p2p_admin resume`"}});
@@ -262,10 +329,15 @@ void Reboot::end_drained(std::string status, const std::string& why) {
 
 Value Reboot::read(std::uint64_t after) const {
   system_service::OutputBuffer::Part part;
-  part.bytes = reported_.output.substr(std::min<std::uint64_t>(after, reported_.output.size()));
+  part.bytes =
+      reported_.output.substr(std::min<std::uint64_t>(after, reported_.output.size()), max_report_read);
+  if (const std::size_t whole_lines = part.bytes.rfind('\n') + 1;
+      whole_lines > 0 || part.bytes.size() < max_report_read)
+    part.bytes.resize(whole_lines);
   part.next = after + part.bytes.size();
   if (!part.bytes.empty()) part.chunks.push_back({.offset = after, .size = part.bytes.size()});
-  return system_service::chunk_item(std::move(part), reported_.ended, true);
+  Value ended = part.next >= reported_.output.size() ? reported_.ended : Value();
+  return system_service::chunk_item(std::move(part), std::move(ended), true);
 }
 
 }  // namespace p2p

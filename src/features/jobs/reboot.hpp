@@ -1,7 +1,7 @@
-// Reboot: the part of a reboot job that runs on the machine itself. To the job it looks like a command whose output tells
-// the progress.
+// Reboot: the part of a reboot or patch job that runs on the machine itself. To the job it looks like a command whose output
+// tells the progress. A patch begins with the first phase, and skips those that it does not need.
 //
-//   preparing ─▶ draining ─▶ rebooting ─▶ checking ─▶ ended
+//   patching ─▶ preparing ⇄ draining ─▶ rebooting ─▶ checking ─▶ ended
 //
 // Each step is saved before it is taken or reported, so the node continues after its next start. The machine counts as
 // rebooted only when its boot id has changed. A node whose machine does not pass the check stays drained, and
@@ -14,8 +14,10 @@
 #include <functional>
 #include <string>
 
+#include <system/detached_commands.hpp>
+
 #include "base/clock.hpp"
-#include "base/result.hpp"
+#include "jobs/restart_findings.hpp"
 
 namespace p2p {
 
@@ -25,10 +27,14 @@ class Reboot {
   static constexpr std::chrono::seconds longest_drain{30};
   static constexpr std::chrono::seconds pause_between_checks{2};
 
+  using Order = system_service::DetachedOrder;
+  using Reply = system_service::DetachedCommands::Reply;
+
   struct Machine {
     std::string boot_id;  ///< empty: unknown
     bool has_systemd = false;
-    std::function<bool()> needs_reboot, is_drained;
+    std::function<std::string()> reboot_reason;  ///< empty: no reboot is needed
+    std::function<bool()> is_drained;
     std::function<void(bool)> set_drained;
     std::function<std::uint64_t()> running_calls;
     /// Runs a command line as root. `done` is as for CommandTasks::run.
@@ -40,6 +46,11 @@ class Reboot {
     std::function<void(const Value& record, std::function<void(Result<void>)> done)> save;
     std::function<void()> on_progress;  ///< `read` has something new
     std::function<bool(const Value& credential)> is_revoked = [](const Value&) { return false; };
+    std::function<void(RestartOptions options, std::function<void(RestartVerdict)> done)> check_restart{};
+    /// The program that installs updates, which outlives the node. As in DetachedCommands.
+    std::function<void(const Order& order, Reply done)> start_patch{};
+    std::function<void(const std::string& job, std::uint64_t after, Reply done)> read_patch{};
+    std::function<void(const std::string& job)> stop_patch{};
   };
 
   /// `saved`: the last record that was saved, or null.
@@ -48,19 +59,21 @@ class Reboot {
   void resume();
 
   [[nodiscard]] bool knows(const std::string& job) const { return !job.empty() && job == record_.job; }
-  /// `options`: the member `reboot` of POST /jobs. After an error nothing was done. It is cancelled when
-  /// `credential` is revoked.
-  [[nodiscard]] Result<void> start(const std::string& job, const Value& options,
-                                   std::chrono::milliseconds limit, const Value& credential = {});
+  /// For an order with `reboot` or `patch`. After an error nothing was done.
+  [[nodiscard]] Result<void> start(const Order& order);
   /// Returns whether it was still running. A reboot that systemd has begun cannot be stopped.
   bool cancel();
+  /// The job has read the outcome, so the next one may replace it.
+  void release() { unread_until_ = {}; }
   /// Call it once a second.
   void step();
   /// The result of system.read_command, with an attachment.
   [[nodiscard]] Value read(std::uint64_t after) const;
 
  private:
-  enum class Phase { ended, preparing, draining, rebooting, checking };
+  static constexpr std::size_t max_output = std::size_t{768} << 10;
+
+  enum class Phase { ended, patching, preparing, draining, rebooting, checking };
   struct Record {
     std::string job{}, boot_id{}, check{};
     Phase phase = Phase::ended;
@@ -71,13 +84,22 @@ class Reboot {
     bool holds_drain = false;  ///< a failed reboot has left the node drained, and nobody has resumed it
     std::string output{};
     Value ended{}, credential{};
+    Value patch{}, restart{};      ///< as in the order
+    std::uint64_t patch_read = 0;  ///< the offset in the program's output
 
     [[nodiscard]] Value to_value() const;
     [[nodiscard]] static Record of(const Value& saved);
   };
 
   void notice_resume();
+  void start_patch(const Order& order);
+  void follow_patch();
+  void add_patch_output(const Value& item);
+  void finish_patch(const Value& ended);
+  void reboot_if_needed();
   void prepare();
+  void check_restart(std::function<void(const std::string& warning)> then);
+  void wait_for(const std::string& obstacle);
   void drain();
   void request_reboot();
   void await_boot();
@@ -93,7 +115,10 @@ class Reboot {
   const Machine machine_;
   Record record_, reported_;  // readers see what has been saved
   bool is_busy_ = false, is_cancelled_ = false;
-  Instant waiting_since_{};  // for running calls, or for the next check
+  Instant waiting_since_{};                      // for running calls, or for the next check
+  std::chrono::milliseconds time_for_reboot_{};  // and, before that, for the wait
+  Instant wait_until_{}, unread_until_{};
+  std::string obstacle_;  // that was last reported
 };
 
 }  // namespace p2p

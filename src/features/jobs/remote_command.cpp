@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "jobs/restart_findings.hpp"
 #include "model/may_have_run.hpp"
 
 namespace p2p {
@@ -49,7 +50,8 @@ CommandEnd refused_start(const Error& error) {
                        ? "the node runs an earlier release that does not support jobs; upgrade it"
                        : error.message(),
           .was_never_sent = is_unreachable(error),
-          .is_busy = error.code() == Errc::overloaded};
+          .is_busy = error.code() == Errc::overloaded,
+          .is_locked = error.detail()["reason"] == Value("locked")};
 }
 
 CommandEnd reported_end(const Value& ended) {
@@ -171,6 +173,9 @@ void RemoteCommand::send_start() {
       return end({.certainty = Certainty::not_run,
                   .error = std::string("the node is unknown or runs an earlier release, which lacks ") +
                            option + "; look for it in `p2p_admin nodes`, and upgrade it if it is listed"});
+  if (!params_["patch"].is_null() && calls_.protocol_level(node_) < patch_level)
+    return end({.certainty = Certainty::not_run,
+                .error = "the node is unknown or runs an earlier release, which lacks `patch`"});
   ++starts_;
   wants_items = false;
   call("start_command", params_, start_time);
@@ -245,6 +250,8 @@ void RemoteCommand::on_result(Result<Value> result) {
 
 void RemoteCommand::on_start(const Result<Value>& result) {
   if (result) {
+    if (const std::string warning = text_in((*result)["warning"]); !warning.empty())
+      listener_.on_warning(where_.index, warning);
     on_confirmed();
   } else if (!has_surely_not_run(result.error()) ||
              (!start_error_.empty() && is_unreachable(result.error()))) {

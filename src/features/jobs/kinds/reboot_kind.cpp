@@ -12,6 +12,8 @@ class RebootKind final : public JobKind {
   [[nodiscard]] JobTraits traits(const JobSpec& spec) const override {
     return {.right = {.action = Action::reboot},
             .restarts_nodes = true,
+            .reboots = true,
+            .reboots_if_needed_now = of(spec).if_needed.value_or(false),
             .completes_batches = true,
             .time_to_return = spec.timeout.value_or(default_timeout),
             .away_notice = "waiting for the machine to return from its reboot",

@@ -207,7 +207,8 @@ class UpgradeKind final : public JobKind {
             .runs_in_task = true,
             .has_rivals = upgrade.action == "install" || upgrade.action == "finish",
             .keeps_latest = upgrade.action == "install",
-            .time_to_return = RemoteCommand::grace_for_detached};
+            .time_to_return = RemoteCommand::grace_for_detached,
+            .time_for_locks = upgrade.timeout};
   }
 
   [[nodiscard]] Result<void> read(const Value& body, JobSpec& spec) const override {

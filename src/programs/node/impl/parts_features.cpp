@@ -39,6 +39,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
                          [this] { return std::pair(access->tls()->server(), access->tls()->client()); },
                          std::bind_front(&AccessFeature::change_table, access)});
   };
+  context->check_config = std::bind_front(&LiveConfig::check, &live);
   context->hubs = [this] {
     std::vector<std::string> ids;
     if (const AccessTablePtr table = access->table())

@@ -264,7 +264,8 @@ Result<void> confirm_retry(const Invocation& args, CliContext& cli, NodeSession&
     return fail(Errc::invalid_params,
                 "--stdin: the job was started without --stdin; omit --stdin, or start a new job with "
                 "p2p_admin run --stdin");
-  if (!request["reboot"].is_null()) return confirm_nodes(args, cli, session, "reboot", nodes);
+  for (const char* kind : {"reboot", "patch"})
+    if (!request[kind].is_null()) return confirm_nodes(args, cli, session, kind, nodes);
   return confirm(args, cli, session,
                  fmt::format("jobs retry {} on {}", args.text("ID"), names_text(nodes, 5)));
 }
@@ -283,7 +284,8 @@ Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& sess
   session.client().set_timeout(time_for_request);
   const Result<std::string> id = find_job_id(session.client(), args.text("ID"));
   if (!id) return fail(id.error());
-  Value options{{"unknown", args.has("unknown")}, {"allow_outage", args.has("allow-outage")}};
+  Value options{{"unknown", args.has("unknown")}};
+  add_restart_options(args, options);
   const Result<Value> plan = post_retry(session.client(), *id, Value(options).set("dry_run", true));
   if (!plan) return fail(plan.error());
   Value left = (*plan)["left_unknown"];
@@ -377,6 +379,7 @@ Command jobs_command() {
                   {.names = "--stdin",
                    .purpose =
                        "send standard input to the command; required if the job was started with --stdin"},
+                  force_restart_option,
                   allow_outage_option,
                   plan_job_option,
                   group_option,

@@ -34,7 +34,7 @@ Result<JobMachines> machines_with_hubs(P2PClient& client, const Value& rows) {
 
 Result<Value> post_older_form(P2PClient& client, Value request, bool is_dry_run) {
   std::erase_if(request.make_object(), [](const Member& member) {
-    return member.first == "name" || member.first == "allow_outage";
+    return member.first == "name" || member.first == "allow_outage" || member.first == "force";
   });
   if (is_dry_run) request.set("dry_run", true);
   client.set_timeout(time_for_request);
@@ -146,6 +146,20 @@ Result<Array> fetch_attempts(P2PClient& client, const std::string& first, const 
   return attempts;
 }
 
+Result<Value> submit_older_restart(P2PClient& client, const Value& body) {
+  if (!body["wait_jobs"].is_null())
+    return fail(Errc::conflict,
+                "--wait-jobs: the coordinator runs an earlier release, which lacks it; nothing was changed");
+  Result<Value> job =
+      body["reboot"].is_null() ? submit_older_upgrade(client, body) : submit_older_reboot(client, body);
+  if (!job || body["upgrade"]["action"] == Value("finish")) return job;
+  Value warnings = (*job)["warnings"].is_array() ? (*job)["warnings"] : Value::array();
+  warnings.push_back(
+      "the coordinator runs an earlier release, so machines may restart without checking for locks, other "
+      "jobs and invalid settings");
+  return job->set("warnings", std::move(warnings));
+}
+
 }  // namespace
 
 bool is_unknown_member(const Error& error) {
@@ -154,8 +168,7 @@ bool is_unknown_member(const Error& error) {
 
 Result<Value> submit_to_older_node(P2PClient& client, const Value& body) {
   client.set_timeout(time_for_request);
-  if (!body["upgrade"].is_null()) return submit_older_upgrade(client, body);
-  if (!body["reboot"].is_null()) return submit_older_reboot(client, body);
+  if (!body["upgrade"].is_null() || !body["reboot"].is_null()) return submit_older_restart(client, body);
   if (!body["unit"].is_null() && body["dry_run"] == Value(true)) return plan_older_unit(body);
   return post_older_form(client, body, false);
 }

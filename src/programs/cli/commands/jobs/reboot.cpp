@@ -11,8 +11,8 @@ Result<Value> reboot_body(const Invocation& args) {
   Value options = Value::object();
   if (args.has("check")) options.set("check", args.text("check"));
   if (args.has("if-needed")) options.set("if_needed", true);
-  // Also when it is false: a node without the restart rule refuses the member, and the order is then planned here.
-  Value body{{"reboot", std::move(options)}, {"allow_outage", args.has("allow-outage")}};
+  Value body{{"reboot", std::move(options)}};
+  add_restart_options(args, body);
   if (Value select = selectors_of(args); select.size() > 0) body.set("select", std::move(select));
   for (const auto& [key, member] : {std::pair{"batch", "batch"}, {"max-failures", "max_failures"}})
     if (args.has(key)) body.set(member, parse_amount(args.text(key)));
@@ -20,52 +20,62 @@ Result<Value> reboot_body(const Invocation& args) {
   return body;
 }
 
-/// Asks on every context, and then reboots exactly the machines that were shown. Returns the plan, if it has asked.
-Result<Value> confirm_reboot(const Invocation& args, CliContext& cli, NodeSession& session, Value& body) {
-  if (args.has("yes") || args.has("dry-run")) return Value();
-  Result<Value> plan = post_job(session.client(), Value(body).set("dry_run", true));
-  if (!plan) return fail(plan.error());
-  print_job_warnings(cli, *plan);
-  const std::vector<std::string> nodes = node_ids_in((*plan)["nodes"]);
-  if (auto agreed = confirm_nodes(args, cli, session, "reboot", nodes); !agreed) return fail(agreed.error());
-  select_exactly(body, nodes);
-  return plan;
-}
-
 Result<int> reboot_machines(const Invocation& args, CliContext& cli, NodeSession& session) {
-  Result<Value> body = reboot_body(args);
-  if (!body) return fail(body.error());
-  session.client().set_timeout(time_for_request);
-  if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
-  const Result<Value> agreed = confirm_reboot(args, cli, session, *body);
-  if (!agreed && agreed.error().code() == Errc::node_not_found) return report_no_match(args, cli);
-  if (!agreed) return fail(agreed.error());
-  return start_and_follow(args, cli, session, *body, {.shown_plan = *agreed});
+  const Result<Value> body = reboot_body(args);
+  return body ? confirm_and_follow(args, cli, session, "reboot", *body) : fail(body.error());
 }
 
 }  // namespace
+
+void add_restart_options(const Invocation& args, Value& body) {
+  // Also when it is false: a node without the restart rule refuses the member, and the order is then planned here.
+  body.set("allow_outage", args.has("allow-outage"));
+  if (args.has("force")) body.set("force", true);
+  if (args.has("wait-jobs")) body.set("wait_jobs", true);
+}
+
+Result<int> confirm_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,
+                               std::string_view verb, Value body, const JobSubmission& how) {
+  session.client().set_timeout(time_for_request);
+  if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
+  if (args.has("yes") || args.has("dry-run")) return start_and_follow(args, cli, session, body, how);
+  const Result<Value> plan = how.post(session.client(), Value(body).set("dry_run", true));
+  if (!plan && plan.error().code() == Errc::node_not_found) return report_no_match(args, cli);
+  if (!plan) return fail(plan.error());
+  print_job_warnings(cli, *plan);
+  const std::vector<std::string> nodes = node_ids_in((*plan)["nodes"]);
+  if (auto agreed = confirm_nodes(args, cli, session, std::string(verb), nodes); !agreed)
+    return fail(agreed.error());
+  select_exactly(body, nodes);
+  JobSubmission shown = how;
+  shown.shown_plan = *plan;
+  return start_and_follow(args, cli, session, body, shown);
+}
 
 Command reboot_command() {
   return {
       .name = "reboot",
       .purpose = "reboot machines in batches, and wait until each one is back",
       .run = &connected<reboot_machines, false>,
-      .options = {{"--batch", "N|N%", "reboot this many machines at a time", "1"},
-                  {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
-                  {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed", "0"},
-                  {"--check", "COMMAND",
-                   "after the boot, repeat this shell command as root until it succeeds"},
-                  {.names = "--if-needed", .purpose = "reboot only machines that have /run/reboot-required"},
-                  {"--timeout", "DUR", "time limit for each machine to drain, reboot and pass the check",
-                   "10m"},
-                  allow_outage_option,
-                  plan_job_option,
-                  detach_job_option},
+      .options =
+          {{"--batch", "N|N%", "reboot this many machines at a time", "1"},
+           {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
+           {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed", "0"},
+           {"--check", "COMMAND", "after the boot, repeat this shell command as root until it succeeds"},
+           {.names = "--if-needed", .purpose = "reboot only machines whose fact reboot.pending is true"},
+           {"--timeout", "DUR", "time limit for each machine to drain, reboot and pass the check", "10m"},
+           wait_jobs_option,
+           force_restart_option,
+           allow_outage_option,
+           plan_job_option,
+           detach_job_option},
       .option_sets = fleet_change_options,
       .examples = {"p2p_admin reboot --role worker --check 'systemctl is-active nginx'",
                    "p2p_admin reboot --node 'web-*' --batch 25% --if-needed", "p2p_admin reboot --dry-run"},
       .description =
-          "Drains each node, reboots its machine through systemd, waits for a new boot id and for the check, "
+          "Waits up to --timeout for package managers and shutdown locks, and refuses a machine whose node "
+          "would not start again. Then it drains the node, reboots its machine through systemd, waits for a "
+          "new boot id and for the check, "
           "and lets the node accept calls again. A machine that does not return, or fails the check, stops "
           "the "
           "job. Coordinators and hubs go one at a time, and the node that stores the job goes last. The "

@@ -23,6 +23,11 @@ inline constexpr Option plan_job_option{.names = "--dry-run",
 inline constexpr Option allow_outage_option{
     .names = "--allow-outage",
     .purpose = "restart coordinators and hubs even if the cluster loses its majority or its tunnels"};
+inline constexpr Option force_restart_option{
+    .names = "--force",
+    .purpose = "restart despite locks and package managers, and even if the node would not start again"};
+inline constexpr Option wait_jobs_option{.names = "--wait-jobs",
+                                         .purpose = "wait for other jobs that the restart would end"};
 
 inline constexpr std::chrono::seconds time_for_request{30};  ///< --timeout of `run` is for the nodes
 
@@ -79,5 +84,13 @@ struct JobSubmission {
 /// input if the request has `stdin`. Returns the exit status.
 [[nodiscard]] Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,
                                            const Value& body, const JobSubmission& how = {});
+
+/// Adds --allow-outage, --force and --wait-jobs to a request.
+void add_restart_options(const Invocation& args, Value& body);
+
+/// Like `start_and_follow`, but asks first on every context, and then starts exactly the machines that were shown.
+[[nodiscard]] Result<int> confirm_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,
+                                             std::string_view verb, Value body,
+                                             const JobSubmission& how = {});
 
 }  // namespace p2p

@@ -74,8 +74,8 @@ Result<Value> rollout_body(const Invocation& args, Value upgrade) {
   if (*wait > days(90)) return fail(Errc::invalid_params, "--wait-offline: expected at most 90 days");
   upgrade.set("healthy_for_ms", healthy_for->count()).set("timeout_ms", timeout->count());
   Value body{{"upgrade", std::move(upgrade)},
-             {"wait_offline_ms", std::chrono::ceil<std::chrono::seconds>(*wait).count() * 1000},
-             {"allow_outage", args.has("allow-outage")}};
+             {"wait_offline_ms", std::chrono::ceil<std::chrono::seconds>(*wait).count() * 1000}};
+  add_restart_options(args, body);
   if (args.has("batch")) body.set("batch", parse_amount(args.text("batch")));
   name_job(body, args.all("FILE"));
   return body;
@@ -202,6 +202,8 @@ Command upgrade_command() {
        "how long a node has to get there, before its machine returns to the version it had", "5m"},
       {"--wait-offline", "DUR",
        "change machines that are off when they return within this time; 0 reports them as failed", "30d"},
+      wait_jobs_option,
+      force_restart_option,
       allow_outage_option,
       plan_job_option,
       detach_job_option};

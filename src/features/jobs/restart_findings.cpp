@@ -1,0 +1,53 @@
+#include "jobs/restart_findings.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <system/text_scan.hpp>
+
+#include "jobs/job_output_rows.hpp"
+#include "jobs/job_request.hpp"
+#include "model/value_text.hpp"
+
+namespace p2p {
+
+std::string RestartVerdict::forecast() const {
+  return (kind == Kind::wait ? "would wait: " : kind == Kind::refuse ? "would be refused: " : "") + text;
+}
+
+void RestartFindings::add_lines(std::string_view output) {
+  constexpr std::size_t max_finding = 200;
+  while (!output.empty()) {
+    const std::string_view line = system_service::next_line(output);
+    if (!line.starts_with("wait ") && !line.starts_with("refuse ")) continue;
+    std::vector<std::string>& list = line.starts_with("wait ") ? locks : refusals;
+    std::string text = shortened(std::string(line.substr(line.find(' ') + 1)), max_finding);
+    if (std::ranges::count(list, text) == 0) list.push_back(std::move(text));
+  }
+}
+
+RestartVerdict RestartFindings::verdict(const RestartOptions& options) const {
+  using Kind = RestartVerdict::Kind;
+  constexpr std::size_t max_named = 5;
+  std::vector<std::string> reasons;
+  if (!error.empty()) reasons.push_back("the machine could not be checked: " + error);
+  if (!refusals.empty())
+    reasons.push_back("its node would not start again: " + names_text(refusals, max_named));
+  Kind kind = !reasons.empty() ? Kind::refuse : locks.empty() ? Kind::proceed : Kind::wait;
+  if (!locks.empty()) reasons.push_back(names_text(locks, max_named));
+  if (options.is_forced) {
+    kind = Kind::proceed;
+    for (std::string& reason : reasons) reason += " (ignored because of --force)";
+  }
+  if (!jobs.empty()) {
+    if (options.waits_for_jobs && kind == Kind::proceed) kind = Kind::wait;
+    reasons.push_back((options.waits_for_jobs ? "other jobs are running: "
+                                              : "without --wait-jobs, the restart ends these jobs: ") +
+                      names_text(jobs, 4 * max_named));
+  }
+  if (kind == Kind::refuse) reasons.emplace_back("fix that, or use --force");
+  return {kind, fmt::to_string(fmt::join(reasons, "; "))};
+}
+
+}  // namespace p2p

@@ -1,0 +1,47 @@
+// What a machine finds in the way of a reboot or an upgrade, and what follows from it. Dry runs and real runs share both.
+//
+// No I/O. Threads: any.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.hpp"
+
+namespace p2p {
+
+/// The protocol level from which a machine checks itself before a restart, and can be patched.
+inline constexpr std::int64_t patch_level = 10;
+
+/// The parameter `restart` of system.start_command.
+struct RestartOptions {
+  bool is_forced = false, waits_for_jobs = false;
+
+  [[nodiscard]] Value to_value() const { return {{"force", is_forced}, {"wait_jobs", waits_for_jobs}}; }
+  [[nodiscard]] static RestartOptions of(const Value& options) {
+    return {options["force"] == Value(true), options["wait_jobs"] == Value(true)};
+  }
+};
+
+struct RestartVerdict {
+  enum class Kind { proceed, wait, refuse };
+  Kind kind = Kind::proceed;
+  std::string text{};  ///< the reason; with `proceed`, a warning or nothing
+
+  /// For a dry run; empty if there is nothing to say.
+  [[nodiscard]] std::string forecast() const;
+};
+
+struct RestartFindings {
+  std::vector<std::string> locks{};     ///< of package managers, and against a shutdown
+  std::vector<std::string> refusals{};  ///< why the node would not start again
+  std::vector<std::string> jobs{};      ///< the ids of those that the restart would end
+  std::string error{};                  ///< why the check could not be completed
+
+  /// From the output of restart_check.sh.
+  void add_lines(std::string_view output);
+  [[nodiscard]] RestartVerdict verdict(const RestartOptions& options) const;
+};
+
+}  // namespace p2p
