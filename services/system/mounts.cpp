@@ -19,17 +19,28 @@ namespace {
 
 constexpr std::string_view disks_socket = "/run/p2p-admin-disks.sock";
 
-/// File systems that hold files although their device is not a path.
-constexpr std::array<std::string_view, 16> without_device = {
-    "nfs",    "nfs4", "cifs",     "smb3",       "ceph",           "9p",    "virtiofs", "zfs", "btrfs",
-    "lustre", "afs",  "bcachefs", "fuse.sshfs", "fuse.glusterfs", "ocfs2", "gfs2"};
+/// Memory, kernel interfaces and views of other file systems. Any other type counts if it reports a size.
+constexpr std::string_view without_storage =
+    " aufs binder binfmt_misc bpf cgroup cgroup2 configfs cpuset debugfs devpts devtmpfs efivarfs"
+    " fuse.fuse-overlayfs fuse.gvfsd-fuse fuse.lxcfs fuse.portal fusectl hugetlbfs mqueue nfsd nsfs proc"
+    " pstore ramfs resctrl rootfs rpc_pipefs securityfs selinuxfs sysfs tmpfs tracefs ";
+
+/// Unrelated FUSE file systems often have the same source, such as the name of their program.
+bool identifies_storage(std::string_view device, std::string_view type) {
+  if (device == "none" || device == "/dev/fuse") return false;
+  return !type.starts_with("fuse") || device.find_first_of(":/") != device.npos;
+}
 
 bool holds_files(std::string_view device, std::string_view type, std::string_view mount) {
   if (type == "overlay") return mount == "/";
   if (mount.starts_with("/dev/"))
     return false;  // a container's /dev/console, which a sandbox hides from `is_file`
   if (type == "squashfs" || type == "iso9660" || type == "erofs") return false;
-  return device.starts_with('/') || std::ranges::find(without_device, type) != without_device.end();
+  if (type == "fuse.snapfuse" || type.starts_with("fuse.squashfuse") || type.ends_with(".AppImage"))
+    return false;
+  if (type == "autofs") return false;  // a query would mount it
+  return device.starts_with('/') ||
+         (!type.empty() && !without_storage.contains(' ' + std::string(type) + ' '));
 }
 
 /// Blanks and backslashes in names are written as `\040`.
@@ -81,7 +92,7 @@ bool is_mounted_file(const std::string& mount) {
 bool may_use_disks_socket() { return ::access(disks_socket.data(), W_OK) == 0; }
 
 /// Blocks for as long as the file system does, like statvfs.
-std::optional<DiskSpace> ask_for_disk_space(const std::string& mount) {
+std::optional<FileSystemUsage> ask_for_disk_space(const std::string& mount) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   disks_socket.copy(address.sun_path, disks_socket.size());
@@ -92,9 +103,10 @@ std::optional<DiskSpace> ask_for_disk_space(const std::string& mount) {
     return std::nullopt;
   std::array<char, 256> response{};
   if (::recv(connection.get(), response.data(), response.size() - 1, MSG_WAITALL) <= 0) return std::nullopt;
-  std::string_view line(response.data());
+  std::string_view rest(response.data()), line = next_line(rest);
   const DiskSpace space{next_number(line), next_number(line), next_number(line)};
-  return space.total > 0 ? std::optional(space) : std::nullopt;
+  return space.total > 0 ? std::optional(FileSystemUsage{space, next_number(rest), next_number(rest)})
+                         : std::nullopt;
 }
 
 }  // namespace
@@ -121,7 +133,7 @@ std::vector<std::string> real_mounts(std::string_view mounts_text, std::size_t m
     // A path into a network file system is not looked up, since even that may wait for the server.
     const bool is_local = device.starts_with("/dev/");
     if (is_file != nullptr && is_local && is_file(mount)) continue;
-    devices.push_back(device);
+    if (identifies_storage(device, type)) devices.push_back(device);
     mounts.push_back(std::move(mount));
   }
   return mounts;
@@ -131,7 +143,7 @@ std::vector<std::string> read_real_mounts(std::size_t most) {
   return real_mounts(read_machine_mounts(), most, &is_mounted_file);
 }
 
-std::optional<DiskSpace> read_disk_space(const std::string& mount) {
+std::optional<FileSystemUsage> read_file_system_usage(const std::string& mount) {
   if (may_use_disks_socket() && is_hidden_mount(mount, read_text("/proc/self/mounts"), read_machine_mounts()))
     return ask_for_disk_space(mount);
   struct statvfs facts{};
@@ -141,7 +153,14 @@ std::optional<DiskSpace> read_disk_space(const std::string& mount) {
                                                                           : std::nullopt;
   if (facts.f_blocks == 0) return std::nullopt;
   const auto bytes = [&](fsblkcnt_t blocks) { return static_cast<std::int64_t>(blocks * facts.f_frsize); };
-  return DiskSpace{bytes(facts.f_blocks), bytes(facts.f_blocks - facts.f_bfree), bytes(facts.f_bavail)};
+  return FileSystemUsage{
+      {bytes(facts.f_blocks), bytes(facts.f_blocks - facts.f_bfree), bytes(facts.f_bavail)},
+      static_cast<std::int64_t>(facts.f_files),
+      static_cast<std::int64_t>(facts.f_ffree)};
+}
+
+std::optional<DiskSpace> read_disk_space(const std::string& mount) {
+  return read_file_system_usage(mount).transform([](const FileSystemUsage& usage) { return usage.bytes; });
 }
 
 }  // namespace system_service

@@ -32,7 +32,13 @@ using IsMountedFile = bool (*)(const std::string& mount);
 /// The same for this machine.
 [[nodiscard]] std::vector<std::string> read_real_mounts(std::size_t most = max_mounts);
 
+struct FileSystemUsage {
+  DiskSpace bytes;
+  std::int64_t inodes = 0, free_inodes = 0;  ///< both 0 where their number has no limit
+};
+
 /// Queries the file system, which may hang if it is on the network. Nothing when the query fails.
+[[nodiscard]] std::optional<FileSystemUsage> read_file_system_usage(const std::string& mount);
 [[nodiscard]] std::optional<DiskSpace> read_disk_space(const std::string& mount);
 
 }  // namespace system_service

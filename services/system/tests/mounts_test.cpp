@@ -23,6 +23,13 @@ TEST(Mounts, only_disks_and_network_file_systems_are_listed) {
               ElementsAre("/", "/mnt/share", "/home"));
 }
 
+TEST(Mounts, unknown_types_count_as_storage) {
+  EXPECT_THAT(
+      real_mounts("pool /a fuse.mergerfs rw 0 0\npool /b fuse.mergerfs rw 0 0\nubi0:data /c ubifs rw 0 0\n"
+                  "/etc/auto.misc /misc autofs rw 0 0\n"),
+      ElementsAre("/a", "/b", "/c"));
+}
+
 TEST(Mounts, the_root_of_a_container_is_shown_though_it_is_an_overlay) {
   EXPECT_THAT(real_mounts("overlay / overlay rw 0 0\n"), ElementsAre("/"));
 }

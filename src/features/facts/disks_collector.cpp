@@ -16,7 +16,7 @@
 namespace p2p {
 namespace {
 
-using system_service::DiskSpace;
+using system_service::DiskSpace, system_service::FileSystemUsage;
 
 /// As df(1) computes it: the blocks that are reserved for root do not count.
 int used_percent_of(const DiskSpace& space) {
@@ -39,24 +39,31 @@ class DisksCollector {
     std::vector<std::string> names = system_service::read_real_mounts(max_disks + 1);
     if (names.size() > max_disks) {
       names.pop_back();
-      found.stale["disks.full"] = "only the first " + std::to_string(max_disks) + " file systems are checked";
+      found.stale["disks.full"] = found.stale["disks.inodes_full"] =
+          "only the first " + std::to_string(max_disks) + " file systems are checked";
     }
     std::erase_if(mounts_,
                   [&](const auto& entry) { return std::ranges::find(names, entry.first) == names.end(); });
-    Array full;
+    Array full, inodes_full;
     std::chrono::milliseconds wait = first_wait;
     for (const std::string& name : names) {
       Mount& mount = mounts_[name];
       const std::string group = "disks." + fact_key_part(name);
       if (!update(name, mount, wait)) found.stale[group] = "the file system does not respond";
       if (!mount.space) continue;
-      const int percent = used_percent_of(*mount.space);
-      found.facts[group + ".size"] = mount.space->total;
+      const auto& [bytes, inodes, free_inodes] = *mount.space;
+      const int percent = used_percent_of(bytes);
+      found.facts[group + ".size"] = bytes.total;
       found.facts[group + ".available"] =
-          coarse_bytes(static_cast<std::uint64_t>(std::max<std::int64_t>(0, mount.space->free)));
+          coarse_bytes(static_cast<std::uint64_t>(std::max<std::int64_t>(0, bytes.free)));
       found.facts[group + ".used_percent"] = percent;
       if (full_percent_ > 0 && percent >= full_percent_) full.emplace_back(fact_key_part(name));
+      if (inodes <= 0 || free_inodes < 0 || free_inodes > inodes) continue;
+      const int of_inodes = used_percent_of({inodes, inodes - free_inodes, free_inodes});
+      found.facts[group + ".inodes_percent"] = of_inodes;
+      if (full_percent_ > 0 && of_inodes >= full_percent_) inodes_full.emplace_back(fact_key_part(name));
     }
+    found.facts["disks.inodes_full"] = std::move(inodes_full);
     found.facts["disks.full"] = std::move(full);
     return found;
   }
@@ -67,22 +74,22 @@ class DisksCollector {
   static constexpr std::chrono::milliseconds first_wait{2000}, least_wait{50};
 
   struct Mount {
-    std::optional<DiskSpace> space;
-    std::future<std::optional<DiskSpace>> query;  // valid while the file system has not responded
+    std::optional<FileSystemUsage> space;
+    std::future<std::optional<FileSystemUsage>> query;  // valid while the file system has not responded
   };
 
   static bool update(const std::string& name, Mount& mount, std::chrono::milliseconds& wait) {
     if (mount.query.valid() && mount.query.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
       return false;
-    std::packaged_task<std::optional<DiskSpace>()> task(
-        [name] { return system_service::read_disk_space(name); });
+    std::packaged_task<std::optional<FileSystemUsage>()> task(
+        [name] { return system_service::read_file_system_usage(name); });
     mount.query = task.get_future();
     std::thread(std::move(task)).detach();
     if (mount.query.wait_for(wait) != std::future_status::ready) {
       wait = std::max(wait / 2, least_wait);
       return false;
     }
-    const std::optional<DiskSpace> space = mount.query.get();
+    const std::optional<FileSystemUsage> space = mount.query.get();
     if (space) mount.space = space;
     return space ||
            !mount.space;  // one that never had a size, such as another user's FUSE mount, is left out
