@@ -33,7 +33,11 @@ FactMap facts_of_system(const std::string& text) {
   std::set<int> ports;
   add_os_release(text, facts);
   add_rpm_packages(text, facts);
-  add_dpkg_packages(status, facts);
+  DpkgPackages packages;
+  apply_dpkg_status(status, packages);
+  add_dpkg_packages(packages, facts);
+  facts["updates.packages"] = name_list(updates_in_apt_policy(text, {"a"}).all);
+  (void)newer_kernel("6.1.0-9-amd64", {&text, 1});
   add_udp_ports(table, ports);
   return facts;
 }

@@ -6,6 +6,23 @@ import unittest
 
 from machines import MachinesTest, wait_for
 
+# The fix for shop is in a security suite, and a later version elsewhere. The installed version of till already has its fix.
+REPOSITORY = r"""set -e; mkdir -p /srv/apt; cd /srv/apt; rm -f /etc/apt/sources.list.d/*
+package() {
+  mkdir -p p/DEBIAN $3
+  printf 'Package: %s\nVersion: %s\nArchitecture: all\nMaintainer: a\nDescription: a\n' $1 $2 >p/DEBIAN/control
+  dpkg-deb -b p $1$2.deb
+  { cat p/DEBIAN/control; printf 'Filename: x.deb\nSize: 1\n\n'; } >>$3/Packages
+}
+package shop 1 main; package shop 2 security; package shop 3 main; package till 1 security; package till 2 main
+for suite in main security; do
+  printf 'Suite: test-%s\nSHA256:\n %s %s Packages\n' $suite $(sha256sum <$suite/Packages | cut -c-64) \
+    $(wc -c <$suite/Packages) >$suite/Release
+  echo "deb [trusted=yes] file:/srv/apt/$suite ./"
+done >/etc/apt/sources.list
+dpkg -i shop1.deb till1.deb; apt-get update
+"""
+
 
 class Facts(MachinesTest):
     def facts(self, *words):
@@ -17,6 +34,14 @@ class Facts(MachinesTest):
         web.run("rm /etc/systemd/system/p2p-admin@.service.d/disk.conf && systemctl daemon-reload && "
                 "systemctl restart p2p-admin@worker")
         wait_for("the first report", lambda: self.ctl.succeeds("p2p_admin facts --refresh"))
+        self.assertEqual(self.facts("updates.count")["facts"], {})   # apt has no lists yet
+        web.run(REPOSITORY)
+        self.assertEqual(self.facts("--refresh", "'updates.*'")["facts"], {
+            "updates.count": 2, "updates.packages": ["shop", "till"], "updates.security_count": 1,
+            "updates.security": ["shop"], "updates.lists_age_hours": 0})
+        web.run("dpkg --unpack /srv/apt/shop3.deb")
+        changed = {"updates.count": 1, "packages.shop": "3", "unconfigured_packages": ["shop"]}
+        wait_for("the change", lambda: self.facts(*changed)["facts"] == changed, 15)
         row = self.facts("'*'")
         self.assertNotIn("errors", row)
         self.assertEqual([key for key in row["facts"] if key.endswith(".size")], ["disks./.size"])   # not /dev/console
@@ -26,8 +51,12 @@ class Facts(MachinesTest):
         self.assertEqual({key: row["facts"].get(key) for key in wanted}, wanted)
         self.assertEqual(row["facts"]["virtualization"], web.run("systemd-detect-virt").out.strip())
 
+        web.run("rm /var/lib/apt/lists/*security*Packages*")
+        self.assertIn("updates.security_count", self.facts("--refresh", "updates.security_count")["stale"])
+
         # The sandbox hides /home. A source that is a path makes the file system count as a disk.
-        web.run("mkdir /home/data && mount -t tmpfs -o size=10m /dev/small /home/data && fallocate -l 9600K /home/data/full")
+        web.run("mkdir /home/data && mount -t tmpfs -o size=10m,nr_inodes=2 /dev/small /home/data && "
+                "fallocate -l 9600K /home/data/full")
         web.run("systemd-run --wait --unit broken false", code=1)
         web.put("/run/reboot-required", "")
         web.put("/etc/p2p_admin/facts.d/rack.json", '{"row": 7}')
@@ -36,6 +65,8 @@ class Facts(MachinesTest):
         self.assertEqual(self.facts("--refresh", *wanted)["facts"], wanted)
         status = self.ctl.run("p2p_admin status").out
         self.assertIn("problem: on web-1: disk /home/data is 94% full", status)
+        self.assertIn("problem: on web-1: disk /home/data has used 100% of its inodes", status)
+        self.assertIn("problem: on web-1: package shop is not configured", status)
         self.assertIn("problem: on web-1: unit broken.service has failed", status)
 
         web.run("mv /usr/bin/systemctl /usr/bin/systemctl.real")

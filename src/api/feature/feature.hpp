@@ -70,7 +70,9 @@ struct NodeContext {
   std::function<std::vector<std::string>()> hubs{};
   /// InventorySync::refresh; null in local mode.
   std::function<void(std::function<void(bool is_current)> done)> refresh_labels{};
+  /// Why this machine needs a reboot, checked at the time of the call; empty if it needs none.
   std::function<std::string()> reboot_reason{};
+  /// Collects and reports this machine's facts. `done` always runs, in bounded time.
   std::function<void(Job done)> refresh_facts{};
   /// Starts jobs (job_spec.hpp). It is set for the features that are installed after `jobs`.
   JobSubmitter* jobs = nullptr;

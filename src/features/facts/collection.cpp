@@ -60,7 +60,7 @@ Collection::Collection(Executor& loop, std::vector<Collector> collectors, std::f
 void Collection::start_from(const FactSet& last_known) {
   for (Slot& slot : slots_) {
     if (slot.collector->is_for_packages) continue;
-    slot.failure = "not collected since the node started";
+    slot.failure = not_collected_yet;
     Collected nothing;
     for (const std::string& group : slot.collector->groups) nothing.stale[group] = slot.failure;
     slot.set = collected_set(std::move(nothing), last_known).value_or(nullptr);
@@ -78,8 +78,10 @@ void Collection::stop() {
   mailbox_->is_stopping = true;
 }
 
-void Collection::collect() {
-  if (!round_.is_running) begin_round(false);
+bool Collection::collect() {
+  if (round_.is_running) return false;
+  begin_round(false);
+  return true;
 }
 
 void Collection::refresh(Job done) {
@@ -104,7 +106,9 @@ void Collection::proceed() {
     });
     return;
   }
-  if (std::ranges::none_of(slots_, [](const Slot& slot) { return slot.state == State::running; }))
+  if (std::ranges::none_of(slots_, [this](const Slot& slot) {
+        return slot.state == State::running && (round_.is_forced || !slot.collector->is_background);
+      }))
     end_round();
 }
 
@@ -114,8 +118,9 @@ void Collection::start(std::size_t index) {
   const std::lock_guard lock(mailbox_->mutex);
   try {
     std::thread([this, &loop = loop_, box = mailbox_, collector = slot.collector, previous = slot.set,
-                 is_forced, index] {
-      Result<FactSetPtr> result = run_collector(*collector, {is_forced, box->is_stopping}, previous);
+                 is_forced, is_requested = round_.is_forced, index] {
+      Result<FactSetPtr> result =
+          run_collector(*collector, {is_forced, box->is_stopping, is_requested}, previous);
       if (is_forced || result.value_or(previous) != previous) trim_own_heap();
       const std::lock_guard ending(box->mutex);
       if (!box->is_stopping)
@@ -139,7 +144,7 @@ void Collection::start(std::size_t index) {
             "collecting these facts took longer than {} s; check whether the machine is overloaded or a file "
             "system hangs",
             Collector::time_limit.count());
-        proceed();
+        round_.is_running ? proceed() : publish();
       });
 }
 

@@ -23,6 +23,8 @@ namespace p2p {
 
 class Collection {
  public:
+  static constexpr std::string_view not_collected_yet = "not collected since the node started";
+
   /// `changed` runs after each round, or late result, that has changed `facts`.
   Collection(Executor& loop, std::vector<Collector> collectors, std::function<void()> changed);
   Collection(const Collection&) = delete;
@@ -34,8 +36,8 @@ class Collection {
 
   /// Before the first round: the general facts of the node's last run, which stay as stale values where a collector fails.
   void start_from(const FactSet& last_known);
-  /// Starts a round, unless one is running.
-  void collect();
+  /// Starts a round, unless one is running; returns whether it did.
+  bool collect();
   /// Runs `done` after a forced round that has begun after this call.
   void refresh(Job done);
   /// Kills the programs of collectors. No further result is used.

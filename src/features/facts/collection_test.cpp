@@ -112,6 +112,22 @@ TEST(Collection, a_refresh_does_not_count_the_round_that_was_already_running) {
   EXPECT_EQ(seen, Value(2));
 }
 
+TEST(Collection, a_background_collector_does_not_delay_the_others) {
+  const auto slow = std::make_shared<CountingCollector>(0);
+  Collector background = collector_of("slow", slow);
+  background.is_background = true;
+  LoopForCollectors loop;
+  Collection collection(loop, {collector_of("quick", std::make_shared<CountingCollector>(1)), background},
+                        [] {});
+  collection.collect();
+  loop.take_result();
+  loop.advance(1s);
+  EXPECT_EQ(collection.facts().value_of("quick"), Value(1));
+  slow->permits.release();
+  loop.take_result();
+  EXPECT_EQ(collection.facts().value_of("slow"), Value(1));
+}
+
 TEST(Collection, it_ends_without_a_collector_that_hangs) {
   const auto slow = std::make_shared<CountingCollector>(0);
   {

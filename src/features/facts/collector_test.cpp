@@ -29,14 +29,19 @@ TEST_F(Collectors, the_status_of_dpkg_is_read_only_when_it_has_changed) {
   const std::string status =
       "Package: gone\nStatus: deinstall ok config-files\nVersion: 1\n\n"
       "Package: libc6\nStatus: install ok installed\nVersion: 2.36-9\nDescription: x\n Version: 7\n\n"
-      "Package: libc6\nStatus: hold ok unpacked\nVersion: 2.36-10\n";
+      "Package: libc6\nArchitecture: i386\nStatus: hold ok unpacked\nVersion: 2.36-10\n";
   root.put("var/lib/dpkg/status", status);
   Collector packages = packages_collector(settings);
   EXPECT_EQ(set_of(run(packages).value().facts)->text(),
-            "package_manager\t\"dpkg\"\npackages.libc6\t[\"2.36-9\",\"2.36-10\"]\n");
+            "package_manager\t\"dpkg\"\npackages.libc6\t[\"2.36-9\",\"2.36-10\"]\nunconfigured_packages\t["
+            "\"libc6\"]\n");
   EXPECT_TRUE(run(packages).value().is_unchanged);
   root.put("var/lib/dpkg/status", status + "\nPackage: new\nStatus: install ok installed\nVersion: 1:1\n");
   EXPECT_EQ(run(packages).value().facts["packages.new"], Value("1:1"));
+  root.put("var/lib/dpkg/updates/0000", "Package: new\nStatus: install ok half-configured\nVersion: 1:2\n");
+  FactMap interrupted = run(packages).value().facts;
+  EXPECT_EQ(interrupted["packages.new"], Value("1:2"));
+  EXPECT_EQ(interrupted["unconfigured_packages"], Value::array({"libc6", "new"}));
 }
 
 TEST_F(Collectors, rpm_is_asked_where_dpkg_has_no_packages) {
@@ -77,6 +82,75 @@ TEST_F(Collectors, a_reboot_is_pending_for_a_marker_or_a_newer_kernel_of_the_sam
   root.put("run/reboot-required.pkgs", "libc6\ndbus\nlibc6\n");
   EXPECT_EQ(text_from(reboot_collector(settings)),
             "reboot.pending\ttrue\nreboot.reason\t\"required by dbus, libc6\"\n");
+}
+
+TEST_F(Collectors, a_kernel_that_the_last_boot_did_not_activate_is_visible_but_needs_no_reboot) {
+  root.put("proc/sys/kernel/osrelease", "6.4.0-150600.21-default\n");
+  root.put("boot/Image-6.4.0-150600.23.7-default", "");
+  root.put("proc/stat", "cpu 1\nbtime 60\n");
+  EXPECT_NE(reboot_reason(root.path), "");
+  root.put("proc/stat", "cpu 1\nbtime 99999999999\n");
+  EXPECT_EQ(text_from(reboot_collector(settings)),
+            "reboot.inactive_kernel\t\"6.4.0-150600.23.7-default\"\nreboot.pending\tfalse\n");
+}
+
+TEST(Kernels, only_a_newer_one_of_the_same_flavour_counts) {
+  const std::vector<std::vector<std::string>> rows{
+      // running, newer, other flavours
+      {"6.1.0-37-amd64", "6.12.38+deb13-amd64", "6.12.41+deb13-cloud-amd64"},
+      {"6.1.0-0.deb11.13-cloud-amd64", "6.12.12+bpo-cloud-amd64", "6.13.1-amd64"},
+      {"6.1.0-9-686-pae", "6.10.6+bpo-686-pae", "6.11.0-1-686"},
+      {"6.8.0-99-generic", "6.8.0-100-generic", "6.8.0-101-generic-64k", "6.8.0-1010-aws"},
+      {"6.1.0-rpi7-rpi-v8", "6.6.31+rpt-rpi-v8", "6.6.51+rpt-rpi-2712", "6.6.51+rpt-rpi-v7"},
+      {"6.1.21-v7+", "6.1.22-v7+", "6.1.23-v8+"},
+      {"5.14.0-427.el9.x86_64", "5.14.0-427.13.1.el9_4.x86_64", "5.14.0-503.el9.x86_64+debug", "0-rescue-ab"},
+      {"5.3.18-lp152.19-default", "5.14.21-150500.55.65-default", "6.4.0-1-rt", "6.4.0-1-default.gz"},
+      {"6.9.1-1.g0c1d-default", "6.9.2-1.gfe3a-default"}};
+  for (const std::vector<std::string>& row : rows) {
+    EXPECT_EQ(newer_kernel(row[0], row), row[1]);
+    EXPECT_EQ(newer_kernel(row[1], row), "");
+  }
+}
+
+TEST_F(Collectors, dpkg_and_rpm_coexist) {
+  root.put("var/lib/dpkg/status", "Package: tool\nStatus: install ok installed\nVersion: 1\n");
+  root.put("var/lib/rpm/rpmdb.sqlite", "x");
+  root.put("rpm", "#!/bin/sh\nprintf 'bash\\t5\\n'");
+  EXPECT_THAT(text_from(packages_collector(settings)),
+              testing::HasSubstr("\"rpm\"\npackages.bash\t\"5\"\npackages.tool"));
+  root.put("var/lib/dpkg/status", "Package: dpkg\nStatus: install ok installed\nVersion: 1\n");
+  EXPECT_THAT(text_from(packages_collector(settings)), testing::HasSubstr("\"dpkg\"\npackages.bash"));
+  root.put("rpm", "#!/bin/sh\n");
+  EXPECT_THAT(text_from(packages_collector(settings)), testing::HasSubstr("\"dpkg\"\npackages.dpkg"));
+}
+
+TEST_F(Collectors, dnf_runs_only_after_a_change_and_missing_lists_are_a_failure) {
+  root.put("var/lib/rpm/rpmdb.sqlite", "x");
+  root.put("dnf",
+           "#!/bin/sh\ncase $* in *repolist) printf 'repo id\\nbase Base\\n';; *--security) echo update a;; "
+           "*) echo update a; echo update b; esac");
+  root.put("rpm", "#!/bin/sh\nprintf '\\t'");
+  settings.updates_delay = std::chrono::hours(1);
+  Collector updates = updates_collector(settings);
+  EXPECT_TRUE(run(updates, true).value().facts.empty());
+  EXPECT_FALSE(updates.collect({true, is_stopping, true}));
+  root.put("var/cache/dnf/base-0123/repodata/repomd.xml", "x");
+  std::filesystem::last_write_time(root.path / "var/cache/dnf/base-0123/repodata/repomd.xml",
+                                   std::chrono::file_clock::now() - std::chrono::minutes(150));
+  EXPECT_EQ(run(updates).value().facts["updates.lists_age_hours"], Value(2));
+  EXPECT_EQ(run(updates).value().facts["updates.security"], Value::array({"a"}));
+  root.put("dnf", "#!/bin/sh\nexit 1");
+  EXPECT_EQ(updates.collect({true, is_stopping, true}).value().facts["updates.count"], Value(2));
+  root.put("var/lib/rpm/rpmdb.sqlite", "xx");
+  EXPECT_FALSE(run(updates));
+}
+
+TEST(NameList, one_that_is_too_long_says_so) {
+  std::set<std::string> names;
+  for (int i = 0; i < 5000; ++i) names.insert("package-" + std::to_string(i));
+  const Array list = name_list(names);
+  EXPECT_TRUE(FactSet::make({{"list", list}}));
+  EXPECT_EQ(list.back().as_string(), "and " + std::to_string(5001 - list.size()) + " more");
 }
 
 TEST_F(Collectors, the_boot_time_follows_a_clock_that_is_corrected_after_the_start) {

@@ -42,9 +42,11 @@ std::vector<Collector> all_collectors(const Config& config) {
       .disk_full_percent = config.facts.disk_full_percent};
   if (const auto path = config.variables.find("PATH"); path != config.variables.end())
     settings.search_path = path->second;
-  return {machine_collector(settings), reboot_collector(settings), ports_collector(settings),
-          disks_collector(settings),   units_collector(settings),  local_collector(settings),
-          packages_collector(settings)};
+  // apt and dnf take seconds, which a node that is started by hand for a short time should not spend.
+  if (!config.variables.contains("CACHE_DIRECTORY")) settings.updates_delay = std::chrono::minutes(5);
+  return {machine_collector(settings),  reboot_collector(settings), ports_collector(settings),
+          disks_collector(settings),    units_collector(settings),  local_collector(settings),
+          packages_collector(settings), updates_collector(settings)};
 }
 
 std::string why_no_facts(const ClusterMember* member) {
@@ -89,14 +91,32 @@ Facts::Facts(NodeContext& node)
   });
   node.peers.handle(refresh_route,
                     [this](const PeerCall&, NodeDone reply) { refresh_own(std::move(reply)); });
+  node.reboot_reason = [] { return reboot_reason("/"); };
+  node.refresh_facts = [this](Job done) {
+    const auto once = [waiting = std::make_shared<Job>(std::move(done))] {
+      if (*waiting) std::exchange(*waiting, nullptr)();
+    };
+    const auto timer = node_.loop.post_at(node_.clock.now() + refresh_route.timeout, once);
+    refresh_own([this, once, timer](const Result<Value>&) {
+      node_.loop.cancel(timer);
+      once();
+    });
+  };
+}
+
+/// A package manager's changes are collected as soon as it has paused for one tick.
+void Facts::collect_when_due(Instant now) {
+  const std::string activity = package_activity_stamp("/");
+  const bool has_settled =
+      std::exchange(seen_activity_, activity) == activity && activity != collected_activity_;
+  if ((now < next_round_ && !has_settled) || !collection_.collect()) return;
+  next_round_ = now + node_.config.facts.interval;
+  collected_activity_ = activity;
 }
 
 void Facts::tick() {
   const Instant now = node_.clock.now();
-  if (now >= next_round_ && node_.config.facts.interval.count() > 0) {
-    next_round_ = now + node_.config.facts.interval;
-    collection_.collect();
-  }
+  if (node_.config.facts.interval.count() > 0) collect_when_due(now);
   if (const auto others = other_running_coordinators(); std::exchange(copied_with_, others) != others)
     copies_.exchange([] {});
   if (!copied_with_.empty()) store_.save();  // another coordinator may rely on this copy
@@ -158,7 +178,8 @@ void Facts::own_facts_changed() {
   Value failures = collection_.facts().stale_groups();
   std::set<std::string> reasons;
   for (const auto& [group, reason] : failures.as_object())
-    if (logged_failures_[group] != reason && reasons.insert(reason.as_string()).second)
+    if (logged_failures_[group] != reason && reason.as_string() != Collection::not_collected_yet &&
+        reasons.insert(reason.as_string()).second)
       node_.log.warn("Facts", "the facts '{}' cannot be collected: {}", group, reason.as_string());
   logged_failures_ = std::move(failures);
   // For the next start. The keeper stores its own report, and other coordinators get a copy.

@@ -34,6 +34,7 @@ class Facts final : public Feature {
   void finish(Job done) override { save(std::move(done)); }
 
  private:
+  void collect_when_due(Instant now);
   void own_facts_changed();
   void send_report(Value report, NodeDone done);
   void take_report(const std::string& from, const Value& report, NodeDone reply);
@@ -58,6 +59,7 @@ class Facts final : public Feature {
   std::uint64_t reported_version_ = 0;  // of this machine's last report
   std::vector<std::string> copied_with_;
   std::string keeper_, keeper_instance_;  // the coordinator that keeps the facts; empty: none is alive
+  std::string seen_activity_, collected_activity_;  // package_activity_stamp at the last tick and round
   Value logged_failures_;
   Instant next_round_{}, next_save_{};
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

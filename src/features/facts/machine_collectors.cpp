@@ -11,6 +11,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <sys/stat.h>
 #include <sys/utsname.h>
 #include <system/text_scan.hpp>
 #include <unistd.h>
@@ -40,16 +41,21 @@ std::string container_manager(const std::filesystem::path& root) {
   return path_exists(root / ".dockerenv") ? "docker" : "";
 }
 
+/// Since 1970; zero if it is unknown.
+std::chrono::seconds kernel_start(const std::filesystem::path& root) {
+  const std::string stat = read_text(root / "proc/stat");
+  const std::size_t at = stat.find("\nbtime ");
+  return std::chrono::seconds(at == stat.npos ? 0 : system_service::number(stat.substr(at + 7)));
+}
+
 /// What hardly changes until the next boot.
 FactMap read_boot_facts(const std::filesystem::path& root) {
-  const std::string cpu = small_file(root / "proc/cpuinfo"), stat = read_text(root / "proc/stat");
+  const std::string cpu = small_file(root / "proc/cpuinfo");
   FactMap facts;
   if (const std::string_view model = labelled_value(cpu, "model name"); !model.empty())
     facts["cpu.model"] = model;
-  if (const std::size_t at = stat.find("\nbtime "); at != stat.npos) {
-    const std::chrono::seconds booted(system_service::number(std::string_view(stat).substr(at + 7)));
+  if (const std::chrono::seconds booted = kernel_start(root); booted.count() != 0)
     facts["boot_time"] = rfc3339(WallTime(booted)).substr(0, 19) + 'Z';
-  }
   facts["virtualization"] = virtualization_of(
       {.container = container_manager(root),
        .firmware = small_file(root / "sys/class/dmi/id/sys_vendor") + ' ' +
@@ -117,34 +123,41 @@ Result<Collected> collect_machine(const std::filesystem::path& root, FactMap& bo
                       {"swap.total", bytes("SwapTotal")}});
   const std::string release = small_file(root / "etc/os-release");
   add_os_release(release.empty() ? small_file(root / "usr/lib/os-release") : release, found.facts);
+  if (const auto version = found.facts.find("os.version"); version != found.facts.end())
+    if (const std::string point = small_file(root / "etc/debian_version");
+        point.starts_with(version->second.as_string() + '.'))
+      found.facts["os.point_release"] = fact_key_part(point);
   add_addresses(found);
   return found;
 }
 
-std::vector<std::string> installed_kernels(const std::filesystem::path& root) {
-  constexpr std::string_view start = "vmlinuz-";
+/// When process 1 started, in seconds since 1970. If `hidepid` hides it, when the kernel started.
+std::int64_t system_start(const std::filesystem::path& root) {
+  const std::string stat = small_file(root / "proc/1/stat");
+  std::string_view fields = std::string_view(stat).substr(stat.rfind(')') + 1);
+  for (int field = 3; field < 22; ++field) system_service::next_word(fields);
+  return kernel_start(root).count() + system_service::next_number(fields) / ::sysconf(_SC_CLK_TCK);
+}
+
+/// The newest kernel that is newer than the running one, of those installed since the last boot, or of those before it.
+std::string waiting_kernel(const std::filesystem::path& root, bool is_since_boot) {
+  if (!container_manager(root).empty()) return {};  // the kernel is the host's
+  const std::string running = small_file(root / "proc/sys/kernel/osrelease");
   std::vector<std::string> releases;
   std::error_code error;
   for (std::filesystem::directory_iterator at(root / "boot", error), end; !error && at != end;
-       at.increment(error))
-    if (const std::string name = at->path().filename(); name.starts_with(start))
-      releases.push_back(name.substr(start.size()));
-  return releases;
-}
-
-/// Empty when no reboot is pending.
-std::string reboot_reason(const std::filesystem::path& root) {
-  if (path_exists(root / "run/reboot-required") || path_exists(root / "run/reboot-needed")) {
-    const std::string text = small_file(root / "run/reboot-required.pkgs");
-    std::set<std::string_view> packages;
-    for (std::string_view rest = text; !rest.empty();) packages.insert(system_service::next_line(rest));
-    return packages.empty() ? "required by an update"
-                            : fmt::format("required by {}", fmt::join(packages, ", "));
+       at.increment(error)) {
+    const std::string name = at->path().filename(), kind = name.substr(0, name.find('-')),
+                      release = name.substr(name.find('-') + 1);
+    if (kind != "vmlinuz" && kind != "vmlinux" && kind != "Image" && kind != "image" && kind != "zImage")
+      continue;
+    // The modification time is that of the build. SUSE's link leads to /usr/lib/modules, which the sandbox hides.
+    if (struct stat file{}; !newer_kernel(running, {&release, 1}).empty() &&
+                            ::lstat(at->path().c_str(), &file) == 0 &&
+                            (file.st_ctim.tv_sec >= system_start(root)) == is_since_boot)
+      releases.push_back(release);
   }
-  if (!container_manager(root).empty()) return {};  // the kernel is the host's
-  const std::string newer =
-      newer_kernel(small_file(root / "proc/sys/kernel/osrelease"), installed_kernels(root));
-  return newer.empty() ? "" : "kernel " + newer + " is installed";
+  return newer_kernel(running, releases);
 }
 
 Result<Collected> collect_ports(const std::filesystem::path& root) {
@@ -165,6 +178,18 @@ Result<Collected> collect_ports(const std::filesystem::path& root) {
 
 }  // namespace
 
+std::string reboot_reason(const std::filesystem::path& root) {
+  if (path_exists(root / "run/reboot-required") || path_exists(root / "run/reboot-needed")) {
+    const std::string text = small_file(root / "run/reboot-required.pkgs");
+    std::set<std::string_view> packages;
+    for (std::string_view rest = text; !rest.empty();) packages.insert(system_service::next_line(rest));
+    return packages.empty() ? "required by an update"
+                            : fmt::format("required by {}", fmt::join(packages, ", "));
+  }
+  const std::string newer = waiting_kernel(root, true);
+  return newer.empty() ? "" : "kernel " + newer + " is installed";
+}
+
 Collector machine_collector(const CollectorSettings& settings) {
   return {{"addresses", "arch", "boot_time", "cpu", "hostname", "kernel", "memory", "os", "swap",
            "virtualization"},
@@ -181,6 +206,8 @@ Collector reboot_collector(const CollectorSettings& settings) {
             const std::string reason = reboot_reason(root);
             Collected found{.facts = {{"reboot.pending", !reason.empty()}}};
             if (!reason.empty()) found.facts["reboot.reason"] = reason;
+            if (const std::string kernel = waiting_kernel(root, false); !kernel.empty())
+              found.facts["reboot.inactive_kernel"] = kernel;
             return found;
           }};
 }

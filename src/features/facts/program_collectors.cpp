@@ -1,25 +1,19 @@
 // The collectors that are costly: packages and failed units. They work only when the files behind them have changed.
+#include "facts/program_collectors.hpp"
+
 #include <fstream>
 #include <utility>
 
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/file_io.hpp"
 #include "base/trimmed.hpp"
-#include "facts/collector.hpp"
-#include "facts/system_texts.hpp"
 #include "net/child_process.hpp"
 
 namespace p2p {
 namespace {
-
-/// Differs after each change of the file; empty if it is missing or has no content.
-std::string change_stamp(const std::filesystem::path& path) {
-  struct stat file{};
-  if (::stat(path.c_str(), &file) != 0 || (S_ISREG(file.st_mode) && file.st_size == 0)) return {};
-  return fmt::format("{} {} {}.{};", file.st_ino, file.st_size, file.st_mtim.tv_sec, file.st_mtim.tv_nsec);
-}
 
 Result<std::string> output_or_error(const std::string& program, ChildResult result,
                                     std::chrono::seconds limit) {
@@ -33,41 +27,6 @@ Result<std::string> output_or_error(const std::string& program, ChildResult resu
               fmt::format("{} failed with status {}: {}", program,
                           result.signal == 0 ? result.exit_code : 128 + result.signal,
                           trimmed(std::string_view(result.output).substr(0, max_quoted), " \n")));
-}
-
-/// Runs a program and blocks until it ends. It is killed at the time limit, or when the node stops.
-Result<std::string> output_of_program(const std::vector<std::string>& argv, const CollectorSettings& settings,
-                                      const CollectOrder& order) {
-  constexpr std::chrono::seconds limit = Collector::time_limit - std::chrono::seconds(1);
-  const SystemClock clock;
-  Loop loop(clock, nullptr);
-  ChildSpec spec;
-  spec.argv = argv;
-  spec.environment = {"PATH=" + settings.search_path, "LC_ALL=C", "SYSTEMD_COLORS=0"};
-  spec.capture_limit = FactSet::max_bytes;
-  spec.time_limit = limit;
-  ChildResult ended;
-  const auto child = ChildProcess::start(loop, spec, [&](ChildResult result) {
-    ended = std::move(result);
-    loop.stop();
-  });
-  if (!child) return fail(child.error());
-  std::function<void()> watch_node = [&] {
-    if (order.is_stopping) return (*child)->cancel();
-    loop.post_at(clock.now() + std::chrono::milliseconds(50), [&] { watch_node(); });
-  };
-  watch_node();
-  loop.run();
-  return output_or_error(argv.front(), std::move(ended), limit);
-}
-
-Result<Collected> read_dpkg_status(const std::filesystem::path& path) {
-  std::ifstream status(path);
-  if (!status) return system_failure(path.native(), "open");
-  Collected found{.facts = {{"package_manager", "dpkg"}}};
-  add_dpkg_packages(status, found.facts);
-  if (status.bad()) return system_failure(path.native(), "read");
-  return found;
 }
 
 Result<Collected> query_rpm(const CollectorSettings& settings, const CollectOrder& order) {
@@ -84,22 +43,25 @@ Result<Collected> query_rpm(const CollectorSettings& settings, const CollectOrde
   return found;
 }
 
-std::string rpm_stamp(const std::filesystem::path& root) {
-  std::string stamp;
-  for (const char* folder : {"var/lib/rpm", "usr/lib/sysimage/rpm"})
-    for (const char* file : {"rpmdb.sqlite", "rpmdb.sqlite-wal", "Packages", "Packages.db"})
-      stamp += change_stamp(root / folder / file);
-  return stamp;
-}
-
 Result<Collected> collect_packages(const CollectorSettings& settings, const CollectOrder& order,
                                    std::string& last_stamp) {
-  const std::filesystem::path status = settings.root / "var/lib/dpkg/status";
-  const std::string of_dpkg = change_stamp(status),
-                    stamp = of_dpkg.empty() ? rpm_stamp(settings.root) : of_dpkg;
+  const std::string of_dpkg = dpkg_stamp(settings.root), of_rpm = rpm_stamp(settings.root),
+                    stamp = of_dpkg + of_rpm;
   if (std::exchange(last_stamp, stamp) == stamp && !order.is_forced) return Collected{.is_unchanged = true};
   if (stamp.empty()) return Collected();
-  return of_dpkg.empty() ? query_rpm(settings, order) : read_dpkg_status(status);
+  if (of_dpkg.empty()) return query_rpm(settings, order);
+  const Result<DpkgPackages> packages = read_dpkg_packages(settings.root);
+  if (!packages) return fail(packages.error());
+  Collected found{.facts = {{"package_manager", "dpkg"}}};
+  add_dpkg_packages(*packages, found.facts);
+  if (of_rpm.empty()) return found;
+  Result<Collected> other = query_rpm(settings, order);
+  // Where dpkg has installed itself, it is the system's manager, and rpm's database is usually an empty leftover.
+  const bool is_dpkg_system = found.facts.contains("packages.dpkg");
+  if (!other) return is_dpkg_system ? found : other;
+  if (!is_dpkg_system) std::swap(found, *other);
+  found.facts.merge(other->facts);
+  return found;
 }
 
 struct UnitsMemory {
@@ -127,6 +89,78 @@ Result<Collected> collect_units(const CollectorSettings& settings, const Collect
 }
 
 }  // namespace
+
+std::string change_stamp(const std::filesystem::path& path) {
+  struct stat file{};
+  if (::stat(path.c_str(), &file) != 0 || (S_ISREG(file.st_mode) && file.st_size == 0)) return {};
+  return fmt::format("{} {} {}.{};", file.st_ino, file.st_size, file.st_mtim.tv_sec, file.st_mtim.tv_nsec);
+}
+
+Result<std::string> output_of_program(const std::vector<std::string>& argv, const CollectorSettings& settings,
+                                      const CollectOrder& order, std::chrono::seconds limit) {
+  const SystemClock clock;
+  Loop loop(clock, nullptr);
+  ChildSpec spec;
+  spec.argv = argv;
+  spec.environment = {"PATH=" + settings.search_path, "LC_ALL=C", "SYSTEMD_COLORS=0"};
+  spec.capture_limit = 16 * FactSet::max_bytes;
+  spec.time_limit = limit;
+  ChildResult ended;
+  const auto child = ChildProcess::start(loop, spec, [&](ChildResult result) {
+    ended = std::move(result);
+    loop.stop();
+  });
+  if (!child) return fail(child.error());
+  std::function<void()> watch_node = [&] {
+    if (order.is_stopping) return (*child)->cancel();
+    loop.post_at(clock.now() + std::chrono::milliseconds(50), [&] { watch_node(); });
+  };
+  watch_node();
+  loop.run();
+  return output_or_error(argv.front(), std::move(ended), limit);
+}
+
+std::string rpm_stamp(const std::filesystem::path& root) {
+  std::string stamp;
+  for (const char* folder : {"var/lib/rpm", "usr/lib/sysimage/rpm"})
+    for (const char* file : {"rpmdb.sqlite", "rpmdb.sqlite-wal", "Packages", "Packages.db"})
+      stamp += change_stamp(root / folder / file);
+  return stamp;
+}
+
+std::string dpkg_stamp(const std::filesystem::path& root) {
+  const std::string status = change_stamp(root / "var/lib/dpkg/status");
+  return status.empty() ? "" : status + change_stamp(root / "var/lib/dpkg/updates");
+}
+
+std::string package_activity_stamp(const std::filesystem::path& root) {
+  std::string stamp = dpkg_stamp(root) + rpm_stamp(root);
+  for (const char* path : {"var/lib/apt/lists", "var/lib/apt/lists/partial", "var/cache/dnf",
+                           "run/reboot-required", "run/reboot-needed"})
+    if (::access((root / path).c_str(), F_OK) == 0) stamp += path + change_stamp(root / path);
+  return stamp;
+}
+
+std::set<std::filesystem::path> folder_entries(const std::filesystem::path& folder) {
+  std::set<std::filesystem::path> paths;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end; at.increment(error))
+    paths.insert(at->path());
+  return paths;
+}
+
+Result<DpkgPackages> read_dpkg_packages(const std::filesystem::path& root) {
+  const std::filesystem::path path = root / "var/lib/dpkg/status";
+  std::ifstream status(path);
+  if (!status) return system_failure(path.native(), "open");
+  DpkgPackages packages;
+  apply_dpkg_status(status, packages);
+  if (status.bad()) return system_failure(path.native(), "read");
+  // What an interrupted dpkg has done is only in its journal.
+  for (const std::filesystem::path& entry : folder_entries(root / "var/lib/dpkg/updates"))
+    if (std::ifstream journal(entry); !entry.has_extension()) apply_dpkg_status(journal, packages);
+  return packages;
+}
 
 Collector packages_collector(const CollectorSettings& settings) {
   return {

@@ -41,10 +41,17 @@ bool add_port_in_state(std::string_view line, std::string_view state, std::set<i
   return true;
 }
 
-/// "6.1.0-18-cloud-amd64" gives "cloudamd".
+/// What stays the same across the updates of a kernel: "cloud-amd64" for 6.1.0-18-cloud-amd64 and 6.12.38+deb13-cloud-amd64,
+/// "rpi-v8" for 6.1.0-rpi7-rpi-v8, "default" for 5.14.21-150500.55.65-default, "elxrt" for 5.14.0-427.el9_4.x86_64+rt.
 std::string kernel_flavour(std::string_view release) {
+  const std::string_view rest = release.substr(release.find('-') + 1), build = rest.substr(0, rest.find('-'));
+  const std::string_view prefix = build.substr(0, build.find_first_of("0123456789"));
+  const bool is_build = prefix != build && build != "686" &&
+                        (prefix.empty() || prefix == "rpi" || prefix == "rc" || build.contains('.'));
+  if (!is_build) return std::string(rest);
+  if (build != rest) return std::string(rest.substr(build.size() + 1));
   std::string letters;
-  std::ranges::copy_if(release, std::back_inserter(letters), [](char c) { return c >= 'a' && c <= 'z'; });
+  std::ranges::copy_if(rest, std::back_inserter(letters), [](char c) { return c >= 'a' && c <= 'z'; });
   return letters;
 }
 
@@ -70,22 +77,70 @@ std::string_view labelled_value(std::string_view text, std::string_view name) {
   return {};
 }
 
-void add_dpkg_packages(std::istream& status, FactMap& facts) {
-  std::string line, name, version;
-  bool has_files = false;
+void apply_dpkg_status(std::istream& status, DpkgPackages& packages) {
+  std::string line, architecture;
+  DpkgPackage package;
   const auto end_paragraph = [&] {
-    if (std::exchange(has_files, false)) add_package(name, version, facts);
-    name.clear();
-    version.clear();
+    const std::string key = package.name + ':' + std::exchange(architecture, {});
+    if (package.state.empty() || package.state == "not-installed" || package.state == "config-files")
+      packages.erase(key);
+    else
+      packages[key] = package;
+    package = {};
   };
   while (std::getline(status, line)) {
     if (line.empty()) end_paragraph();
-    if (line.starts_with("Package:")) name = labelled_value(line, "Package");
-    if (line.starts_with("Version:")) version = labelled_value(line, "Version");
-    if (line.starts_with("Status:"))
-      has_files = !line.ends_with(" not-installed") && !line.ends_with(" config-files");
+    if (line.starts_with("Package:")) package.name = labelled_value(line, "Package");
+    if (line.starts_with("Version:")) package.version = labelled_value(line, "Version");
+    if (line.starts_with("Architecture:")) architecture = labelled_value(line, "Architecture");
+    if (line.starts_with("Status:")) package.state = line.substr(line.rfind(' ') + 1);
   }
   end_paragraph();
+}
+
+void add_dpkg_packages(const DpkgPackages& packages, FactMap& facts) {
+  std::set<std::string> unconfigured;
+  for (const auto& [key, package] : packages) {
+    add_package(package.name, package.version, facts);
+    if (package.state != "installed") unconfigured.insert(package.name);
+  }
+  facts["unconfigured_packages"] = name_list(unconfigured);
+}
+
+Array name_list(const std::set<std::string>& names) {
+  Array list;
+  std::size_t bytes = 64;  // for the last item
+  for (const std::string& name : names)
+    if ((bytes += name.size() + 3) <= FactSet::max_value) list.emplace_back(fact_key_part(name));
+  if (list.size() < names.size())
+    list.emplace_back("and " + std::to_string(names.size() - list.size()) + " more");
+  return list;
+}
+
+/// apt lists the versions of a package from the newest to the oldest, and marks the installed one with stars.
+WaitingUpdates updates_in_apt_policy(std::string_view text, const std::set<std::string>& security_lists) {
+  WaitingUpdates updates;
+  std::string_view name, candidate;
+  bool is_between = false, is_security = false;
+  while (!text.empty()) {
+    const std::string_view line = next_line(text);
+    std::string_view rest = line;
+    const std::string_view word = next_word(rest);
+    if (!line.starts_with(' ') && line.ends_with(':')) {
+      name = line.substr(0, line.find(':'));
+      is_between = is_security = false;
+    } else if (word == "Candidate:") {
+      candidate = next_word(rest);
+    } else if (word == "***" && is_between && next_word(rest) != candidate) {
+      updates.all.emplace(name);
+      if (is_security) updates.security.emplace(name);
+    } else if (line.starts_with("      ")) {
+      is_security = is_security || (is_between && security_lists.contains(std::string(trimmed(rest))));
+    } else if (word == candidate) {
+      is_between = true;
+    }
+  }
+  return updates;
 }
 
 void add_rpm_packages(std::string_view text, FactMap& facts) {

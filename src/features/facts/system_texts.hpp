@@ -20,10 +20,26 @@ void add_os_release(std::string_view text, FactMap& facts);
 /// The text after the colon in the first line with this name, in a text like /proc/meminfo; empty if there is none.
 [[nodiscard]] std::string_view labelled_value(std::string_view text, std::string_view name);
 
-/// packages.NAME for each package in dpkg's status file that has files on the machine, even if it is not configured.
-void add_dpkg_packages(std::istream& status, FactMap& facts);
-/// The same for lines with a name, a tab and a version.
+struct DpkgPackage {
+  std::string name, version, state;
+};
+using DpkgPackages = std::map<std::string, DpkgPackage>;  ///< by NAME:ARCHITECTURE
+/// Applies dpkg's status file, or a file of its journal. Only packages that have files on the machine remain.
+void apply_dpkg_status(std::istream& status, DpkgPackages& packages);
+/// packages.NAME for each package, even if it is not configured, and unconfigured_packages.
+void add_dpkg_packages(const DpkgPackages& packages, FactMap& facts);
+/// packages.NAME for lines with a name, a tab and a version.
 void add_rpm_packages(std::string_view text, FactMap& facts);
+
+/// As many of the names as fit into a fact. If some do not, the last item says how many.
+[[nodiscard]] Array name_list(const std::set<std::string>& names);
+
+struct WaitingUpdates {
+  std::set<std::string> all{}, security{};
+};
+/// From `apt-cache policy PACKAGE...`. `security_lists` has descriptions such as "URL SUITE/main amd64 Packages".
+[[nodiscard]] WaitingUpdates updates_in_apt_policy(std::string_view text,
+                                                   const std::set<std::string>& security_lists);
 
 /// From `systemctl list-units --plain --no-legend`.
 [[nodiscard]] Array failed_units_in(std::string_view text);

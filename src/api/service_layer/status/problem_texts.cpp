@@ -179,6 +179,10 @@ Problem ProblemTexts::text_of(const Value& problem) const {
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
             kind == "disk" ? "p2p_admin facts 'disks.*' --where 'disks.full=*'"
                            : "p2p_admin facts units.failed --where 'units.failed=*'"};
+  if (kind == "inodes" || kind == "package")
+    return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
+            kind == "inodes" ? "p2p_admin facts 'disks.*' --where 'disks.inodes_full=*'"
+                             : "p2p_admin facts unconfigured_packages --where 'unconfigured_packages=*'"};
   if (kind == "audit")
     return {"the audit log" + on + " cannot be written: " + reason,
             "p2p_admin logs --logger Audit" + (on.empty() ? "" : " --node " + cell_text(ids[0]))};
