@@ -7,6 +7,7 @@
 #include <system/text_scan.hpp>
 #include <unistd.h>
 
+#include "base/clock.hpp"
 #include "base/file_io.hpp"
 #include "base/read_text.hpp"
 #include "base/trimmed.hpp"
@@ -170,7 +171,7 @@ class UpdatesCollector {
     const bool uses_apt = !dpkg_stamp(settings_.root).empty() && has_program("apt-get") &&
                           (!has_dnf || read_text(settings_.root / "etc/os-release").contains("debian"));
     if (!uses_apt && !has_dnf) return Collected();
-    const auto now = std::chrono::steady_clock::now();
+    const auto now = SystemClock().now();
     if (!stamp_) {
       stamp_ = inputs_stamp();
       due_ = now + settings_.updates_delay;
@@ -183,7 +184,7 @@ class UpdatesCollector {
       stamp_ = stamp;
       survey_ = uses_apt ? survey_apt(settings_, order) : survey_dnf(settings_, order);
       due_ = now + update_retry_pause;
-      if (std::chrono::steady_clock::now() > now + Collector::time_limit) break;
+      if (SystemClock().now() > now + Collector::time_limit) break;
     }
     if (!survey_) return Collected();
     if (!*survey_) return fail(survey_->error());
@@ -212,7 +213,7 @@ class UpdatesCollector {
   CollectorSettings settings_;
   std::optional<std::string> stamp_;
   std::optional<Result<UpdateSurvey>> survey_;
-  std::chrono::steady_clock::time_point due_;  // of the first survey, or of the next one after a failure
+  Instant due_;  // of the first survey, or of the next one after a failure
 };
 
 }  // namespace
