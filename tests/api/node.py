@@ -42,7 +42,7 @@ kept_builds = KeptBuilds(PROGRAM)
 COMPILER = {"P2P_SERVICES_COMPILER": str(pathlib.Path(__file__).with_name("quick_compiler.py").resolve())}
 COMPILER = COMPILER if (PROGRAM.parent / "sdk").is_dir() else {}
 # A full disk or a failed unit of the machine that runs the tests must not be a problem in `status`.
-HEALTHY_HOST = {"P2P_FACTS_DISK_FULL_PERCENT": "0"}
+HEALTHY_HOST = {"P2P_FACTS_DISK_FULL_PERCENT": "0", "APT_CONFIG": os.path.dirname(os.path.abspath(__file__)) + "/apt.conf"}
 if os.path.isdir("/run/systemd/system"):
     HEALTHY_HOST["PATH"] = f"{pathlib.Path(__file__).resolve().with_name('healthy_host')}:{os.environ['PATH']}:/usr/sbin:/sbin"
 # AddressSanitizer keeps freed memory back for a while: then nothing can be said of how much a node needs.

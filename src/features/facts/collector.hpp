@@ -40,6 +40,7 @@ struct CollectorSettings {
   std::filesystem::path root = "/";  ///< of the files that describe the machine; tests have their own
   std::filesystem::path local_folder{};
   std::string search_path = "/usr/bin:/bin";  ///< for systemctl and the package managers
+  std::string apt_config{};                   ///< the variable APT_CONFIG
   int disk_full_percent = 0;
   std::chrono::seconds updates_delay{0};  ///< until apt or dnf first runs without a request or a change
 };

@@ -42,6 +42,8 @@ std::vector<Collector> all_collectors(const Config& config) {
       .disk_full_percent = config.facts.disk_full_percent};
   if (const auto path = config.variables.find("PATH"); path != config.variables.end())
     settings.search_path = path->second;
+  if (const auto apt = config.variables.find("APT_CONFIG"); apt != config.variables.end())
+    settings.apt_config = apt->second;
   // apt and dnf take seconds, which a node that is started by hand for a short time should not spend.
   if (!config.variables.contains("CACHE_DIRECTORY")) settings.updates_delay = std::chrono::minutes(5);
   return {machine_collector(settings),  reboot_collector(settings), ports_collector(settings),

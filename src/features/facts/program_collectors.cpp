@@ -102,7 +102,8 @@ Result<std::string> output_of_program(const std::vector<std::string>& argv, cons
   Loop loop(clock, nullptr);
   ChildSpec spec;
   spec.argv = argv;
-  spec.environment = {"PATH=" + settings.search_path, "LC_ALL=C", "SYSTEMD_COLORS=0"};
+  spec.environment = {"PATH=" + settings.search_path, "LC_ALL=C", "SYSTEMD_COLORS=0",
+                      "APT_CONFIG=" + settings.apt_config};
   spec.capture_limit = 16 * FactSet::max_bytes;
   spec.time_limit = limit;
   ChildResult ended;
