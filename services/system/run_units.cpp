@@ -152,8 +152,14 @@ Task<UnitState> Run::watch_start(std::string unit, UnitState first) {
 Task<std::vector<std::string>> Run::read_unit_log(std::string unit, std::string since) {
   std::vector<std::string> lines;
   try {
-    lines = journal_lines(co_await run_systemd_tool("journalctl", journal_arguments(unit, since), false,
-                                                    longest_end_ms / 2, settings_.output_max));
+    for (const bool has_namespaces : {true, false}) {  // systemd 245 has added them
+      std::vector<std::string> arguments = journal_arguments(unit, since);
+      if (has_namespaces) arguments.insert(arguments.begin(), "--namespace=*");
+      const CommandOutcome read = co_await run_systemd_tool("journalctl", std::move(arguments), false,
+                                                            longest_end_ms / 2, settings_.output_max);
+      lines = journal_lines(read);
+      if (read.return_code == 0 || !read.err.contains("--namespace")) break;
+    }
   } catch (const Error& error) {
     if (error.code() == Errc::cancelled || error.code() == Errc::timeout) throw;
   }

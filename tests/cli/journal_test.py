@@ -6,9 +6,10 @@ import unittest
 from session import Folders, Node, StubNode, main, problem, run, start
 from wire import LOOP, until
 
-# With --follow it writes entries as fast as they are read.
+# That of systemd 239. With --follow it writes entries as fast as they are read.
 JOURNALCTL = r"""#!/bin/sh
 entry() { printf '__CURSOR=s=1;i=%x;t=0\n__REALTIME_TIMESTAMP=1798319369123456\nMESSAGE=%s %s\n\n' "$1" "$1" "$padding"; }
+case "$*" in *--namespace*) echo "journalctl: unrecognized option '--namespace=*'" >&2; exit 1 ;; esac
 echo "Hint: You are currently not seeing messages from other users and the system." >&2
 entry 1
 case "$*" in *--follow*) ;; *) exit ;; esac

@@ -50,6 +50,13 @@ class Journal(MachinesTest):
         return lambda text: wait_for(text, lambda: self.ctl.run(f"grep -qF {shlex.quote(text)} /root/{name} && cat /root/{name}",
                                                                 code=None).out, 60)
 
+    def test_aliases_and_namespaces_are_followed_and_unknown_units_are_named(self):
+        self.web1.put("/etc/systemd/system/till.service",
+                      "[Service]\nLogNamespace=till\nExecStart=/bin/sh -c 'echo paid; exec sleep 600'\n")
+        self.web1.run("ln -s till.service /etc/systemd/system/cash.service && systemctl daemon-reload && systemctl start till")
+        wait_for("the entry", lambda: "| paid" in self.logs("--unit cash").out)
+        self.assertIn(f"warning: {self.web1.name}: no such unit: tlil.service\n", self.logs("--unit cash --unit tlil").err)
+
     def test_entries_are_merged_by_time_and_filtered(self):
         write(self.web1, "shop", '[(6, b"one"), (3, b"two (a.b)")]')
         write(self.web2, "shop-db", '[(4, b"three (a-b)")]')

@@ -113,6 +113,7 @@ export interface Account {
   outcome: string;
   error?: { message: string };
   warning?: string;
+  note?: string;
 }
 
 export interface ClusterEvent {

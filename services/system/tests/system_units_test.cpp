@@ -190,8 +190,9 @@ TEST(System, a_unit_that_fails_a_moment_after_its_start_has_failed_and_shows_its
   ASSERT_EQ(result["log"].size(), 2U);
   EXPECT_THAT(
       result["log"][0].as_string(),
-      testing::MatchesRegex("--no-pager --no-hostname --output=short-iso --lines=10 --unit=nginx.service "
-                            "--since=....-..-.. ..:..:.. UTC"));
+      testing::MatchesRegex(
+          "--namespace=[*] --no-pager --no-hostname --output=short-iso --lines=10 --unit=nginx.service "
+          "--since=....-..-.. ..:..:.. UTC"));
   EXPECT_THAT(result["log"][1].as_string(), HasSubstr("unknown directive"));
 }
 

@@ -30,7 +30,8 @@ struct PageRows {
     bool has_more = false;
     for (const Value& row : found) {
       has_more = has_more || row["more"] == Value(true);
-      if (row["reason"].is_string()) warnings[node] = row["reason"];
+      if (row["reason"].is_string()) remarks[node].set("warning", row["reason"]);
+      if (row["note"].is_string()) remarks[node].set("note", row["note"]);
     }
     std::erase_if(found, [](const Value& row) { return !row["timestamp"].is_string(); });
     return has_more;
@@ -38,8 +39,8 @@ struct PageRows {
 
   [[nodiscard]] Value document(Array accounts) {
     for (Value& account : accounts)
-      if (const auto warning = warnings.find(account["node_id"].as_string()); warning != warnings.end())
-        account.set("warning", warning->second);
+      if (const auto found = remarks.find(account["node_id"].as_string()); found != remarks.end())
+        for (const auto& [name, text] : found->second.as_object()) account.set(name, text);
     Value next;
     if (const std::optional<PageEnd> end = rows.end()) {
       cursor.advance(page.order, *end, responded, missed);
@@ -67,7 +68,7 @@ struct PageRows {
   ClusterCursor cursor;
   MergedRows rows;
   std::vector<std::string> responded, missed;
-  std::map<std::string, Value> warnings;  // by node
+  std::map<std::string, Value> remarks;  // by node
 };
 
 }  // namespace

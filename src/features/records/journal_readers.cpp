@@ -20,6 +20,7 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t journal_read_size = std::size_t{64} * 1024;  // in one turn of the loop
+constexpr std::chrono::seconds unit_lookup_time{5};  // the journal must be readable while systemd hangs
 
 struct JournalPipe {
   explicit JournalPipe(int flags) {
@@ -49,6 +50,7 @@ struct JournalRun {
   JournalPipe output{0};
   JournalPipe errors{O_NONBLOCK};  // read only at the end, so it must never make journalctl wait
   JournalExport parser;
+  std::string shown_units;
   bool is_read_to_end = false;
   std::optional<ChildResult> result;
   std::unique_ptr<ChildProcess> process;
@@ -75,9 +77,7 @@ class JournalReaders::Reader final : public system_service::JournalLines {
 
   std::vector<Value> next() override {
     if (is_stopped_) throw Error(Errc::draining, "the node is stopping");
-    const JournalScan::Step step = scan_.step();
-    if (run_ != nullptr) read(*run_);
-    if (scan_.step() != step) start_step();
+    if (run_ != nullptr && read(*run_)) start_step();
     return scan_.take_rows();
   }
 
@@ -109,10 +109,15 @@ class JournalReaders::Reader final : public system_service::JournalLines {
     spec.output = run->output.write_end.get();
     spec.errors = run->errors.write_end.get();
     spec.time_limit = {};  // the call has one
+    if (scan_.step() == JournalScan::Step::units) spec.time_limit = unit_lookup_time;
     auto started = ChildProcess::start(owner_.loop_, spec, [this](ChildResult result) {
       run_->result = std::move(result);
       wake();
     });
+    if (!started && scan_.step() == JournalScan::Step::units) {
+      scan_.end_units("");
+      return start_step();
+    }
     if (!started) throw journalctl_not_started(started.error());
     run->process = *std::move(started);
     run->output.write_end.reset();
@@ -120,16 +125,22 @@ class JournalReaders::Reader final : public system_service::JournalLines {
     run_ = std::move(run);
   }
 
-  void read(JournalRun& run) {
+  /// Returns whether the run is over.
+  bool read(JournalRun& run) {
     const JournalScan::Step step = scan_.step();
     const std::optional<std::string> bytes = run.output.read();
     run.is_read_to_end = !bytes;
-    if (bytes) {
+    if (step == JournalScan::Step::units) {
+      if (bytes && run.shown_units.size() < journal_read_size) run.shown_units += *bytes;
+      if (!bytes && run.result) scan_.end_units(run.shown_units);
+    } else if (bytes) {
       for (const JournalEntry& entry : run.parser.add(*bytes))
         if (scan_.step() == step) scan_.add(entry);
     } else if (run.result) {
       end_step(*run.result, run.errors.read().value_or(""));
+      return true;
     }
+    return scan_.step() != step;
   }
 
   void end_step(const ChildResult& result, std::string_view errors) {

@@ -4,9 +4,11 @@
 #include <charconv>
 #include <iterator>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/calendar_time.hpp"
 #include "base/json.hpp"
@@ -69,7 +71,25 @@ Result<JournalScan> JournalScan::begin(const system_service::JournalFilter& filt
   if (scan.has_resumed_) scan.position_ = filter.after;
   if (!filter.follow && !filter.before.empty())
     if (auto continued = scan.continue_page(filter.before); !continued) return fail(continued.error());
+  scan.is_first_page_ = filter.before.empty() && !scan.has_resumed_;
+  for (const std::string& unit : scan.query_.units)  // systemctl refuses a template
+    if (unit.find_first_of("*?[") == unit.npos && !unit.contains("@.")) scan.named_units_.push_back(unit);
+  if (!scan.named_units_.empty()) scan.step_ = Step::units;
   return scan;
+}
+
+/// One paragraph per name, in their order. An alias stays in the query, since it may once have been a unit.
+void JournalScan::end_units(std::string_view shown) {
+  step_ = Step::probe;
+  std::size_t at = 0;
+  for (const auto part : std::views::split(shown, '\n')) {
+    const std::string_view line(part.begin(), part.end());
+    if (line.empty()) ++at;
+    if (at >= named_units_.size()) break;
+    if (line == "LoadState=not-found" && is_first_page_) unknown_units_.push_back(named_units_[at]);
+    if (line.starts_with("Id=") && line.substr(3) != named_units_[at])
+      query_.units.emplace_back(line.substr(3));
+  }
 }
 
 /// Rows of the same time are ordered by node, so the previous page had all, some or none of this node's.
@@ -89,8 +109,14 @@ Result<void> JournalScan::continue_page(const std::string& before) {
 }
 
 std::vector<std::string> JournalScan::command() const {
+  if (step_ == Step::units) {
+    std::vector<std::string> show{"systemctl", "show", "--property=Id,LoadState", "--"};
+    show.insert(show.end(), named_units_.begin(), named_units_.end());
+    return show;
+  }
   std::vector<std::string> words{"journalctl", "--no-pager", "--output=export",
                                  "--output-fields=" + std::string(JournalEntry::fields)};
+  if (has_namespaces_) words.emplace_back("--namespace=*");
   if (step_ == Step::probe) {
     words.emplace_back("--lines=1");
   } else if (step_ == Step::past) {
@@ -128,6 +154,8 @@ Result<void> JournalScan::end_step(int status, std::string_view errors) {
 
 /// journalctl reports these cases only as text, mostly with status 0.
 Result<void> JournalScan::end_probe(int status, std::string_view errors) {
+  if (status != 0 && errors.contains("--namespace") && std::exchange(has_namespaces_, false))
+    return {};  // probe again
   if (errors.contains("insufficient permissions"))
     return fail(Errc::unavailable, fmt::format("the node may not read the journal; {}", journal_group_hint));
   if (errors.contains("No journal files were found"))
@@ -154,6 +182,9 @@ void JournalScan::add_past(const JournalEntry& entry) {
     return;
   }
   if (!query_.matches(entry)) return;
+  // A removed or transient unit that has entries was not mistyped.
+  std::erase_if(unknown_units_,
+                [&](const std::string& unit) { return unit == entry.unit || unit == entry.about_unit; });
   if (past_.size() == tail_ || past_bytes_ >= max_past_bytes) return end_past(true);
   past_bytes_ += json::dump(past_.emplace_back(journal_row(entry, node_))).size();
   const bool asks_for_all =
@@ -162,6 +193,11 @@ void JournalScan::add_past(const JournalEntry& entry) {
 }
 
 void JournalScan::end_past(bool has_more) {
+  if (!unknown_units_.empty()) {
+    const std::string text = fmt::format("no such unit: {}", fmt::join(unknown_units_, ", "));
+    // In a page, a `reason` would mean that entries are missing.
+    follows_ ? add_notice("no_unit", text) : rows_.push_back(Value{{"note", text}});
+  }
   if (follows_) std::ranges::reverse(past_);
   if (follows_ && has_more)
     add_notice("cut", fmt::format("older entries are not shown, only the last {}", past_.size()));

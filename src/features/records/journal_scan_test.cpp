@@ -27,6 +27,7 @@ JournalEntry numbered_entry(int number, std::int64_t time, const std::string& un
 JournalScan scan_past(const JournalFilter& filter, const std::vector<JournalEntry>& journal,
                       const std::string& node = "n") {
   JournalScan scan = JournalScan::begin(filter, node, WallTime(std::chrono::seconds(100))).value();
+  if (scan.step() == Step::units) scan.end_units("");
   if (!journal.empty()) scan.add(journal.back());
   EXPECT_TRUE(scan.end_step(0, ""));
   for (const JournalEntry& entry : std::views::reverse(journal))

@@ -32,6 +32,7 @@ export function Missing({ nodes = [] }: { nodes: Account[] | undefined }) {
     <>
       <Reasons lead={t('missing')} reasons={nodes.map((node) => [node.node_id, whyMissing(node)])} />
       <Reasons reasons={nodes.map((node) => [node.node_id, node.warning])} />
+      <Reasons reasons={nodes.map((node) => [node.node_id, node.note])} />
     </>
   );
 }

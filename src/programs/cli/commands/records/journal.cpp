@@ -48,11 +48,12 @@ std::string journal_failure_text(const std::string& node, const Value& outcome, 
 
 /// Names on stderr the nodes of which entries are missing. Returns whether there are none.
 bool report_missing_journals(const Invocation& args, CliContext& cli, const Value& accounts) {
-  std::map<std::string, std::vector<std::string>> missing, partial;  // the nodes for each reason
+  std::map<std::string, std::vector<std::string>> missing, partial, notes;  // the nodes for each reason
   for (const Value& account : accounts.as_array()) {
     const Value& error = account["error"];
     if (args.has("allow-empty") && error["data"]["code"] == Value(errc_name(Errc::node_not_found))) continue;
     const std::string node = cell_text(account["node_id"]);
+    if (account["note"].is_string()) notes[cell_text(account["note"])].push_back(node);
     if (account["outcome"] == Value("timeout"))
       missing["it did not respond in time; if it is up, narrow the search with --since or --unit"].push_back(
           node);
@@ -65,6 +66,8 @@ bool report_missing_journals(const Invocation& args, CliContext& cli, const Valu
     cli.terminal.err(fmt::format("not included: {}: {}\n", names_text(nodes, all_names), reason));
   for (const auto& [reason, nodes] : partial)
     cli.terminal.err(fmt::format("incomplete: {}: {}\n", names_text(nodes, all_names), reason));
+  for (const auto& [text, nodes] : notes)
+    cli.terminal.err(fmt::format("warning: {}: {}\n", names_text(nodes, all_names), text));
   return missing.empty() && partial.empty();
 }
 

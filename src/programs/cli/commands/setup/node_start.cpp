@@ -22,10 +22,17 @@ std::unexpected<Error> unit_failure(const PackagedUnit& unit, std::string_view w
                                     const std::string& otherwise, const Clock& clock) {
   Loop loop(clock, nullptr);
   (void)output_of(loop, {"journalctl", "--sync"});  // at worst the last lines are missing
-  const std::string log = output_of(loop, {"journalctl", "--quiet", "--output=cat", "--lines=5",
-                                           fmt::format("--since=@{:.6f}", seconds(since.time_since_epoch())),
-                                           "_SYSTEMD_UNIT=" + unit.name + ".service"})
-                              .value_or("");
+  std::vector<std::string> words{"journalctl",
+                                 "--namespace=*",
+                                 "--quiet",
+                                 "--output=cat",
+                                 "--lines=5",
+                                 fmt::format("--since=@{:.6f}", seconds(since.time_since_epoch())),
+                                 "_SYSTEMD_UNIT=" + unit.name + ".service"};
+  auto read = output_of(loop, words);
+  words.erase(words.begin() + 1);  // before systemd 245
+  if (!read) read = output_of(loop, words);
+  const std::string log = read.value_or("");
   return fail(Errc::unavailable, fmt::format("{}: {}", unit.name, what),
               Value{{"cause", log.empty() ? otherwise : std::string(trimmed(log, "\n"))},
                     {"hint", "read its log with `journalctl -u " + unit.name +
