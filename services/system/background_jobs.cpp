@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "net/child_exit.hpp"
 #include "proc_reader.hpp"
 #include "process_texts.hpp"
 #include "spawned_process.hpp"
@@ -100,9 +101,10 @@ bool may_leave_soon(const Job& job) {
   return !job.ignores_hangup && !waits && job.stat.cpu_ticks < ticks;
 }
 
-/// The pidfd makes sure that the signal reaches the process that was checked.
+/// The pidfd, where there is one, makes sure that the signal reaches the process that was checked.
 void signal_job(pid_t pid, pid_t group, int signal) {
   const Descriptor process(static_cast<int>(::syscall(__NR_pidfd_open, pid, 0)));
+  if (!process && p2p::lacks_pidfd(errno) && ::getpgid(pid) == group) ::kill(pid, signal);
   if (process && ::getpgid(pid) == group)
     ::syscall(__NR_pidfd_send_signal, process.get(), signal, nullptr, 0);
 }

@@ -7,6 +7,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "net/child_exit.hpp"
+#include "proc_reader.hpp"
+
 namespace system_service {
 namespace {
 
@@ -27,7 +30,10 @@ Error failed(const std::string& what, std::int64_t pid, int number) {
 }  // namespace
 
 bool ProcessHandle::signal(int number) const {
-  if (::syscall(__NR_pidfd_send_signal, process_.get(), number, nullptr, 0) == 0) return false;
+  if (!process_ && has_ended()) return true;
+  const long result = process_ ? ::syscall(__NR_pidfd_send_signal, process_.get(), number, nullptr, 0)
+                               : ::kill(static_cast<pid_t>(pid_), number);
+  if (result == 0) return false;
   if (errno == ESRCH) return true;
   if (errno == EPERM)
     throw Error(Errc::forbidden, "the node's user may not signal process " + std::to_string(pid_) + " (" +
@@ -36,6 +42,10 @@ bool ProcessHandle::signal(int number) const {
 }
 
 bool ProcessHandle::has_ended() const {
+  if (!process_) {
+    const auto stat = parse_process_stat(read_text("/proc/" + std::to_string(pid_) + "/stat"));
+    return !stat || stat->start_ticks != start_ticks_ || (stat->state == 'Z' && stat->threads <= 1);
+  }
   pollfd watched{process_.get(), POLLIN, 0};
   return ::poll(&watched, 1, 0) > 0;
 }
@@ -46,11 +56,13 @@ ProcessHandle open_process(const Processes& processes, const Machine& machine, s
                            const KillRules& rules, std::optional<double> expected_create_time) {
   Descriptor fd(static_cast<int>(::syscall(__NR_pidfd_open, static_cast<pid_t>(pid), 0)));
   if (!fd && (errno == ESRCH || errno == EINVAL)) throw no_process(pid);  // EINVAL: the id of a thread
-  if (!fd) throw failed("cannot open", pid, errno);
+  if (!fd && !p2p::lacks_pidfd(errno)) throw failed("cannot open", pid, errno);
+  // kill() accepts the id of any thread, which would bypass the rules for its process.
+  if (!fd && ::syscall(__NR_tgkill, pid, pid, 0) != 0 && errno != EPERM) throw no_process(pid);
   const auto stat = processes.stat(pid);
   const auto uid = processes.real_uid(pid);
   if (!stat || !uid) throw no_process(pid);
-  ProcessHandle held(std::move(fd), pid, stat->name);
+  ProcessHandle held(std::move(fd), *stat);
   if (held.has_ended()) throw no_process(pid);
   if (auto reason = signal_denial({*stat, *uid, create_time(*stat, machine)}, rules, expected_create_time))
     throw *std::move(reason);

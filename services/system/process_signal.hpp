@@ -1,5 +1,5 @@
 // ProcessHandle: a process held by a pidfd, so that the process that was checked is the one that gets the
-// signal, even if its pid was reused meanwhile.
+// signal, even if its pid was reused meanwhile. Without pidfds, its start time is compared just before the signal.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,8 @@ namespace system_service {
 
 class ProcessHandle {
  public:
-  ProcessHandle(Descriptor process, std::int64_t pid, std::string name)
-      : process_(std::move(process)), pid_(pid), name_(std::move(name)) {}
+  ProcessHandle(Descriptor process, const ProcessStat& stat)
+      : process_(std::move(process)), pid_(stat.pid), start_ticks_(stat.start_ticks), name_(stat.name) {}
 
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   /// Returns true when the process has ended already. Throws forbidden when the kernel does not permit the
@@ -26,7 +26,7 @@ class ProcessHandle {
 
  private:
   Descriptor process_;
-  std::int64_t pid_;
+  std::int64_t pid_, start_ticks_;
   std::string name_;
 };
 

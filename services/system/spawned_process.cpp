@@ -5,11 +5,11 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/spawn.hpp"
+#include "net/child_exit.hpp"
 
 namespace system_service {
 namespace {
@@ -40,8 +40,7 @@ std::expected<SpawnedProcess, int> spawn(const std::vector<std::string>& argumen
   if (!pid) return std::unexpected(pid.error().number);
   SpawnedProcess spawned;
   spawned.pid = *pid;
-  spawned.process = Descriptor(
-      static_cast<int>(::syscall(__NR_pidfd_open, spawned.pid, 0)));  // glibc 2.36 declares it for C only
+  spawned.process = Descriptor(p2p::open_child_exit(spawned.pid));
   if (spawned.process) return spawned;
   const int failed = errno;
   ::kill(-spawned.pid, SIGKILL);

@@ -17,7 +17,7 @@ namespace system_service {
 
 struct SpawnedProcess {
   pid_t pid = -1;       ///< also the id of its session and process group
-  Descriptor process;   ///< pidfd: readable once the process has ended
+  Descriptor process;   ///< readable once the process has ended
   Descriptor out, err;  ///< the read ends, non-blocking
   Descriptor start_pipe;
 

@@ -7,7 +7,6 @@
 #include <poll.h>
 #include <pwd.h>
 #include <signal.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -15,6 +14,7 @@
 #include "base/spawn.hpp"
 #include "channel/sockets.hpp"
 #include "channel/task.hpp"
+#include "net/child_exit.hpp"
 
 namespace p2p {
 namespace {
@@ -59,7 +59,7 @@ Result<pid_t> spawn_with_input(std::vector<std::string> words, int input) {
 Result<int> run_first_process(std::vector<std::string> words, int input) {
   const Result<pid_t> pid = spawn_with_input(std::move(words), input);
   if (!pid) return fail(pid.error());
-  const UniqueFd process(static_cast<int>(::syscall(__NR_pidfd_open, *pid, 0)));
+  const UniqueFd process(open_child_exit(*pid));
   pollfd ended{process.get(), POLLIN, 0};
   const bool is_late = process && ::poll(&ended, 1, static_cast<int>(launch_step_time.count())) == 0;
   if (is_late) ::kill(*pid, SIGKILL);

@@ -8,7 +8,6 @@
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include "base/spawn.hpp"
@@ -89,10 +88,13 @@ std::optional<int> wait_for_command(const RunningCommand& command, int connectio
 
 /// The command is not reaped, so its pid cannot name another process group in the meantime.
 void stop_command(const RunningCommand& command) {
-  const UniqueFd process(static_cast<int>(::syscall(__NR_pidfd_open, command.pid, 0)));
-  pollfd ended{process.get(), POLLIN, 0};
+  constexpr int step_ms = 10;
   (void)::killpg(command.pid, SIGTERM);
-  (void)::poll(&ended, 1, grace_ms);
+  siginfo_t ended{};
+  for (int waited = 0; waited < grace_ms && ended.si_pid == 0; waited += step_ms) {
+    (void)::poll(nullptr, 0, step_ms);
+    (void)::waitid(P_PID, static_cast<id_t>(command.pid), &ended, WEXITED | WNOHANG | WNOWAIT);
+  }
   (void)::killpg(command.pid, SIGKILL);
 }
 

@@ -12,11 +12,11 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include "base/process_limits.hpp"
 #include "base/spawn.hpp"
+#include "net/child_exit.hpp"
 
 namespace p2p {
 
@@ -127,7 +127,7 @@ Result<void> open_output_file(ChildPlan& plan) {
 }  // namespace
 
 bool StartedChild::open_pidfd() {
-  pidfd_ = UniqueFd(static_cast<int>(::syscall(__NR_pidfd_open, pid_, 0)));
+  pidfd_ = UniqueFd(open_child_exit(pid_));
   return static_cast<bool>(pidfd_);
 }
 
