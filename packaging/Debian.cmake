@@ -7,7 +7,9 @@ install(FILES ${packaging}/p2p-admin@.service ${packaging}/p2p-admin-root.socket
 install(PROGRAMS ${packaging}/reload ${packaging}/activate DESTINATION ${private} ${system})
 install(DIRECTORY ${packaging}/upgrade DESTINATION ${private} ${system} PATTERN __pycache__ EXCLUDE
   PATTERN start PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
-install(FILES ${packaging}/config.toml DESTINATION /etc/p2p_admin ${system})
+# No conffile: `setup` edits it, so dpkg would ask about it whenever the template changes. postinst copies it.
+install(FILES ${packaging}/config.toml DESTINATION share/p2p_admin ${system})
+install(FILES ${packaging}/needrestart.conf DESTINATION /etc/needrestart/conf.d RENAME p2p-admin.conf ${system})
 install(DIRECTORY DESTINATION /etc/p2p_admin/services ${system})
 foreach(package p2p-admin p2p-admin-dev)
   set(place COMPONENT ${package} EXCLUDE_FROM_ALL)
@@ -26,7 +28,7 @@ configure_file(${packaging}/preinst.in ${texts}/control/preinst @ONLY)
 foreach(script postinst prerm postrm)
   configure_file(${packaging}/${script} ${texts}/control/${script} COPYONLY)
 endforeach()
-file(WRITE ${texts}/control/conffiles "/etc/p2p_admin/config.toml\n")
+file(WRITE ${texts}/control/conffiles "/etc/needrestart/conf.d/p2p-admin.conf\n")
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME p2p-admin)

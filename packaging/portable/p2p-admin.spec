@@ -44,3 +44,6 @@ fi
 %dir /etc/p2p_admin
 %dir %verify(not user group) /etc/p2p_admin/services
 %config(noreplace) /etc/p2p_admin/config.toml
+%dir /etc/needrestart
+%dir /etc/needrestart/conf.d
+%config(noreplace) /etc/needrestart/conf.d/p2p-admin.conf

@@ -1,7 +1,9 @@
 """The rpm. It cannot be made again from the installed files, so each machine keeps the file that it has installed."""
 
 import platform
+import re
 import shutil
+import time
 from pathlib import Path
 
 from packages import INSTALL_SECONDS, MAIN, Format, Package
@@ -9,6 +11,20 @@ from system import HOME, Failure, run, try_run
 
 KEPT = HOME / "installed"
 UPGRADE = ("rpm", "--upgrade", "--oldpackage", "--replacepkgs")
+LOCK_SECONDS, LOCK_PAUSE_SECONDS = 300, 3
+
+
+def _run_when_unlocked(*words: str) -> None:
+    """Without a terminal rpm does not wait for its lock, and only its message tells that cause from others."""
+    for _ in range(LOCK_SECONDS // LOCK_PAUSE_SECONDS):
+        try:
+            run(*words, seconds=INSTALL_SECONDS)
+            return
+        except Failure as failure:
+            if not re.search("transaction lock.*temporarily unavailable", f"{failure.details}{failure}"):
+                raise
+        time.sleep(LOCK_PAUSE_SECONDS)
+    run(*words, seconds=INSTALL_SECONDS)
 
 
 class Rpms(Format):
@@ -33,7 +49,7 @@ class Rpms(Format):
         run(*UPGRADE, "--test", new[0].path)
 
     def install(self, new: list[Package]) -> None:
-        run(*UPGRADE, "--replacefiles", new[0].path, seconds=INSTALL_SECONDS)
+        _run_when_unlocked(*UPGRADE, "--replacefiles", str(new[0].path))
         shutil.rmtree(KEPT, ignore_errors=True)
         KEPT.mkdir()
         (KEPT / "partial").write_bytes(new[0].path.read_bytes())

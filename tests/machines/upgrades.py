@@ -20,14 +20,14 @@ class Run(BaseService):
 
 
 def package(version, files=None, architecture=None):
-    """`files` replaces or adds files. The settings differ from those that are installed, about which dpkg would ask."""
+    """`files` replaces or adds files. The template of the settings differs from the installed one."""
     with tempfile.TemporaryDirectory() as folder:
         root = Path(folder, "root")
         subprocess.run(["dpkg-deb", "--raw-extract", images.package(), root], check=True)
         control = [line for line in (root / "DEBIAN/control").read_text().splitlines()
                    if line and not line.startswith(("Version:", "Architecture:" if architecture else "Version:"))]
         control += [f"Version: {version}", *([f"Architecture: {architecture}"] if architecture else []), ""]
-        changed = {"DEBIAN/control": "\n".join(control), "etc/p2p_admin/config.toml": f"# {version}\n", **(files or {})}
+        changed = {"DEBIAN/control": "\n".join(control), "usr/share/p2p_admin/config.toml": f"# {version}\n", **(files or {})}
         for name, text in changed.items():
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(text)

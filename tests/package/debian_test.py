@@ -93,6 +93,8 @@ class InDebian(unittest.TestCase):
         control = folder / "DEBIAN/control"
         text = re.sub(r"^Version: .*$", f"Version: {version}", control.read_text(), flags=re.M)
         control.write_text(re.sub(r"p2p-admin \(= [^)]*\)", f"p2p-admin (= {version})", text))
+        for template in folder.rglob("p2p_admin/config.toml"):
+            template.write_text(f"# {version}\n")
         other = folder.with_name(path.name.split("_")[0] + "-other.deb")
         run("dpkg-deb", "--root-owner-group", "-b", folder, other)
         return other
@@ -141,7 +143,13 @@ class InDebian(unittest.TestCase):
         put(self.root / "usr/bin/systemctl", FAKE_SYSTEMCTL, 0o755)
         (self.root / "run/systemd/system").mkdir(parents=True)
         (self.root / "usr/sbin/policy-rc.d").unlink()   # it forbids the restart
+        config = self.root / "etc/p2p_admin/config.toml"
+        config.write_text(edited := config.read_text() + "# edited\n")
         self.install(package("p2p-admin"), package("p2p-admin-dev"))
+        self.assertEqual(config.read_text(), edited)
+        spared = 'do "/etc/needrestart/conf.d/p2p-admin.conf"; for $r (keys %{$nrconf{override_rc}}) { print grep /$r/, @ARGV }'
+        units = "p2p-admin@worker.service", "p2p-admin-root@1.service"
+        self.assertEqual(self.inside("perl", "-e", spared, "ssh.service", *units), "".join(units))
         self.assertNotEqual(self.version(), before)
         self.assertEqual(node.call("hello.greet"), '"hello world"', "nothing has stopped it before systemd restarts it")
         asked = (self.root / "tmp/systemctl").read_text().splitlines()
