@@ -48,6 +48,18 @@ class Where(Fleet):
         self.assertEqual(done.code, 8, done)
         self.assertIn(f"warning: --where leaves out {', '.join(self.ids)} (local.rack", done.err)
 
+    def test_a_misleading_condition_is_reported_to_every_client(self):
+        where, node = "kernel!=none", self.workers[0]
+        call = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {
+            "name": "broadcast", "arguments": {"tool": "system-ping", "where": [where]}}}
+        for response in (node.get(f"/cluster/nodes?where={where}").json, node.get(f"/cluster/facts?where={where}").json,
+                         self.broadcast(node, where=where).json,
+                         self.coordinator.post("/jobs", {"command": "true", "select": {"where": where}}).json,
+                         json.loads(node.post("/mcp", call).json["result"]["content"][0]["text"])):
+            self.assertIn("excludes nothing", response["where_warnings"][0])
+        for command, *rest in (["nodes"], ["facts"], ["run", "--", "true"]):
+            self.assertEqual(self.cli(command, "--where", where, *rest).err.count(f"warning: --where '{where}': it excludes"), 1)
+
     def test_streams_and_refusals_also_report_machines_that_lack_the_fact(self):
         def first_object(method, path, body=None, accept="application/x-ndjson"):
             headers = {"Authorization": f"Bearer {self.coordinator.token()}", "Accept": accept,

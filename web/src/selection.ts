@@ -16,6 +16,8 @@ export interface Selection {
   lacking: Lacking[];
   /** Machines that a stale fact has selected. */
   stale: string[];
+  /** About conditions that probably mislead. */
+  warnings: string[];
   error: unknown;
 }
 
@@ -33,7 +35,7 @@ export function useSelection(): Selection {
   const where = termsOf(parameter('where'));
   const wanted = query({ label, where });
   const asked = useSettled(wanted);
-  type Response = { nodes: { node_id: string }[]; lacking?: Lacking[]; stale_facts?: string[] };
+  type Response = { nodes: { node_id: string }[]; lacking?: Lacking[]; stale_facts?: string[]; where_warnings?: string[] };
   const { data, error } = useList<Response>(wanted && asked === wanted ? `/cluster/nodes?fields=node_id&${asked}` : null, 'nodes', nodes.value);
   const current = error === null ? data : null;
   return {
@@ -43,6 +45,7 @@ export function useSelection(): Selection {
     isPending: wanted !== '' && data === null && error === null,
     lacking: current?.lacking ?? [],
     stale: current?.stale_facts ?? [],
+    warnings: current?.where_warnings ?? [],
     error,
   };
 }

@@ -63,7 +63,8 @@ struct ApiSettings {
   /// The header lines with which a response 101 proves this node's identity to the node that has sent the request.
   std::function<Result<std::string>(const Request& request)> prove_identity;
   /// Evaluates the conditions of `where` for all machines. `done`, which may run inside the call, gets
-  /// {"matching": [ids], "lacking": [{"node_id", "key", "reason"}], "stale": [ids]}. Main loop only.
+  /// {"matching": [ids], "lacking": [{"node_id", "key", "reason"}], "stale": [ids], "warnings": [{"text", "nodes"}]}.
+  /// Main loop only.
   std::function<void(std::vector<std::string> conditions, std::move_only_function<void(Result<Value>)> done)>
       match_facts{};
   std::vector<Route> routes;  ///< of features outside this folder; each loop gets a copy

@@ -50,11 +50,15 @@ void append_trace_header(const TraceId& trace, std::string& headers);
 struct FactMatch {
   std::vector<std::string> ids;  ///< of all nodes that meet them
   // Only nodes that match the other selectors:
-  Array lacking;  ///< {"node_id", "key", "reason"} of those that are left out because they lack a fact
-  Array stale;    ///< the ids of those that meet them by a stale fact
+  Array lacking;   ///< {"node_id", "key", "reason"} of those that are left out because they lack a fact
+  Array stale;     ///< the ids of those that meet them by a stale fact
+  Array warnings;  ///< texts about conditions that probably mislead
 
-  /// Adds the members `lacking` and `stale_facts` to a response.
-  void report_in(Value& response) const { response.set("lacking", lacking).set("stale_facts", stale); }
+  /// Adds the members `lacking`, `stale_facts` and, if there are any, `where_warnings` to a response.
+  void report_in(Value& response) const {
+    response.set("lacking", lacking).set("stale_facts", stale);
+    if (!warnings.empty()) response.set("where_warnings", warnings);
+  }
 };
 
 /// A request. P2PServiceLayer fills it in while it checks the request, and calls the handler once all checks

@@ -6,6 +6,8 @@
 #include <cmath>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "base/json.hpp"
 #include "base/lower_case.hpp"
 #include "base/trimmed.hpp"
@@ -31,12 +33,35 @@ bool joins_conditions(std::string_view value) {
 
 bool begins_with_digit(std::string_view text) { return !text.empty() && text[0] >= '0' && text[0] <= '9'; }
 
+std::string with_zeros_for_digits(std::string_view text) {
+  std::string shape(text);
+  std::ranges::replace_if(shape, [](char c) { return c >= '0' && c <= '9'; }, '0');
+  return shape;
+}
+
+/// 31.12.2026, 12/31/2026 or Dec 31 2026.
+bool is_date_with_late_year(std::string_view text) {
+  constexpr std::array<std::string_view, 6> forms{"00.00.0000", "00-00-0000", "0/0/00",
+                                                  "0/00/00",    " 0000 ",     "00:00:00 0000"};
+  const std::string shape = with_zeros_for_digits(text) + ' ';
+  return !shape.starts_with("0000") &&
+         std::ranges::any_of(forms, [&](std::string_view form) { return shape.contains(form); });
+}
+
+/// 8 gives 9, and 6.19 gives 6.20.
+std::string next_version_after(std::string version) {
+  std::size_t at = version.size();
+  while (at > 0 && version[at - 1] == '9') version[--at] = '0';
+  if (at == 0 || !begins_with_digit(version.substr(at - 1))) return version.insert(at, "1");
+  ++version[at - 1];
+  return version;
+}
+
 /// Whether `value` is written like the fact boot_time, up to the end of one of its fields. Times are compared as text, so
 /// `boot_time>7d` would hold on every machine.
 bool is_utc_time(std::string_view value) {
   constexpr std::string_view form = "0000-00-00T00:00:00Z";
-  std::string shape(value);
-  std::ranges::replace_if(shape, [](char c) { return c >= '0' && c <= '9'; }, '0');
+  const std::string shape = with_zeros_for_digits(value);
   return shape == form ||
          (form.starts_with(shape) && shape.ends_with('0') && !begins_with_digit(form.substr(shape.size())));
 }
@@ -111,6 +136,7 @@ Result<Condition> Condition::parse(std::string_view text) {
     return refuse("expected a date or a time in UTC, such as 2026-12-01 or 2026-12-01T06:30");
   if (key == "addresses" && value.contains('/'))
     return refuse("a network prefix is not supported; use a glob, such as addresses=10.0.1.*");
+  condition.text_ = text;
   return condition;
 }
 
@@ -159,6 +185,66 @@ Result<bool> Condition::matches(const Value& item, bool is_package, VersionRules
               "the fact is a number, but '" + value_ + "' is not; write 8, 90% or 1.5GiB");
 }
 
+/// `next`: the character with which the fact continues after the value.
+std::string Condition::doubt_of_short_value(char next) const {
+  if (op_ == Operator::less || op_ == Operator::at_least) return {};
+  if (is_equality())
+    return fmt::format("{0} is not equal to {0}{1}*; you may mean '{2}{3}{0}{1}*'", value_, next, key(),
+                       op_ == Operator::equal ? "=" : "!=");
+  constexpr std::string_view end_of_year = "0000-12-31T23:59:59Z";
+  const bool is_upper = op_ == Operator::at_most;
+  const std::string bound =
+      next != '.' && is_utc_time(value_)
+          ? (is_upper ? "<=" : ">") + value_ + std::string(end_of_year.substr(value_.size()))
+          : (is_upper ? "<" : ">=") + next_version_after(value_);
+  return fmt::format("{0}{1}* counts as greater than {0}; you may mean '{2}{3}'", value_, next, key(), bound);
+}
+
+std::string Condition::doubt_of_order(std::string_view key, const std::string& text,
+                                      VersionRules rules) const {
+  const auto compared = [](std::string_view advice) {
+    return fmt::format("the fact is text and is compared as a version{}", advice);
+  };
+  const auto is_date = [](std::string_view one) {
+    return with_zeros_for_digits(one).starts_with("0000-00-00");
+  };
+  if (is_date_with_late_year(text) || (is_date(text) && !is_date(value_) && !is_utc_time(value_)))
+    return compared(", not as a date; write both the fact and the value like 2026-12-01");
+  const std::optional<double> number = parse_fact_number(text);
+  if (number && number_) {
+    const bool is_version = !key.starts_with("local.") || key.contains("version") || key.contains("release");
+    if (is_version || accepts(*number <=> *number_) == matches_text(text, false, rules)) return {};
+    return compared(
+        ", not as a number or size; if it is one, publish it as a JSON number, without quotes or unit");
+  }
+  if (text.empty() || value_.empty() || begins_with_digit(text) == begins_with_digit(value_)) return {};
+  return compared(", but only one side begins with a digit; write the value in the form of the fact");
+}
+
+std::string Condition::doubt_of(std::string_view key, const std::string& text, VersionRules rules) const {
+  const bool is_package = key.starts_with("packages.");
+  if (is_equality() && matches_text(text, is_package, rules)) return {};
+  if (op_ == Operator::not_equal && (lower_case(text) == lower_case(value_) || text == value_ + ".service"))
+    return fmt::format("it does not exclude {0}; you may mean '{1}!={0}'", text, key_.text());
+  if (is_pattern(value_) || (is_package && compare_package_version(text, value_, rules) <= 0)) return {};
+  std::string_view rest = text;
+  if (is_package && !value_.contains(':')) rest.remove_prefix(rest.find(':') + 1);
+  if (begins_with_digit(value_) && with_zeros_for_digits(value_).ends_with('0') && rest.starts_with(value_) &&
+      key != "addresses") {
+    rest.remove_prefix(value_.size());
+    if (rest.find_first_of(".-+_:Tp") == 0) return doubt_of_short_value(rest.front());
+  }
+  if (key == "os.version" && value_.starts_with(text + '.'))
+    return fmt::format("the fact is only {}, without a point release; see: p2p_admin facts 'os.*'", text);
+  return is_package || is_equality() ? "" : doubt_of_order(key, text, rules);
+}
+
+std::string Condition::doubt_if_unmatched() const {
+  constexpr std::array<std::string_view, 5> states{"*", "", "0", "true", "false"};
+  if (op_ != Operator::not_equal || std::ranges::find(states, value_) != states.end()) return {};
+  return fmt::format("it excludes nothing; list the values with: p2p_admin facts '{}' --count", key());
+}
+
 Verdict Condition::test(const MachineFacts& machine) const {
   const VersionRules rules =
       machine.value_of("package_manager") == Value("rpm") ? VersionRules::rpm : VersionRules::dpkg;
@@ -167,8 +253,10 @@ Verdict Condition::test(const MachineFacts& machine) const {
   Verdict verdict{.reason = failure == nullptr ? "no such fact" : "not collected: " + failure->as_string(),
                   .is_stale = failure != nullptr};
   bool is_compared = false, is_matched = false;
-  const auto test_item = [&](const Value& item, bool is_package) {
-    const Result<bool> result = matches(item, is_package, rules);
+  const auto test_item = [&](const Value& item, std::string_view key) {
+    const Result<bool> result = matches(item, key.starts_with("packages."), rules);
+    if (result && item.is_string() && verdict.doubt.empty())
+      verdict.doubt = doubt_of(key, item.as_string(), rules);
     if (!result) verdict.reason = result.error().message();
     is_compared = is_compared || result.has_value();
     is_matched = is_matched || result.value_or(false);
@@ -176,12 +264,13 @@ Verdict Condition::test(const MachineFacts& machine) const {
   machine.each(key_, [&](const FactSet::Fact& fact) {
     if (is_matched) return;
     const Value value = fact.value();
-    const bool is_package = fact.key.starts_with("packages.");
-    if (!value.is_array()) return test_item(value, is_package);
+    if (!value.is_array()) return test_item(value, fact.key);
     is_compared = is_compared || value.size() == 0;
-    for (const Value& item : value.as_array()) test_item(item, is_package);
+    for (const Value& item : value.as_array()) test_item(item, fact.key);
   });
   if (!is_compared) return verdict;
+  verdict.is_matched = is_matched;
+  if (is_matched && is_equality()) verdict.doubt.clear();
   if (is_matched == (op_ != Operator::not_equal))
     verdict.outcome = Verdict::Outcome::holds;
   else if (failure == nullptr)

@@ -20,8 +20,10 @@ namespace p2p {
 struct Verdict {
   enum class Outcome : std::uint8_t { holds, fails, undecided };
   Outcome outcome = Outcome::undecided;
-  std::string reason{};   ///< why it is undecided
-  bool is_stale = false;  ///< a fact that was tested is stale
+  std::string reason{};     ///< why it is undecided
+  bool is_stale = false;    ///< a fact that was tested is stale
+  std::string doubt{};      ///< why the comparison probably misleads, and what to write instead
+  bool is_matched = false;  ///< for `!=`: a value is equal
 };
 
 class Condition {
@@ -35,6 +37,10 @@ class Condition {
   /// Undecided when the machine lacks the fact, its type does not fit the value, or it fails and is marked as stale. Of
   /// several facts or items one must match; for `!=`, none may be equal.
   [[nodiscard]] Verdict test(const MachineFacts& machine) const;
+  /// The warning for a condition that no machine's value has matched; empty unless it is an exclusion that may be mistyped.
+  [[nodiscard]] std::string doubt_if_unmatched() const;
+  /// As the user wrote it.
+  [[nodiscard]] const std::string& text() const noexcept { return text_; }
 
  private:
   enum class Operator : std::uint8_t { equal, not_equal, less, at_most, greater, at_least };
@@ -48,7 +54,13 @@ class Condition {
   /// For `!=`, whether the item is equal. An error says why they cannot be compared.
   [[nodiscard]] Result<bool> matches(const Value& item, bool is_package, VersionRules rules) const;
   [[nodiscard]] bool matches_text(const std::string& text, bool is_package, VersionRules rules) const;
+  /// These return a Verdict::doubt about one value of a fact, or nothing.
+  [[nodiscard]] std::string doubt_of(std::string_view key, const std::string& text, VersionRules rules) const;
+  [[nodiscard]] std::string doubt_of_short_value(char next) const;
+  [[nodiscard]] std::string doubt_of_order(std::string_view key, const std::string& text,
+                                           VersionRules rules) const;
 
+  std::string text_;
   KeyPattern key_;
   Operator op_;
   std::string value_;

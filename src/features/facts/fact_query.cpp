@@ -63,17 +63,48 @@ void FactQuery::each_chosen(const MachineFacts& facts,
 void FactQuery::select(const QueriedMachine& machine, WallTime now, Selection& selection) const {
   Value lacking;
   bool is_stale = !conditions_.empty() && now - machine.facts.as_of > stale_after;
-  for (const Condition& condition : conditions_) {
+  bool fails = false, fails_clearly = false;
+  std::map<std::size_t, std::string> doubted;
+  for (std::size_t i = 0; i < conditions_.size(); ++i) {
+    const Condition& condition = conditions_[i];
+    Doubts& doubts = selection.doubts[i];
+    if (fails_clearly && (doubts.is_matched || condition.doubt_if_unmatched().empty())) continue;
     const Verdict verdict =
         machine.facts.is_known() ? condition.test(machine.facts) : Verdict{.reason = machine.why_unknown};
-    if (verdict.outcome == Verdict::Outcome::fails) return;
+    doubts.is_matched = doubts.is_matched || verdict.is_matched;
+    if (!verdict.doubt.empty()) doubted[i] = verdict.doubt;
+    if (verdict.outcome == Verdict::Outcome::holds && !doubts.is_matched)
+      doubts.passed.emplace_back(machine.id);
+    if (verdict.outcome == Verdict::Outcome::fails) {
+      fails = true;
+      fails_clearly = fails_clearly || verdict.doubt.empty();
+    }
     if (verdict.outcome == Verdict::Outcome::undecided && lacking.is_null())
       lacking = Value{{"node_id", machine.id}, {"key", condition.key()}, {"reason", verdict.reason}};
     is_stale = is_stale || verdict.is_stale;
   }
+  if (fails_clearly) return;
+  for (const auto& [i, doubt] : doubted) {
+    if (selection.doubts[i].first.empty()) selection.doubts[i].first = doubt;
+    selection.doubts[i].doubted.emplace_back(machine.id);
+  }
+  if (fails) return;
   if (!lacking.is_null()) return selection.lacking.push_back(std::move(lacking));
   selection.matching.push_back(&machine);
   if (is_stale) selection.stale.emplace_back(machine.id);
+}
+
+Array FactQuery::warnings_of(const Selection& selection) const {
+  Array warnings;
+  for (std::size_t i = 0; i < conditions_.size(); ++i) {
+    const Doubts& doubts = selection.doubts[i];
+    const bool is_unmatched = doubts.first.empty() && !doubts.is_matched && !doubts.passed.empty();
+    const std::string why = is_unmatched ? conditions_[i].doubt_if_unmatched() : doubts.first;
+    if (!why.empty())
+      warnings.push_back(Value{{"text", "where '" + conditions_[i].text() + "': " + why},
+                               {"nodes", is_unmatched ? doubts.passed : doubts.doubted}});
+  }
+  return warnings;
 }
 
 Value FactQuery::row_of(const QueriedMachine& machine, WallTime now, std::size_t& bytes) const {
@@ -111,8 +142,11 @@ Value FactQuery::page_of(Selection selection, WallTime now) const {
     rows.push_back(row_of(**next, now, bytes));
   Value last = next == selection.matching.end() ? Value() : rows.back()["node_id"];
   Array columns = fact_columns(keys_, rows);
-  return std::move(Value()
-                       .set("machines", std::move(rows))
+  Array warnings;
+  for (const Value& warning : warnings_of(selection)) warnings.push_back(warning["text"]);
+  Value page;
+  if (!warnings.empty()) page.set("where_warnings", std::move(warnings));
+  return std::move(page.set("machines", std::move(rows))
                        .set("keys", std::move(columns))
                        .set("lacking", std::move(selection.lacking))
                        .set("stale_facts", std::move(selection.stale))
@@ -132,6 +166,7 @@ Value FactQuery::keys_of(const Selection& selection) const {
 
 Value FactQuery::answer(std::span<const QueriedMachine> machines, WallTime now) const {
   Selection selection;
+  selection.doubts.resize(conditions_.size());
   for (const QueriedMachine& machine : machines) select(machine, now, selection);
   if (kind_ == Kind::rows) return page_of(std::move(selection), now);
   if (kind_ == Kind::keys) return keys_of(selection);
@@ -139,7 +174,8 @@ Value FactQuery::answer(std::span<const QueriedMachine> machines, WallTime now) 
   for (const QueriedMachine* machine : selection.matching) ids.emplace_back(machine->id);
   return {{"matching", std::move(ids)},
           {"lacking", std::move(selection.lacking)},
-          {"stale", std::move(selection.stale)}};
+          {"stale", std::move(selection.stale)},
+          {"warnings", warnings_of(selection)}};
 }
 
 Array fact_columns(std::span<const KeyPattern> patterns, const Array& rows) {

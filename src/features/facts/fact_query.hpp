@@ -45,14 +45,23 @@ class FactQuery {
 
  private:
   enum class Kind : std::uint8_t { rows, keys, match };
+  /// What the machines have shown about one condition.
+  struct Doubts {
+    std::string first;      ///< one warning per condition is enough
+    Array doubted, passed;  ///< ids
+    bool is_matched = false;
+  };
   struct Selection {
     std::vector<const QueriedMachine*> matching;
     Array lacking, stale;
+    std::vector<Doubts> doubts;  ///< by condition
   };
 
   [[nodiscard]] Result<void> read_keys(std::string_view list);
   void each_chosen(const MachineFacts& facts, const std::function<void(const FactSet::Fact&)>& visit) const;
   void select(const QueriedMachine& machine, WallTime now, Selection& selection) const;
+  /// {"text", "nodes"} for each condition that probably misleads on those machines.
+  [[nodiscard]] Array warnings_of(const Selection& selection) const;
   [[nodiscard]] Value row_of(const QueriedMachine& machine, WallTime now, std::size_t& bytes) const;
   [[nodiscard]] Value page_of(Selection selection, WallTime now) const;
   [[nodiscard]] Value keys_of(const Selection& selection) const;

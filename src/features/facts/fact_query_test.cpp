@@ -24,9 +24,40 @@ Value answer_to(const Value& question, const std::vector<QueriedMachine>& machin
 TEST(FactQuery, machines_that_lack_a_fact_are_reported_unless_another_condition_excludes_them) {
   const Value found =
       answer_to({{"kind", "match"}, {"where", Value::array({"packages.ssl<3.0.15", "os.id=debian"})}});
-  EXPECT_EQ(json::dump(found),
-            R"({"matching":["a"],"lacking":[{"node_id":"b","key":"packages.ssl","reason":"no such fact"},)"
-            R"({"node_id":"d","key":"packages.ssl","reason":"runs an older release"}],"stale":[]})");
+  EXPECT_EQ(
+      json::dump(found),
+      R"({"matching":["a"],"lacking":[{"node_id":"b","key":"packages.ssl","reason":"no such fact"},)"
+      R"({"node_id":"d","key":"packages.ssl","reason":"runs an older release"}],"stale":[],"warnings":[]})");
+}
+
+TEST(FactQuery, only_conditions_that_probably_mislead_get_a_warning) {
+  const std::vector<QueriedMachine> fleet{{"a", "alive",
+                                           machine_with({{"os.id", "rocky"},
+                                                         {"os.version", "8.10"},
+                                                         {"kernel", "6.19.2-1"},
+                                                         {"boot_time", "2026-12-01T06:00:00Z"},
+                                                         {"local.heap", "16GB"},
+                                                         {"local.load", "0.5"},
+                                                         {"local.due", "31.01.2026"}},
+                                                        {{"packages.ssl", "1:3.0.9-1"}})}};
+  const auto warnings = [&](const Array& where) {
+    return json::dump(answer_to({{"where", where}}, fleet)["where_warnings"]);
+  };
+  for (const auto& [where, advice] : {std::pair{"os.version<=8", "'os.version<9'"},
+                                      {"os.version=8", "'os.version=8.*'"},
+                                      {"kernel>6.19", "'kernel>=6.20'"},
+                                      {"packages.ssl<=3.0", "'packages.ssl<3.1'"},
+                                      {"boot_time<=2026-12-01", "01T23:59:59Z"},
+                                      {"os.id!=Rocky", "'os.id!=rocky'"},
+                                      {"os.id!=rokcy", "excludes nothing"},
+                                      {"local.heap>512MB", "JSON number"},
+                                      {"local.load>0.25", "JSON number"},
+                                      {"local.due<01.02.2026", "not as a date"}})
+    EXPECT_TRUE(warnings({Value(where)}).contains(advice)) << where;
+  for (const char* where : {"os.version<9", "os.version>=8", "os.version>8.9", "os.version=8.1",
+                            "os.id!=rocky", "packages.ssl<=3.0.9", "boot_time<2026-12", "local.heap>8GB"})
+    EXPECT_EQ(warnings({Value(where)}), "null") << where;
+  EXPECT_EQ(warnings({Value("os.version<=8"), Value("os.id=debian")}), "null");
 }
 
 TEST(FactQuery, a_match_by_a_marked_or_old_fact_is_stale) {

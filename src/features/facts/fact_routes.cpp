@@ -94,6 +94,7 @@ std::vector<Route> fact_routes(Facts& facts) {
                    "keys": {"type": "array", "items": {"type": "string"}},
                    "lacking": {"type": "array", "items": {"type": "object", "properties": {
                      "node_id": {"type": "string"}, "key": {"type": "string"}, "reason": {"type": "string"}}}},
+                   "where_warnings": {"type": "array", "items": {"type": "string"}},
                    "stale_facts": {"type": "array", "items": {"type": "string"}},
                    "total": {"type": "integer"}, "next_cursor": {"type": ["string", "null"]}}})",
                .errors = {Errc::node_unreachable}}},

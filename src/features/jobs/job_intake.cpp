@@ -149,6 +149,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     parts_.resolve_where(*origin_.by, spec_.select, then([this](const Value& resolved) {
       spec_.select = resolved["select"];
       remarks_.set("lacking", resolved["lacking"]).set("stale_facts", resolved["stale_facts"]);
+      if (const Value* doubts = resolved.find("where_warnings")) remarks_.set("where_warnings", *doubts);
       plan();
     }));
   }

@@ -31,7 +31,7 @@ export function SelectionFields() {
 }
 
 /** `among`: the machines that the page's other filters select. */
-export function SelectionNotes({ selection: { error, lacking, stale }, among }: { selection: Selection; among?: Set<string> }) {
+export function SelectionNotes({ selection: { error, lacking, stale, warnings }, among }: { selection: Selection; among?: Set<string> }) {
   const counts = (id: string) => among?.has(id) ?? true;
   return (
     <>
@@ -39,6 +39,7 @@ export function SelectionNotes({ selection: { error, lacking, stale }, among }: 
       {groupsBy(lacking.filter((one) => counts(one.node_id)), (one) => one.key + one.reason).map(([id, same]) => (
         <p key={id} class="note warn">{t('lacking', { ...same[0]! })} <Names of={same.map((one) => one.node_id)} /></p>
       ))}
+      {warnings.map((text) => <p key={text} class="note warn">{text}</p>)}
       {stale.some(counts) && <p class="note warn">{t('stale')} <Names of={stale.filter(counts)} /></p>}
     </>
   );

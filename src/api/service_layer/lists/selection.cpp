@@ -1,5 +1,6 @@
 #include "service_layer/lists/selection.hpp"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -27,6 +28,9 @@ FactMatch fact_match_of(const Value& found, const NodeSelector& others, const Va
     if (is_selected(entry["node_id"])) match.lacking.push_back(entry);
   for (const Value& id : items("stale"))
     if (is_selected(id)) match.stale.push_back(id);
+  for (const Value& warning : items("warnings"))
+    if (warning["nodes"].is_array() && std::ranges::any_of(warning["nodes"].as_array(), is_selected))
+      match.warnings.push_back(warning["text"]);
   return match;
 }
 

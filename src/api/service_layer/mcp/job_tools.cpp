@@ -62,6 +62,7 @@ Verdict judge_job(const Value& job) {
                   machines_not_retried(job));
   if (job["lacking"].size() > 0)
     verdict.summary += " The machines in `lacking` lack a fact and were left out.";
+  if (job["where_warnings"].size() > 0) verdict.summary += " A condition may mislead; read `where_warnings`.";
   return verdict;
 }
 

@@ -98,6 +98,8 @@ std::string fact_warnings(const Value& response) {
   std::string text;
   for (const auto& [why, ids] : lacking)
     text += fmt::format("warning: --where leaves out {} ({})\n", names_text(ids, max_names_in_warning), why);
+  if (const Value& warnings = response["where_warnings"]; warnings.is_array())
+    for (const Value& warning : warnings.as_array()) text += "warning: --" + cell_text(warning) + '\n';
   std::vector<std::string> stale;
   if (const Value& ids = response["stale_facts"]; ids.is_array())
     for (const Value& id : ids.as_array()) stale.push_back(cell_text(id));

@@ -46,6 +46,8 @@ class Selection:
             lacking.setdefault(f"{row.get('key')}: {row.get('reason')}", []).append(member(row, "node_id", str))
         for why, names in lacking.items():
             self.warn(f"where leaves out {names_text(names)} ({why})")
+        for text in member(response, "where_warnings", list):
+            self.warn(str(text))
         if stale := member(response, "stale_facts", list):
             self.warn(f"where selects {names_text(list(map(str, stale)))} by a stale fact, whose value may have changed")
 

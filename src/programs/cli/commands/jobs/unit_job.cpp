@@ -49,7 +49,7 @@ class UnitJobReader {
     const Value& nodes = std::as_const(job_)["nodes"];
     Value start{
         {"broadcast_id", id_}, {"total_count", nodes.size()}, {"nodes", string_array(node_ids_in(nodes))}};
-    for (const char* member : {"lacking", "stale_facts"})
+    for (const char* member : {"lacking", "stale_facts", "where_warnings"})
       if (const Value* value = job_.find(member)) facts_.set(member, *value);
     take_(json::dump(Value{{"start", with_facts(std::move(start))}}));
     BroadcastOptions off;
