@@ -16,7 +16,7 @@ Recommends: python3
 %description
 One program runs on every machine. It finds the others, runs the services that
 are dropped into a folder, and makes their methods callable from everywhere.
-Services in Python and the command `upgrade` need Python 3.9 or later.
+Services in Python and the commands `upgrade` and `patch` need Python 3.9 or later.
 
 %install
 cp -a %{p2p_root}/. %{buildroot}

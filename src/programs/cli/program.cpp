@@ -90,7 +90,10 @@ int run_program(const std::vector<std::string>& words, CliContext& cli) {
   if (!words.empty() && words.front() == task_verb)
     return run_task(std::span(words).subspan(1), task_kinds(), cli.clock);
   if (!words.empty() && words.front() == upgrade_machine_verb)
-    return print_error(cli.terminal, cli.output, upgrade_machine(std::span(words).subspan(1)));
+    return print_error(cli.terminal, cli.output,
+                       exec_packaged_program("upgrade", std::span(words).subspan(1)));
+  if (!words.empty() && words.front() == patch_machine_verb)
+    return print_error(cli.terminal, cli.output, exec_packaged_program("patch", std::span(words).subspan(1)));
   if (!words.empty() && words.front() == "__complete") return run_completion(words, cli);
   ParsedCommandLine result = parse_command_line(words);
   if (auto prepared = apply_common_options(result.invocation, cli); !prepared && !result.error)
