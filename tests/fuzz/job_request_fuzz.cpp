@@ -1,13 +1,17 @@
 // The body of POST /jobs: an accepted one is read back unchanged from its saved form, or the job would be lost in a restart.
+// Also the package lines in the output of a patch job.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 
 #include "base/json.hpp"
 #include "jobs/job_intake.hpp"
+#include "jobs/patch_report.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace p2p;
+  const auto line = parse_package_line({reinterpret_cast<const char*>(data), size});
+  if (line && (line->name.empty() || line->name.contains(' '))) std::abort();
   const Result<Value> body = json::parse({reinterpret_cast<const char*>(data), size});
   if (!body) return 0;
   (void)JobRetryOptions::read(*body);

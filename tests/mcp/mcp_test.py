@@ -437,7 +437,7 @@ class TwoNodes(ClusterCase):
 
 class Jobs(ClusterCase):
     env = NO_REDIS
-    READING = {"plan_job", "list_jobs", "follow_job"}
+    READING = {"plan_job", "list_jobs", "follow_job", "list_job_packages"}
     CHANGING = {"start_job", "cancel_job", "retry_job"}
 
     def setUp(self):
@@ -470,9 +470,11 @@ class Jobs(ClusterCase):
     def test_plans_and_wrong_arguments_start_nothing(self):
         touch = f"touch {self.mark}"
         for kind, work in (("command", touch), ("reboot", {}), ("unit", {"name": "shop", "action": "stop"}),
-                           ("upgrade", {"packages": ["a" * 64]})):
+                           ("patch", {"security": True}), ("upgrade", {"packages": ["a" * 64]})):
             plan = self.works("plan_job", **{kind: work})
             self.assertEqual((plan["kind"], plan["batches"]), (kind, [[self.node.id]]))
+        self.works("plan_job", reboot={}, force=True)
+        self.works("plan_job", patch={"reboot": True}, wait_jobs=True)
         self.fails("dry_run: unknown", "plan_job", command=touch, dry_run=False)
         self.fails("runs nothing", "plan_job", upgrade={"packages": ["a" * 64], "check": True})
         for name, value in (("nodes", ["web"]), ("stdin", True), ("wait_ms", 50001), ("wait_ms", "1"), ("batch", [])):

@@ -1,12 +1,14 @@
 // /jobs: work on many nodes. A job is kept by the node where it was started, whose id is a part of the job's id, or by a
 // coordinator that has taken it over. Every node passes requests for it on, as calls of the service `system` with the rights of the user.
 #include <algorithm>
+#include <charconv>
 #include <functional>
 
 #include "jobs/job_follow.hpp"
 #include "jobs/job_keepers.hpp"
 #include "jobs/job_list.hpp"
 #include "jobs/jobs_feature.hpp"
+#include "jobs/patch_report.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/lists/read_nodes.hpp"
 
@@ -193,6 +195,60 @@ void job_output(Jobs& jobs, ApiContext& api, const Request& request, HttpExchang
       });
 }
 
+/// Reads the output of a patch job until a page of its report is full.
+struct PackageReading {
+  const Jobs& jobs;
+  ApiContext& api;
+  WholeRequestCopy copy;
+  Value params;
+  NodeDone respond;
+  std::optional<PatchReport> report{};
+};
+
+void read_packages(const std::shared_ptr<PackageReading>& self) {
+  call_keeper(
+      self->jobs, self->api, self->copy.request, "read_job", self->params, [self](Result<Value> rows) {
+        if (!rows) return self->respond(std::move(rows));
+        const Value page = output_document(*std::move(rows));
+        const Array& lines = page["output"].as_array();
+        if (lines.empty() || !std::ranges::all_of(lines, std::bind_front(&PatchReport::add, &*self->report)))
+          return self->respond(self->report->finish());
+        self->params.set("after", page["next"]);
+        read_packages(self);
+      });
+}
+
+void job_packages(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  constexpr std::int64_t max_rows = 1000;
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  const auto number = [&](const char* name, std::int64_t value) -> std::int64_t {
+    const std::string_view text = query->get(name);
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+    return text.empty() || (error == std::errc() && end == text.data() + text.size()) ? value : -1;
+  };
+  const std::int64_t after = number("cursor", 0), limit = number("limit", 100);
+  if (after < 0 || limit < 1 || limit > max_rows)
+    return respond_error(api, request, exchange,
+                         Error(Errc::invalid_request, after < 0 ? "cursor: invalid; start again without it"
+                                                                : "limit: expected a number from 1 to 1000"));
+  const std::string node(query->get("node"));
+  const std::shared_ptr<PackageReading> self(new PackageReading{jobs, api, WholeRequestCopy(request),
+                                                                Value{{"after", after}, {"node", node}},
+                                                                responder(api, request, exchange)});
+  call_keeper(jobs, api, request, "get_job", Value::object(), [self, node, limit](Result<Value> job) {
+    if (!job) return self->respond(std::move(job));
+    if ((*job)["kind"] != Value("patch"))
+      return self->respond(fail(Errc::invalid_params, "the job is not a patch job, so it lists no packages"));
+    const auto is_node = [&](const Value& row) { return row["node_id"] == Value(node); };
+    if (!node.empty() && std::ranges::none_of((*job)["nodes"].as_array(), is_node))
+      return self->respond(fail(Errc::node_not_found, "node: the job does not include this machine"));
+    ReadRecord(self->copy.request, self->params).write(self->api);
+    self->report.emplace(*std::move(job), node, static_cast<std::size_t>(limit));
+    read_packages(self);
+  });
+}
+
 }  // namespace
 
 std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake) {
@@ -235,6 +291,14 @@ std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake) {
                .parameters = {{"id", "job_id"}, {"node", "job_node"}, {"format", "job_format"},
                               {"reader", "job_reader"}},
                .response = "JobOutput", .streams = true, .errors = {Errc::not_found, Errc::node_not_found}}},
+      {.verb = "GET", .pattern = "/jobs/{id}/packages", .handler = bound(&job_packages, jobs), .policy = job_policy,
+       .query = {"node", "limit", "cursor"},
+       .doc = {.id = "getJobPackages", .tag = "Administration", .summary = "List the packages of a patch job",
+               .parameters = {{"id", "job_id"}, {"node", "job_node"}},
+               .response = R"({"type": "object", "required": ["packages", "complete"], "properties": {
+                 "packages": {"type": "array", "items": {"type": "object"}}, "complete": {"type": "boolean"},
+                 "next_cursor": {"type": ["string", "null"]}}})",
+               .errors = {Errc::not_found, Errc::node_not_found, Errc::invalid_params}}},
       {.verb = "DELETE", .pattern = "/jobs/{id}", .handler = bound(&cancel_job, jobs), .policy = job_policy,
        .doc = {.id = "cancelJob", .tag = "Administration", .summary = "Cancel a job on all nodes",
                .parameters = {{"id", "job_id"}}, .response = "Job",

@@ -202,6 +202,7 @@ constexpr RoleRow role_table[] = {
     {"GET", "/jobs/{id}", "----y-", "run reboot unit"},
     {"GET", "/jobs/{id}/output", "----y-", "run reboot unit"},
     {"POST", "/jobs/{id}/retry", "----y-", "run reboot unit"},
+    {"GET", "/jobs/{id}/packages", "----y-", "run reboot unit"},
     {"DELETE", "/jobs/{id}", "----y-", "run reboot unit"},
     {"GET", "/packages/{hash}", "---yy-", "deploy"},
     {"PUT", "/packages/{hash}", "----y-", "deploy"},

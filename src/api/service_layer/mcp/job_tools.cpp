@@ -85,6 +85,14 @@ Verdict judge_job_list(const Value& list) {
   return verdict;
 }
 
+Verdict judge_packages(const Value& page) {
+  Verdict verdict{"The job has the status " + page["status"].get<std::string>() + '.',
+                  page["status"] != Value("done") || page["complete"] != Value(true)};
+  if (page["complete"] != Value(true)) verdict.summary += " Packages may be missing from this list.";
+  if (page["next_cursor"].is_string()) verdict.summary += " More rows remain; pass next_cursor as cursor.";
+  return verdict;
+}
+
 /// Waits for the end of a job and then reads its output, which in this order is complete if the job has ended.
 class JobWatch : public std::enable_shared_from_this<JobWatch> {
  public:
@@ -219,10 +227,10 @@ std::vector<RouteTool> job_tools() {
        .run = &only_plan},
       {.name = "start_job",
        .operation = "startJob",
-       .description =
-           "Starts a job on many machines, and follows it as follow_job does. Give exactly one of "
-           "command, script, reboot, unit and upgrade. With a unique `key`, repeating the call starts no "
-           "second job. Example: {\"command\": \"uptime\", \"select\": {\"nodes\": [\"web-*\"]}}",
+       .description = "Starts a job on many machines, and follows it as follow_job does. Give exactly one of "
+                      "command, script, patch, reboot, unit and upgrade. With a unique `key`, repeating the "
+                      "call starts no "
+                      "second job. Example: {\"command\": \"uptime\", \"select\": {\"nodes\": [\"web-*\"]}}",
        .without = {"stdin", "attached", "retry_of"},
        .arguments = {select, wait},
        .run = &request_and_watch<&judge_job>},
@@ -242,6 +250,14 @@ std::vector<RouteTool> job_tools() {
        .without = {"follow", "format", "reader"},
        .arguments = {wait},
        .run = &only_watch},
+      {.name = "list_job_packages",
+       .operation = "getJobPackages",
+       .description =
+           "Lists the packages of a patch job with their old and new versions, and then each machine's "
+           "result. "
+           "To see what a patch would install, use start_job with {\"patch\": {\"preview\": true}}",
+       .only_reads = true,
+       .judge = &judge_packages},
       {.name = "cancel_job",
        .operation = "cancelJob",
        .description =

@@ -22,7 +22,7 @@ constexpr std::string_view instructions =
     "A tool named SERVICE-METHOD runs a method of a service on a node (machine) of this cluster. The "
     "argument _node chooses "
     "the node; list_nodes returns the ids. broadcast runs a tool on many nodes at once. For commands, "
-    "reboots, unit changes and upgrades, use plan_job and start_job.";
+    "patches, reboots, unit changes and upgrades, use plan_job and start_job.";
 
 /// A page of another site must not use a node through its reader's browser. Pages of the node itself may, and those
 /// in http.allowed_origins.

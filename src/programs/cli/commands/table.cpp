@@ -11,8 +11,8 @@ Command status_command(), nodes_command(), services_command(), methods_command()
 Command run_command(), jobs_command(), deploy_command(), unit_command(), call_command(), broadcast_command(),
     bench_command(), drain_command(), resume_command(), forget_command(), service_command(), cache_command(),
     mcp_command();
-Command cp_command(), shell_command(), forward_command(), reboot_command(), upgrade_command(),
-    setup_command();
+Command cp_command(), shell_command(), forward_command(), reboot_command(), patch_command(),
+    upgrade_command(), setup_command();
 Command facts_command(), history_command(), label_command(), allow_command(), can_command(), ui_command();
 Command new_command(), lint_command(), ansible_command(), coordinators_command(), hub_command();
 Command login_command(), logout_command(), whoami_command(), user_command(), keys_command(), ca_command(),
@@ -35,10 +35,11 @@ std::vector<Command> make_command_table() {
   add(Group::look, {status_command(), nodes_command(), facts_command(), history_command(), services_command(),
                     methods_command(), top_command(), logs_command(), audit_command(), events_command(),
                     trace_command(), health_command(), explain_command(), ui_command()});
-  add(Group::act, {run_command(), jobs_command(), cp_command(), shell_command(), forward_command(),
-                   reboot_command(), upgrade_command(), deploy_command(), unit_command(), call_command(),
-                   broadcast_command(), bench_command(), drain_command(), resume_command(), label_command(),
-                   forget_command(), service_command(), cache_command(), mcp_command()});
+  add(Group::act,
+      {run_command(),   jobs_command(),      cp_command(),      shell_command(),  forward_command(),
+       patch_command(), reboot_command(),    upgrade_command(), deploy_command(), unit_command(),
+       call_command(),  broadcast_command(), bench_command(),   drain_command(),  resume_command(),
+       label_command(), forget_command(),    service_command(), cache_command(),  mcp_command()});
   add(Group::develop, {new_command(), lint_command()});
   add(Group::set_up,
       {setup_command(),   coordinators_command(), hub_command(),         login_command(),

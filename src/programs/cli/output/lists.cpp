@@ -205,9 +205,8 @@ Result<Value> fetch_list(P2PClient& client, const QueryBuilder& target, const Li
     if (combined.is_null()) {
       combined = *std::move(document);
     } else {
-      Value rows = combined[layout.member];
+      Value& rows = std::ranges::find(combined.make_object(), layout.member, &Member::first)->second;
       for (const Value& row : (*document)[layout.member].as_array()) rows.push_back(row);
-      combined.set(layout.member, std::move(rows));
       combined.set("next_cursor", next);
     }
     if (!next.is_string() || next.as_string().empty() || combined[layout.member].size() == before) break;

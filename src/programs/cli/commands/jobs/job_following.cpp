@@ -46,7 +46,7 @@ class JobReader {
         longest_outage_(std::max<std::chrono::milliseconds>(
             time_for_reconnect, std::chrono::milliseconds(job["timeout_ms"].get<std::int64_t>()))),
         id_(cell_text(job["job_id"])),
-        output_(cli, job, view_of(args)),
+        output_(cli, job, wants_only_rows(args, cli) ? JobView::summary : view_of(args)),
         wants_chunks_(job["protocol_level"].get<int>(1) >= 2),
         needs_chunks_(wants_raw_view(args)) {}
 
@@ -262,6 +262,10 @@ int finish_without_reader(CliContext& cli, const std::string& id, const Value& j
 }  // namespace
 
 bool wants_raw_view(const Invocation& args) { return !args.values_of("raw").empty(); }
+
+bool wants_only_rows(const Invocation& args, const CliContext& cli) {
+  return args.command->prints_list && cli.output != OutputFormat::table && cli.output != OutputFormat::wide;
+}
 
 std::string job_path(std::string_view job) { return "/jobs/" + percent_encoded(job); }
 

@@ -23,6 +23,9 @@ enum class OnInterrupt { cancel_job, leave_job };
 /// Whether --raw was given. The command need not have that option.
 [[nodiscard]] bool wants_raw_view(const Invocation& args);
 
+/// Whether the command prints a list after the job, in a format that has no place for the job's output.
+[[nodiscard]] bool wants_only_rows(const Invocation& args, const CliContext& cli);
+
 /// invalid_params when --raw was given but cannot work with the other options, or for this job or plan.
 [[nodiscard]] Result<void> check_raw_view(const Invocation& args, const CliContext& cli, const Value& job);
 

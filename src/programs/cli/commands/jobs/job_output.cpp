@@ -186,6 +186,7 @@ std::int64_t JobOutput::resume_position() const noexcept {
 
 void JobOutput::show(const Value& row, std::string_view bytes) {
   position_ = row["position"].get<std::int64_t>(position_);
+  if (view_ == JobView::summary) return;
   std::string decoded;  // if it is invalid, the next offset shows the gap
   if (row["data"].is_string() && detail::append_from_base64(row["data"].as_string(), decoded))
     bytes = decoded;
@@ -295,6 +296,10 @@ bool JobOutput::has_failed_in_sandbox(const Value& job) {
 }
 
 bool JobOutput::finish(Value job) {
+  if (view_ == JobView::summary) {
+    if (job["status"] != Value("done")) cli_.terminal.err(job_summary_text(job));
+    return true;
+  }
   for (auto& [node, output] : outputs_) end_lines(node, output);
   std::string missing = missing_text(job);
   bool is_complete = missing.empty() && !has_gap_;

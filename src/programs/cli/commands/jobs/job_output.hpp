@@ -78,7 +78,7 @@ class JobPrinter {
   std::uint64_t rows_ = 0;  // of the document
 };
 
-enum class JobView { lines, groups, raw };
+enum class JobView { lines, groups, raw, summary };
 
 class JobOutput {
  public:

@@ -11,6 +11,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/jobs/job_following.hpp"
 #include "cli/commands/jobs/job_summary.hpp"
+#include "cli/commands/jobs/patch.hpp"
 #include "cli/commands/jobs/run.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
@@ -183,6 +184,7 @@ Value reason_of_node(const Value& node, const Value& job) {
 Result<int> show_job_results(const Invocation& args, CliContext& cli) {
   const Result<OpenJob> opened = open_job(args, cli);
   if (!opened) return fail(opened.error());
+  if (args.has("packages")) return print_job_packages(cli, opened->session->client(), opened->id);
   const Value& job = opened->document;
   Array nodes = job["nodes"].as_array();
   if (!is_machine_readable(cli.output))
@@ -331,16 +333,20 @@ Command jobs_command() {
        .repeatable = true},
       {"--node", "ID", "only jobs that include this node"},
       {"--since", "TIME", "only jobs that were started since this time, such as 2h or today"}};
-  const Command show{.name = "show",
-                     .purpose = "show a job's result on each machine",
-                     .run = &show_job_results,
-                     .arguments = {known_job},
-                     .option_sets = request_options,
-                     .examples = {"p2p_admin jobs show k7m2xq", "p2p_admin jobs show k7m2xq -o csv"},
-                     .description =
-                         "OUTPUT is the machine's last line; `jobs log` prints all lines. Exits with status "
-                         "0 even if the job has failed.",
-                     .prints_list = true};
+  const Command show{
+      .name = "show",
+      .purpose = "show a job's result on each machine",
+      .run = &show_job_results,
+      .arguments = {known_job},
+      .options = {{.names = "--packages",
+                   .purpose =
+                       "list the packages of a patch job; exits with status 7 if some may be missing"}},
+      .option_sets = request_options,
+      .examples = {"p2p_admin jobs show k7m2xq", "p2p_admin jobs show k7m2xq -o csv"},
+      .description =
+          "OUTPUT is the machine's last line; `jobs log` prints all lines. Exits with status "
+          "0 even if the job has failed.",
+      .prints_list = true};
   const Command ls{
       .name = "ls",
       .purpose = "list the jobs of all nodes, newest first",
