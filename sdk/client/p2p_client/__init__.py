@@ -16,8 +16,8 @@ from .cluster import Cluster
 from .errors import (ClusterWarning, ConfigError, Conflict, ConnectionLost, Forbidden, InvalidParams, MethodFailed,
                      MethodNotFound, NodeNotFound, NotFound, OutcomeUnknown, P2PError, PartialFailure, ProtectedContext,
                      ProtocolError, Timeout, TooLarge, Unauthenticated, Unavailable, Unreachable, UntrustedServer)
-from .job_documents import Job, JobMachine, Plan
-from .job_kinds import Command, FinishUpgrade, JobSpec, Reboot, Rollback, Unit, Upgrade
+from .job_documents import Job, JobMachine, PackageRow, Plan
+from .job_kinds import Command, FinishUpgrade, JobSpec, Patch, Reboot, Rollback, Unit, Upgrade
 from .parsers import Frame
 from .results import CallResult, CopiedEntry, CopyResult, Facts, Node, Results, RunResult
 
@@ -36,5 +36,5 @@ __all__ = [
     "AsyncCluster", "CallResult", "Channel", "Cluster", "ClusterWarning", "Command", "ConfigError", "Conflict",
     "ConnectionLost", "CopiedEntry", "CopyResult", "Facts", "FinishUpgrade", "Forbidden", "Frame", "InvalidParams", "Job",
     "JobMachine", "JobSpec", "MethodFailed", "MethodNotFound", "Node", "NodeNotFound", "NotFound", "OutcomeUnknown", "P2PError",
-    "PartialFailure", "Plan", "ProtectedContext", "ProtocolError", "Reboot", "Results", "Rollback", "RunResult", "Timeout",
-    "TooLarge", "Unauthenticated", "Unavailable", "Unit", "Unreachable", "UntrustedServer", "Upgrade"]
+    "PackageRow", "PartialFailure", "Patch", "Plan", "ProtectedContext", "ProtocolError", "Reboot", "Results", "Rollback",
+    "RunResult", "Timeout", "TooLarge", "Unauthenticated", "Unavailable", "Unit", "Unreachable", "UntrustedServer", "Upgrade"]

@@ -84,15 +84,40 @@ class Command(JobSpec):
 
 
 @dataclass(frozen=True, kw_only=True)
-class Reboot(JobSpec):
+class _Restarting(JobSpec):
+    allow_outage: bool = False
+    force: bool = False  # restart a machine although its checks object
+    wait_jobs: bool = False  # wait for the other jobs that the restart would end
+
+    def members(self) -> Document:
+        return super().members() | without_none(allow_outage=self.allow_outage or None, force=self.force or None,
+                                                wait_jobs=self.wait_jobs or None)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Patch(_Restarting):
+    """Installs updates with apt or dnf. With `preview`, the job only lists them. `job_packages` returns the packages."""
+    security: bool = False
+    reboot: bool = False  # where it is needed
+    check: str | None = None
+    reboot_timeout: float | None = None
+    preview: bool = False
+    wait_offline: float | None = None
+
+    def members(self) -> Document:
+        patch = without_none(security=self.security, reboot=self.reboot, check=self.check, preview=self.preview,
+                             reboot_timeout_ms=milliseconds(self.reboot_timeout))
+        return super().members() | without_none(patch=patch, wait_offline_ms=milliseconds(self.wait_offline))
+
+
+@dataclass(frozen=True, kw_only=True)
+class Reboot(_Restarting):
     """`check` is a shell command that must succeed after the boot."""
     check: str | None = None
     if_needed: bool = False
-    allow_outage: bool = False
 
     def members(self) -> Document:
-        return super().members() | without_none(reboot=without_none(check=self.check, if_needed=self.if_needed or None),
-                                                allow_outage=self.allow_outage or None)
+        return super().members() | {"reboot": without_none(check=self.check, if_needed=self.if_needed or None)}
 
 
 @dataclass(frozen=True)
@@ -106,16 +131,15 @@ class Unit(JobSpec):
 
 
 @dataclass(frozen=True, kw_only=True)
-class _VersionChange(JobSpec):
+class _VersionChange(_Restarting):
     healthy_for: float | None = None
     wait_offline: float | None = None  # with 0, machines that are off fail
-    allow_outage: bool = False
 
     def _members_for(self, action: str) -> Document:
         body = super().members()
         healthy_for, wait = (0 if time == 0 else milliseconds(time) for time in (self.healthy_for, self.wait_offline))
         upgrade = without_none(action=action, healthy_for_ms=healthy_for, timeout_ms=body.pop("timeout_ms", None))
-        return body | without_none(upgrade=upgrade, wait_offline_ms=wait, allow_outage=self.allow_outage or None)
+        return body | without_none(upgrade=upgrade, wait_offline_ms=wait)
 
 
 @dataclass(frozen=True)

@@ -8,10 +8,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from datetime import UTC, datetime
 
 from .calls import post_slow, without_none
-from .documents import Document, member, rows
+from .documents import Document, malformed, member, rows
 from .errors import Conflict, InvalidParams, MethodNotFound, OutcomeUnknown, P2PError
 from .exchange import Request, path_of
-from .job_documents import Job, Plan, job_of, plan_of
+from .job_documents import Job, PackageRow, Plan, job_of, package_row_of, plan_of
 from .job_following import CLEANUP_SECONDS, cancel_after_interrupt, follow
 from .job_kinds import Command, JobSpec, Rollback, Upgrade, Word, input_flag, texts, variables
 from .job_output import JobOutput, OnOutput
@@ -24,6 +24,7 @@ from .waiting import Steps, Tasks, after
 MAX_OUTPUT_BYTES = 64 * 1024 * 1024
 _LONGEST_CHECK_SECONDS = 3660  # a node checks the machines for up to an hour before it responds to an upgrade
 _DAY_SECONDS = 86400
+_MAX_PACKAGE_PAGES = 2000
 
 
 async def _post_job(session: Session, body: Document) -> Document:
@@ -62,7 +63,8 @@ async def _start(session: Session, request: Steps[Document], selection: Selectio
 async def _request(session: Session, spec: JobSpec, selection: Selection) -> tuple[Document, list[Package]]:
     """The body of POST /jobs, and the packages that the node needs for it."""
     if not isinstance(spec, JobSpec):
-        raise InvalidParams(f"expected a Command, Reboot, Unit, Upgrade, Rollback or FinishUpgrade, not {type(spec).__name__}")
+        raise InvalidParams("expected a Command, Patch, Reboot, Unit, Upgrade, Rollback or FinishUpgrade, "
+                            f"not {type(spec).__name__}")
     body = spec.members() | without_none(select=selection.select() or None)
     needed: list[Package] = []
     if isinstance(spec, Command) and (account := session.account(spec.user)):
@@ -173,6 +175,21 @@ async def job(session: Session, /, job_id: str) -> Job:
     return job_of(await session.get(path_of("jobs", job_id)))
 
 
+async def job_packages(session: Session, /, job_id: str) -> list[PackageRow]:
+    """The packages of a patch job by machine, each machine's followed by a row with its result. Warns if some may be missing."""
+    found: list[PackageRow] = []
+    cursor, is_complete = None, True
+    for _ in range(_MAX_PACKAGE_PAGES):
+        page = await session.get(path_of("jobs", job_id, "packages", query=without_none(limit=1000, cursor=cursor).items()))
+        found += map(package_row_of, rows(page, "packages"))
+        is_complete = is_complete and member(page, "complete", bool)
+        if not (cursor := page.get("next_cursor")):
+            if not is_complete:
+                warn(f"the packages of job {job_id} are incomplete: it is still running, or part of its output is missing")
+            return sorted(found, key=lambda row: row.node)
+    raise malformed(f"a list of more than {_MAX_PACKAGE_PAGES} pages")
+
+
 async def jobs(session: Session, /, *, state: str | Iterable[str] | None = None, kind: str | Iterable[str] | None = None,
                node: str | None = None, since: str | datetime | None = None, limit: int | None = None) -> list[Job]:
     """The matching jobs, newest first. `since` is a time, or a duration such as "2h"."""
@@ -207,18 +224,20 @@ async def _post_retry(session: Session, job_id: str, nodes: str | Sequence[str] 
 
 
 async def plan_retry(session: Session, /, job_id: str, *, unknown: bool = False, nodes: str | Sequence[str] | None = None,
-                     allow_outage: bool = False) -> Plan:
+                     allow_outage: bool = False, force: bool = False) -> Plan:
     """What `retry` would do."""
-    return plan_of(await _post_retry(session, job_id, nodes, dry_run=True, unknown=unknown, allow_outage=allow_outage), [])
+    return plan_of(await _post_retry(session, job_id, nodes, dry_run=True, unknown=unknown, allow_outage=allow_outage,
+                                     force=force or None), [])
 
 
 async def retry(session: Session, /, job_id: str, *, unknown: bool = False, nodes: str | Sequence[str] | None = None,
-                allow_outage: bool = False, env: Mapping[str, Word] | None = None, stdin: bool = False) -> Job | None:
+                allow_outage: bool = False, force: bool = False, env: Mapping[str, Word] | None = None,
+                stdin: bool = False) -> Job | None:
     """Starts a job again where it has failed or not run, and with `unknown` also where it may have run. Returns None if there
     is no such machine. `nodes` limits it to these ids. The node stores neither `env` nor the input, so pass them again."""
     session.check_unprotected("retry")
     request = _post_retry(session, job_id, nodes, unknown=unknown, allow_outage=allow_outage, env=variables(env),
-                          stdin=input_flag(stdin))
+                          stdin=input_flag(stdin), force=force or None)
     started = await _start(session, request, Selection({}))
     if left := member(started, "left_unknown", list):
         warn(f"job {job_id} is not retried on {names_text(left)}, where it may have run; check there, then pass unknown=True")

@@ -55,6 +55,7 @@ class Cluster(Client):
     plan_retry = _method(jobs.plan_retry)
     retry = _method(jobs.retry)
     job = _method(jobs.job)
+    job_packages = _method(jobs.job_packages)
     jobs = _method(jobs.jobs)  # from here on, the name hides the module
     cp = _method(copying.cp)
     nodes = _method(selection.nodes)

@@ -21,7 +21,7 @@ class JobMachine:
 class Job:
     """A job at the time of the request."""
     id: str
-    kind: str | None  # command, reboot, unit or upgrade; None from a node of release 1.2.0
+    kind: str | None  # command, patch, reboot, unit or upgrade; None from a node of release 1.2.0
     title: str
     state: str  # running, done, failed, cancelled or interrupted
     by: str
@@ -39,6 +39,22 @@ class Plan:
     warnings: list[str]
     left_unknown: list[str]  # a retry leaves them out, because the job may have run there
     raw: Document = field(repr=False)
+
+
+@dataclass(frozen=True)
+class PackageRow:
+    """A package of a patch job or, without `package`, the result of a machine."""
+    node: str
+    package: str | None
+    state: str
+    old_version: str | None
+    new_version: str | None
+    note: str | None
+
+
+def package_row_of(row: Document) -> PackageRow:
+    return PackageRow(member(row, "node_id", str), optional(row, "package", str), member(row, "state", str),
+                      optional(row, "old_version", str), optional(row, "new_version", str), optional(row, "note", str))
 
 
 def job_of(job: Document) -> Job:
