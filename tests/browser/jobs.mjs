@@ -11,6 +11,7 @@ const retry = (page) => button(page, 'Retry where it failed or did not run').cli
 const api = (page, method, path, body) =>
   page.evaluate(async ([path, options]) => (await fetch(path, options)).json(), [path, { method, headers: { 'Content-Type': 'application/json', 'X-P2P-CSRF': '1' }, body: JSON.stringify(body) }]);
 const start = async (page, nodes, request) => (await api(page, 'POST', '/jobs', { ...request, select: { nodes } })).job_id;
+const requestOf = async (page) => (await api(page, 'GET', `/jobs/${page.url().split('/').pop()}?request=1`)).request;
 
 test('a retry shows its plan, asks for the variables, and keeps the options', async () => {
   const page = await open('run');
@@ -36,7 +37,10 @@ test('a retry shows its plan, asks for the variables, and keeps the options', as
 });
 
 test('a reboot is planned, confirmed and followed, in Russian', async () => {
-  const page = await open('reboot', { locale: 'ru' });
+  const page = await open('patch', { locale: 'ru' });
+  await row(page, 'web-1').waitFor();
+  await checkLook(page, 'patch-ru', { axe: false });
+  await page.go('reboot');
   await checkLook(page, 'reboot');
   await button(page, 'Показать план').click();
   await dialog(page).getByText('Эти машины выключены: db-1').waitFor();
@@ -44,10 +48,36 @@ test('a reboot is planned, confirmed and followed, in Russian', async () => {
   await checkLook(page, 'reboot-plan', { axe: false });
   await button(dialog(page), 'Отмена').click();
   await page.locator('#nodes').fill('db-1'); // the others are the machine that runs this test
+  await page.getByLabel('Принудительно').check();
   await button(page, 'Показать план').click();
   await button(dialog(page), 'Перезагрузить 1 машину').click();
   await row(page, 'db-1').getByText('недоступен').waitFor();
   assert.equal((await api(page, 'GET', '/jobs?kind=reboot')).total, 1);
+  assert.equal((await requestOf(page)).force, true);
+  await close(page);
+});
+
+test('waiting updates are listed, and a patch starts after its plan', async () => {
+  const page = await open('run');
+  const facts = { 'updates.count': 6, 'updates.security_count': 1, 'updates.packages': ['bash', 'curl', 'libc6', 'openssl', 'tzdata', 'vim'], 'updates.security': ['openssl'], 'updates.lists_age_hours': 240 };
+  const machines = [{ node_id: 'web-1', status: 'alive', facts }, { node_id: 'db-1', status: 'left', facts: {} }];
+  await page.route(/cluster\/facts\?keys=updates/, (route) => route.fulfill({ json: { machines } }));
+  await page.go('patch');
+  assert.match(await row(page, 'web-1').innerText(), /6\s+1\s+▲ 10.*openssl, bash/s);
+  await row(page, 'db-1').getByText('Not known').waitFor();
+  for (const label of ['Only security updates', 'Reboot where needed', 'Wait for other jobs']) await page.getByLabel(label).check();
+  await checkLook(page, 'patch');
+  await page.locator('#nodes').fill('db-1'); // the others are the machine that runs this test
+  await button(page, 'Show the plan').click();
+  await button(dialog(page), 'Patch 1 machine').click();
+  await page.getByRole('cell', { name: 'off', exact: true }).waitFor();
+  await checkLook(page, 'patch-job', { axe: false });
+  const { patch, wait_jobs } = await requestOf(page);
+  assert.deepEqual([patch.security, patch.reboot, wait_jobs], [true, true, true]);
+  await page.go('patch?nodes=db-1');
+  await button(page, 'List what would be installed').click();
+  await page.getByRole('heading', { name: 'Packages' }).waitFor();
+  assert.equal((await requestOf(page)).patch.preview, true);
   await close(page);
 });
 

@@ -33,7 +33,8 @@ export interface Job {
   as?: string;
   stdin?: boolean;
   /** Nodes of release 1.2.0 send neither `kind` nor `title`. */
-  kind?: 'command' | 'reboot' | 'unit' | 'upgrade';
+  kind?: 'command' | 'patch' | 'reboot' | 'unit' | 'upgrade';
+  patch?: { reboot?: boolean; preview?: boolean };
   title?: string;
   name?: string;
   started_at: string;

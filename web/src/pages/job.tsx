@@ -9,6 +9,7 @@ import { type Column, Table } from '../parts/table.tsx';
 import { link, parameter, setParameters } from '../route.ts';
 import { texts } from '../texts.ts';
 import { dateAndTime, duration } from '../units.ts';
+import { JobPackages } from './job_packages.tsx';
 import { Retry } from './job_retry.tsx';
 
 const t = texts({
@@ -43,6 +44,7 @@ export function JobPage({ id }: { id: string }) {
       <h1>{t('job', { id })} {job && <Status of={job.status === 'running' && (isLost || error !== null) ? 'unknown' : job.status} />}</h1>
       <ConnectionNote of={followed} />
       {job && <Overview job={job} />}
+      {job?.kind === 'patch' && <JobPackages job={job} />}
       {job && <OutputView job={job} output={output} />}
     </>
   );

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { ApiError, path, post } from '../api.ts';
 import { type Job, type Plan, startJob } from '../jobs.ts';
 import { CommandLine } from '../parts/copy.tsx';
-import { confirmPlan, OutageSwitch, Switch } from '../parts/job_plan.tsx';
+import { confirmPlan, ForceSwitch, OutageSwitch, Switch } from '../parts/job_plan.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { texts } from '../texts.ts';
 
@@ -25,13 +25,15 @@ export function Retry({ job }: { job: Job }) {
   const [unknown, setUnknown] = useState(false);
   const [offersUnknown, setOffersUnknown] = useState(job.nodes?.some((node) => node.outcome === 'unknown'));
   const [outage, setOutage] = useState(false);
+  const [force, setForce] = useState(false);
   const [note, setNote] = useState('');
   const [error, setError] = useState<unknown>(null);
-  const command = ['p2p_admin jobs retry', job.job_id, unknown && '--unknown', outage && '--allow-outage'].filter(Boolean).join(' ');
+  const command = ['p2p_admin jobs retry', job.job_id, unknown && '--unknown', outage && '--allow-outage', force && '--force'].filter(Boolean).join(' ');
   if (job.stdin) return <><p class="mute">{t('stdin')}</p><CommandLine command={`${command} --stdin < FILE`} /></>;
 
   const route = path`/jobs/${job.job_id}/retry`;
-  const options = { unknown, allow_outage: outage };
+  const options = { unknown, allow_outage: outage, ...(force ? { force } : {}) };
+  const restarts = job.kind === 'reboot' || job.kind === 'upgrade' || (job.patch?.reboot && !job.patch.preview);
   const start = async (nodes: string[], env?: Record<string, string>) => {
     const id = await startJob({ ...options, nodes, ...(env ? { env } : {}) }, route);
     if (!id) throw new ApiError({ title: t('nothing'), status: 409 }); // another retry has succeeded since the plan
@@ -56,7 +58,8 @@ export function Retry({ job }: { job: Job }) {
       <div class="row">
         <button type="button" onClick={propose}>{t('retry')}</button>
         {offersUnknown && <Switch title={t('unknown')} isOn={unknown} change={setUnknown} />}
-        {(job.kind === 'reboot' || job.kind === 'upgrade') && <OutageSwitch isOn={outage} change={setOutage} />}
+        {restarts && <ForceSwitch isOn={force} change={setForce} />}
+        {restarts && <OutageSwitch isOn={outage} change={setOutage} />}
       </div>
       {note && <p class="note warn" role="status">{note}</p>}
       {error !== null && <ProblemBox error={error} />}

@@ -33,7 +33,7 @@ const t = texts({
     traffic: 'Call rate and duration', calls: 'calls', errors: 'errors', slow: '95th percentile', services: 'Services',
     address: 'Address', role: 'Role', version: 'Version', started: 'Started', seen: 'Last seen', tags: 'Tags', problem: 'Problem', logs: 'View log', rebootIt: 'Reboot the machine', about: 'About this node',
     summary: 'Summary', facts: 'Facts', packages: 'Packages', processes: 'Processes', units: 'Units', jobs: 'Jobs', journal: 'Journal', shell: 'Shell', machine: 'Machine', labels: 'Labels', history: 'History',
-    off: 'This is not available while the machine is off. It was last seen {when}.', jobsRole: 'Viewing jobs requires the admin role or a rule.', failed: 'Failed units: {names}', reboot: 'Pending reboot: {why}',
+    off: 'This is not available while the machine is off. It was last seen {when}.', jobsRole: 'Viewing jobs requires the admin role or a rule.', failed: 'Failed units: {names}', updates: 'Waiting updates: {all}, for security: {security}', reboot: 'Pending reboot: {why}',
     hostname: 'Host name', 'os.name': 'Operating system', kernel: 'Kernel', arch: 'Architecture', 'cpu.model': 'Processor', 'cpu.count': 'CPUs', 'memory.total': 'Memory', virtualization: 'Virtualisation', boot_time: 'Booted', addresses: 'Addresses',
   },
   ru: {
@@ -42,7 +42,7 @@ const t = texts({
     traffic: 'Вызовы и их длительность', calls: 'вызовы', errors: 'ошибки', slow: '95-й процентиль', services: 'Сервисы',
     address: 'Адрес', role: 'Роль', version: 'Версия', started: 'Запущен', seen: 'Последний ответ', tags: 'Теги', problem: 'Проблема', logs: 'Его лог', rebootIt: 'Перезагрузить машину', about: 'Об этом узле',
     summary: 'Сводка', facts: 'Факты', packages: 'Пакеты', processes: 'Процессы', units: 'Юниты', jobs: 'Задания', journal: 'Логи машины', shell: 'Терминал', machine: 'Машина', labels: 'Метки', history: 'История',
-    off: 'Недоступно, пока машина выключена. Последний ответ: {when}.', jobsRole: 'Для заданий нужна роль admin или правило.', failed: 'Юниты со сбоем: {names}', reboot: 'Требуется перезагрузка: {why}',
+    off: 'Недоступно, пока машина выключена. Последний ответ: {when}.', jobsRole: 'Для заданий нужна роль admin или правило.', failed: 'Юниты со сбоем: {names}', updates: 'Ожидают обновления: {all}, из них по безопасности: {security}', reboot: 'Требуется перезагрузка: {why}',
     hostname: 'Имя хоста', 'os.name': 'Операционная система', kernel: 'Ядро', arch: 'Архитектура', 'cpu.model': 'Процессор', 'cpu.count': 'Число ЦП', 'memory.total': 'Память', virtualization: 'Виртуализация', boot_time: 'Загружена', addresses: 'Адреса',
   },
 });
@@ -104,11 +104,13 @@ function Summary({ node }: { node: Node }) {
   const id = node.node_id;
   const facts = useFacts(node, ['*', '!packages.*']);
   const { machine } = facts;
+  const [all, security] = [machine?.facts['updates.count'], machine?.facts['updates.security_count']];
   const failed = listOf(machine?.facts['units.failed']);
   return (
     <>
       {failed.length > 0 && <p class="note bad"><a href={link(['nodes', id, 'units'])}>{t('failed', { names: failed.join(', ') })}</a><StaleMark why={machine?.stale?.['units.failed']} /></p>}
       {machine?.facts['reboot.pending'] === true && <p class="note warn">{t('reboot', { why: factText('reboot.reason', machine.facts['reboot.reason']) })}</p>}
+      {Number(all) > 0 && <p class={security ? 'note warn' : 'note'}><a href={link(['patch'], { nodes: id })}>{t('updates', { all: String(all), security: String(security ?? '–') })}</a></p>}
       <section aria-labelledby="machine">
         <h2 id="machine">{t('machine')}</h2>
         <dl class="facts">

@@ -5,7 +5,7 @@ import { post } from '../api.ts';
 import { milliseconds, type Plan, startJob, targetMembers } from '../jobs.ts';
 import { nodes } from '../live.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
-import { confirmPlan, OutageSwitch, Switch } from '../parts/job_plan.tsx';
+import { confirmPlan, Switch, useRestartOptions } from '../parts/job_plan.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
 import { allowedMachines, mayByRoleOrRule } from '../rules.ts';
@@ -28,14 +28,14 @@ export function Reboot() {
   const [check, setCheck] = useState('');
   const [timeout, setTimeLimit] = useState('');
   const [ifNeeded, setIfNeeded] = useState(false);
-  const [outage, setOutage] = useState(false);
+  const restart = useRestartOptions();
   const [error, setError] = useState<unknown>(null);
   const targets = useTargets(fleetOf(nodes.value), allowedMachines('admin', 'reboot'), true);
-  const command = ['p2p_admin reboot', targets.options, ifNeeded && '--if-needed', check && `--check ${quoted(check)}`, timeout && `--timeout ${timeout}`, outage && '--allow-outage'].filter(Boolean).join(' ');
+  const command = ['p2p_admin reboot', targets.options, ifNeeded && '--if-needed', check && `--check ${quoted(check)}`, timeout && `--timeout ${timeout}`, restart.options].filter(Boolean).join(' ');
   const propose = (event: Event) => {
     event.preventDefault();
     setError(null);
-    const request = { reboot: { if_needed: ifNeeded, ...(check ? { check } : {}) }, allow_outage: outage, ...targetMembers(targets), ...(timeout ? { timeout_ms: milliseconds(timeout) } : {}) };
+    const request = { reboot: { if_needed: ifNeeded, ...(check ? { check } : {}) }, ...restart.members, ...targetMembers(targets), ...(timeout ? { timeout_ms: milliseconds(timeout) } : {}) };
     const start = (planned: string[]) => startJob({ ...request, select: { nodes: planned } });
     post<Plan>('/jobs', { ...request, dry_run: true }).then((plan) => confirmPlan(plan, { title: t('confirm', { n: plan.nodes.length }), effect: t('effect'), command, start }), setError);
   };
@@ -50,8 +50,8 @@ export function Reboot() {
         <div class="row">
           <label>{t('timeout')} <input class="short" value={timeout} placeholder="10m" pattern="\d+[smhd]" onInput={(event) => setTimeLimit(event.currentTarget.value)} /></label>
           <Switch title={t('ifNeeded')} isOn={ifNeeded} change={setIfNeeded} />
-          <OutageSwitch isOn={outage} change={setOutage} />
         </div>
+        {restart.switches}
         <div class="row"><button class="primary" disabled={!targets.isReady}>{t('plan')}</button></div>
         <CommandLine command={command} />
         {error !== null && <ProblemBox error={error} />}

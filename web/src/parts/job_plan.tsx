@@ -12,12 +12,14 @@ const t = texts({
   en: {
     batches: 'Batches, in order', arguments: 'Arguments', folder: 'Working directory', account: 'Run as', failures: 'Maximum failures', off: 'These machines are off:',
     left: 'Left out, because the job may have run there:', env: 'The values of the job’s variables are never stored. Enter them again.', empty: 'empty value',
-    outage: 'Allow an outage of the coordinators or of the machines behind a hub',
+    outage: 'Allow an outage of the coordinators or of the machines behind a hub', waitJobs: 'Wait for other jobs on the machine',
+    force: 'Force: restart despite locks, package managers, or a node that would not start again',
   },
   ru: {
     batches: 'Группы по порядку', arguments: 'Аргументы', folder: 'Рабочий каталог', account: 'От имени', failures: 'Допустимое число сбоев', off: 'Эти машины выключены:',
     left: 'Пропущены, так как задание могло там выполниться:', env: 'Значения переменных задания не сохраняются. Введите их снова.', empty: 'пустое значение',
-    outage: 'Разрешить простой координаторов или машин за хабом',
+    outage: 'Разрешить простой координаторов или машин за хабом', waitJobs: 'Ждать другие задания на машине',
+    force: 'Принудительно: несмотря на блокировки, менеджеры пакетов и узел, который не запустится снова',
   },
 });
 
@@ -82,3 +84,22 @@ export function Switch({ title, isOn, change }: SwitchState & { title: string })
   return <label><input type="checkbox" checked={isOn} onChange={(event) => change(event.currentTarget.checked)} /> {title}</label>;
 }
 export const OutageSwitch = (state: SwitchState) => <Switch title={t('outage')} {...state} />;
+export const ForceSwitch = (state: SwitchState) => <Switch title={t('force')} {...state} />;
+
+/** The options of a job that reboots machines: as switches, as members of the request, and for the command line. */
+export function useRestartOptions() {
+  const [outage, setOutage] = useState(false);
+  const [waitJobs, setWaitJobs] = useState(false);
+  const [force, setForce] = useState(false);
+  return {
+    members: { allow_outage: outage, ...(waitJobs ? { wait_jobs: true } : {}), ...(force ? { force } : {}) },
+    options: [outage && '--allow-outage', waitJobs && '--wait-jobs', force && '--force'].filter(Boolean).join(' '),
+    switches: (
+      <div class="row">
+        <Switch title={t('waitJobs')} isOn={waitJobs} change={setWaitJobs} />
+        <OutageSwitch isOn={outage} change={setOutage} />
+        <ForceSwitch isOn={force} change={setForce} />
+      </div>
+    ),
+  };
+}

@@ -76,7 +76,7 @@ export function useTargets(offering: Node[], allowed: Set<string> | null, stops 
   };
 }
 
-export function TargetPicker({ targets, most }: { targets: Targets; most?: number }) {
+export function TargetPicker({ targets, most }: { targets: Targets; most?: number | string }) {
   const { nodes, off, unmatched, invalid, beyond, selection, batch, maxFailures } = targets;
   return (
     <>
