@@ -11,7 +11,7 @@ const retry = (page) => button(page, 'Retry where it failed or did not run').cli
 const api = (page, method, path, body) =>
   page.evaluate(async ([path, options]) => (await fetch(path, options)).json(), [path, { method, headers: { 'Content-Type': 'application/json', 'X-P2P-CSRF': '1' }, body: JSON.stringify(body) }]);
 const start = async (page, nodes, request) => (await api(page, 'POST', '/jobs', { ...request, select: { nodes } })).job_id;
-const requestOf = async (page) => (await api(page, 'GET', `/jobs/${page.url().split('/').pop()}?request=1`)).request;
+const shownJob = (page) => api(page, 'GET', `/jobs/${page.url().split('/').pop()}`);
 
 test('a retry shows its plan, asks for the variables, and keeps the options', async () => {
   const page = await open('run');
@@ -53,7 +53,7 @@ test('a reboot is planned, confirmed and followed, in Russian', async () => {
   await button(dialog(page), 'Перезагрузить 1 машину').click();
   await row(page, 'db-1').getByText('недоступен').waitFor();
   assert.equal((await api(page, 'GET', '/jobs?kind=reboot')).total, 1);
-  assert.equal((await requestOf(page)).force, true);
+  assert.equal((await shownJob(page)).force, true);
   await close(page);
 });
 
@@ -72,12 +72,12 @@ test('waiting updates are listed, and a patch starts after its plan', async () =
   await button(dialog(page), 'Patch 1 machine').click();
   await page.getByRole('cell', { name: 'off', exact: true }).waitFor();
   await checkLook(page, 'patch-job', { axe: false });
-  const { patch, wait_jobs } = await requestOf(page);
+  const { patch, wait_jobs } = await shownJob(page);
   assert.deepEqual([patch.security, patch.reboot, wait_jobs], [true, true, true]);
   await page.go('patch?nodes=db-1');
   await button(page, 'List what would be installed').click();
   await page.getByRole('heading', { name: 'Packages' }).waitFor();
-  assert.equal((await requestOf(page)).patch.preview, true);
+  assert.equal((await shownJob(page)).patch.preview, true);
   await close(page);
 });
 

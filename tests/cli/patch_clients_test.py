@@ -79,8 +79,8 @@ class Patch(unittest.TestCase):
     def test_python_retries_a_patch_and_every_client_reads_its_pages(self) -> None:
         cluster = self.enterContext(p2p.Cluster(environ=self.env | {"HOME": str(self.folders.home)}))
         for spec in (p2p.Patch(reboot=True, wait_jobs=True), p2p.Reboot(wait_jobs=True)):
-            self.assertIs(cluster.plan(spec, node="web-1").raw["request"]["wait_jobs"], True)
-        self.assertIs(cluster.plan(p2p.Reboot(force=True), node="web-1").raw["request"]["force"], True)
+            self.assertIs(cluster.plan(spec, node="web-1").raw["wait_jobs"], True)
+        self.assertIs(cluster.plan(p2p.Reboot(force=True), node="web-1").raw["force"], True)
         self.machines_do("exit 1")
         first = cluster.start(p2p.Patch(security=True), node="web-1")
         self.assertRaises(p2p.PartialFailure, cluster.attach(first.id).check)

@@ -14,7 +14,7 @@ takes(20 access api.cache_redis api.drain api.jobs cli.develop cli.events cli.ru
   network.dial_out_trust)
 takes(15 api.broadcast api.lists api.routes cli.call cli.facts cli.history cli.look cli.problems cli.run_as cli.trial demo
   guide.deploy-services guide.first-steps network.upgrade package.install)
-takes(10 api.host_python api.map api.metrics api.privilege api.trace_export cli.python_client cli.selection cli.terminal
+takes(10 api.host_python api.map api.metrics api.privilege api.trace_export cli.patch_clients cli.python_client cli.selection cli.terminal
   guide.cluster guide.service-health guide.services-in-other-languages network.revocation)
 
 slow(200 api.deploy browser.dashboard network.quorum)
