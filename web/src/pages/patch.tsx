@@ -42,8 +42,10 @@ export function Patch() {
     <>
       <h1>{t('title')}</h1>
       <WaitingUpdates among={new Set(targets.nodes)} />
-      <h2>{t('install')}</h2>
-      {may('admin') ? <PatchForm targets={targets} /> : <p class="note warn">{t('role')}</p>}
+      <section>
+        <h2>{t('install')}</h2>
+        {may('admin') ? <PatchForm targets={targets} /> : <p class="note warn">{t('role')}</p>}
+      </section>
     </>
   );
 }
