@@ -67,6 +67,9 @@ class Apt(Manager):
             raise Failure(f"{activity} failed: {missed[1]}")
         if not self.run("apt-get", "update", "--print-uris").out.strip():
             raise Failure("apt has no repositories")
+        stamp = Path("/var/lib/apt/periodic/update-success-stamp")  # unchanged lists keep their old dates
+        stamp.parent.mkdir(exist_ok=True)
+        stamp.touch()
 
     def has_security_data(self) -> bool:
         # A suite that has no packages yet is missing from the policy.

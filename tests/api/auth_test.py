@@ -61,6 +61,7 @@ ROUTES = [
     ("POST", "/peer/facts/report", "node"),
     ("POST", "/peer/facts/copy", "node"),
     ("POST", "/peer/jobs/output", "node"),
+    ("POST", "/peer/jobs/restart-check", "node"),
     ("POST", "/peer/facts/query", "node"),
     ("POST", "/peer/facts/refresh", "node"),
     ("GET", "/cluster/nodes/{self}/history", "viewer"),

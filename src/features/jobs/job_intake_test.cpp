@@ -40,7 +40,7 @@ struct TestKeeper {
       : peers(loop, id,
               {.members = [] { return std::make_shared<const ClusterView>(); }, .rpc = &cluster.node.rpc}) {
     if (store != nullptr) leadership.use_store(*store);
-    for (Value& row : cluster.rows.make_array()) row.set("metadata", Value{{"protocol_level", 9}});
+    for (Value& row : cluster.rows.make_array()) row.set("metadata", Value{{"protocol_level", 10}});
     restart();
   }
   ~TestKeeper() {

@@ -26,7 +26,7 @@ Value fleet_rows(const std::vector<std::string>& ids, const std::set<std::string
                          {"status", off.contains(id) ? "dead" : "alive"},
                          {"dial_out", id[0] == 'd'},
                          {"via", id[0] == 'd' ? Value::array({"h1"}) : Value()},
-                         {"metadata", Value{{"protocol_level", 9}}}});
+                         {"metadata", Value{{"protocol_level", 10}}}});
   return rows;
 }
 

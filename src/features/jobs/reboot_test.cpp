@@ -4,6 +4,7 @@
 #include <random>
 
 #include <gtest/gtest.h>
+#include <p2p/detail/attachment.hpp>
 
 #include "testing/manual_clock.hpp"
 
@@ -17,7 +18,10 @@ struct RebootWorld {
   Value saved;
   int revoked_from_boot = -1;
   std::function<void(bool succeeds)> pending;
-  int boots = 0, requests = 0;
+  int boots = 0, requests = 0, patches = 0;
+  RestartFindings findings;
+  bool was_clear = false, patch_works = true;
+  const std::string report = "upgraded tool 1 -> 2\n";
   std::uint64_t running_calls = 0;
   bool needs_reboot = true, is_drained = false, has_passed = false, is_going_down = false,
        is_checking = false;
@@ -28,7 +32,7 @@ struct RebootWorld {
     reboot.emplace(clock,
                    Reboot::Machine{.boot_id = "boot-" + std::to_string(boots),
                                    .has_systemd = has_systemd,
-                                   .needs_reboot = [this] { return needs_reboot; },
+                                   .reboot_reason = [this] { return needs_reboot ? "new kernel" : ""; },
                                    .is_drained = [this] { return is_drained; },
                                    .set_drained = [this](bool drained) { is_drained = drained; },
                                    .running_calls = [this] { return running_calls; },
@@ -39,15 +43,48 @@ struct RebootWorld {
                                    .is_revoked =
                                        [this](const Value& credential) {
                                          return credential == Value("eve") && boots == revoked_from_boot;
-                                       }},
+                                       },
+                                   .check_restart = std::bind_front(&RebootWorld::check_restart, this),
+                                   .start_patch = std::bind_front(&RebootWorld::start_patch, this),
+                                   .read_patch = std::bind_front(&RebootWorld::read_patch, this),
+                                   .stop_patch = [](const std::string&) {}},
                    saved);
     reboot->resume();
+  }
+  static Reboot::Order order(const std::string& job,
+                             std::chrono::milliseconds limit = std::chrono::minutes(1)) {
+    return {.job = job,
+            .timeout_ms = limit.count(),
+            .reboot = Value{{"check", "check"}, {"if_needed", true}},
+            .credential = "eve"};
+  }
+  void check_restart(RestartOptions options, std::function<void(RestartVerdict)> done) {
+    pending = [=, this](bool) {
+      was_clear = findings.locks.empty();
+      done(findings.verdict(options));
+    };
+  }
+  void start_patch(const Reboot::Order& /*order*/, Reboot::Reply done) {
+    pending = [=, this](bool succeeds) {
+      patches += succeeds ? 1 : 0;
+      done(succeeds ? Result<Value>() : fail(Errc::forbidden, "no root socket"));
+    };
+  }
+  void read_patch(const std::string& /*job*/, std::uint64_t after, Reboot::Reply done) {
+    pending = [=, this](bool succeeds) {
+      if (patches == 0 || !succeeds)
+        return done(fail(patches == 0 ? Errc::not_found : Errc::unavailable, "no task"));
+      const std::string bytes = report.substr(after, 8);
+      done(Value{{"next", after + bytes.size()},
+                 {"ended", bytes.empty() ? Value{{"status", patch_works ? "done" : "failed"}} : Value()}}
+               .set(detail::attachment_member, bytes));
+    };
   }
   void run(const std::string& command, std::chrono::milliseconds /*limit*/, std::function<void(Value)> done) {
     const bool is_reboot = command.contains("systemctl reboot");
     is_checking = command == "check";
     if (is_reboot) {
-      EXPECT_TRUE(is_drained);
+      EXPECT_TRUE(is_drained && was_clear);
       EXPECT_EQ(saved["phase"], Value("rebooting"));
       ++requests;
     }
@@ -67,6 +104,7 @@ struct RebootWorld {
     const auto choice = random() % 100;
     if (choice < 50 && pending) return std::exchange(pending, nullptr)(random() % 8 != 0);
     if (choice == 50 && random() % 4 == 0) return (void)reboot->cancel();
+    if (choice >= 52 && choice < 70) findings.locks.assign(choice < 56 ? 1 : 0, "apt");
     if (choice == 51) return start_node();
     if (choice > 90 && std::exchange(is_going_down, false)) return (void)++boots, start_node();
     clock.advance(std::chrono::seconds(1));
@@ -74,7 +112,7 @@ struct RebootWorld {
   }
   /// Runs a job to its end. Only the check can fail, once the machine is back.
   Value finish(const std::string& job, bool passes, std::chrono::seconds limit = std::chrono::minutes(1)) {
-    EXPECT_TRUE(reboot->start(job, Value{{"check", "check"}, {"if_needed", true}}, limit, "eve"));
+    EXPECT_TRUE(reboot->start(order(job, limit)));
     while (reboot->read(0)["ended"].is_null()) {
       if (pending) {
         std::exchange(pending, nullptr)(passes || !std::exchange(is_checking, false));
@@ -93,8 +131,7 @@ struct RebootWorld {
 TEST(Reboot, a_machine_without_systemd_is_refused) {
   RebootWorld world;
   world.start_node(false);
-  EXPECT_EQ(world.reboot->start("job", Value::object(), std::chrono::minutes(1)).error().code(),
-            Errc::conflict);
+  EXPECT_EQ(world.reboot->start(RebootWorld::order("job")).error().code(), Errc::conflict);
   EXPECT_FALSE(world.pending || world.is_drained);
 }
 
@@ -154,7 +191,7 @@ TEST(Reboot, whatever_fails_it_reboots_at_most_once_and_succeeds_only_after_a_ne
     RebootWorld world;
     world.start_node();
     const bool was_drained = world.is_drained = seed % 2 == 0;
-    ASSERT_TRUE(world.reboot->start("job", Value{{"check", "check"}}, std::chrono::minutes(1)));
+    ASSERT_TRUE(world.reboot->start(RebootWorld::order("job")));
     for (int i = 0; i < 1000 && world.reboot->knows("job") && world.reboot->read(0)["ended"].is_null(); ++i)
       world.act(random);
     const Value ended = world.reboot->read(0)["ended"];
@@ -164,6 +201,49 @@ TEST(Reboot, whatever_fails_it_reboots_at_most_once_and_succeeds_only_after_a_ne
     ++successes;
     EXPECT_TRUE(world.boots == 1 && world.has_passed);
     EXPECT_TRUE(was_drained || !world.is_drained);
+  }
+  EXPECT_GT(successes, 100);
+}
+
+TEST(Reboot, a_lock_that_stays_or_a_node_that_would_not_start_prevents_it) {
+  for (const std::string finding : {"wait apt is busy", "refuse it is masked"}) {
+    RebootWorld world;
+    world.start_node();
+    world.findings.add_lines(finding);
+    EXPECT_EQ(world.finish("job", true), Value("failed"));
+    const Value ended = world.reboot->read(0)["ended"];
+    EXPECT_EQ(ended["started"], Value(false));
+    EXPECT_TRUE(ended["error"].get<std::string>()->contains(finding.substr(finding.find(' '))));
+    EXPECT_FALSE(world.requests > 0 || world.is_drained);
+    EXPECT_EQ(world.findings.verdict({.is_forced = true}).kind, RestartVerdict::Kind::proceed);
+  }
+}
+
+TEST(Reboot, whatever_fails_a_patch_runs_at_most_once_and_succeeds_only_with_its_whole_report) {
+  int successes = 0;
+  for (unsigned seed = 0; seed < 600; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    RebootWorld world;
+    world.patch_works = seed % 5 != 0;
+    world.needs_reboot = seed % 3 != 0;
+    const bool may_reboot = seed % 2 == 0;
+    const int boots = may_reboot && world.needs_reboot && world.patch_works ? 1 : 0;
+    world.start_node();
+    ASSERT_TRUE(world.reboot->start(
+        {.job = "job",
+         .timeout_ms = 60'000,
+         .patch = Value{{"reboot", may_reboot}, {"check", "check"}, {"reboot_timeout_ms", 60'000}}}));
+    for (int i = 0; i < 1000 && world.reboot->knows("job") && world.reboot->read(0)["ended"].is_null(); ++i)
+      world.act(random);
+    const Value item = world.reboot->read(0);
+    ASSERT_TRUE(item["ended"].is_object() || !world.reboot->knows("job"));
+    EXPECT_LE(world.patches, item["ended"]["started"] == Value(false) ? 0 : 1);
+    EXPECT_LE(world.requests, boots);
+    if (item["ended"]["status"] != Value("done")) continue;
+    ++successes;
+    EXPECT_TRUE(world.patch_works && world.has_passed && world.boots == boots && !world.is_drained);
+    EXPECT_TRUE(item[detail::attachment_member].get<std::string>()->starts_with(world.report));
   }
   EXPECT_GT(successes, 100);
 }

@@ -150,6 +150,7 @@ constexpr RoleRow role_table[] = {
     {"POST", "/peer/facts/report", "-----y"},
     {"POST", "/peer/facts/copy", "-----y"},
     {"POST", "/peer/jobs/output", "-----y"},
+    {"POST", "/peer/jobs/restart-check", "-----y"},
     {"POST", "/peer/facts/query", "-----y"},
     {"POST", "/peer/facts/refresh", "-----y"},
     {"GET", "/admin/users", "----y-"},
