@@ -17,7 +17,7 @@ import report
 import transaction
 from locks import Waiting, holder
 from manager import ENVIRONMENT, HOME, OWN, Manager, Plan
-from output import REPORT_BYTES, Failure, Follower, say
+from output import INCOMPLETE, REPORT_BYTES, Failure, Follower, say
 from with_apt import Apt
 from with_dnf import Dnf
 
@@ -26,7 +26,7 @@ UNCHANGED = "nothing was installed"
 
 def on_cancel(consequence: str) -> None:
     def stop(*_: object) -> None:
-        say(f"stopped; {consequence}", None)
+        say(f"{'' if consequence == UNCHANGED else INCOMPLETE}stopped; {consequence}", None)
         sys.exit(1)
     for number in transaction.SIGNALS:
         signal.signal(number, stop)
@@ -73,6 +73,8 @@ def prepare(manager: Manager, security: bool) -> tuple[Plan, str]:
     pending = {row.name for row in plan.rows if row.state == "pending"}
     if lacks_data and pending:
         raise Failure("no repository has security data, so the waiting updates cannot be classified; patch without --security")
+    if security and (others := {row.name for row in manager.plan(False).rows if row.state == "pending"} - pending):
+        say(f"{len(others)} left out, because no repository marks them as security updates: {', '.join(sorted(others))}")
     if own := pending.intersection(OWN):
         raise Failure(f"{manager.name} would change {min(own)}; run p2p_admin upgrade first")
     return plan, "; no repository has security data" if lacks_data else ""
@@ -92,6 +94,12 @@ def install(plan: Plan) -> transaction.Result:
 
 def patch(manager: Manager, security: bool, preview: bool) -> tuple[list[str], bool]:
     """Returns the report, and whether it is a success."""
+    if not preview and (earlier := transaction.take_result()) and earlier.lines:
+        say("an installation has ended after its job did:")
+        if earlier.outcome != "ok":
+            return earlier.lines, False
+        for line in earlier.lines:
+            say(line, REPORT_BYTES)
     while True:
         plan, remark = prepare(manager, security)
         if preview or all(row.state == "held" for row in plan.rows):

@@ -9,6 +9,7 @@ from typing import IO
 # Progress ends first, then the list of packages. The summary always fits into the 512 KiB that may be printed.
 PROGRESS_BYTES, REPORT_BYTES, LINE_CHARACTERS = 160 * 1024, 500 * 1024, 1000
 QUIET_SECONDS = 30
+INCOMPLETE = "incomplete report: "  # the coordinator recognises it
 _printed = 0
 _reached: set[int] = set()
 
@@ -23,7 +24,8 @@ def say(text: str, limit: int | None = PROGRESS_BYTES) -> None:
         if limit in _reached:
             return
         _reached.add(limit)
-        text = f"the output is too long; the remaining {'progress is' if limit == PROGRESS_BYTES else 'packages are'} not shown"
+        text = ("the output is too long; the remaining progress is not shown" if limit == PROGRESS_BYTES else
+                f"{INCOMPLETE}the output is too long; the remaining packages are not shown")
     line = "".join(c if c.isprintable() else " " for c in text[:LINE_CHARACTERS]) + ("..." if text[LINE_CHARACTERS:] else "")
     _printed += len(line.encode()) + 1
     os.write(1, f"{line}\n".encode())

@@ -18,7 +18,7 @@ from typing import IO, NamedTuple
 
 import report
 from manager import ENVIRONMENT, HOME, Manager, Plan, Ran
-from output import Failure, Follower, say
+from output import INCOMPLETE, Failure, Follower, say
 
 UNIT = "p2p-admin-patch.service"
 LOG, LOG_BYTES = Path("/var/log/p2p_admin-patch.log"), 8 * 2**20
@@ -55,7 +55,6 @@ def rotate_log() -> None:
 
 def start(plan: Plan) -> Callable[[], bool]:
     """Returns a function that tells whether the transaction is still running."""
-    RESULT.unlink(missing_ok=True)
     PLAN.write_text(json.dumps([*plan, ENVIRONMENT]))
     program = (sys.executable, "-I", "-B", str(Path(__file__).resolve().parent), "--work")
     if not HAS_SYSTEMD:
@@ -74,6 +73,15 @@ def start(plan: Plan) -> Callable[[], bool]:
     return is_running
 
 
+def take_result() -> Result | None:
+    """Each result is reported once: by its own job or, if that has ended first, by the next one."""
+    if not RESULT.exists():
+        return None
+    text = RESULT.read_text()
+    RESULT.unlink()
+    return Result(*json.loads(text)) if text else None
+
+
 def follow(follower: Follower, is_alive: Callable[[], bool]) -> Result:
     while True:
         time.sleep(0.25)
@@ -81,7 +89,8 @@ def follow(follower: Follower, is_alive: Callable[[], bool]) -> Result:
         result = Result(*json.loads(RESULT.read_text())) if RESULT.exists() else None
         follower.show(result.output_end if result else size, has_ended)
         if has_ended:
-            return result or Result([f"the installation ended without a result; see {LOG} and journalctl -u {UNIT}"], "failed", 0)
+            lost = f"{INCOMPLETE}the installation ended without a result; see {LOG} and journalctl -u {UNIT}"
+            return take_result() or Result([lost], "failed", 0)
 
 
 def work(manager: Manager) -> None:

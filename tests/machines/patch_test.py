@@ -106,6 +106,7 @@ subprocess.run(["systemd-run", "--wait", *sys.argv[1:]], timeout=30)
         self.start_job(until="^waiting for an earlier installation")
         self.web.run("systemctl stop --no-block p2p-admin-patch && touch /run/go")   # as a shutdown does
         self.wait_for_line("^nothing to install")
+        self.wait_for_line("^upgraded slow 1 -> 2")
         self.assertEqual(self.web.run("dpkg-query -W -f '${Version} ${Status}' slow").out, "2 install ok installed")
         self.assertIn("\nupgraded slow 1 -> 2\n", self.web.read("/var/log/p2p_admin-patch.log"))
 

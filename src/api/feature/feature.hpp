@@ -72,6 +72,8 @@ struct NodeContext {
   std::function<void(std::function<void(bool is_current)> done)> refresh_labels{};
   /// Why this machine needs a reboot, checked at the time of the call; empty if it needs none.
   std::function<std::string()> reboot_reason{};
+  /// Why the machine may run an outdated kernel even so; usually empty.
+  std::function<std::string()> kernel_warning{};
   /// Collects and reports this machine's facts. `done` always runs, in bounded time.
   std::function<void(Job done)> refresh_facts{};
   /// Starts jobs (job_spec.hpp). It is set for the features that are installed after `jobs`.

@@ -56,6 +56,8 @@ struct CollectorSettings {
 
 /// Why the machine needs a reboot; empty if it needs none.
 [[nodiscard]] std::string reboot_reason(const std::filesystem::path& root);
+/// Why it may run an outdated kernel even so; usually empty.
+[[nodiscard]] std::string kernel_warning(const std::filesystem::path& root);
 /// Differs after a package manager has worked. It opens no file, so it can be checked every second.
 [[nodiscard]] std::string package_activity_stamp(const std::filesystem::path& root);
 

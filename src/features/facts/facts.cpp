@@ -94,6 +94,7 @@ Facts::Facts(NodeContext& node)
   node.peers.handle(refresh_route,
                     [this](const PeerCall&, NodeDone reply) { refresh_own(std::move(reply)); });
   node.reboot_reason = [] { return reboot_reason("/"); };
+  node.kernel_warning = [] { return kernel_warning("/"); };
   node.refresh_facts = [this](Job done) {
     const auto once = [waiting = std::make_shared<Job>(std::move(done))] {
       if (*waiting) std::exchange(*waiting, nullptr)();

@@ -160,6 +160,10 @@ std::string waiting_kernel(const std::filesystem::path& root, bool is_since_boot
   return newer_kernel(running, releases);
 }
 
+bool hides_kernels(const std::filesystem::path& root) {
+  return ::access((root / "boot").c_str(), R_OK | X_OK) != 0 && errno != ENOENT;
+}
+
 Result<Collected> collect_ports(const std::filesystem::path& root) {
   constexpr std::size_t max_ports = FactSet::max_value / 6 - 1;
   Collected found;
@@ -190,6 +194,12 @@ std::string reboot_reason(const std::filesystem::path& root) {
   return newer.empty() ? "" : "kernel " + newer + " is installed";
 }
 
+std::string kernel_warning(const std::filesystem::path& root) {
+  if (hides_kernels(root)) return "the node cannot read /boot, so it would not notice a new kernel";
+  const std::string kernel = waiting_kernel(root, false);
+  return kernel.empty() ? "" : "the last boot did not activate kernel " + kernel + "; check the boot loader";
+}
+
 Collector machine_collector(const CollectorSettings& settings) {
   return {{"addresses", "arch", "boot_time", "cpu", "hostname", "kernel", "memory", "os", "swap",
            "virtualization"},
@@ -206,6 +216,7 @@ Collector reboot_collector(const CollectorSettings& settings) {
             const std::string reason = reboot_reason(root);
             Collected found{.facts = {{"reboot.pending", !reason.empty()}}};
             if (!reason.empty()) found.facts["reboot.reason"] = reason;
+            if (reason.empty() && hides_kernels(root)) found.stale["reboot"] = kernel_warning(root);
             if (const std::string kernel = waiting_kernel(root, false); !kernel.empty())
               found.facts["reboot.inactive_kernel"] = kernel;
             return found;

@@ -165,7 +165,7 @@ Result<DpkgPackages> read_dpkg_packages(const std::filesystem::path& root) {
 
 Collector packages_collector(const CollectorSettings& settings) {
   return {
-      .groups = {"packages"},
+      .groups = {"packages", "unconfigured_packages"},
       .collect = [settings, stamp = std::string()](
                      const CollectOrder& order) mutable { return collect_packages(settings, order, stamp); },
       .is_for_packages = true};

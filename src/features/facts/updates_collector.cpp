@@ -24,7 +24,7 @@ struct UpdateSurvey {
   WaitingUpdates waiting{};
   std::map<std::string, std::set<std::filesystem::path>> lists{};  // the files of each repository
   std::string gap{};                                               // why there may be further updates
-  bool is_of_dnf = false;
+  bool is_of_dnf = false, has_security_data = false;
 };
 
 bool is_security_release(std::string_view release) {
@@ -82,6 +82,7 @@ Result<UpdateSurvey> survey_apt(const CollectorSettings& settings, const Collect
   for (const auto& [name, package] : *installed) argv.push_back(name);
   const Result<std::string> policy = output_of_program(argv, settings, order, update_query_limit);
   if (!policy) return fail(policy.error());
+  survey.has_security_data = !security_lists.empty();
   survey.waiting = updates_in_apt_policy(*policy, security_lists);
   return survey;
 }
@@ -114,8 +115,10 @@ Result<UpdateSurvey> survey_dnf(const CollectorSettings& settings, const Collect
   for (const std::filesystem::path& folder : dnf_caches(settings.root))
     if (const std::string name = folder.filename(), id = name.substr(0, name.rfind('-'));
         enabled->contains('\n' + id + ' '))
-      for (const std::filesystem::path& file : folder_entries(folder / "repodata"))
+      for (const std::filesystem::path& file : folder_entries(folder / "repodata")) {
         survey.lists[id].insert(file);
+        survey.has_security_data |= file.filename().native().contains("updateinfo");
+      }
   if (survey.lists.empty())
     return fail(Errc::unavailable, "dnf has no package lists that the node can read; run `dnf makecache`");
   std::vector<std::string> query{"repoquery", "--upgrades", "--queryformat", "update %{name}\n"};
@@ -159,6 +162,9 @@ Collected update_facts(const UpdateSurvey& survey) {
   };
   add("updates.count", "updates.packages", survey.waiting.all);
   add("updates.security_count", "updates.security", survey.waiting.security);
+  if (!survey.has_security_data && !survey.waiting.all.empty())
+    found.stale["updates.security_count"] = found.stale["updates.security"] =
+        "no repository has security data";
   return found;
 }
 

@@ -53,6 +53,10 @@ void CommandOwners::add(const std::string& job, const Value& credential) {
   owners_[job] = {origin, saved.has_value()};
 }
 
+void CommandOwners::note_end(const std::string& job) {
+  if (const auto owner = owners_.find(job); owner != owners_.end()) owner->second.has_ended = true;
+}
+
 void CommandOwners::remove(const std::string& job) {
   if (owners_.erase(job) > 0) (void)::unlink(file_of(job).c_str());
 }
@@ -60,7 +64,7 @@ void CommandOwners::remove(const std::string& job) {
 std::vector<std::string> CommandOwners::running_jobs() const {
   std::vector<std::string> jobs;
   for (const auto& [job, owner] : owners_)
-    if (tasks_.is_alive(job)) jobs.push_back(job);
+    if (!owner.has_ended && tasks_.is_alive(job)) jobs.push_back(job);
   return jobs;
 }
 

@@ -18,6 +18,8 @@ class CommandOwners {
 
   /// Call it before the command starts. `credential`: a TokenOrigin, or null.
   void add(const std::string& job, const Value& credential);
+  /// Its task may linger until the whole job ends.
+  void note_end(const std::string& job);
   void remove(const std::string& job);
   [[nodiscard]] std::vector<std::string> running_jobs() const;
   /// Call it once a second.
@@ -26,7 +28,7 @@ class CommandOwners {
  private:
   struct Owner {
     std::optional<TokenOrigin> credential;
-    bool is_saved = true, is_stopping = false;
+    bool is_saved = true, is_stopping = false, has_ended = false;
   };
 
   [[nodiscard]] std::string file_of(const std::string& job) const;

@@ -16,6 +16,12 @@ std::span<const JobKind* const> job_kinds() {
   return kinds;
 }
 
+JobTraits traits_of(const JobSpec& spec) {
+  JobTraits traits = kind_of(spec).traits(spec);
+  if (spec.waits_for_jobs) traits.coordinator_level = std::max(traits.coordinator_level, patch_level);
+  return traits;
+}
+
 Result<void> check_command_scopes(const Caller& caller) {
   return check_access(policies::run_jobs, caller, policies::run_jobs.rules);
 }

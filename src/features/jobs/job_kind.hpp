@@ -122,7 +122,7 @@ class JobKind {
 /// In the order of JobSpec::work.
 [[nodiscard]] std::span<const JobKind* const> job_kinds();
 [[nodiscard]] inline const JobKind& kind_of(const JobSpec& spec) { return *job_kinds()[spec.work.index()]; }
-[[nodiscard]] inline JobTraits traits_of(const JobSpec& spec) { return kind_of(spec).traits(spec); }
+[[nodiscard]] JobTraits traits_of(const JobSpec& spec);
 
 /// forbidden if the scopes of the caller's token permit no shell commands.
 [[nodiscard]] Result<void> check_command_scopes(const Caller& caller);

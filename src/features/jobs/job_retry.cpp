@@ -26,6 +26,7 @@ Result<JobSpec> spec_for_retry(const JobRecord& job, const JobRetryOptions& opti
   spec.is_attached = options.is_attached;
   spec.allows_outage = options.allows_outage;
   spec.is_forced = options.is_forced;
+  if (spec.is_forced) spec.waits_for_jobs = false;
   kind_of(spec).renew(spec);
   return spec;
 }

@@ -249,7 +249,8 @@ void JobRun::on_end(std::size_t index, CommandEnd end) {
   if (recalls_.contains(index)) return end_recall(index);
   if (end.was_never_sent && await_again(index)) return step();
   if (end.is_busy && end.is_locked)
-    hold(index, {shortened(end.error, max_error), traits_.time_for_locks, "raise --timeout, or use --force"});
+    hold(index, {shortened(end.error, max_error), traits_.time_for_locks,
+                 "raise --timeout, or use `jobs retry --force`"});
   else if (end.is_busy)
     queue_busy(index, end.error);
   else if (!await_tunnels(index, end))

@@ -73,7 +73,8 @@ Reboot::Machine NodeDetached::machine() {
               },
           .read_patch = std::bind_front(&NodeDetached::read_patch, this),
           .stop_patch =
-              [this](const std::string& job) { tasks_.stop(patch_task(job), [](const Result<Value>&) {}); }};
+              [this](const std::string& job) { tasks_.stop(patch_task(job), [](const Result<Value>&) {}); },
+          .kernel_warning = [this] { return node_.kernel_warning(); }};
 }
 
 /// Whoever sees the end of the patch also sees the new facts.
@@ -147,7 +148,11 @@ void NodeDetached::start(system_service::DetachedOrder order, Reply done) {
 }
 
 void NodeDetached::read(const std::string& job, std::uint64_t after, std::size_t max_bytes, Reply done) {
-  if (!reboot_.knows(job)) return tasks_.read(job, after, max_bytes, std::move(done));
+  if (!reboot_.knows(job))
+    return tasks_.read(job, after, max_bytes, [this, job, done = std::move(done)](Result<Value> item) {
+      if (item && std::as_const(*item)["ended"].is_object()) owners_.note_end(job);
+      done(std::move(item));
+    });
   const Value item = reboot_.read(after);
   if (max_bytes == 0 || item["chunks"].size() > 0 || !item["ended"].is_null()) return done(item);
   readers_.emplace_back([this, job, after, done = std::move(done)] { read(job, after, 0, done); });

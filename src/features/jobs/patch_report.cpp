@@ -49,7 +49,7 @@ void PatchReport::add_row(const Value& node_id, const PackageLine& line) {
 
 bool PatchReport::add(const Value& output) {
   const std::string text = output["text"].get<std::string>();
-  if (!output["dropped"].is_null()) {
+  if (!output["dropped"].is_null() || text.starts_with("incomplete report: ")) {
     has_gap_ = true;
     add_row(output["node_id"], {.state = "incomplete", .note = text});
   } else if (const auto line = parse_package_line(text); line && output["stream"] == Value("stdout")) {

@@ -125,16 +125,13 @@ Result<void> Reboot::start(const Order& order) {
   wait_until_ = clock_.now() + time_for_reboot_;
   waiting_since_ = {};
   obstacle_.clear();
-  if (is_patch)
-    start_patch(order);
-  else if (order.reboot["if_needed"] == Value(true))
-    reboot_if_needed();
-  else
-    enter(Phase::preparing, {});
+  is_undecided_ = order.reboot["if_needed"] == Value(true);
+  is_patch ? start_patch(order) : enter(Phase::preparing, {});
   return {};
 }
 
 void Reboot::reboot_if_needed() {
+  is_undecided_ = false;
   if (const std::string reason = machine_.reboot_reason(); !reason.empty()) {
     enter(Phase::preparing, "a reboot is needed: " + reason);
   } else if (record_.is_unchecked) {
@@ -182,6 +179,7 @@ void Reboot::check_restart(std::function<void(const std::string&)> then) {
   machine_.check_restart(
       RestartOptions::of(record_.restart), [this, then = std::move(then)](const RestartVerdict& verdict) {
         is_busy_ = false;
+        if (is_undecided_ && !is_cancelled_ && !verdict.awaits_packages) return reboot_if_needed();
         if (is_cancelled_ || verdict.kind == RestartVerdict::Kind::refuse) return give_up(verdict.text);
         verdict.kind == RestartVerdict::Kind::wait ? wait_for(verdict.text) : then(verdict.text);
       });
@@ -190,7 +188,7 @@ void Reboot::check_restart(std::function<void(const std::string&)> then) {
 /// The node serves calls while it waits.
 void Reboot::wait_for(const std::string& obstacle) {
   if (clock_.now() >= wait_until_)
-    return give_up(fmt::format("gave up after waiting {}: {}; allow more time, or use --force",
+    return give_up(fmt::format("gave up after waiting {}: {}; allow more time, or use `jobs retry --force`",
                                rounded_text(time_for_reboot_), obstacle));
   if (record_.phase == Phase::draining) machine_.set_drained(record_.was_drained || record_.holds_drain);
   record_.phase = Phase::preparing;
@@ -304,7 +302,11 @@ void Reboot::enter(Phase phase, const std::string& line, std::function<void(cons
 }
 
 void Reboot::end(Value ended, const std::string& line) {
-  if (ended["status"] == Value("done")) ended.set("return_code", 0);
+  if (ended["status"] == Value("done")) {
+    ended.set("return_code", 0);
+    if (const std::string warning = machine_.kernel_warning(); !warning.empty())
+      record_.output += "warning: " + warning + '\n';
+  }
   record_.ended = std::move(ended.set("duration_ms", elapsed_ms()));
   if (!record_.patch.is_null()) unread_until_ = clock_.now() + time_to_read_report;
   enter(Phase::ended, line);

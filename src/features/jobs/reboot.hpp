@@ -51,6 +51,7 @@ class Reboot {
     std::function<void(const Order& order, Reply done)> start_patch{};
     std::function<void(const std::string& job, std::uint64_t after, Reply done)> read_patch{};
     std::function<void(const std::string& job)> stop_patch{};
+    std::function<std::string()> kernel_warning = [] { return std::string(); };
   };
 
   /// `saved`: the last record that was saved, or null.
@@ -115,7 +116,8 @@ class Reboot {
   const Machine machine_;
   Record record_, reported_;  // readers see what has been saved
   bool is_busy_ = false, is_cancelled_ = false;
-  Instant waiting_since_{};                      // for running calls, or for the next check
+  bool is_undecided_ = false;  // whether a reboot is needed, which a running package manager may change
+  Instant waiting_since_{};    // for running calls, or for the next check
   std::chrono::milliseconds time_for_reboot_{};  // and, before that, for the wait
   Instant wait_until_{}, unread_until_{};
   std::string obstacle_;  // that was last reported

@@ -213,10 +213,20 @@ TEST(Reboot, a_lock_that_stays_or_a_node_that_would_not_start_prevents_it) {
     EXPECT_EQ(world.finish("job", true), Value("failed"));
     const Value ended = world.reboot->read(0)["ended"];
     EXPECT_EQ(ended["started"], Value(false));
-    EXPECT_TRUE(ended["error"].get<std::string>()->contains(finding.substr(finding.find(' '))));
+    EXPECT_TRUE(ended["error"].get<std::string>().contains(finding.substr(finding.find(' '))));
     EXPECT_FALSE(world.requests > 0 || world.is_drained);
     EXPECT_EQ(world.findings.verdict({.is_forced = true}).kind, RestartVerdict::Kind::proceed);
   }
+}
+
+TEST(Reboot, only_a_running_package_manager_delays_the_answer_that_none_is_needed) {
+  RebootWorld world;
+  world.start_node();
+  world.needs_reboot = false;
+  world.findings.add_lines("wait a backup");
+  EXPECT_EQ(world.finish("first", true), Value("done"));
+  world.findings.add_lines("packages apt");
+  EXPECT_EQ(world.finish("second", true), Value("failed"));
 }
 
 TEST(Reboot, whatever_fails_a_patch_runs_at_most_once_and_succeeds_only_with_its_whole_report) {
@@ -243,7 +253,7 @@ TEST(Reboot, whatever_fails_a_patch_runs_at_most_once_and_succeeds_only_with_its
     if (item["ended"]["status"] != Value("done")) continue;
     ++successes;
     EXPECT_TRUE(world.patch_works && world.has_passed && world.boots == boots && !world.is_drained);
-    EXPECT_TRUE(item[detail::attachment_member].get<std::string>()->starts_with(world.report));
+    EXPECT_TRUE(item[detail::attachment_member].get<std::string>().starts_with(world.report));
   }
   EXPECT_GT(successes, 100);
 }

@@ -1,8 +1,8 @@
 #!/bin/sh
 # restart_check.sh node|machine PID: what is in the way of restarting the node with that pid, or its machine. The node runs
-# it as root. It changes nothing, and prints a line "wait TEXT" or "refuse TEXT" for each finding.
+# it as root. It changes nothing, and prints a line "packages TEXT", "wait TEXT" or "refuse TEXT" for each finding.
 
-waits_for_process() { printf 'wait %s (pid %s) is changing packages\n' "$(tr -d '\n' <"/proc/$1/comm")" "$1"; }
+waits_for_process() { printf 'packages %s (pid %s) is changing packages\n' "$(tr -d '\n' <"/proc/$1/comm")" "$1"; }
 
 # On btrfs and overlayfs the device in /proc/locks is not that of the file, so the holder's descriptors confirm it.
 package_locks() {
@@ -32,7 +32,7 @@ property() { systemctl show --value --property="$2" "$1"; }
 
 own_units() {
   for unit; do
-    case $(property "$unit" ActiveState) in active | activating) echo "wait $unit is changing packages" ;; esac
+    case $(property "$unit" ActiveState) in active | activating) echo "packages $unit is changing packages" ;; esac
   done
 }
 
@@ -56,4 +56,6 @@ shutdown_locks
 own_units p2p-admin-patch.service
 [ "$1" = node ] || own_units p2p-admin-upgrade.service
 next_start "$@"
+# The other nodes of this machine restart too.
+for pid in $(property 'p2p-admin@*' MainPID); do [ "$pid" = 0 ] || next_start "$1" "$pid"; done
 exit 0

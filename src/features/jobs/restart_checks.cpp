@@ -64,10 +64,10 @@ void RestartChecks::check(bool is_reboot, RestartOptions options, std::function<
 }
 
 void RestartChecks::forecast_own(const Value& question, NodeDone done) {
-  if (question["if_needed"] == Value(true) && node_.reboot_reason().empty()) return done(Value::object());
+  const bool is_needed = question["if_needed"] != Value(true) || !node_.reboot_reason().empty();
   check(question["reboot"] == Value(true), RestartOptions::of(question),
-        [reply = std::make_shared<NodeDone>(std::move(done))](const RestartVerdict& verdict) {
-          (*reply)(Value{{"forecast", verdict.forecast()}});
+        [is_needed, reply = std::make_shared<NodeDone>(std::move(done))](const RestartVerdict& verdict) {
+          (*reply)(Value{{"forecast", is_needed || verdict.awaits_packages ? verdict.forecast() : ""}});
         });
 }
 

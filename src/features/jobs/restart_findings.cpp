@@ -20,8 +20,10 @@ void RestartFindings::add_lines(std::string_view output) {
   constexpr std::size_t max_finding = 200;
   while (!output.empty()) {
     const std::string_view line = system_service::next_line(output);
-    if (!line.starts_with("wait ") && !line.starts_with("refuse ")) continue;
-    std::vector<std::string>& list = line.starts_with("wait ") ? locks : refusals;
+    const bool is_manager = line.starts_with("packages ");
+    if (!is_manager && !line.starts_with("wait ") && !line.starts_with("refuse ")) continue;
+    is_changing_packages |= is_manager;
+    std::vector<std::string>& list = line.starts_with("refuse ") ? refusals : locks;
     std::string text = shortened(std::string(line.substr(line.find(' ') + 1)), max_finding);
     if (std::ranges::count(list, text) == 0) list.push_back(std::move(text));
   }
@@ -47,7 +49,7 @@ RestartVerdict RestartFindings::verdict(const RestartOptions& options) const {
                       names_text(jobs, 4 * max_named));
   }
   if (kind == Kind::refuse) reasons.emplace_back("fix that, or use --force");
-  return {kind, fmt::to_string(fmt::join(reasons, "; "))};
+  return {kind, fmt::to_string(fmt::join(reasons, "; ")), is_changing_packages && !options.is_forced};
 }
 
 }  // namespace p2p

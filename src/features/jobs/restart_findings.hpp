@@ -28,6 +28,7 @@ struct RestartVerdict {
   enum class Kind { proceed, wait, refuse };
   Kind kind = Kind::proceed;
   std::string text{};  ///< the reason; with `proceed`, a warning or nothing
+  bool awaits_packages = false;
 
   /// For a dry run; empty if there is nothing to say.
   [[nodiscard]] std::string forecast() const;
@@ -38,6 +39,7 @@ struct RestartFindings {
   std::vector<std::string> refusals{};  ///< why the node would not start again
   std::vector<std::string> jobs{};      ///< the ids of those that the restart would end
   std::string error{};                  ///< why the check could not be completed
+  bool is_changing_packages = false;
 
   /// From the output of restart_check.sh.
   void add_lines(std::string_view output);
