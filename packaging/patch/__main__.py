@@ -98,8 +98,9 @@ def patch(manager: Manager, security: bool, preview: bool) -> tuple[list[str], b
         say("an installation has ended after its job did:")
         if earlier.outcome != "ok":
             return earlier.lines, False
-        for line in earlier.lines:
-            say(line, REPORT_BYTES)
+        for line in earlier.lines[:-1]:
+            if not line.startswith("held "):
+                say(f"{line} (by an earlier job)", REPORT_BYTES)
     while True:
         plan, remark = prepare(manager, security)
         if preview or all(row.state == "held" for row in plan.rows):

@@ -75,6 +75,7 @@ Reboot::Reboot(const Clock& clock, Machine machine, const Value& saved)
     : clock_(clock), machine_(std::move(machine)), record_(Record::of(saved)), reported_(record_) {}
 
 void Reboot::resume() {
+  is_busy_ = false;
   if (record_.holds_drain) machine_.set_drained(true);
   if (record_.phase == Phase::ended) return;
   if (record_.phase == Phase::patching) return step();
@@ -258,9 +259,9 @@ void Reboot::check() {
     record_.is_unchecked = record_.holds_drain = false;
     machine_.set_drained(record_.was_drained);
     end(Value{{"status", "done"}},
-        prefix + (record_.was_drained
-                      ? "the node stays drained, because it was already drained before the reboot"
-                      : "accepting calls again"));
+        (record_.patch.is_null() ? "" : "rebooted; ") + prefix +
+            (record_.was_drained ? "the node stays drained, because it was already drained before the reboot"
+                                 : "accepting calls again"));
   };
   if (record_.check.empty()) return succeed({});
   if (is_cancelled_)

@@ -114,8 +114,8 @@ class Reboot {
 
   const Clock& clock_;
   const Machine machine_;
-  Record record_, reported_;  // readers see what has been saved
-  bool is_busy_ = false, is_cancelled_ = false;
+  Record record_, reported_;                    // readers see what has been saved
+  bool is_busy_ = true, is_cancelled_ = false;  // nothing happens before `resume`
   bool is_undecided_ = false;  // whether a reboot is needed, which a running package manager may change
   Instant waiting_since_{};    // for running calls, or for the next check
   std::chrono::milliseconds time_for_reboot_{};  // and, before that, for the wait

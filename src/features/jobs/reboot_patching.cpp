@@ -49,7 +49,8 @@ void Reboot::add_patch_output(const Value& item) {
 void Reboot::finish_patch(const Value& ended) {
   const bool is_whole = record_.output.size() == record_.patch_read;
   if (!record_.output.empty() && !record_.output.ends_with('\n')) record_.output += '\n';
-  if (!is_whole || (ended["return_code"].is_null() && ended["started"] != Value(false)))
+  const bool is_explained = record_.output.contains("stopped; ");  // the program's last line after a signal
+  if (!is_whole || (!is_explained && ended["return_code"].is_null() && ended["started"] != Value(false)))
     record_.output += "incomplete report: see /var/log/p2p_admin-patch.log on the machine\n";
   if (ended["status"] != Value("done")) return end(ended);
   if (!is_whole)

@@ -49,6 +49,8 @@ struct RebootWorld {
                                    .read_patch = std::bind_front(&RebootWorld::read_patch, this),
                                    .stop_patch = [](const std::string&) {}},
                    saved);
+    reboot->step();  // the first tick comes first
+    EXPECT_FALSE(pending);
     reboot->resume();
   }
   static Reboot::Order order(const std::string& job,

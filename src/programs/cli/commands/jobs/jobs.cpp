@@ -286,8 +286,8 @@ Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& sess
   session.client().set_timeout(time_for_request);
   const Result<std::string> id = find_job_id(session.client(), args.text("ID"));
   if (!id) return fail(id.error());
-  Value options{{"unknown", args.has("unknown")}};
-  add_restart_options(args, options);
+  Value options{{"unknown", args.has("unknown")}, {"allow_outage", args.has("allow-outage")}};
+  if (args.has("force")) options.set("force", true);
   const Result<Value> plan = post_retry(session.client(), *id, Value(options).set("dry_run", true));
   if (!plan) return fail(plan.error());
   Value left = (*plan)["left_unknown"];
