@@ -4,6 +4,7 @@ import hashlib
 import os
 import pathlib
 import pwd
+import shutil
 import signal
 import stat
 import subprocess
@@ -11,6 +12,7 @@ import tempfile
 import unittest
 
 from fleet import Fleet
+from random_trees import ACL, describe, make_tree
 from session import main, start
 from wire import until
 
@@ -57,6 +59,8 @@ class Copying(Fleet):
         self.here.chmod(0o700)
         self.row(f"{self.here}/", f":{self.there}/new/", "--owner", "nobody")
         self.assertEqual((mode(self.there / "new"), (self.there / "new").owner()), (0o700, "nobody"))
+        self.row(self.file, f":{self.there}/keys/", "--owner", "nobody")
+        self.assertEqual((self.there / "keys").owner(), "nobody")
 
     @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_a_file_loses_its_set_user_id_bit_with_its_owner(self):
@@ -85,6 +89,106 @@ class Copying(Fleet):
         self.copy.unlink()
         self.assertEqual(self.push("--mode", "4755")["files"][0]["detail"], "new file")
         self.assertEqual(mode(self.copy), 0o4755)
+
+    @unittest.skipUnless(shutil.which("rsync"), "needs rsync")
+    def test_every_difference_from_rsync_is_reported_or_in_the_guide(self):
+        for seed in range(int(os.environ.get("P2P_COPY_SEEDS", "8"))):
+            with self.subTest(seed=seed):
+                self.compare_with_rsync(self.place / str(seed), seed, is_upload=seed % 2 == 0, in_place=seed % 4 > 1)
+
+    def compare_with_rsync(self, place, seed, is_upload, in_place):
+        source = make_tree(place / "source", f"source {seed}")
+        target, other = (make_tree(place / name, f"target {seed}") for name in ("cp", "rsync"))
+        subprocess.run(["rsync", "-rl", "--checksum", "--sparse", *["--inplace"] * in_place, source, other], check=True)
+        words = [source, f"{self.node}:{target}"] if is_upload else [f"{self.node}:{source}", target]
+        words += ["-r", *["--in-place"] * in_place]
+        before, planned = describe(place / "cp"), self.works("cp", *words, "--dry-run").out.splitlines()
+        self.assertEqual(describe(place / "cp"), before)
+        lines = self.works("cp", *words).out.splitlines()[:-1]
+        self.assertLessEqual(set(lines), set(planned))
+        reports = dict(line.split(": ", 2)[1:] for line in lines)
+        ours, theirs = describe(place / "cp"), describe(place / "rsync")
+        self.assertEqual(set(ours), set(theirs))
+        for path, entry in ours.items():
+            old, said, expected = before.get(path, {}), reports.get(f"{place}/cp/{path}", ""), theirs[path]
+            if path.startswith("tree/") and old.get("names", 1) > entry.get("names", 1):
+                self.assertIn("hard links", said, path)
+            if "link" in old and entry != old:
+                self.assertIn("in place of a link", said, path)
+                behind = before.get(os.path.normpath(f"{path}/../{old['link']}"))
+                if behind and "contents" in entry:  # in the guide: file in place of a link
+                    self.assertEqual((entry["mode"] & ~behind["mode"], ACL in entry), (0, ACL in behind), path)
+                    expected |= {"mode": expected["mode"] & behind["mode"], ACL: entry.get(ACL)}
+            elif "contents" in old and "contents" in entry:  # in the guide: ACL of a replaced file
+                expected |= {"mode": old["mode"], ACL: old.get(ACL)}
+            self.assertEqual({ACL: None} | entry, {ACL: None} | expected, path)
+
+    def test_only_a_valid_file_is_installed_and_each_old_one_is_kept(self):
+        folder = self.there / "it's $odd"
+        folder.mkdir()
+        (folder / "app").write_text("old")
+        (folder / "app").chmod(0o700)
+        for words in (self.file, f":{folder}/app"), (f":{self.file}", folder / "app"):
+            words, before = (*words, "--validate", "'%s'", "--backup"), tree(folder)
+            self.file.write_text("#!/bin/sh\necho bad port; exit 3\n")
+            for more in (), ("--dry-run",), ("--in-place",):
+                self.assertIn("status 3: bad port", self.row(*words, *more, code=7)["files"][0]["detail"])
+            self.file.write_text(f"#!/bin/sh\n#{str(len(before)) * 2_000_000}\n")
+            self.row(*words, "--dry-run")
+            self.assertTrue(tree(folder) == before)
+            self.row(*words)
+            self.assertTrue(tree(folder) == before | {"app": self.file.read_bytes(), f"app.~{len(before)}~": before["app"]})
+        self.assertEqual(mode(folder / "app.~1~"), 0o700)
+        self.assertIn("validate", str(self.coordinator.audit(starts=True)))
+
+    def test_a_failed_batch_stops_the_copy(self):
+        done = self.cli("cp", self.file, f":{self.copy}", "--yes", "--batch", "2",
+                        "--validate", f"cat %s >>{self.there}/log; false")
+        self.assertEqual((done.code, tree(self.there)), (7, {"log": b"port 80\n" * 2}))
+        self.assertIn("skipped", done.err)
+        self.works("cp", self.file, f":{self.copy}", "--yes", "--batch", "10%")
+
+    def test_links_at_the_target_are_followed_on_request(self):
+        real = self.place / "real"
+        real.mkdir()
+        self.copy.symlink_to("../real/conf")
+        self.push("--follow-links", code=7)
+        (real / "conf").touch()
+        (self.here / "sub").mkdir()
+        (self.here / "sub/new").write_text("new")
+        (self.there / "sub").symlink_to(real)
+        self.row(f"{self.here}/", f":{self.there}", "--follow-links")
+        self.assertEqual(tree(real), {"conf": b"port 80\n", "new": b"new"})
+        self.row(f":{real}/new", self.copy, "--follow-links")
+        self.assertEqual((real / "conf").read_text(), "new")
+        self.assertEqual(self.cli("cp", f"{self.node}:{self.here}/", self.there, "--follow-links").code, 2)
+
+    def test_a_target_is_not_taken_literally_by_mistake(self):
+        for name in "$USER/", "*/conf/", "$USER/file":
+            self.assertIn("--literal", self.row(self.file, f":{self.there}/{name}", code=7)["error"]["detail"])
+        self.assertIn("no user", self.row(self.file, ":~nobody-here/", "--dry-run", code=7)["error"]["detail"])
+        me = pwd.getpwuid(os.geteuid())
+        self.row(self.file, f":~{me.pw_name}/{os.path.relpath(self.there, os.path.realpath(me.pw_dir))}/$a/", "--literal")
+        self.assertEqual(tree(self.there), {"$a": None, "$a/app.conf": b"port 80\n"})
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_a_dry_run_fails_on_a_file_that_can_only_be_written_in_place(self):
+        for folder_mode in 0o755, 0o777:
+            self.there.chmod(folder_mode)
+            self.copy.write_text("a longer old text")
+            self.copy.chmod(0o666)
+            for more in ("--dry-run",), ():
+                self.push("--as", "nobody", *more, code=7)
+                self.push("--as", "nobody", "--in-place", "--mode", "600", *more, code=7)
+                self.push("--as", "nobody", "--in-place", *more)
+            self.assertEqual(tree(self.there), tree(self.here))
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_lost_capabilities_are_reported(self):
+        self.copy.touch()
+        for more in ("--dry-run",), (), ("--owner", "nobody"):
+            os.setxattr(self.copy, "security.capability", bytes([1, 0, 0, 2, 0, 4]) + bytes(14))
+            self.assertIn("loses its capabilities", self.works("cp", self.file, f"{self.node}:{self.copy}", *more).out)
 
     def test_a_closed_input_replaces_nothing(self):
         self.copy.write_text("whole")

@@ -23,6 +23,7 @@ sys.path[:0] = [str(CLIENT), str(CLIENT.parents[1] / "tests/api")]
 import p2p_client as p2p
 import tokens
 from node import Folders, Node, in_background, main
+from random_trees import describe, make_tree
 from wire import LOOP, until
 
 SERVICE = '''
@@ -390,6 +391,28 @@ class Copy(Case):
             self.assertEqual([each.changed for each in (there, *back)], [changed] * 3, back)
         for copy in ("there/tree", "back/web-1", "back/web-2"):
             self.assertTrue(tree(self.place / copy) == tree(source), copy)
+
+    def test_a_download_treats_links_acls_and_holes_as_a_node_does(self):
+        self.addCleanup(os.umask, os.umask(0o022))
+        for seed in range(2):
+            place, options = self.place / str(seed), {"backup": True, "in_place": seed == 1}
+            source = make_tree(place / "source", f"source {seed}")
+            up, down = (make_tree(place / name, f"target {seed}") for name in ("up", "down"))
+            for paths in (source, f"web-1:{up}"), (f"web-1:{source}", down):
+                with self.assertWarnsRegex(UserWarning, "in place of a link"):
+                    self.cluster.cp(*paths, **options).check()
+            self.assertEqual(describe(place / "down"), describe(place / "up"))
+
+    def test_validation_guards_the_file_behind_a_link_and_stops_later_batches(self):
+        source, real, link = self.secret("source", "new"), self.place / "real", self.place / "link"
+        link.symlink_to(real)
+        for paths in (source, f"web-1:{link}"), (f"web-1:{source}", link):
+            real.write_text("old")
+            for word in "old", "new":
+                results = self.cluster.cp(*paths, follow_links=True, validate=f"grep {word} %s")
+                self.assertEqual((results.ok, real.read_text()), (word == "new", word))
+        self.cluster.cp(source, f":{self.place}/copy", node="web-*", batch=1, validate=f"cat %s >>{self.mark}; false")
+        self.assertEqual(self.mark.read_text(), "new")
 
     def test_more_files_than_may_be_offered_at_once(self):
         for folder in ("many", "there"):

@@ -146,6 +146,13 @@ class Rules(NetworkCase):
         self.assert_refused(self.ran("forward", "forward", "web1", f"{self.db.address}:7000", "--stdio"), "another host")
         self.assertEqual([job for job in self.ctl.json("jobs")["jobs"] if "true" in job["command"] or "reboot" in job], [])
 
+    def test_a_rule_for_copying_runs_no_command_and_is_checked_for_all_machines_first(self):
+        words = ("cp", "cp", "/etc/passwd", f":{self.web.home}/copy", "--as", "nobody", "--node")
+        self.assert_refused(self.ran(*words, "web1", "--validate", "true %s"), "no rule allows run")
+        done = self.ran(*words, "web1,db1")
+        self.assert_refused(done, "nothing was copied")
+        self.assertNotIn("web1", done.stdout)
+
     def test_a_rule_needs_her_own_credential_and_a_path_through_the_coordinator(self):
         self.add_user("eve")
         self.allow("eve", "call:shop/*", "--node", "*")

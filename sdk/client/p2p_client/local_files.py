@@ -2,11 +2,27 @@
 
 from __future__ import annotations
 
+import errno
 import hashlib
 import os
 
 from .copy_messages import PIECE_BYTES
 from .waiting import blocking, sleep
+
+ACL, CAPABILITIES = "system.posix_acl_access", "security.capability"
+
+
+def attribute_names(file: int | str) -> list[str]:
+    try:
+        return os.listxattr(file) if hasattr(os, "listxattr") else []
+    except OSError as error:
+        if error.errno != errno.ENOTSUP:
+            raise
+        return []
+
+
+def has_holes(facts: os.stat_result) -> bool:
+    return facts.st_blocks * 512 < facts.st_size
 
 
 def reason(error: OSError) -> str:

@@ -7,13 +7,17 @@ under a hidden name, and renamed when it is verified and on disk. All functions 
 from __future__ import annotations
 
 import contextlib
-import errno
 import hashlib
 import os
 import stat
 from collections.abc import Iterator
 from io import BufferedReader
+from typing import BinaryIO, NamedTuple
 
+from .local_files import CAPABILITIES, attribute_names
+from .replacing import WriteOptions, append, back_up, copy_contents, inherit, inherit_through_link, validate
+
+_CUT_LINKS = "its other hard links keep the old contents"
 _FOLDER = os.O_RDONLY | os.O_DIRECTORY
 MIN_RESUMED_BYTES = 1 << 20  # smaller files are sent again, and leave nothing behind
 
@@ -42,50 +46,81 @@ def _open_file(folder: int, name: str) -> BufferedReader:
     return open(os.open(name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=folder), "rb")
 
 
-def _copy_extended_attributes(old: int, new: int) -> None:
-    """They include the ACL. Capabilities belong to the old contents."""
-    try:
-        names = os.listxattr(old) if hasattr(os, "listxattr") else []
-    except OSError as error:
-        if error.errno != errno.ENOTSUP:
-            raise
-        return
-    for name in set(names) - {"security.capability"}:
-        os.setxattr(new, name, os.getxattr(old, name))
+class Change(NamedTuple):
+    text: str = ""  # empty: nothing has changed
+    losses: tuple[str, ...] = ()
 
 
 class IncomingFile:
-    def __init__(self, folder: int, name: str, mode: int) -> None:
+    def __init__(self, folder: int, path: str, mode: int, is_sparse: bool, options: WriteOptions) -> None:
         self.size = 0
         self._sum = hashlib.sha256()
-        self._name, self._hidden = name, _hidden_name()
-        self._old = old if (old := _existing(folder, name)) and stat.S_ISREG(old.st_mode) else None
-        fd = os.open(self._hidden, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600 if self._old else mode, dir_fd=folder)
-        self._file, self._folder = open(fd, "wb"), os.dup(folder)
+        self._place, self._name = os.path.split(path)
+        self._hidden, self._is_sparse, self._options = _hidden_name(), is_sparse, options
+        old = _existing(folder, self._name)
+        self._replaces_link = bool(old and stat.S_ISLNK(old.st_mode))
+        self._old = None if self._replaces_link else old
+        self._mode = self._allowed_mode(folder, mode) if self._replaces_link else mode
+        fd = os.open(self._hidden, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600 if old else mode, dir_fd=folder)
+        self._file: BinaryIO = open(fd, "wb")
+        self._folder = os.dup(folder)
+
+    def _allowed_mode(self, folder: int, mode: int) -> int:
+        """An empty file shows what the umask or the default ACL leaves."""
+        with open(os.open(self._hidden, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode, dir_fd=folder), "wb") as empty:
+            os.unlink(self._hidden, dir_fd=folder)
+            return os.fstat(empty.fileno()).st_mode & 0o777
 
     @property
     def sha256(self) -> str:
         return self._sum.hexdigest()
 
     def write(self, data: bytes) -> None:
-        self._file.write(data)
+        append(self._file, data, self._is_sparse)
         self._sum.update(data)
         self.size += len(data)
 
-    def commit(self) -> str:
-        """Says what has changed; nothing if the old file has the same contents."""
+    def commit(self) -> Change:
         self._file.flush()
+        losses = []
         if self._old:
             with _open_file(self._folder, self._name) as old:
                 if self._old.st_size == self.size and hashlib.file_digest(old, "sha256").hexdigest() == self.sha256:
-                    return ""
-                os.fchown(self._file.fileno(), self._old.st_uid, self._old.st_gid)
-                _copy_extended_attributes(old.fileno(), self._file.fileno())
-            os.fchmod(self._file.fileno(), stat.S_IMODE(self._old.st_mode))
+                    return Change()
+                if CAPABILITIES in attribute_names(old.fileno()):
+                    losses.append("loses its capabilities (restore them with setcap)")
+                if self._options.in_place:
+                    os.fchmod(self._file.fileno(), 0o700)
+                else:
+                    inherit(old.fileno(), self._file.fileno())
+                    losses += [_CUT_LINKS] if self._old.st_nlink > 1 else []
+        elif self._replaces_link:
+            inherit_through_link(self._folder, self._name, self._file.fileno(), self._mode)
+            losses.append("in place of a link")
+        text = self._install()
+        if self._old and self._old.st_mode & ~os.stat(self._name, dir_fd=self._folder).st_mode & 0o6000:
+            losses.append("loses its set-ID bits")
+        return Change(text, tuple(losses))
+
+    def _install(self) -> str:
         os.fsync(self._file.fileno())
-        os.rename(self._hidden, self._name, src_dir_fd=self._folder, dst_dir_fd=self._folder)
-        os.fsync(self._folder)
-        return "contents" if self._old else "new file"
+        self._file.close()
+        if self._options.validate:
+            validate(self._options.validate, self._folder, os.path.join(os.path.realpath(self._place), self._hidden))
+        text = "contents" if self._old else "new file"
+        if self._options.backup and (self._old or self._replaces_link):
+            text += ", " + back_up(self._folder, self._name, self._replaces_link)
+        if self._old and self._options.in_place:
+            with (_open_file(self._folder, self._hidden) as new,
+                  open(os.open(self._name, os.O_WRONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=self._folder), "wb") as old):
+                mode = os.fstat(old.fileno()).st_mode
+                copy_contents(new, old)
+                with contextlib.suppress(PermissionError):  # writing clears the set-ID bits; `commit` reports it
+                    os.fchmod(old.fileno(), stat.S_IMODE(mode))
+        else:
+            os.rename(self._hidden, self._name, src_dir_fd=self._folder, dst_dir_fd=self._folder)
+            os.fsync(self._folder)
+        return text
 
     def keep(self) -> None:
         """Leaves what has arrived for the next copy. After a failure, that starts from the beginning."""
@@ -108,9 +143,9 @@ class IncomingFile:
 
 
 class TargetFolder:
-    def __init__(self, path: str, subfolder: str, may_create: bool) -> None:
+    def __init__(self, path: str, subfolder: str, may_create: bool, options: WriteOptions = WriteOptions()) -> None:
         """Nothing is created before the first entry."""
-        self._path, self._subfolder, self._may_create = path, subfolder, may_create
+        self._path, self._subfolder, self._may_create, self._options = path, subfolder, may_create, options
 
     def shown(self, path: str) -> str:
         return os.path.join(self._path, self._subfolder, path)
@@ -150,11 +185,14 @@ class TargetFolder:
                 os.close(os.open(name, _FOLDER | os.O_NOFOLLOW, dir_fd=folder))
                 return ""
 
-    def add_link(self, path: str, target: str) -> str:
+    def add_link(self, path: str, target: str) -> Change:
         with self._parent(path) as (folder, name):
             old = _existing(folder, name)
             if old and stat.S_ISLNK(old.st_mode) and os.readlink(name, dir_fd=folder) == target:
-                return ""
+                return Change()
+            if old and self._options.validate:
+                raise OSError("not replaced by a link, which validate cannot check")
+            remark = ", " + back_up(folder, name, stat.S_ISLNK(old.st_mode)) if old and self._options.backup else ""
             hidden = _hidden_name()
             os.symlink(target, hidden, dir_fd=folder)
             try:
@@ -162,7 +200,10 @@ class TargetFolder:
             except OSError:
                 os.unlink(hidden, dir_fd=folder)
                 raise
-            return "link" if old else "new link"
+            if not old:
+                return Change("new link")
+            loss = "in place of a link" if stat.S_ISLNK(old.st_mode) else "in place of a file"
+            return Change("link" + remark, (loss, _CUT_LINKS) if old.st_nlink > 1 else (loss,))
 
     def open_if_size(self, path: str, size: int | None) -> BufferedReader | None:
         """The existing file, if it has this size."""
@@ -178,6 +219,6 @@ class TargetFolder:
                 return _open_file(folder, _kept_name(name))
         return None
 
-    def begin_file(self, path: str, mode: int) -> IncomingFile:
-        with self._parent(path) as (folder, name):
-            return IncomingFile(folder, name, mode)
+    def begin_file(self, path: str, mode: int, is_sparse: bool) -> IncomingFile:
+        with self._parent(path) as (folder, _):
+            return IncomingFile(folder, self.shown(path), mode, is_sparse, self._options)

@@ -15,6 +15,12 @@ std::unexpected<Error> file_failure(std::string_view path, std::string_view what
   return fail(is_missing ? Errc::not_found : error.code(), shown_bytes(error.message()), error.detail());
 }
 
+Result<void> sync_folder_at(int folder, std::string_view shown) {
+  const UniqueFd readable(::openat(folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return readable && ::fsync(readable.get()) != 0 && errno != EINVAL ? file_failure(shown, "syncing")
+                                                                     : Result<void>();
+}
+
 Result<OpenedFile> open_regular_file(int folder, const std::string& name, int flags, std::string_view shown) {
   OpenedFile file{
       UniqueFd(::openat(folder, name.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC | flags))};
@@ -32,12 +38,21 @@ Result<ConfinedFolder> ConfinedFolder::open(const std::string& path) {
 Result<ConfinedFolder> ConfinedFolder::duplicate() const {
   UniqueFd root(::fcntl(root_.get(), F_DUPFD_CLOEXEC, 0));
   if (!root) return file_failure(path_, "opening the folder");
-  return ConfinedFolder(path_, std::move(root));
+  ConfinedFolder same(path_, std::move(root));
+  same.follows_links_ = follows_links_;
+  return same;
 }
 
 Result<int> ConfinedFolder::folder(const std::string& path) {
   if (path.empty()) return root_.get();
   if (path == last_path_) return last_.get();
+  if (follows_links_) {
+    UniqueFd found(::openat(root_.get(), path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+    if (!found) return file_failure(full_path(path), "opening the folder");
+    last_path_ = path;
+    last_ = std::move(found);
+    return last_.get();
+  }
   if (!is_path_below(path)) return fail(Errc::forbidden, shown_bytes(path) + ": the path leaves its folder");
   UniqueFd reached;
   for (std::size_t begin = 0; begin < path.size();) {
@@ -63,6 +78,8 @@ Result<OpenedFile> ConfinedFolder::open_file(const std::string& path) {
   return open_regular_file(*parent, name_of_path(path), O_NOFOLLOW, full_path(path));
 }
 
-std::string ConfinedFolder::full_path(std::string_view path) const { return joined_path(path_, path); }
+std::string ConfinedFolder::full_path(std::string_view path) const {
+  return path.starts_with('/') ? std::string(path) : joined_path(path_, path);
+}
 
 }  // namespace p2p

@@ -16,6 +16,10 @@ namespace p2p {
 /// Like system_failure, for a path of any bytes. The code is not_found when the file does not exist.
 [[nodiscard]] std::unexpected<Error> file_failure(std::string_view path, std::string_view what);
 
+[[nodiscard]] inline std::string path_of_descriptor(int fd) { return "/proc/self/fd/" + std::to_string(fd); }
+/// Makes the names in a folder durable, if it is readable.
+[[nodiscard]] Result<void> sync_folder_at(int folder, std::string_view shown);
+
 struct OpenedFile {
   UniqueFd fd;
   struct stat facts{};
@@ -28,6 +32,9 @@ class ConfinedFolder {
  public:
   /// Links in `path` itself are followed, because the user has named it. Empty: the working directory.
   [[nodiscard]] static Result<ConfinedFolder> open(const std::string& path);
+
+  /// Ends the confinement, for --follow-links: paths may then pass through links, or be absolute.
+  void follow_links() noexcept { follows_links_ = true; }
 
   /// The same folder, for another thread.
   [[nodiscard]] Result<ConfinedFolder> duplicate() const;
@@ -43,6 +50,7 @@ class ConfinedFolder {
 
   std::string path_, last_path_;
   UniqueFd root_, last_;
+  bool follows_links_ = false;
 };
 
 }  // namespace p2p

@@ -51,6 +51,7 @@ Value CopyMessage::to_value() const {
   if (!sha256.empty()) value.set("sha256", sha256);
   if (!part_sha256.empty()) value.set("part_sha256", part_sha256);
   if (lacks_bits) value.set("lacks_bits", true);
+  if (is_sparse) value.set("sparse", true);
   return value;
 }
 
@@ -75,6 +76,7 @@ Result<CopyMessage> CopyMessage::parse(const ChannelFrame& frame) {
   message.op = static_cast<Op>(name - copy_op_names.begin());
   message.mode = static_cast<std::uint32_t>(mode);
   message.lacks_bits = value["lacks_bits"] == Value(true);
+  message.is_sparse = value["sparse"] == Value(true);
   return message;
 }
 

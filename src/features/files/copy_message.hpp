@@ -50,8 +50,8 @@ struct CopyMessage {
   std::uint64_t offset = 0;
   std::optional<std::uint64_t> size{};
   std::string sha256{}, part_sha256{};  ///< hexadecimal, or empty
-  bool lacks_bits =
-      false;  ///< of `changed`: the new entry lacks bits of its source's mode, which `text` names
+  bool lacks_bits = false;              ///< of `changed`: `text` names a loss, and is always shown
+  bool is_sparse = false;               ///< of `file`: blocks of zeros become holes
 
   bool operator==(const CopyMessage&) const = default;
 

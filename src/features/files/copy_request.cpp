@@ -22,6 +22,12 @@ bool read_request_member(const std::string& key, const Value& value, CopyRequest
   if (key == "source") return read_request_text(value, request.source);
   if (key == "dry_run") return read_request_flag(value, request.is_dry_run);
   if (key == "diff") return read_request_flag(value, request.wants_diff);
+  if (key == "follow_links") return read_request_flag(value, request.follows_links);
+  if (key == "literal") return read_request_flag(value, request.is_literal);
+  if (key == "in_place") return read_request_flag(value, request.is_in_place);
+  if (key == "backup") return read_request_flag(value, request.keeps_backup);
+  if (key == "validate") return read_request_text(value, request.validate) && request.validate.contains("%s");
+  if (key == "expand_user") return value == Value(true);
   if (key == "kind") {
     request.kind = value == Value("file") ? CopyTarget::Kind::file : CopyTarget::Kind::folder;
     return value == Value("file") || value == Value("folder");
@@ -38,12 +44,21 @@ Value CopyRequest::to_value() const {
   Value params = Value::object(), paths;
   for (const std::string& path : from) paths.push_back(encode_file_name(path));
   if (!from.empty()) params.set("from", std::move(paths));
-  for (const auto& [key, text] :
-       {std::pair{"to", &to}, {"owner", &owner}, {"mode", &mode}, {"source", &source}})
+  for (const auto& [key, text] : {std::pair{"to", &to},
+                                  {"owner", &owner},
+                                  {"mode", &mode},
+                                  {"source", &source},
+                                  {"validate", &validate}})
     if (!text->empty()) params.set(key, encode_file_name(*text));
   if (kind != CopyTarget::Kind::any) params.set("kind", kind == CopyTarget::Kind::file ? "file" : "folder");
   if (is_dry_run) params.set("dry_run", true);
   if (wants_diff) params.set("diff", true);
+  if (follows_links) params.set("follow_links", true);
+  if (is_literal) params.set("literal", true);
+  if (is_in_place) params.set("in_place", true);
+  if (keeps_backup) params.set("backup", true);
+  // Release 1.2.0 refuses this member, instead of creating a folder named ~USER.
+  if (names_other_home(to)) params.set("expand_user", true);
   return params;
 }
 

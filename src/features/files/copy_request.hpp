@@ -15,6 +15,8 @@ struct CopyRequest {
   std::string owner{}, mode{};
   bool is_dry_run = false, wants_diff = false;
   std::string source{};  ///< the id of a node that has received the same copy, and is to serve its pieces
+  bool follows_links = false, is_literal = false, is_in_place = false, keeps_backup = false;
+  std::string validate{};
 
   [[nodiscard]] Value to_value() const;
   /// invalid_params for an unknown member or a wrong value.

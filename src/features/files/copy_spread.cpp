@@ -6,6 +6,7 @@ namespace p2p {
 
 std::optional<CopySpread::Step> CopySpread::next() {
   if (started_ == copies_left_.size() || running_ == max_running) return std::nullopt;
+  if (begins_batch(started_) && running_ > 0) return std::nullopt;
   Step step{started_};
   if (const auto best = std::ranges::max_element(copies_left_); *best > 0) {
     --*best;

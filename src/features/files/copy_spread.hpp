@@ -23,8 +23,13 @@ class CopySpread {
   };
 
   /// Nodes start in the order of their numbers. Without `passes_on`, the client sends to all.
-  CopySpread(std::size_t nodes, bool passes_on) : copies_left_(nodes), passes_on_(passes_on) {}
+  /// With a `batch`, each group of so many nodes waits until the previous one has finished.
+  CopySpread(std::size_t nodes, bool passes_on, std::size_t batch = 0)
+      : copies_left_(nodes), passes_on_(passes_on), batch_(batch) {}
 
+  [[nodiscard]] bool begins_batch(std::size_t node) const noexcept {
+    return batch_ > 0 && node % batch_ == 0;
+  }
   /// None when all have started, or when one has to finish first.
   [[nodiscard]] std::optional<Step> next();
   /// `can_serve`: the node has all files now. `used_source`: it has needed data from its source, or could not get it.
@@ -33,6 +38,7 @@ class CopySpread {
  private:
   std::vector<std::size_t> copies_left_;  // for each node
   const bool passes_on_;
+  const std::size_t batch_;
   std::size_t started_ = 0, running_ = 0, client_sent_ = 0;
 };
 

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <grp.h>
+#include <linux/posix_acl.h>
 #include <pwd.h>
 #include <sys/xattr.h>
 
@@ -35,16 +36,14 @@ std::optional<unsigned> id_of_name(const std::string& name, unsigned Entry::* id
   return found != nullptr ? entry.*id : whole_number(name, 10);
 }
 
-std::string path_of_descriptor(int fd) { return fmt::format("/proc/self/fd/{}", fd); }
-
 /// Those that describe the old contents are left behind, as they would be by a write.
 bool is_kept_xattr(std::string_view name) {
-  return name != "security.capability" && name != "security.ima" && name != "security.evm";
+  return name != capability_xattr && name != "security.ima" && name != "security.evm";
 }
 
 Result<void> inherit_xattrs(int fd, const std::string& old_path, std::string_view shown) {
   (void)::fremovexattr(fd,
-                       "system.posix_acl_access");  // the folder's default, which the old file may not have
+                       acl_xattr);  // the folder's default, which the old file may not have
   const ssize_t listed = ::llistxattr(old_path.c_str(), nullptr, 0);
   if (listed == 0 || (listed < 0 && errno == ENOTSUP)) return {};
   std::string names(max_xattr_bytes, '\0'), value(max_xattr_bytes, '\0');
@@ -60,7 +59,49 @@ Result<void> inherit_xattrs(int fd, const std::string& old_path, std::string_vie
   return {};
 }
 
+/// Gives `fd` the owner and ACL of the file behind a link, if it may. Returns the permissions that widen nobody's access.
+mode_t inherit_through_link(int fd, const std::string& link) {
+  struct stat behind{};
+  if (::stat(link.c_str(), &behind) != 0) return errno == EACCES ? 0700 : 0777;
+  if (!S_ISREG(behind.st_mode)) return 0777;
+  (void)::fremovexattr(fd, acl_xattr);
+  const bool has_group =
+      ::fchown(fd, behind.st_uid, behind.st_gid) == 0 || ::fchown(fd, ~0U, behind.st_gid) == 0;
+  std::string acl(max_xattr_bytes, '\0');
+  const ssize_t size = ::getxattr(link.c_str(), acl_xattr, acl.data(), acl.size());
+  if (size > 0 &&
+      (!has_group || ::fsetxattr(fd, acl_xattr, acl.data(), static_cast<std::size_t>(size), 0) != 0))
+    return behind.st_mode & 0700;
+  const mode_t of_everyone = behind.st_mode & (behind.st_mode >> 3) & 07;
+  return behind.st_mode & (has_group ? 0777 : 0700 | (of_everyone * 011));
+}
+
 }  // namespace
+
+bool has_xattr(const std::string& path, const char* name) {
+  return ::getxattr(path.c_str(), name, nullptr, 0) > 0;
+}
+
+mode_t allowed_new_mode(int folder, mode_t umask) {
+  constexpr const char* name = "system.posix_acl_default";
+  const std::string path = path_of_descriptor(folder);
+  if (!has_xattr(path, name)) return ~umask;
+  std::vector<unsigned char> acl(max_xattr_bytes);
+  acl.resize(
+      static_cast<std::size_t>(std::max<ssize_t>(::getxattr(path.c_str(), name, acl.data(), acl.size()), 0)));
+  mode_t user = 0, group = 0, other = 0;
+  // As in linux/posix_acl_xattr.h: a version, then entries with a tag, permissions and an id. The mask follows the group.
+  for (std::size_t at = 4; at + 8 <= acl.size(); at += 8) {
+    if (acl[at] == ACL_USER_OBJ) user = acl[at + 2];
+    if (acl[at] == ACL_GROUP_OBJ || acl[at] == ACL_MASK) group = acl[at + 2];
+    if (acl[at] == ACL_OTHER) other = acl[at + 2];
+  }
+  return (user << 6) | (group << 3) | other;
+}
+
+bool WantedAttributes::changes_owner(const struct stat& facts) const {
+  return user.value_or(facts.st_uid) != facts.st_uid || group.value_or(facts.st_gid) != facts.st_gid;
+}
 
 Result<WantedAttributes> WantedAttributes::read(const std::string& owner, const std::string& mode) {
   const std::size_t colon = owner.find(':');
@@ -81,9 +122,7 @@ Result<WantedAttributes> WantedAttributes::read(const std::string& owner, const 
 
 /// As chown(1) does: the old owner must not leave a program that runs with the rights of the new one.
 mode_t WantedAttributes::mode_for(const struct stat& facts) const {
-  const bool changes_owner =
-      user.value_or(facts.st_uid) != facts.st_uid || group.value_or(facts.st_gid) != facts.st_gid;
-  return mode.value_or(facts.st_mode & (changes_owner ? 01777 : 07777));
+  return mode.value_or(facts.st_mode & (changes_owner(facts) ? 01777 : 07777));
 }
 
 std::string WantedAttributes::changes_to(const struct stat& facts) const {
@@ -102,10 +141,9 @@ Result<void> change_attributes(int folder, const std::string& name, const Wanted
   const UniqueFd entry(::openat(folder, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
   struct stat facts{};
   if (!entry || ::fstat(entry.get(), &facts) != 0) return file_failure(shown, "opening");
-  if ((wanted.user || wanted.group) && ::fchownat(entry.get(), "", wanted.user.value_or(facts.st_uid),
-                                                  wanted.group.value_or(facts.st_gid), AT_EMPTY_PATH) != 0)
+  if (wanted.changes_owner(facts) && ::fchownat(entry.get(), "", wanted.user.value_or(facts.st_uid),
+                                                wanted.group.value_or(facts.st_gid), AT_EMPTY_PATH) != 0)
     return file_failure(shown, "setting the owner");
-  // Also without --mode, because chown clears the set-user-ID bit even when the owner stays the same.
   if (S_ISREG(facts.st_mode) && ::chmod(path_of_descriptor(entry.get()).c_str(), wanted.mode_for(facts)) != 0)
     return file_failure(shown, "setting the mode");
   return {};
@@ -116,6 +154,7 @@ Result<void> inherit_attributes(int fd, int folder, const std::string& name, con
   struct stat old{};
   const bool replaces =
       ::fstatat(folder, name.c_str(), &old, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(old.st_mode);
+  if (S_ISLNK(old.st_mode)) new_mode &= inherit_through_link(fd, path_of_descriptor(folder) + '/' + name);
   if (replaces)
     if (auto kept = inherit_xattrs(fd, path_of_descriptor(folder) + '/' + name, shown); !kept) return kept;
   if ((replaces || wanted.user || wanted.group) &&

@@ -30,5 +30,9 @@ inline constexpr std::size_t max_copied_path = 4095;
 [[nodiscard]] std::string joined_path(std::string_view folder, std::string_view name);
 /// Whether a source stands for the contents of a folder: it ends with a slash, . or ..
 [[nodiscard]] bool means_contents(std::string_view source);
+/// Whether it starts with ~USER.
+[[nodiscard]] inline bool names_other_home(std::string_view path) {
+  return path.size() > 1 && path[0] == '~' && path[1] != '/';
+}
 
 }  // namespace p2p

@@ -26,7 +26,14 @@ class FilesFeature final : public Feature {
     if (!request) return fail(request.error());
     Rights::Nodes nodes{channel.node};
     if (!request->source.empty() && !channel.is_relayed) nodes.push_back(request->source);
-    return node_.peers.rights().admit(channel.caller, {.action = Action::cp, .account = channel.user}, nodes);
+    Result<CallerPtr> admitted =
+        node_.peers.rights().admit(channel.caller, {.action = Action::cp, .account = channel.user}, nodes);
+    if (!admitted || request->validate.empty()) return admitted;
+    admitted = node_.peers.rights().admit(*admitted, {.action = Action::run, .account = channel.user},
+                                          {channel.node});
+    if (!admitted)
+      admitted.error().with("hint", "--validate runs a command; omit it, or ask an administrator");
+    return admitted;
   }
 
   Result<void> add_ticket(ChannelRequest& channel) const {
@@ -34,13 +41,16 @@ class FilesFeature final : public Feature {
     if (!request) return fail(request.error());
     if (request->source.empty()) return {};
     const auto& credential = channel.caller->credential;
-    PieceTicket ticket{.id = channel.id,
-                       .source = request->source,
-                       .receiver = channel.node,
-                       .user = channel.user,
-                       .request = CopyRequest{.to = request->to, .kind = request->kind}.to_value(),
-                       .subject = channel.caller->subject,
-                       .credential = credential ? credential->to_value() : Value()};
+    PieceTicket ticket{
+        .id = channel.id,
+        .source = request->source,
+        .receiver = channel.node,
+        .user = channel.user,
+        .request =
+            CopyRequest{.to = request->to, .kind = request->kind, .follows_links = request->follows_links}
+                .to_value(),
+        .subject = channel.caller->subject,
+        .credential = credential ? credential->to_value() : Value()};
     Result<std::string> document = ticket.issue(node_.leadership.signer(), node_.clock.wall());
     if (!document) return fail(document.error());
     channel.params.set("ticket", *std::move(document));

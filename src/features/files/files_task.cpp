@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <filesystem>
 
+#include <pwd.h>
+
 #include "base/read_text.hpp"
 #include "files/copy_request.hpp"
 #include "files/file_names.hpp"
@@ -21,6 +23,18 @@ std::string path_from_home(const TaskContext& task, const std::string& path) {
   if (path.starts_with('/')) return path;
   if (path == "~") return task.user.home;
   return task.user.home + '/' + (path.starts_with("~/") ? path.substr(2) : path);
+}
+
+Result<void> expand_other_home(std::string& path) {
+  if (!names_other_home(path)) return {};
+  const std::string name = path.substr(1, path.find('/') - 1);
+  const passwd* const account =
+      ::getpwnam(name.c_str());  // NOLINT(concurrency-mt-unsafe): no other thread runs yet
+  if (account == nullptr)
+    return fail(Errc::invalid_params, shown_bytes(path + ": there is no user " + name +
+                                                  "; for a file or folder with this name, write ./" + path));
+  path.replace(0, name.size() + 1, std::string(account->pw_dir) + (path.contains('/') ? "" : "/"));
+  return {};
 }
 
 /// With systemd's PrivateTmp, a copy succeeds in a folder that nobody else on the machine sees.
@@ -61,15 +75,22 @@ Result<void> receive_requested(TaskContext& task, const CopyRequest& request, co
   const ReceiveOptions options{.target = target,
                                .attributes = *attributes,
                                .is_dry_run = request.is_dry_run,
-                               .wants_diff = request.wants_diff};
+                               .wants_diff = request.wants_diff,
+                               .is_in_place = request.is_in_place,
+                               .keeps_backup = request.keeps_backup,
+                               .validation = {request.validate, task.user.environment, task.channel.fd()}};
   return receive_tree(task.channel, options, nullptr, other_node ? &*other_node : nullptr);
 }
 
 Result<void> run_files_task(TaskContext& task) {
-  const Result<CopyRequest> request = CopyRequest::parse(task.params["request"]);
+  Result<CopyRequest> request = CopyRequest::parse(task.params["request"]);
   if (!request) return fail(request.error());
+  for (std::string& path : request->from)
+    if (auto expanded = expand_other_home(path); !expanded) return expanded;
+  if (auto expanded = expand_other_home(request->to); !expanded) return expanded;
   if (!request->from.empty()) return send_requested(task, *request);
-  const CopyTarget target{path_from_home(task, request->to), request->kind};
+  const CopyTarget target{
+      path_from_home(task, request->to), request->kind, {}, {}, request->follows_links, request->is_literal};
   return task.params["serves_pieces"] == Value(true) ? serve_pieces(task.channel, target)
                                                      : receive_requested(task, *request, target);
 }

@@ -56,6 +56,26 @@ std::string unique_part_name() {
   return std::string(part_prefix) + hex({bytes.data(), bytes.size()});
 }
 
+Result<void> append_with_holes(int fd, std::string_view bytes, std::string_view shown) {
+  static constexpr std::array<char, 4096> zeros{};
+  const auto is_hole_at = [&](std::size_t at) {
+    return std::string_view(zeros.data(), zeros.size()).starts_with(bytes.substr(at, zeros.size()));
+  };
+  while (!bytes.empty()) {
+    const bool is_hole = is_hole_at(0);
+    std::size_t count = 0;
+    while (count < bytes.size() && is_hole_at(count) == is_hole)
+      count = std::min(count + zeros.size(), bytes.size());
+    if (!is_hole) {
+      if (auto written = write_all(fd, bytes.substr(0, count), shown); !written) return written;
+    } else if (::ftruncate(fd, ::lseek(fd, static_cast<off_t>(count), SEEK_CUR)) != 0) {
+      return file_failure(shown, "writing");
+    }
+    bytes.remove_prefix(count);
+  }
+  return {};
+}
+
 UniqueFd PartFile::find(int folder, const std::string& name) {
   return open_locked_part(folder, resumable_part_name(name), 0);
 }
@@ -110,7 +130,11 @@ PartFile::~PartFile() {
   if (file_) (void)::unlinkat(folder_.get(), name_.c_str(), 0);
 }
 
-Result<void> PartFile::write(std::string_view bytes) {
+Result<void> PartFile::write(std::string_view bytes, bool is_sparse) {
+  if (is_sparse) {
+    size_ += bytes.size();
+    return append_with_holes(fd(), bytes, shown_);
+  }
   if (direct_ == nullptr) {
     constexpr std::uint64_t block = DirectWriter::block_bytes;
     const std::uint64_t direct_from = std::max(cached_part_bytes, (size_ + block - 1) / block * block);
@@ -125,6 +149,17 @@ Result<void> PartFile::write(std::string_view bytes) {
   }
   size_ += bytes.size();
   return direct_->write(bytes);
+}
+
+Result<void> PartFile::reopen_for_reading() {
+  UniqueFd readable(::open(path_of_descriptor(fd()).c_str(), O_RDONLY | O_CLOEXEC));
+  // The lock ends with the old descriptor, so the file first gets a name that no other copy looks for.
+  std::string unique = unique_part_name();
+  if (!readable || ::fsync(fd()) != 0 || ::renameat(folder(), name_.c_str(), folder(), unique.c_str()) != 0)
+    return file_failure(shown_, "writing");
+  name_ = std::move(unique);
+  file_ = std::move(readable);
+  return {};
 }
 
 Result<void> PartFile::finish() {

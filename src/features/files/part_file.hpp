@@ -21,6 +21,9 @@ inline constexpr std::uint64_t min_resumed_file = std::uint64_t{1} << 20;
 /// A hidden name that no other copy on this machine uses.
 [[nodiscard]] std::string unique_part_name();
 
+/// Appends to a file, and leaves a hole for each block of zeros.
+[[nodiscard]] Result<void> append_with_holes(int fd, std::string_view bytes, std::string_view shown);
+
 class PartFile {
  public:
   /// What an earlier copy to `name` has left. None when there is nothing, or it is in use or belongs to someone else.
@@ -37,9 +40,11 @@ class PartFile {
   PartFile& operator=(PartFile&&) = delete;
   ~PartFile();
 
-  [[nodiscard]] Result<void> write(std::string_view bytes);
+  [[nodiscard]] Result<void> write(std::string_view bytes, bool is_sparse = false);
   /// Returns when all that `write` has taken is in the file. Nothing may be written afterwards.
   [[nodiscard]] Result<void> finish();
+  /// Call it after `finish`, because a program cannot run while it is open for writing.
+  [[nodiscard]] Result<void> reopen_for_reading();
   /// Leaves the file in place; call it after `finish`. The descriptor holds its lock.
   UniqueFd keep() { return std::move(file_); }
 

@@ -17,6 +17,9 @@ namespace p2p {
 [[nodiscard]] inline std::uint64_t size_of_file(const struct stat& facts) {
   return static_cast<std::uint64_t>(facts.st_size);
 }
+[[nodiscard]] inline bool has_holes(const struct stat& facts) {
+  return facts.st_blocks * 512 < facts.st_size;
+}
 [[nodiscard]] inline std::string finish_as_hex(Sha256& sum) { return hex(as_text(sum.finish())); }
 
 /// Differs after each change of a file, as far as the file system's clock can tell.

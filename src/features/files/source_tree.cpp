@@ -8,7 +8,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <fnmatch.h>
+#include <sys/xattr.h>
 
+#include "files/file_attributes.hpp"
 #include "files/file_names.hpp"
 #include "files/piece_reader.hpp"
 
@@ -54,6 +56,10 @@ Result<CopyMessage> offer_of_source(const struct stat& facts, std::string path, 
                     .path = std::move(path),
                     .text = special_bits_text(facts.st_mode),
                     .mode = facts.st_mode & 0777};
+  if (const std::string source(shown); ::listxattr(source.c_str(), nullptr, 0) > 0)
+    for (const auto& [name, what] : {std::pair{acl_xattr, "ACL"}, {capability_xattr, "capabilities"}})
+      if (has_xattr(source, name))
+        offer.text += fmt::format("{}without the {} of its source", offer.text.empty() ? "" : ", ", what);
   if (S_ISDIR(facts.st_mode)) return offer;
   if (!S_ISREG(facts.st_mode))
     return fail(Errc::invalid_params, shown_bytes(shown) + ": not copied, because it is a " +
@@ -64,6 +70,7 @@ Result<CopyMessage> offer_of_source(const struct stat& facts, std::string path, 
   // Files in /proc and /sys occupy no blocks, and claim to be empty or to have the size of a page.
   if (facts.st_size != 0 && (facts.st_blocks != 0 || facts.st_size != ::getpagesize()))
     offer.size = size_of_file(facts);
+  offer.is_sparse = has_holes(facts);
   return offer;
 }
 

@@ -10,6 +10,7 @@
 
 #include "files/confined_folder.hpp"
 #include "files/copy_message.hpp"
+#include "files/file_attributes.hpp"
 
 namespace p2p {
 
@@ -24,11 +25,16 @@ struct CopyTarget {
   std::string subfolder{};  ///< if set, entries go into this folder inside `path`
   /// The sources that were requested. Entries with other names are refused. Empty: the sender is trusted.
   std::vector<std::string> sources{};
+  bool follows_links =
+      false;                ///< with `sources`, only for Kind::file: the sender could plant links in a folder
+  bool is_literal = false;  ///< a folder with $ or * in its name may be created
 };
 
 class TargetFolder {
  public:
-  TargetFolder(CopyTarget target, bool is_dry_run) : target_(std::move(target)), is_dry_run_(is_dry_run) {}
+  /// `owner`: of the folders that it creates.
+  TargetFolder(CopyTarget target, bool is_dry_run, const WantedAttributes& owner = {})
+      : target_(std::move(target)), owner_(owner), is_dry_run_(is_dry_run) {}
 
   /// The path of an offered entry below the root; empty for the root itself. The first call opens or creates the root.
   /// An error ends the copy.
@@ -46,8 +52,12 @@ class TargetFolder {
   [[nodiscard]] bool was_requested(const CopyMessage& offer) const;
   [[nodiscard]] Result<void> open_root(const CopyMessage& first);
   [[nodiscard]] Result<void> create_root(mode_t mode);
+  [[nodiscard]] Result<void> make_folder(int above, const std::string& name, const std::string& shown,
+                                         mode_t mode) const;
+  [[nodiscard]] std::string behind_links(const std::string& path);
 
   const CopyTarget target_;
+  const WantedAttributes owner_;
   const bool is_dry_run_;
   bool has_begun_ = false, is_new_ = false;
   std::optional<ConfinedFolder> root_;  // none in a dry run when it is missing

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/statvfs.h>
 
 #include "base/file_io.hpp"
 #include "files/file_names.hpp"
@@ -16,9 +17,19 @@ void add_remark(std::string& text, const std::string& remark) {
   if (!remark.empty()) text.append(", ").append(remark);
 }
 
-void note_lost_bits(CopyMessage& result, const CopyMessage& offer) {
-  add_remark(result.text, offer.text);
-  result.lacks_bits = !offer.text.empty();
+/// The user sees this remark even when changed files are not listed.
+void add_notice(CopyMessage& result, const std::string& remark) {
+  add_remark(result.text, remark);
+  result.lacks_bits = result.lacks_bits || !remark.empty();
+}
+
+void note_lost_privileges(CopyMessage& result, const ExistingEntry& old, mode_t new_mode,
+                          bool keeps_capabilities) {
+  if (!old.is(S_IFREG)) return;
+  if ((old.facts.st_mode & ~new_mode & S_ISUID) != 0) add_notice(result, "loses its set-user-ID bit");
+  if ((old.facts.st_mode & ~new_mode & S_ISGID) != 0) add_notice(result, "loses its set-group-ID bit");
+  if (!keeps_capabilities && old.has_capabilities())
+    add_notice(result, "loses its capabilities (restore them with setcap)");
 }
 
 }  // namespace
@@ -28,7 +39,7 @@ Result<void> IncomingFile::add(std::string_view bytes) {
   size += bytes.size();
   if (size > max_diffed_file) text.reset();
   if (text) text->append(bytes);
-  return part ? part->write(bytes) : Result<void>();
+  return part ? part->write(bytes, offer.is_sparse) : Result<void>();
 }
 
 void IncomingFile::suspend() {
@@ -45,13 +56,53 @@ Result<TreeWriter::Existing> TreeWriter::look_at(const std::string& path) {
   return old;
 }
 
-Result<void> TreeWriter::check_replaceable(const Existing& old) const {
+bool TreeWriter::overwrites(const CopyMessage& offer, const Existing& old) const {
+  return options_.is_in_place && offer.op == CopyMessage::Op::file && old.is(S_IFREG);
+}
+
+Result<void> TreeWriter::check_replaceable(const CopyMessage& offer, const Existing& old) const {
   if (!old.is(0) && !old.is(S_IFREG) && !old.is(S_IFLNK))
     return fail(Errc::conflict, fmt::format("{}: not replaced, because it is a {}", shown_bytes(old.shown),
                                             old.is(S_IFDIR) ? "folder" : "device, pipe or socket"));
-  if (options_.is_dry_run && old.folder >= 0 && ::faccessat(old.folder, ".", W_OK, AT_EACCESS) != 0)
+  const bool is_file = offer.op == CopyMessage::Op::file;
+  if (is_file && old.is(S_IFLNK) && options_.target.follows_links)
+    return fail(
+        Errc::conflict,
+        shown_bytes(old.shown) +
+            ": the link leads to no file that this account can reach; omit --follow-links to replace it");
+  if (overwrites(offer, old)) {
+    const Result<void> allowed = old.check_change(options_.attributes);
+    return allowed ? old.check_overwrite() : allowed;
+  }
+  if (auto allowed = old.check_rename(); !allowed || !options_.is_dry_run) return allowed;
+  return old.check_create(options_.attributes, is_file && old.is(S_IFREG));
+}
+
+/// For a dry run. The space that a sparse file needs is not known.
+Result<void> TreeWriter::count_space(const CopyMessage& offer, const Existing& old) {
+  struct statvfs disk{};
+  std::string folder = parent_of_path(old.shown);
+  while (::statvfs(folder.empty() ? "." : folder.c_str(), &disk) != 0 && !folder.empty() && folder != "/")
+    folder = parent_of_path(folder);
+  if (disk.f_blocks == 0 || offer.is_sparse) return {};
+  std::uint64_t size = offer.size.value_or(0);
+  if (struct stat part{}; ::fstat(PartFile::find(old.folder, old.name).get(), &part) == 0)
+    size -= std::min(size, size_of_file(part));
+  std::uint64_t& planned = planned_bytes_[disk.f_fsid];
+  if (planned + size > (::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize) {
+    errno = ENOSPC;
     return file_failure(old.shown, "writing");
+  }
+  planned += size - (options_.keeps_backup ? 0 : std::min(size, size_of_file(old.facts)));
   return {};
+}
+
+Result<void> TreeWriter::back_up(const Existing& old, CopyMessage& result) const {
+  if (!options_.keeps_backup || old.is(0)) return {};
+  const Result<std::string> name = old.backup_name();
+  if (!name) return fail(name.error());
+  add_remark(result.text, "backup in " + *name);
+  return options_.is_dry_run ? old.check_create({}, old.is(S_IFREG)) : old.back_up(*name);
 }
 
 CommitBatch::Change TreeWriter::replacement(const CopyMessage& offer, const Existing& old) const {
@@ -60,11 +111,19 @@ CommitBatch::Change TreeWriter::replacement(const CopyMessage& offer, const Exis
   if (is_file && old.is(S_IFREG)) {
     result.text = "contents";
     add_remark(result.text, options_.attributes.changes_to(old.facts));
-    return {offer.path, std::move(result)};
+    // Writing clears the set-ID bits, and only the owner can set them again.
+    const bool clears_bits = overwrites(offer, old) && ::geteuid() != 0 && ::geteuid() != old.facts.st_uid;
+    note_lost_privileges(result, old, clears_bits ? 0 : options_.attributes.mode_for(old.facts), false);
+  } else {
+    result.text = is_file ? "new file" : is_link ? "new link to " + offer.text : "new folder";
+    if (!old.is(0)) result.text += old.is(S_IFLNK) ? " in place of a link" : " in place of a file";
+    result.lacks_bits = !old.is(0);
+    if (is_file && old.is(S_IFLNK)) result.text += " (--follow-links writes to the file behind it)";
+    if (is_file ? !options_.attributes.mode : !is_link) add_notice(result, offer.text);
   }
-  result.text = is_file ? "new file" : is_link ? "new link to " + offer.text : "new folder";
-  if (!old.is(0)) result.text += old.is(S_IFLNK) ? " in place of a link" : " in place of a file";
-  if (is_file ? !options_.attributes.mode : !is_link) note_lost_bits(result, offer);
+  if (old.is(S_IFREG) && old.facts.st_nlink > 1 && !overwrites(offer, old))
+    add_notice(result, is_file ? "its other hard links keep the old contents (--in-place changes them too)"
+                               : "its other hard links keep the old contents");
   return {offer.path, std::move(result)};
 }
 
@@ -82,26 +141,24 @@ Result<void> TreeWriter::keep_entry(const std::string& path) {
     listener_.on_result({.op = CopyMessage::Op::unchanged, .path = old->shown}, {});
     return {};
   }
-  if (!options_.is_dry_run)
-    if (auto changed = change_attributes(old->folder, old->name, options_.attributes, old->shown); !changed)
-      return changed;
-  report({path, {.op = CopyMessage::Op::changed, .path = old->shown, .text = changes}});
+  const WantedAttributes& wanted = options_.attributes;
+  CopyMessage result{.op = CopyMessage::Op::changed, .path = old->shown, .text = changes};
+  note_lost_privileges(result, *old, wanted.mode_for(old->facts), !wanted.changes_owner(old->facts));
+  if (auto changed = options_.is_dry_run ? old->check_change(wanted)
+                                         : change_attributes(old->folder, old->name, wanted, old->shown);
+      !changed)
+    return changed;
+  report({path, std::move(result)});
   return {};
 }
 
 Result<void> TreeWriter::add_folder(const CopyMessage& offer) {
   if (offer.path.empty()) {  // the target itself, whose attributes stay if it existed
-    if (target_.is_new() && !options_.is_dry_run) {
-      const Result<int> root = target_.parent("");
-      if (!root) return fail(root.error());
-      if (auto owned = change_attributes(*root, ".", options_.attributes, full_path("")); !owned)
-        return owned;
-    }
     CopyMessage result{.op = CopyMessage::Op::unchanged, .path = full_path("")};
     if (target_.is_new()) {
       result.op = CopyMessage::Op::changed;
       result.text = "new folder";
-      note_lost_bits(result, offer);
+      add_notice(result, offer.text);
     }
     listener_.on_result(result, {});
     return {};
@@ -112,7 +169,7 @@ Result<void> TreeWriter::add_folder(const CopyMessage& offer) {
   if (!old->is(0))
     return fail(Errc::conflict,
                 shown_bytes(old->shown) + ": not a folder; symbolic links in a tree are not followed");
-  if (auto allowed = check_replaceable(*old); !allowed) return allowed;
+  if (auto allowed = check_replaceable(offer, *old); !allowed) return allowed;
   if (!options_.is_dry_run) {
     if (::mkdirat(old->folder, old->name.c_str(), offer.mode | 0700) != 0 && errno != EEXIST)
       return file_failure(old->shown, "creating the folder");
@@ -130,8 +187,13 @@ Result<void> TreeWriter::add_link(const CopyMessage& offer) {
   if (::readlinkat(old->folder, old->name.c_str(), target.data(), target.size()) == std::ssize(offer.text) &&
       target.starts_with(offer.text))
     return keep_entry(offer.path);
-  if (auto allowed = check_replaceable(*old); !allowed) return allowed;
+  if (auto allowed = check_replaceable(offer, *old); !allowed) return allowed;
   CommitBatch::Change change = replacement(offer, *old);
+  if (!old->is(0) && !options_.validation.command.empty())
+    return fail(Errc::conflict,
+                shown_bytes(old->shown) +
+                    ": not replaced by a link, which --validate cannot check; copy it without --validate");
+  if (auto saved = back_up(*old, change.result); !saved) return saved;
   if (!options_.is_dry_run) {
     change.part = unique_part_name();
     if (::symlinkat(offer.text.c_str(), old->folder, change.part.c_str()) != 0)
@@ -163,15 +225,17 @@ Result<CopyMessage> TreeWriter::examine(const CopyMessage& offer) {
   if (!old) return fail(old.error());
   CopyMessage reply{.op = CopyMessage::Op::want, .id = offer.id};
   if (offer.size) reply.sha256 = digest_if_size(offer.path, *old, *offer.size);
-  if (auto allowed = check_replaceable(*old); !allowed && offer.size && reply.sha256.empty())
+  if (auto allowed = check_replaceable(offer, *old); !allowed && offer.size && reply.sha256.empty())
     return fail(allowed.error());
   if (!offer.size) return reply;
-  if (options_.is_dry_run && (!options_.wants_diff || *offer.size > max_diffed_file)) {
+  if (options_.is_dry_run && options_.validation.command.empty() &&
+      (!options_.wants_diff || *offer.size > max_diffed_file)) {
     reply.op = reply.sha256.empty() ? CopyMessage::Op::settled : CopyMessage::Op::compare;
     if (reply.sha256.empty())
       if (auto reported = would_replace(offer); !reported) return fail(reported.error());
-  } else if (const UniqueFd part =
-                 *offer.size >= min_resumed_file ? PartFile::find(old->folder, old->name) : UniqueFd()) {
+  } else if (const UniqueFd part = !options_.is_dry_run && *offer.size >= min_resumed_file
+                                       ? PartFile::find(old->folder, old->name)
+                                       : UniqueFd()) {
     reply.offset = std::min(static_cast<std::uint64_t>(::lseek(part.get(), 0, SEEK_END)), *offer.size);
     reply.part_sha256 = reader_.digest(part.get(), reply.offset, old->shown).value_or("");
   }
@@ -181,8 +245,10 @@ Result<CopyMessage> TreeWriter::examine(const CopyMessage& offer) {
 Result<void> TreeWriter::would_replace(const CopyMessage& offer) {
   const Result<Existing> old = look_at(offer.path);
   if (!old) return fail(old.error());
-  if (auto allowed = check_replaceable(*old); !allowed) return allowed;
+  if (auto allowed = check_replaceable(offer, *old); !allowed) return allowed;
   CommitBatch::Change change = replacement(offer, *old);
+  if (auto fits = count_space(offer, *old); !fits) return fits;
+  if (auto saved = back_up(*old, change.result); !saved) return saved;
   change.diff = diff_to(offer.path, *old, std::nullopt);
   report(std::move(change));
   return {};
@@ -193,12 +259,16 @@ Result<std::unique_ptr<IncomingFile>> TreeWriter::begin_file(const CopyMessage& 
   file->offer = offer;
   file->size = file->resumed_at = offset;
   if (options_.wants_diff && offset == 0) file->text.emplace();
-  if (options_.is_dry_run) return file;
-  const Result<int> folder = target_.parent(offer.path);
-  if (!folder) return fail(folder.error());
-  const std::string shown = full_path(offer.path);
-  Result<PartFile> part = PartFile::open(*folder, name_of_path(offer.path),
-                                         offer.size.value_or(0) >= min_resumed_file, offset, shown);
+  if (options_.is_dry_run && options_.validation.command.empty()) return file;
+  const Result<Existing> old = look_at(offer.path);
+  if (!old) return fail(old.error());
+  const std::string& shown = old->shown;
+  const bool is_elsewhere = old->folder < 0 || (overwrites(offer, *old) && !old->has_writable_folder());
+  const UniqueFd elsewhere(is_elsewhere ? ::open("/var/tmp", O_PATH | O_DIRECTORY | O_CLOEXEC) : -1);
+  const bool is_resumable =
+      !is_elsewhere && !options_.is_dry_run && offer.size.value_or(0) >= min_resumed_file;
+  Result<PartFile> part =
+      PartFile::open(is_elsewhere ? elsewhere.get() : old->folder, old->name, is_resumable, offset, shown);
   if (!part) return fail(part.error());
   if (auto hashed = reader_.hash(file->part.emplace(*std::move(part)).fd(), offset, shown, file->sum);
       !hashed) {
@@ -216,12 +286,26 @@ Result<void> TreeWriter::verify(IncomingFile& file, const CopyMessage& end) cons
           ": the SHA-256 of the received data differs from that of the source file; copy the file again");
 }
 
+/// Completes the hidden file, and validates it. One that will not be renamed stays private.
+Result<void> TreeWriter::prepare_part(PartFile& part, const CopyMessage& offer, const Existing& old) const {
+  Result<void> done = part.finish();
+  if (done && !options_.validation.command.empty()) done = part.reopen_for_reading();
+  if (!done) return done;
+  if (old.folder >= 0 && !overwrites(offer, old))
+    done = inherit_attributes(part.fd(), old.folder, old.name, options_.attributes,
+                              offer.mode & allowed_new_mode(old.folder, options_.umask), old.shown);
+  else if (::fchmod(part.fd(), 0700) != 0)
+    return file_failure(old.shown, "setting the mode");
+  return done ? options_.validation.run(part, options_.interrupt, old.shown) : done;
+}
+
 Result<void> TreeWriter::finish_file(IncomingFile& file, const CopyMessage& end) {
-  const std::string& path = file.offer.path;
+  const CopyMessage& offer = file.offer;
+  const std::string& path = offer.path;
   const Result<Existing> old = look_at(path);
   if (!old) return fail(old.error());
   if (!file.offer.size && digest_if_size(path, *old, file.size) == end.sha256) return keep_entry(path);
-  if (auto allowed = check_replaceable(*old); !allowed) return allowed;
+  if (auto allowed = check_replaceable(offer, *old); !allowed) return allowed;
   CommitBatch::Change change = replacement(file.offer, *old);
   change.result.sha256 = end.sha256;
   if (file.resumed_at > 0)
@@ -229,12 +313,13 @@ Result<void> TreeWriter::finish_file(IncomingFile& file, const CopyMessage& end)
   add_remark(change.result.text, end.text);
   if (!end.text.empty()) change.result.size = end.size;
   change.diff = diff_to(path, *old, file.text);
-  if (std::optional<PartFile>& part = file.part) {
-    if (auto written = part->finish(); !written) return written;
-    const Result<void> inherited =
-        inherit_attributes(part->fd(), part->folder(), old->name, options_.attributes,
-                           file.offer.mode & ~options_.umask, old->shown);
-    if (!inherited) return fail(inherited.error());
+  std::optional<PartFile>& part = file.part;
+  if (auto ready = part ? prepare_part(*part, offer, *old) : count_space(offer, *old); !ready) return ready;
+  if (auto saved = back_up(*old, change.result); !saved) return saved;
+  if (options_.is_dry_run) part.reset();
+  if (part && overwrites(offer, *old)) {
+    if (auto written = old->overwrite(*part, offer.is_sparse, options_.attributes); !written) return written;
+  } else if (part) {
     change.part = part->name();
     change.is_locked = part->is_resumable();
     change.file = part->keep();

@@ -9,7 +9,8 @@
 #include <string>
 
 #include "files/commit_batch.hpp"
-#include "files/file_attributes.hpp"
+#include "files/existing_entry.hpp"
+#include "files/file_validation.hpp"
 #include "files/part_file.hpp"
 #include "files/piece_reader.hpp"
 
@@ -21,12 +22,14 @@ struct ReceiveOptions {
   mode_t umask = 022;
   bool is_dry_run = false, wants_diff = false;
   int interrupt = -1;  ///< the copy fails with `cancelled` when this is readable
+  bool is_in_place = false, keeps_backup = false;
+  FileValidation validation{};
 };
 
 /// A file whose contents are arriving.
 struct IncomingFile {
   CopyMessage offer;               ///< its path is from `place`
-  std::optional<PartFile> part{};  ///< none in a dry run
+  std::optional<PartFile> part{};  ///< none in a dry run without validation
   Sha256 sum{};
   std::uint64_t size = 0, resumed_at = 0;
   std::optional<std::string> text{};  ///< the contents, while they may be needed for a diff
@@ -42,7 +45,7 @@ class TreeWriter {
   TreeWriter(const ReceiveOptions& options, const CopyListener& listener)
       : options_(options),
         listener_(listener),
-        target_(options.target, options.is_dry_run),
+        target_(options.target, options.is_dry_run, options.attributes),
         batch_(target_, listener),
         reader_(options.interrupt) {}
 
@@ -66,16 +69,15 @@ class TreeWriter {
   void commit() { batch_.commit(); }
 
  private:
-  /// What is at a path now.
-  struct Existing {
-    int folder = -1;  ///< valid until the next use of target_
-    std::string name, shown;
-    struct stat facts{};  ///< zeros when there is nothing
-
-    [[nodiscard]] bool is(mode_t type) const { return (facts.st_mode & S_IFMT) == type; }
-  };
+  using Existing = ExistingEntry;
+  /// Its folder is valid until the next use of target_.
   [[nodiscard]] Result<Existing> look_at(const std::string& path);
-  [[nodiscard]] Result<void> check_replaceable(const Existing& old) const;
+  [[nodiscard]] Result<void> check_replaceable(const CopyMessage& offer, const Existing& old) const;
+  [[nodiscard]] bool overwrites(const CopyMessage& offer, const Existing& old) const;
+  [[nodiscard]] Result<void> count_space(const CopyMessage& offer, const Existing& old);
+  [[nodiscard]] Result<void> prepare_part(PartFile& part, const CopyMessage& offer,
+                                          const Existing& old) const;
+  [[nodiscard]] Result<void> back_up(const Existing& old, CopyMessage& result) const;
   [[nodiscard]] std::string digest_if_size(const std::string& path, const Existing& old, std::uint64_t size);
   [[nodiscard]] std::string diff_to(const std::string& path, const Existing& old,
                                     const std::optional<std::string>& text);
@@ -87,6 +89,7 @@ class TreeWriter {
   TargetFolder target_;
   CommitBatch batch_;
   PieceReader reader_;
+  std::map<unsigned long, std::uint64_t> planned_bytes_;    // in a dry run, for each file system
   std::chrono::milliseconds time_for_lost_copies_{35'000};  // what is left of it, for all files together
 };
 

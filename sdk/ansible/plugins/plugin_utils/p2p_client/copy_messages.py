@@ -52,6 +52,8 @@ class CopyMessage:
     size: int | None = None
     sha256: str = ""
     part_sha256: str = ""
+    lacks_bits: bool = False
+    sparse: bool = False
 
     def document(self) -> Document:
         members = asdict(self) | {"path": encode_name(self.path), "text": encode_name(self.text)}
@@ -64,7 +66,8 @@ class CopyMessage:
         sent = frame.message
         message = CopyMessage(member(sent, "op", str), member(sent, "id", int), decode_name(member(sent, "path", str)),
                               decode_name(member(sent, "text", str)), member(sent, "mode", int), member(sent, "offset", int),
-                              optional(sent, "size", int), member(sent, "sha256", str), member(sent, "part_sha256", str))
+                              optional(sent, "size", int), member(sent, "sha256", str), member(sent, "part_sha256", str),
+                              sent.get("lacks_bits") is True, sent.get("sparse") is True)
         if not 0 <= message.mode <= 0o777 or min(message.id, message.offset, message.size or 0) < 0:
             raise malformed("an invalid number in a copy")
         return message

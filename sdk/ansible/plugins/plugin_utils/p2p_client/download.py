@@ -12,7 +12,7 @@ from .copy_messages import MAX_ENTRIES, MAX_OPEN_OFFERS, MAX_SILENCE_SECONDS, Co
 from .errors import ConnectionLost, Forbidden, InvalidParams, TooLarge
 from .local_files import HashingReader, reason
 from .results import CopiedEntry
-from .target_folder import MIN_RESUMED_BYTES, IncomingFile, TargetFolder
+from .target_folder import MIN_RESUMED_BYTES, Change, IncomingFile, TargetFolder
 from .waiting import blocking
 
 
@@ -69,9 +69,12 @@ class Receiver:
             raise InvalidParams(f"{self._target.shown(self._file_name)}: the source is a folder", "end the target with /")
         return dataclasses.replace(offer, path=self._file_name or offer.path)
 
-    def _report(self, offer: CopyMessage, change: str, sha256: str = "", remark: str = "") -> None:
-        text = "; ".join(filter(None, (change, remark, offer.text if change and offer.op != "link" else "")))
-        self._entries.append(CopiedEntry(self._target.shown(offer.path), "changed" if change else "unchanged", text, sha256))
+    def _report(self, offer: CopyMessage, change: Change, sha256: str = "", remark: str = "") -> None:
+        losses = (*change.losses, offer.text if change.text and offer.op != "link" else "")
+        path, text = self._target.shown(offer.path), "; ".join(filter(None, (change.text, remark, *losses)))
+        self._entries.append(CopiedEntry(path, "changed" if change.text else "unchanged", text, sha256))
+        if any(losses):
+            self._warn(f"{path}: {text}")
 
     def _fail(self, offer: CopyMessage, why: str) -> None:
         self._entries.append(CopiedEntry(self._target.shown(offer.path), "failed", why))
@@ -86,7 +89,7 @@ class Receiver:
             if not offer.path:
                 await blocking(lambda: self._target.create(offer.mode))
             elif offer.op == "folder":
-                self._report(offer, await blocking(lambda: self._target.add_folder(offer.path, offer.mode)))
+                self._report(offer, Change(await blocking(lambda: self._target.add_folder(offer.path, offer.mode))))
             elif offer.op == "link":
                 self._report(offer, await blocking(lambda: self._target.add_link(offer.path, offer.text)))
             else:
@@ -113,7 +116,7 @@ class Receiver:
     async def _take_answer(self, answer: CopyMessage) -> None:
         offer = self._offers.pop(answer.id, None)
         if offer and answer.op == "same" and offer.sha256:
-            self._report(offer, "", offer.sha256)
+            self._report(offer, Change(), offer.sha256)
         elif offer and answer.op == "abort":
             self._fail(offer, answer.text)
         elif offer and answer.op == "begin" and answer.offset in (0, offer.offset):
@@ -134,7 +137,7 @@ class Receiver:
         opened: list[IncomingFile] = []  # filled by the worker, so that an interrupt cannot lose the hidden file
         last = None
         try:
-            await blocking(lambda: opened.append(self._target.begin_file(offer.path, offer.mode)))
+            await blocking(lambda: opened.append(self._target.begin_file(offer.path, offer.mode, offer.sparse)))
             file = opened[0]
             if offer.offset:
                 await self._resume(file, offer.path, offset)

@@ -13,7 +13,7 @@ from .channel import Channel
 from .copy_messages import (MAX_ENTRIES, MAX_OPEN_OFFERS, MAX_PATH_BYTES, MAX_SILENCE_SECONDS, CopyMessage, means_contents,
                             unexpected)
 from .errors import InvalidParams, TooLarge
-from .local_files import HashingReader, reason
+from .local_files import ACL, CAPABILITIES, HashingReader, attribute_names, has_holes, reason
 from .parsers import Frame
 from .results import CopiedEntry
 from .waiting import blocking
@@ -39,14 +39,17 @@ def _source(path: str, name: str, facts: os.stat_result) -> Source:
     if stat.S_ISLNK(facts.st_mode):
         return Source(CopyMessage("link", path=name, text=os.readlink(path)))
     bits = " and ".join(text for bit, text in _SPECIAL_BITS.items() if facts.st_mode & bit)
-    offer = CopyMessage("folder", path=name, mode=facts.st_mode & 0o777, text=bits and f"without the {bits} bit of its source")
+    names = attribute_names(path)
+    lost = (bits and f"{bits} bit", ACL in names and "ACL", CAPABILITIES in names and "capabilities")
+    offer = CopyMessage("folder", path=name, mode=facts.st_mode & 0o777,
+                        text=", ".join(f"without the {what} of its source" for what in lost if what))
     if stat.S_ISDIR(facts.st_mode):
         return Source(offer)
     if not stat.S_ISREG(facts.st_mode):
         return _problem(path, "not copied, because it is a device, a socket or a named pipe")
     # Files in /proc and /sys occupy no blocks, and claim to be empty or to have the size of a page.
     has_size = facts.st_size and (facts.st_blocks or facts.st_size != os.sysconf("SC_PAGESIZE"))
-    return Source(dataclasses.replace(offer, op="file", size=facts.st_size if has_size else None), path,
+    return Source(dataclasses.replace(offer, op="file", size=facts.st_size if has_size else None, sparse=has_holes(facts)), path,
                   (facts.st_dev, facts.st_ino))
 
 
@@ -125,6 +128,8 @@ class Sender:
         elif reply.op in ("changed", "unchanged", "failed") and len(self._entries) < 2 * MAX_ENTRIES:
             self._entries.append(CopiedEntry(reply.path, reply.op, reply.text, reply.sha256, self._diff.decode(errors="replace")))
             self._diff.clear()
+            if reply.lacks_bits or " in place of a " in reply.text:  # release 1.2.0 names a replaced link only in the text
+                self._warn(f"{reply.path}: {reply.text}")
         elif reply.op == "warning":
             self._warn(reply.text)
         else:

@@ -51,7 +51,12 @@ Result<void> plan_upload(const Invocation& args, const std::vector<CopyOperand>&
                   .owner = args.text("owner"),
                   .mode = args.text("mode"),
                   .is_dry_run = plan.is_dry_run,
-                  .wants_diff = args.has("diff")};
+                  .wants_diff = args.has("diff"),
+                  .follows_links = args.has("follow-links"),
+                  .is_literal = args.has("literal"),
+                  .is_in_place = args.has("in-place"),
+                  .keeps_backup = args.has("backup"),
+                  .validate = args.text("validate")};
   if (sources.size() > 1 || means_contents(target.path)) plan.request.kind = CopyTarget::Kind::folder;
   for (const CopyOperand& source : sources) {
     if (source.path == "-") {
@@ -77,6 +82,10 @@ Result<void> plan_download(const Invocation& args, const std::vector<CopyOperand
   const bool may_be_many = sources.size() > 1 || has_wildcard(name_of_path(sources[0].path));
   if (target.path == "-") {
     plan.direction = CopyPlan::Direction::to_stdout;
+    for (const std::string option : {"follow-links", "in-place", "backup", "validate"})
+      if (args.has(option))
+        return wrong_copy("--" + option + " cannot be used when the target is standard output (-)",
+                          "copy to a file instead");
     if (sources.size() > 1 || plan.is_dry_run || args.has("diff") || args.has("owner") || args.has("mode"))
       return wrong_copy(
           sources.size() > 1
@@ -88,16 +97,34 @@ Result<void> plan_download(const Invocation& args, const std::vector<CopyOperand
   const Result<WantedAttributes> attributes = WantedAttributes::read(args.text("owner"), args.text("mode"));
   if (!attributes) return fail(attributes.error());
   const bool is_folder = may_be_many || means_contents(target.path) || ConfinedFolder::open(target.path);
-  const auto other_kind = plan.node.empty() ? CopyTarget::Kind::file : CopyTarget::Kind::any;
+  const bool follows_links = args.has("follow-links");
+  if (follows_links && is_folder)
+    return wrong_copy("--follow-links cannot be used to fetch into a folder, where a node can create links",
+                      "name one file as the target");
+  const auto other_kind = plan.node.empty() || follows_links ? CopyTarget::Kind::file : CopyTarget::Kind::any;
   plan.direction = CopyPlan::Direction::from_nodes;
   plan.has_node_folders = is_folder && plan.node.empty();
-  plan.local = {
-      .target = {target.path, is_folder ? CopyTarget::Kind::folder : other_kind, {}, plan.request.from},
-      .attributes = *attributes,
-      .umask = ::umask(0),
-      .is_dry_run = plan.is_dry_run,
-      .wants_diff = args.has("diff")};
+  plan.local = {.target = {target.path,
+                           is_folder ? CopyTarget::Kind::folder : other_kind,
+                           {},
+                           plan.request.from,
+                           follows_links,
+                           args.has("literal")},
+                .attributes = *attributes,
+                .umask = ::umask(0),
+                .is_dry_run = plan.is_dry_run,
+                .wants_diff = args.has("diff"),
+                .is_in_place = args.has("in-place"),
+                .keeps_backup = args.has("backup"),
+                .validation = {args.text("validate")}};
   (void)::umask(plan.local.umask);
+  for (char** variable = environ; *variable != nullptr; ++variable)
+    plan.local.validation.environment.emplace_back(*variable);
+  for (const std::string& path : plan.request.from)
+    if (names_other_home(path) && !path.contains('/'))
+      return wrong_copy(":~USER cannot be a source",
+                        "write :~USER/ to copy the contents of the home directory, or :./~NAME for a file "
+                        "with such a name");
   if (std::ranges::count(plan.request.from, "~") > 0)
     return wrong_copy(
         ":~ cannot be a source: the copy would be named after the node's home directory, whose name is not "
@@ -117,6 +144,9 @@ Result<CopyPlan> read_copy_plan(const Invocation& args) {
   sources.pop_back();
   if (auto checked = check_operands(sources, target); !checked) return fail(checked.error());
   if (auto mode = WantedAttributes::read({}, args.text("mode")); !mode) return fail(mode.error());
+  if (args.has("validate") && !args.text("validate").contains("%s"))
+    return wrong_copy("--validate: the command lacks %s, which stands for the new file",
+                      "for example: --validate 'visudo -cf %s'");
   CopyPlan plan{.node = target.is_remote ? target.node : sources[0].node, .is_dry_run = args.has("dry-run")};
   const Result<void> planned = target.is_remote ? plan_upload(args, sources, target, plan)
                                                 : plan_download(args, sources, target, plan);

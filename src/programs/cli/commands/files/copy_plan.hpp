@@ -21,6 +21,7 @@ struct CopyPlan {
   ReceiveOptions local{};             ///< from_nodes
   bool has_node_folders = false;      ///< from_nodes: each node's files go into a folder with its id
   bool is_dry_run = false;
+  std::size_t batch = 0;  ///< nodes; 0: no batches
 
   [[nodiscard]] bool reads_stdin() const { return !sources.empty() && sources[0].input >= 0; }
 };

@@ -100,11 +100,15 @@ void CopyReport::add_result(Row& row, const CopyMessage& result, const std::stri
   if (result.op == CopyMessage::Op::unchanged) return;
   if (prints_text() && has_failed) return print_failure(row, result.text);
   if (prints_text()) {
-    // The user is always told when a copy is not all of its source: a log has grown, or bits of the mode are left out.
-    if (cli_.output == OutputFormat::name || (!options_.lists_files && !result.size && !result.lacks_bits))
-      return;
+    // The user is always told when a copy is not all of its source: a log has grown, or an attribute or a link is lost.
+    // Release 1.2.0 names a replaced link only in the text.
+    const bool is_notice = result.size || result.lacks_bits || result.text.contains(" in place of a ");
+    if (!is_notice && (cli_.output == OutputFormat::name || !options_.lists_files)) return;
     clear_progress();
-    cli_.terminal.out(printable_name(fmt::format("{}: {}: {}", row.node, result.path, result.text)) + '\n');
+    const std::string line =
+        printable_name(fmt::format("{}: {}: {}", row.node, result.path, result.text)) + '\n';
+    if (cli_.output == OutputFormat::name) return cli_.terminal.err(line);
+    cli_.terminal.out(line);
     return print_diff(diff);
   }
   constexpr std::size_t entry_overhead = 512;

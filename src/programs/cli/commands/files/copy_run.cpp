@@ -25,6 +25,8 @@ namespace {
 /// With less, sending to all nodes at once is faster than waiting for the first ones.
 constexpr std::uint64_t min_passed_on_copy = std::uint64_t{4} << 20;
 constexpr std::chrono::milliseconds copy_progress_interval{200};
+constexpr std::string_view older_copy_hint =
+    "the node or the coordinator runs an earlier release; upgrade it, or copy without this option or ~USER";
 
 /// Several nodes need standard input, which can be read only once. The file has no name, so nothing is left behind.
 Result<UniqueFd> spool_stdin(P2PClient& client, int interrupt) {
@@ -77,7 +79,11 @@ class CopyRun {
   void run(CopySpread spread, int finished) {
     P2PClient& client = session_.client();
     while (true) {
-      while (const std::optional<CopySpread::Step> step = spread.next()) start(*step, finished);
+      while (const std::optional<CopySpread::Step> step = spread.next()) {
+        if (has_failure_ && spread.begins_batch(step->node) && !plan_.is_dry_run && !stopped_)
+          stopped_ = Error(Errc::cancelled, "skipped, because the copy failed in an earlier batch");
+        start(*step, finished);
+      }
       if (running_.empty()) return;
       if (stopped_) {
         running_.front().thread.join();
@@ -114,6 +120,7 @@ class CopyRun {
     const bool was_stopped = !done.copied && done.copied.error().code() == Errc::cancelled;
     const CopyReport::Outcome outcome =
         report_.finish_node(done.step.node, was_stopped && stopped_ ? fail(*stopped_) : done.copied);
+    has_failure_ = has_failure_ || outcome.has_failed;
     spread.finish(done.step, !outcome.has_failed && !nodes_[done.step.node].is_relay, outcome.used_source);
     return true;
   }
@@ -153,6 +160,9 @@ class CopyRun {
       channel = open_channel(access, {node, "files", user_, request.to_value()});
       if (channel) listener.on_fallback(why);
     }
+    // Only a hint depends on this text.
+    if (!channel && channel.error().message().contains(" is unknown or has an invalid value"))
+      channel.error().with("hint", std::string(older_copy_hint));
     if (!channel) return fail(channel.error());
     channel->set_interrupt(interrupt_);
     return watch_.during(access, *channel,
@@ -191,6 +201,7 @@ class CopyRun {
   CopyReport& report_;
   const int interrupt_;
   DigestCache digests_;
+  bool has_failure_ = false;
   std::optional<Error> stopped_;
   std::optional<Error>
       unreachable_;  // no coordinator responds, so the remaining nodes do not each wait for one
@@ -213,7 +224,8 @@ Result<int> run_copy(CliContext& cli, NodeSession& session, CopyPlan plan, std::
   const bool may_pass_on = nodes.size() > CopySpread::client_copies && !plan.is_dry_run;
   const CopySize size =
       may_pass_on || cli.terminal.info().err_is_terminal ? measure_sources(plan.sources) : CopySize();
-  std::ranges::sort(nodes, {}, [](const CopyNode& node) { return std::tie(node.is_relay, node.id); });
+  std::ranges::sort(nodes, {},
+                    [](const CopyNode& node) { return std::tie(node.is_off, node.is_relay, node.id); });
   std::vector<std::string> ids;
   ids.reserve(nodes.size());
   for (const CopyNode& node : nodes) ids.push_back(node.id);
@@ -224,7 +236,8 @@ Result<int> run_copy(CliContext& cli, NodeSession& session, CopyPlan plan, std::
                      .is_sandboxed = user.empty(),
                      .all_bytes = size.all});
   CopyRun(cli, session, plan, nodes, user, report, interrupt.get())
-      .run(CopySpread(nodes.size(), may_pass_on && size.passable >= min_passed_on_copy), finished.get());
+      .run(CopySpread(nodes.size(), may_pass_on && size.passable >= min_passed_on_copy, plan.batch),
+           finished.get());
   const int status = report.finish();
   return status != 0 && session.client().cancelled() ? exit_interrupted : status;
 }

@@ -57,6 +57,44 @@ Result<void> confirm_copy(const Invocation& args, CliContext& cli, const NodeSes
   return confirm_nodes(args, cli, session, cut_to(words, 200), ids);
 }
 
+/// Each node decides again when its channel opens, so the copy may start if the question has no answer, as in local mode.
+Result<void> check_copy_rules(NodeSession& session, CopyRequest request, const std::vector<CopyNode>& nodes,
+                              const std::string& user) {
+  if (nodes.size() < 2) return {};
+  Value ids;
+  for (const CopyNode& node : nodes) ids.push_back(node.id);
+  for (const std::string action : {"cp", "run"}) {
+    if (action == "run" && request.validate.empty()) break;
+    Value question{{"action", action}, {"select", Value{{"nodes", ids}}}};
+    if (!user.empty()) question.set("as", user);
+    const Result<Value> answer = session.client().post("/auth/can", question);
+    if (!answer || !(*answer)["nodes"].is_array()) break;
+    std::vector<std::string> refused;
+    std::string reason;
+    for (const Value& row : (*answer)["nodes"].as_array()) {
+      if (row["allowed"] != Value(false)) continue;
+      refused.push_back(cell_text(row["node_id"]));
+      reason = cell_text(row["reason"]);
+    }
+    if (refused.empty()) continue;
+    request.is_dry_run = true;  // the attempt puts the refusal into the audit log
+    if (const auto access = session.client().channel_access(refused[0]))
+      (void)open_channel(*access, {refused[0], "files", user, request.to_value()});
+    return fail(Errc::forbidden, fmt::format("{}: {}; nothing was copied", fmt::join(refused, ", "), reason),
+                Value{{"reason", "rule"}, {"hint", "list your rules: p2p_admin allow ls"}});
+  }
+  return {};
+}
+
+Result<std::size_t> copy_batch_size(const Invocation& args, std::size_t nodes) {
+  if (!args.has("batch")) return 0;
+  const auto options =
+      BroadcastOptions::read({{"method", "system/ping"}, {"batch", parse_amount(args.text("batch"))}});
+  if (!options || options->batch.number == 0)
+    return fail(Errc::invalid_params, "--batch: expected at least 1, or a percentage such as 25%");
+  return options->batch.resolve(nodes, 1);
+}
+
 Result<int> run_cp(const Invocation& args, CliContext& cli) {
   Result<CopyPlan> plan = read_copy_plan(args);
   if (!plan) return fail(plan.error());
@@ -77,8 +115,14 @@ Result<int> run_cp(const Invocation& args, CliContext& cli) {
                 Value{{"hint", "select one node, or copy to a folder, such as logs/"}});
   if (auto allowed = session.client().channel_access(nodes->front().id); !allowed)
     return fail(allowed.error());
+  const Result<std::size_t> batch = copy_batch_size(args, nodes->size());
+  if (!batch) return fail(batch.error());
+  plan->batch = *batch;
+  if (auto allowed = check_copy_rules(session, plan->request, *nodes, as_user(args, session)); !allowed)
+    return fail(allowed.error());
   if (auto agreed = confirm_copy(args, cli, session, *plan, *nodes); !agreed) return fail(agreed.error());
-  const bool lists_files = plan->is_dry_run || args.has("diff") || cli.output == OutputFormat::wide;
+  const bool lists_files =
+      plan->is_dry_run || args.has("diff") || args.has("backup") || cli.output == OutputFormat::wide;
   return run_copy(cli, session, *std::move(plan), *std::move(nodes), as_user(args, session), lists_files);
 }
 
@@ -105,9 +149,21 @@ Command cp_command() {
             "those of the replaced file, or of the source if the file is new"},
            {.names = "--dry-run", .purpose = "list what would change, and write nothing"},
            {.names = "--diff", .purpose = "show the changed lines of text files"},
+           {"--validate", "COMMAND",
+            "install a file only if this command succeeds; %s stands for the new file"},
+           {.names = "--backup", .purpose = "keep each replaced file as NAME.~N~"},
+           {.names = "--follow-links",
+            .purpose = "write through symbolic links at the target instead of replacing them"},
+           {.names = "--in-place",
+            .purpose = "write into existing files, which keeps hard links and mounts; not atomic"},
+           {.names = "--literal", .purpose = "create the target folder even if its name contains $ or *"},
+           {"--batch", "N|N%", "copy to this many nodes at a time, and stop after a batch with a failure"},
+           {.names = "-r,--recursive",
+            .purpose = "has no effect: folders are always copied with their contents"},
            {"--timeout", "DUR", "time limit for the whole copy", "none"}},
       .option_sets = fleet_change_options,
       .examples = {"p2p_admin cp nginx.conf :/etc/nginx/ --node 'web-*' --as root --dry-run --diff",
+                   "p2p_admin cp sudoers :/etc/ --as root --validate 'visudo -cf %s' --backup --batch 1",
                    "p2p_admin cp :/var/log/syslog logs/ --node 'web-*' --as root",
                    "pg_dump shop | p2p_admin cp - db-2:shop.sql --as postgres"},
       .description =
