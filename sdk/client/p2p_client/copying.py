@@ -25,6 +25,7 @@ from .waiting import Steps, Tasks, blocking
 
 Path = str | os.PathLike[str]
 _PARALLEL_COPIES = 16
+_MAX_WARNINGS = 100
 _DECIMAL_MODES = (400, 440, 444, 500)  # the common modes that stay below 0o777 when they lack the 0o
 
 
@@ -141,12 +142,16 @@ def _batches(nodes: list[Node], batch: int | str | None) -> list[list[Node]]:
 
 
 async def _copy_one(session: Session, node: Node, plan: _Plan, user: str | None, selection: Selection) -> CopyResult:
+    def warn(text: str) -> None:
+        has_room = len(selection.warnings) < _MAX_WARNINGS
+        selection.warn(f"{node.id}: {text}" if has_room else "further warnings are omitted; see the entries of the results")
+
     entries: list[CopiedEntry] = []
     if not node.is_live:
         return CopyResult(node.id, entries, Unreachable(f"not copied: the machine is off ({node.status})"))
     try:
         with await open_channel(session, node.id, "files", plan.params, user) as channel:
-            await plan.copy(node.id, channel, entries, lambda text: selection.warn(f"{node.id}: {text}"))
+            await plan.copy(node.id, channel, entries, warn)
     except P2PError as error:
         if " is unknown or has an invalid value" in error.message:  # only a hint depends on this text
             error.hint = "the node or the coordinator runs an earlier release; upgrade it, or copy without this option or ~USER"
