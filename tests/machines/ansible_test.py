@@ -183,7 +183,7 @@ class Scenarios:
         for program in ("sudo", "su"):
             self.assertIn(f"Incorrect {program} password", tasks[f"{program} with a wrong password"])
             self.assertIn(f"Missing {program} password", tasks[f"{program} without a password"])
-        self.assertIn("has not started after 2 s", tasks["sudo with a prompt that Ansible does not know"])
+        self.assertRegex(tasks["sudo with a prompt that Ansible does not know"], "(?s)UNREACHABLE.*has not started after 2 s")
 
     def test_a_reset_logs_in_again_and_a_play_continues_after_a_reboot(self):
         before = self.web2.boot_id()

@@ -33,5 +33,6 @@
           command: touch /root/never
         - name: sudo with a prompt that Ansible does not know
           become_flags: -H -S
+          ignore_unreachable: true
           command: touch /root/never
           vars: {ansible_timeout: 2}

@@ -226,8 +226,9 @@ class Connection(ConnectionBase):
             try:
                 kind, body = request.receive(max(deadline - time.monotonic(), 0.001))
             except socket.timeout:
-                raise BecomeError(f"{self.become.name}: the command has not started after {seconds} s; "
-                                  "if it waits for a password, use --ask-become-pass") from None
+                raise AnsibleConnectionFailure(
+                    f"{self.get_option('node')}: {self.become.name}: the command has not started after {seconds} s; "
+                    "if it waits for a password, use --ask-become-pass") from None
             if kind == wire.MESSAGE:
                 result = body
             elif answer := dialogue.hear(body, kind == wire.STDERR):
