@@ -3,7 +3,8 @@
 # What only a system has is in the component `system`, which `cmake --install` leaves out.
 set(system COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES ${packaging}/p2p-admin@.service ${packaging}/p2p-admin-root.socket ${packaging}/p2p-admin-root@.service
-  ${packaging}/p2p-admin-disks.socket ${packaging}/p2p-admin-disks@.service DESTINATION lib/systemd/system ${system})
+  ${packaging}/p2p-admin-disks.socket ${packaging}/p2p-admin-disks@.service ${packaging}/p2p-admin-user@.service
+  DESTINATION lib/systemd/system ${system})
 install(PROGRAMS ${packaging}/reload ${packaging}/activate DESTINATION ${private} ${system})
 install(DIRECTORY ${packaging}/upgrade ${packaging}/patch DESTINATION ${private} ${system} PATTERN __pycache__ EXCLUDE
   PATTERN start PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)

@@ -2,7 +2,7 @@
 # an exported symbol, linked into the node.
 add_library(p2p_system OBJECT
   background_jobs.cpp captured_output.cpp cgroup_limits.cpp command.cpp command_guard.cpp command_pool.cpp disk_usage.cpp metrics_calculator.cpp
-  hidden_secrets.cpp host_facts.cpp job_commands.cpp job_items.cpp job_script.cpp kill_rules.cpp main.cpp mounts.cpp output_buffer.cpp parameter_validator.cpp proc_reader.cpp proc_texts.cpp process_signal.cpp
+  hidden_secrets.cpp host_facts.cpp job_commands.cpp job_items.cpp job_script.cpp kill_rules.cpp main.cpp mounts.cpp output_buffer.cpp parameter_validator.cpp private_folders.cpp proc_reader.cpp proc_texts.cpp process_signal.cpp
   process_texts.cpp process_usage.cpp processes.cpp run_commands.cpp run_jobs.cpp run_processes.cpp run_records.cpp run_units.cpp sampler.cpp
   settings.cpp spawned_process.cpp systemctl.cpp unit_outcome.cpp unit_texts.cpp)
 target_compile_definitions(p2p_system PRIVATE P2P_BUILTIN=p2p_builtin_system)

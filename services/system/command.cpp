@@ -80,7 +80,7 @@ bool Command::start() {
   if (const int error = guard_.ensure_running(); error != 0) return fail_start(End::not_started, error);
   auto spawned =
       spawn_process(request_.arguments, directory, with_variables(environment_, request_.variables),
-                    request_.input ? request_.input->pipe.get() : -1);
+                    request_.input ? request_.input->pipe.get() : -1, request_.prepare);
   if (request_.input) request_.input->pipe.reset();
   if (!spawned) {
     const bool directory_closed =

@@ -12,6 +12,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -53,6 +54,7 @@ struct CommandRequest {
   std::vector<std::string>
       variables{};  ///< NAME=VALUE; they replace those of the same name in the environment
   std::shared_ptr<CommandInput> input{};  ///< null: /dev/null
+  std::function<bool()> prepare{};        ///< as in p2p::SpawnSpec
 };
 
 /// `timeout_ms` of a command without a time limit: ten years.

@@ -7,6 +7,7 @@
 #include "command_time.hpp"
 #include "omit_null.hpp"
 #include "parameter_validator.hpp"
+#include "private_folders.hpp"
 #include "run.hpp"
 
 namespace system_service {
@@ -83,6 +84,8 @@ Task<Value> Run::run_command(std::string command, std::optional<std::int64_t> ti
   if (outcome.end == End::stopped) throw Error(Errc::cancelled, "the node is stopping");
   CommandResult result = result_of(outcome);
   result.timeout_used = std::max<std::int64_t>(1, time.ms / 1000);
+  if (const std::string warning = private_folder_warning(command + '\n' + working_dir); !warning.empty())
+    add_note(result, warning);
   result.command = std::move(command);
   result.working_dir = std::move(working_dir);
   result.timestamp = this->timestamp();

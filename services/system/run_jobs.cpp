@@ -10,6 +10,7 @@
 #include "job_items.hpp"
 #include "job_script.hpp"
 #include "parameter_validator.hpp"
+#include "private_folders.hpp"
 #include "run.hpp"
 
 namespace system_service {
@@ -237,6 +238,12 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
   if (!p2p::detail::append_from_base64(script_base64, script))
     throw Error(Errc::invalid_params, "script_base64: expected base64");
   request.timeout_ms = timeout_ms == 0 ? no_time_limit_ms : timeout_ms;
+  if (user.empty() && is_command) {
+    std::string text = command + '\n' + script + '\n' + working_dir;
+    for (const std::string& argument : arguments) text += '\n' + argument;
+    if (const std::string warning = private_folder_warning(text); !warning.empty())
+      started.set("warning", warning);
+  }
   if (!user.empty() || input || !is_command) {
     DetachedOrder order{.job = job,
                         .user = std::move(user),

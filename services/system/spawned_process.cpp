@@ -31,12 +31,14 @@ struct StandardStreams {
 
 /// The process has no terminal, so `sudo` fails instead of asking for a password.
 std::expected<SpawnedProcess, int> spawn(const std::vector<std::string>& arguments, StandardStreams ends,
-                                         int directory, const std::vector<std::string>& environment) {
+                                         int directory, const std::vector<std::string>& environment,
+                                         const std::function<bool()>& prepare = {}) {
   const auto pid = p2p::spawn_program({.arguments = arguments,
                                        .environment = environment,
                                        .streams = {ends.in, ends.out, ends.err},
                                        .descriptor_3 = ends.later_in,
-                                       .directory_descriptor = directory});
+                                       .directory_descriptor = directory,
+                                       .prepare = prepare});
   if (!pid) return std::unexpected(pid.error().number);
   SpawnedProcess spawned;
   spawned.pid = *pid;
@@ -58,7 +60,8 @@ void SpawnedProcess::start() {
 
 std::expected<SpawnedProcess, int> spawn_process(const std::vector<std::string>& arguments,
                                                  const Descriptor& directory,
-                                                 const std::vector<std::string>& environment, int input) {
+                                                 const std::vector<std::string>& environment, int input,
+                                                 const std::function<bool()>& prepare) {
   if (!directory) return std::unexpected(EBADF);
   auto out = make_pipe();
   if (!out) return std::unexpected(out.error());
@@ -73,7 +76,7 @@ std::expected<SpawnedProcess, int> spawn_process(const std::vector<std::string>&
   std::vector<std::string> waiting{"/bin/sh", "-c", "read -r _p2p_go && exec \"$@\" " + redirection, "sh"};
   waiting.insert(waiting.end(), arguments.begin(), arguments.end());
   auto spawned = spawn(waiting, {gate->read.get(), out->write.get(), err->write.get(), input},
-                       directory.get(), environment);
+                       directory.get(), environment, prepare);
   if (!spawned) return spawned;
   spawned->start_pipe = std::move(gate->write);
   spawned->out = std::move(out->read);

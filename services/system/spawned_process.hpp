@@ -6,6 +6,7 @@
 #pragma once
 
 #include <expected>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -30,7 +31,8 @@ struct SpawnedProcess {
 [[nodiscard]] std::expected<SpawnedProcess, int> spawn_process(const std::vector<std::string>& arguments,
                                                                const Descriptor& directory,
                                                                const std::vector<std::string>& environment,
-                                                               int input = -1);
+                                                               int input = -1,
+                                                               const std::function<bool()>& prepare = {});
 
 /// The same in /, with `input` as stdin. Its stdout is `output`, or /dev/null for -1.
 [[nodiscard]] std::expected<SpawnedProcess, int> spawn_reader(const std::vector<std::string>& arguments,

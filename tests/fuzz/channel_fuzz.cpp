@@ -40,5 +40,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check_websocket(bytes);
   std::vector<std::string> environment;
   p2p::apply_assignments(bytes, environment);
+  (void)p2p::parse_limits(bytes, {"root"});
   return 0;
 }

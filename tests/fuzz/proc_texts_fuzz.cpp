@@ -15,6 +15,7 @@
 #include "../../services/system/host_facts.hpp"
 #include "../../services/system/metrics_calculator.hpp"
 #include "../../services/system/mounts.hpp"
+#include "../../services/system/private_folders.hpp"
 #include "../../services/system/process_texts.hpp"
 #include "../../services/system/unit_texts.hpp"
 
@@ -92,6 +93,8 @@ void check_units(std::string_view text) {
 
 void check_machine(std::string_view text) {
   must(real_mounts(text).size() <= 64);
+  (void)private_folders(text);
+  (void)names_folder(text, "/tmp");
   (void)interface_names(text);
   must(!pretty_name("PRETTY_NAME=\"x\"\n").empty());
   (void)pretty_name(text);

@@ -42,11 +42,32 @@ class RootHelper(MachinesTest):
         self.assertEqual(self.machine.run("tar -xOf /b.tar home/user/notes").out, "text")
 
     def test_a_working_directory_that_is_private_to_the_sandbox_is_an_error(self):
-        for folder in ("/tmp", "$(mktemp -d)"):
-            text = self.on_node(f"cd {folder} && p2p_as_root touch /root/ran; echo status $?")
-            self.assertRegex(text, "private to the caller's sandbox")
-            self.assertIn("status 127", text)
+        text = self.on_node("cd /dev && p2p_as_root touch /root/ran; echo status $?")
+        self.assertRegex(text, "private to the caller's sandbox")
+        self.assertIn("status 127", text)
         self.assertFalse(self.machine.succeeds("test -e /root/ran"))
+
+    def test_relative_paths_stay_in_the_private_tmp(self):
+        for folder in ("/tmp", "/var/tmp", "$(mktemp -d)"):
+            self.on_node(f"cd {folder} && p2p_as_root touch made $(p2p_as_root printenv PWD)/too && ls made too")
+        self.assertEqual(self.machine.run("ls /tmp/made /var/tmp/made /tmp/too", code=None).out, "")
+
+    def test_a_command_that_names_a_private_folder_gets_one_warning(self):
+        for words, count in (("-- df /home /tmp", 1), ("-- df /home", 1), ("-- df /etc", 0), ("--as root -- df /tmp", 0)):
+            ran = self.machine.run(f"p2p_admin run --node coordinator-8001 {words}")
+            self.assertEqual(ran.err.count("private folder"), count, ran)
+
+    def test_an_account_has_its_limits_and_its_user_manager_while_a_command_runs(self):
+        self.machine.run("useradd -m -u 4001 app")
+        self.machine.put("/etc/security/limits.d/app.conf", "@app - nofile 5000\napp - as 60000\n")
+        # This stands in for pam_systemd.
+        self.machine.put("/etc/systemd/system/user@.service.d/dir.conf", "[Service]\nEnvironment=XDG_RUNTIME_DIR=/run/user/%i\n")
+        self.machine.run("systemctl daemon-reload")
+        line = shlex.quote("ulimit -n; ulimit -v; systemctl --user is-active basic.target")
+        for command in (f"p2p_admin run -q --raw --node coordinator-8001 --as app -- {line}",
+                        f"echo {line} | p2p_admin shell coordinator-8001 --as app") * 4:
+            self.assertEqual(self.machine.run(command).out, "5000\n60000\nactive\n")
+        wait_for("the user manager to stop", lambda: not self.machine.succeeds("pgrep -u app"))
 
     def test_variables_reach_the_command_and_only_their_names_reach_the_journal(self):
         text = self.on_node("PASSWORD=$(echo 2retnuh | rev) p2p_as_root printenv PASSWORD HOME USER")

@@ -3,12 +3,27 @@
 #include <gmock/gmock.h>
 
 #include "../host_facts.hpp"
+#include "../private_folders.hpp"
 
 namespace system_service {
 namespace {
 
 using testing::ElementsAre;
 using testing::IsEmpty;
+
+TEST(PrivateFolders, only_what_systemd_has_replaced_is_private) {
+  EXPECT_THAT(private_folders("1 0 8:1 / /var/tmp rw\n2 1 8:1 /tmp/systemd-private-a/tmp /tmp rw\n"
+                              "3 1 0:2 /systemd/inaccessible/dir /home ro\n"),
+              ElementsAre("/tmp", "/home"));
+}
+
+TEST(PrivateFolders, a_command_names_a_folder_with_a_path_that_starts_there) {
+  for (const char* text :
+       {"df /tmp", "rm \"/tmp/a b\"", "dd of=/tmp/x", "p2p_as_root id >/tmp/x", "a\nls /tmp*"})
+    EXPECT_TRUE(names_folder(text, "/tmp")) << text;
+  for (const char* text : {"ls /tmpl /srv/tmp", "ls ${A}/tmp \"$A\"/tmp", " # /tmp", "p2p_as_root rm /tmp/x"})
+    EXPECT_FALSE(names_folder(text, "/tmp")) << text;
+}
 
 TEST(Mounts, only_disks_and_network_file_systems_are_listed) {
   EXPECT_THAT(real_mounts("proc /proc proc rw 0 0\n"

@@ -28,7 +28,8 @@ Result<ExecProcess> ExecProcess::start(const std::string& command_line, const Lo
       spawn_program({.arguments = {"/bin/sh", "-c", command_line},
                      .environment = user.environment,
                      .streams = {its_streams[0].get(), its_streams[1].get(), its_streams[2].get()},
-                     .keeps_descriptors = true});
+                     .keeps_descriptors = true,
+                     .prepare = [&] { return apply_limits(user.limits); }});
   (void)!::chdir("/");  // so that a waiting task does not keep a file system busy
   if (!pid) {
     errno = pid.error().number;

@@ -192,6 +192,7 @@ class JobRun final : private RemoteCommandListener {
   Instant wait_for_nodes_until_{};
   Executor::TimerId batch_timer_ = 0, room_timer_ = 0, retry_timer_ = 0, share_timer_ = 0;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
+  bool has_sandbox_warning_ = false;
 };
 
 }  // namespace p2p

@@ -84,6 +84,7 @@ TaskCommand::TaskCommand(const Value& params, const LoginUser& user, const std::
   if (params["input"] == Value(true)) input_.emplace();
   Result<system_service::CommandRequest> request = prepare(params, script);
   if (request) {
+    request->prepare = [limits = user.limits] { return apply_limits(limits); };
     command_.emplace(*std::move(request), environment_, guard_, system_service::CommandLimits{});
     thread_ = std::jthread([this] { run(); });
     return;

@@ -39,7 +39,7 @@ Result<pid_t> spawn_login_shell(const LoginUser& user, const std::string& term, 
     if (!term.empty()) (void)::ioctl(STDIN_FILENO, TIOCSCTTY, 0);
     if (::chdir(user.home.c_str()) != 0 && !term.empty())
       (void)!::write(STDERR_FILENO, no_home.data(), no_home.size());
-    return true;
+    return apply_limits(user.limits);
   };
   const auto pid = spawn_program(spec);
   if (pid) return *pid;

@@ -143,5 +143,30 @@ TEST(LoginUser, assignments_are_read_as_people_save_them) {
   EXPECT_EQ(environment, (std::vector<std::string>{"PATH=/bin", "LANG=de_DE.UTF-8", "B=x y", "C=a=b"}));
 }
 
+TEST(LoginUser, comments_are_left_out_and_continued_lines_are_joined) {
+  std::vector<std::string> environment;
+  apply_assignments("A=1  # one\nB=\"x # y\" # \"z\"\nC=a#b\n# c:\\\nD=a,\\\r\nb\nE= # none", environment);
+  EXPECT_EQ(environment, (std::vector<std::string>{"A=1", "B=x # y", "C=a#b", "D=a,b", "E="}));
+}
+
+TEST(AccountLimits, the_most_specific_line_counts_and_then_the_last) {
+  const auto files = [](std::string_view text, bool needs_own_lines = false) {
+    return parse_limits(text, {"db", 1000, 50, {50, 0}, needs_own_lines}).soft[RLIMIT_NOFILE];
+  };
+  EXPECT_EQ(files("db - nofile 1\ndb Soft NOFILE 2 # x\r\n@root - nofile 3\ndb - nofile many"), 2U);
+  EXPECT_EQ(files("@root - nofile 3\n* - nofile 4\ndb hard nofile 5"), 3U);
+  for (const std::string domain : {"*", "1000:", ":1000", "9:1000", "@:0", "@40:60"})
+    EXPECT_EQ(files(domain + " - nofile 7"), 7U) << domain;
+  for (const std::string domain : {"web", "1001:", ":1001", "@0:1", "%root", "#db", "db -\n*"})
+    EXPECT_EQ(files(domain + " - nofile 7"), 0U) << domain;
+  EXPECT_EQ(files("* - nofile 4", true), 0U);
+}
+
+TEST(AccountLimits, values_are_converted_to_the_units_of_the_kernel) {
+  const std::map<int, rlim_t> expected{
+      {RLIMIT_CPU, 120}, {RLIMIT_STACK, 2048}, {RLIMIT_NICE, 21}, {RLIMIT_AS, RLIM_INFINITY}};
+  EXPECT_EQ(parse_limits("* - cpu 2\n* - stack 2\n* - nice -1\n* - as -1", {"db"}).hard, expected);
+}
+
 }  // namespace
 }  // namespace p2p

@@ -27,7 +27,7 @@ Result<void> continue_in_background() {
   return ::chdir("/") == 0 ? Result<void>() : system_failure("/", "chdir");
 }
 
-Result<void> prepare_task(TaskContext& task, const std::string& account) {
+Result<void> prepare_task(TaskContext& task, const std::string& account, bool is_login) {
   if (auto detached = continue_in_background(); !detached) return detached;
   if (const mode_t inherited = ::umask(022); account.empty()) task.command_umask = inherited;
   auto descriptors = receive_descriptors(task.channel.fd());
@@ -36,7 +36,7 @@ Result<void> prepare_task(TaskContext& task, const std::string& account) {
   Result<Value> params = task.channel.receive_message();
   if (!params) return fail(params.error());
   task.params = *std::move(params);
-  Result<LoginUser> user = become_user(account);
+  Result<LoginUser> user = become_user(account, is_login);
   if (!user) return fail(user.error());
   task.user = *std::move(user);
   // Other processes of the account must not read its memory or take its descriptors.
@@ -57,7 +57,8 @@ int run_task(std::span<const std::string> words, std::span<const TaskKind> kinds
   TaskContext task{
       Channel(UniqueFd(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1))), {}, {}, {}, clock};
   const auto kind = std::ranges::find(kinds, words[0], &TaskKind::name);
-  Result<void> prepared = prepare_task(task, words.size() == 2 ? words[1] : std::string());
+  Result<void> prepared =
+      prepare_task(task, words.size() == 2 ? words[1] : std::string(), kind != kinds.end() && kind->is_login);
   if (prepared && kind == kinds.end())
     prepared =
         fail(Errc::unavailable, "the installed program has no task " + words[0] + "; restart the node");

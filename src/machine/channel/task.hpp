@@ -32,6 +32,7 @@ struct TaskContext {
 struct TaskKind {
   std::string_view name;
   int (*serve)(TaskContext& task);  ///< returns the exit status
+  bool is_login = false;            ///< it runs commands; see become_user
 };
 
 /// The main function of a task. `words` are the arguments after `task_verb`; stdin is a socket to the node.

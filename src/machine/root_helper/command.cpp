@@ -1,6 +1,7 @@
 #include "root_helper/command.hpp"
 
 #include <cerrno>
+#include <filesystem>
 
 #include <fcntl.h>
 #include <poll.h>
@@ -18,15 +19,34 @@ namespace {
 
 constexpr int grace_ms = 2000;
 
+bool is_same_folder(const UniqueFd& folder, int callers) {
+  struct stat real{}, seen{};
+  return folder && ::fstat(folder.get(), &real) == 0 && ::fstat(callers, &seen) == 0 &&
+         real.st_dev == seen.st_dev && real.st_ino == seen.st_ino;
+}
+
+/// systemd keeps the /tmp of a sandbox in /tmp/systemd-private-*/tmp, and likewise /var/tmp.
+UniqueFd open_in_private_tmp(const std::string& path, int callers) {
+  const std::string top = path.starts_with("/var/") ? "/var/tmp" : "/tmp";
+  if (!(path + '/').starts_with(top + '/')) return {};
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(top, error), end; !error && entry != end;
+       entry.increment(error)) {
+    if (!entry->path().filename().native().starts_with("systemd-private-")) continue;
+    const std::string real = entry->path().native() + "/tmp" + path.substr(top.size());
+    UniqueFd folder(::open(real.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+    if (is_same_folder(folder, callers)) return folder;
+  }
+  return {};
+}
+
 /// The caller's descriptor belongs to the mounts of its sandbox, where /home is empty and most folders are read-only.
 /// So the folder is opened by its path, and the descriptor only proves that it is the same one.
 Outcome<UniqueFd> open_real_folder(const std::string& path, int callers) {
+  if (UniqueFd folder = open_in_private_tmp(path, callers)) return folder;
   UniqueFd folder(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (!folder && errno != ENOENT) return errno_failure("working directory " + in_quotes(path));
-  struct stat real{}, seen{};
-  if (folder && ::fstat(folder.get(), &real) == 0 && ::fstat(callers, &seen) == 0 &&
-      real.st_dev == seen.st_dev && real.st_ino == seen.st_ino)
-    return folder;
+  if (is_same_folder(folder, callers)) return folder;
   return std::unexpected("working directory " + in_quotes(path) +
                          ": it is private to the caller's sandbox, so the command was not run; change to "
                          "another folder first, for example with `cd /`");
@@ -43,9 +63,14 @@ UniqueFd watch_children() {
 }
 
 Outcome<pid_t> spawn(const Request& request, const Descriptors& descriptors, int folder) {
+  // A program that trusts PWD must not take the machine's /tmp for its working directory.
+  std::vector<std::string> variables = request.variables;
+  std::error_code error;
+  const std::string real = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(folder), error);
+  if (real != request.folder) variables.insert(variables.begin(), "PWD=" + real);
   const auto pid =
       spawn_program({.arguments = request.command,
-                     .environment = command_variables(own_variables(), request.variables),
+                     .environment = command_variables(own_variables(), variables),
                      .searches_path = true,
                      .streams = {descriptors[0].get(), descriptors[1].get(), descriptors[2].get()},
                      .keeps_descriptors = true,

@@ -25,8 +25,8 @@ that systemd sets for the caller's unit are not passed. To set any of these, use
 
   p2p_as_root env PATH=/opt/app/bin:/usr/bin app-migrate
 
-Paths refer to the machine's file system, so /tmp is not the sandbox's /tmp. A working directory
-that exists only in the sandbox is an error.
+Absolute paths refer to the machine's file system, so /tmp is not the sandbox's /tmp. Relative
+paths start in the caller's working directory, even if that is in the sandbox's /tmp.
 
 Processes that the command leaves running continue. p2p_as_root waits up to 30 seconds for output
 filters such as `exec > >(tee log)`. If p2p_as_root is killed while the command runs, the command

@@ -11,10 +11,10 @@
 namespace p2p {
 
 std::span<const TaskKind> task_kinds() {
-  static constexpr std::array<TaskKind, 6> kinds{{{"command", &serve_command},
-                                                  {"exec", &serve_exec},
+  static constexpr std::array<TaskKind, 6> kinds{{{"command", &serve_command, true},
+                                                  {"exec", &serve_exec, true},
                                                   {"files", &serve_files},
-                                                  {"shell", &serve_shell},
+                                                  {"shell", &serve_shell, true},
                                                   {"recording", &serve_recording},
                                                   {"forward", &serve_forward}}};
   return kinds;
