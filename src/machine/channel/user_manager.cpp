@@ -26,12 +26,14 @@ void hold_user_manager(const std::string& name, uid_t uid) {
   if (uid == 0 || ::access(("/var/lib/systemd/linger/" + name).c_str(), F_OK) == 0) return;
   const std::string own = own_helper_unit(), holder = "p2p-admin-user@" + std::to_string(uid) + ".service";
   if (own.empty()) return;
-  // A running unit cannot gain a dependency, so a transient unit links the two.
-  const auto pid = spawn_program({.arguments = {"systemd-run", "--collect", "--remain-after-exit",
-                                                "--description=p2p_admin command that may use a user manager",
-                                                "--property=BindsTo=" + own, "--property=Wants=" + holder,
-                                                "--property=After=" + holder, "/bin/true"},
-                                  .searches_path = true});
+  // A running unit cannot gain a dependency, so a transient unit links the two. It also starts the holder
+  // explicitly, because systemd ignores Wants while the holder is still stopping after the previous command.
+  const auto pid = spawn_program(
+      {.arguments = {"systemd-run", "--collect", "--remain-after-exit",
+                     "--description=p2p_admin command that may use a user manager",
+                     "--property=BindsTo=" + own, "--property=Wants=" + holder, "--property=After=" + holder,
+                     "--property=Type=oneshot", "/bin/systemctl", "start", holder},
+       .searches_path = true});
   for (int waited = 0; pid && ::waitpid(*pid, nullptr, WNOHANG) == 0; waited += step_ms) {
     if (waited >= longest_wait_ms) (void)::kill(*pid, SIGKILL);
     (void)::poll(nullptr, 0, step_ms);
