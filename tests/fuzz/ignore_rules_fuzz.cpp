@@ -10,5 +10,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto added = rules.add({reinterpret_cast<const char*>(data), size});
   if (!added && added.error().message().empty()) std::abort();
   for (const char* path : {"main.py", "a/a/a/a/a/a/a/a/b", "util/.env"}) (void)rules.ignores(path, false);
+  (void)rules.check_windows_paths("util/.env", false);
   return 0;
 }

@@ -100,11 +100,22 @@ Result<std::string> decode_rules(std::string_view bytes) {
   return text;
 }
 
-/// Whether a backslash stands where it has nothing to escape.
-bool is_windows_path(std::string_view line) {
+constexpr std::string_view needed_escapes = "\\*?[]#! ";
+constexpr std::string_view tolerated_escapes = "\\*?[]#! .-_+,:;=@~^$%&(){}<>|'\"`";
+
+bool escapes_only(std::string_view line, std::string_view characters) {
   for (auto at = line.find('\\'); at != line.npos; at = line.find('\\', at + 2))
-    if (at + 1 == line.size() || std::string_view("\\*?[]#! ").find(line[at + 1]) == line.npos) return true;
-  return false;
+    if (at + 1 == line.size() || !characters.contains(line[at + 1])) return false;
+  return true;
+}
+
+/// Empty when the line has no second reading. With only a leading backslash, it already matches all that the path would.
+std::string as_windows_path(std::string_view line) {
+  if (escapes_only(line, needed_escapes) || line.rfind('\\') == 0) return {};
+  std::string path(line);
+  for (std::size_t at = 0; at + 1 < path.size(); ++at)
+    if (path[at] == '\\' && path[at + 1] != ' ') path[at] = '/';
+  return path;
 }
 
 /// Why the line cannot be used as a rule; empty when it can.
@@ -113,7 +124,8 @@ std::string rule_problem(std::string_view line) {
     return "contains NUL bytes and may be UTF-16 without a byte order mark; save it as UTF-8";
   if (line.starts_with('#')) return {};
   if (valid_utf8_bytes(line) < line.size()) return "is not UTF-8 text; save it as UTF-8";
-  if (is_windows_path(line)) return "has a backslash that escapes nothing; separate folders with /";
+  if (!escapes_only(line, tolerated_escapes))
+    return "has a backslash that escapes nothing; separate folders with /";
   return {};
 }
 
@@ -149,15 +161,17 @@ Result<void> IgnoreRules::add(std::string_view bytes) {
     text.remove_prefix(std::min(text.size(), end + (text.substr(end).starts_with("\r\n") ? 2 : 1)));
     if (const std::string problem = rule_problem(line); !problem.empty())
       return fail(Errc::invalid_request, "line " + std::to_string(number) + ' ' + problem);
-    add_line(line);
+    add_line(rules_, line, number);
+    add_line(windows_readings_, as_windows_path(line), number);
   }
   return {};
 }
 
-void IgnoreRules::add_line(std::string_view line) {
+void IgnoreRules::add_line(std::vector<Rule>& rules, std::string_view line, std::size_t number) {
   while (line.ends_with('\t') || (line.ends_with(' ') && !line.ends_with("\\ "))) line.remove_suffix(1);
   if (line.empty() || line.starts_with('#')) return;
   Rule rule;
+  rule.line_number = number;
   if (line.starts_with('!')) {
     rule.takes_back = true;
     line.remove_prefix(1);
@@ -175,7 +189,17 @@ void IgnoreRules::add_line(std::string_view line) {
   const auto repeated = std::ranges::unique(
       rule.parts, [](const std::string& a, const std::string& b) { return a == "**" && b == "**"; });
   rule.parts.erase(repeated.begin(), repeated.end());
-  rules_.push_back(std::move(rule));
+  rules.push_back(std::move(rule));
+}
+
+Result<void> IgnoreRules::check_windows_paths(std::string_view path, bool is_folder) const {
+  for (const Rule& rule : windows_readings_)
+    if ((is_folder || !rule.only_folders) && fits(rule.parts, parts_of(path)))
+      return fail(Errc::invalid_request, "line " + std::to_string(rule.line_number) +
+                                             " has a backslash and looks like a Windows path to " +
+                                             std::string(path) +
+                                             "; separate folders with /, or remove the backslash");
+  return {};
 }
 
 bool IgnoreRules::ignores(std::string_view path, bool is_folder) const {

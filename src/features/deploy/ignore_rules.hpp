@@ -26,15 +26,18 @@ class IgnoreRules {
 
   /// `path` is relative to the service's folder: "util/text.py".
   [[nodiscard]] bool ignores(std::string_view path, bool is_folder) const;
+  /// Fails when a rule such as `config\.env`, which means `config.env`, matches `path` if read as a Windows path.
+  [[nodiscard]] Result<void> check_windows_paths(std::string_view path, bool is_folder) const;
 
  private:
   struct Rule {
     std::vector<std::string> parts;  // of the path; "**" stands for any number of them
     bool takes_back = false, only_folders = false;
+    std::size_t line_number = 0;
   };
-  void add_line(std::string_view line);
+  static void add_line(std::vector<Rule>& rules, std::string_view line, std::size_t number);
 
-  std::vector<Rule> rules_;
+  std::vector<Rule> rules_, windows_readings_;
 };
 
 }  // namespace p2p

@@ -97,5 +97,15 @@ TEST(IgnoreRules, many_double_stars_take_no_exponential_time) {
   EXPECT_TRUE(rules.ignores(path + "b", false));
 }
 
+TEST(IgnoreRules, an_escaped_dot_is_a_dot_unless_the_line_is_a_windows_path_to_a_file) {
+  IgnoreRules rules;
+  ASSERT_TRUE(rules.add("*\\.csv\nconfig\\.env\n\\.key\n"));
+  for (const char* path : {"a/b.csv", "config.env", ".key"})
+    EXPECT_TRUE(rules.ignores(path, false) && rules.check_windows_paths(path, false)) << path;
+  const Result<void> checked = rules.check_windows_paths("config/.env", false);
+  ASSERT_FALSE(checked);
+  EXPECT_TRUE(checked.error().message().starts_with("line 2 "));
+}
+
 }  // namespace
 }  // namespace p2p

@@ -84,6 +84,8 @@ class Collector {
     if (::lstat(file.c_str(), &facts) != 0)  // ENOENT: it has been deleted meanwhile
       return errno == ENOENT ? Result<void>() : refused(file, "cannot be read: " + reason(errno));
     const mode_t type = facts.st_mode & S_IFMT;
+    if (auto checked = rules_.check_windows_paths(path, type == S_IFDIR); !checked)
+      return refused(folder_ / ".deployignore", checked.error().message());
     if (type == S_IFSOCK || rules_.ignores(path, type == S_IFDIR) ||
         (type == S_IFDIR && is_virtual_environment(file))) {
       left_out_.push_back(type == S_IFDIR ? path + '/' : path);
