@@ -70,6 +70,7 @@ class Patch(unittest.TestCase):
         report = self.cli(0, dry_run + " -o json").json
         self.assertEqual((report["plan"]["batches"], report["packages"][0]["state"]), ([["web-1"]], "pending"))
         self.assertEqual((SBIN / "calls").read_text(), "__patch --security --preview\n" * 2)
+        self.assertEqual(self.cli(0, dry_run + " -o name").out, "web-1\n")
 
     def test_a_job_that_waits_for_a_machine_is_incomplete(self) -> None:
         report = self.cli(7, "patch --yes --node db-1 --wait-offline 1h -o json").json

@@ -97,7 +97,8 @@ Result<int> print_job_packages(CliContext& cli, P2PClient& client, const std::st
   bool is_complete = (*report)["complete"] == Value(true);
   std::multimap<std::string, Value> by_machine;
   for (const Value& row : (*report)["packages"].as_array()) {
-    by_machine.emplace(row["node_id"].get<std::string>(), row);
+    const auto node = row["node_id"].get<std::string>();
+    if (cli.output != OutputFormat::name || !by_machine.contains(node)) by_machine.emplace(node, row);
     if (row["state"] == Value("incomplete")) is_complete = false;
   }
   Array rows;
