@@ -33,6 +33,7 @@ struct JobOutputTest : testing::Test {
 
 TEST(JobLine, text_of_a_node_cannot_control_the_terminal) {
   EXPECT_EQ(job_line_text("\x1b[31mred\x1b[0m"), "red");
+  EXPECT_EQ(job_line_text("\x0e\x1b[32mok\x1b[m\x0f!"), "ok!");
   EXPECT_EQ(job_line_text("a\x1b]0;title\ab\x1b]8;;http://x\x1b\\c"), "abc");
   EXPECT_EQ(job_line_text("10%\r50%\r100%\r"), "100%");
   EXPECT_EQ(job_line_text("a\tb"), "a\tb");

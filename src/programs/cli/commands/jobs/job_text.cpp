@@ -19,6 +19,9 @@ bool is_c1_control(std::string_view text, std::size_t at) {
   return text[at] == '\xC2' && is_between(text, at + 1, 0x80, 0x9F);
 }
 
+/// SO and SI switch character sets. `tput sgr0` ends with SI for the terminal types linux, screen and tmux.
+bool is_shift_control(char c) { return c == '\x0e' || c == '\x0f'; }
+
 /// Skips bytes from 0x20 to `last_parameter`, and then a final byte if there is one.
 std::size_t end_of_sequence(std::string_view text, std::size_t at, unsigned char last_parameter) {
   while (is_between(text, at, 0x20, last_parameter)) ++at;
@@ -61,12 +64,14 @@ std::string job_line_text(std::string_view text) {
   while (!text.empty()) {
     std::size_t size = 0;
     while (size < text.size() && text[size] != '\x1b' && text[size] != '\t' && text[size] != '\r' &&
-           !is_c1_control(text, size))
+           !is_c1_control(text, size) && !is_shift_control(text[size]))
       ++size;
     if (size > 0)
       current += escape_control(text.substr(0, size));
     else if (text.front() == '\t')
       current += '\t';
+    else if (is_shift_control(text.front()))
+      size = 1;
     else if (text.front() != '\r')
       size = sequence_length(text);
     else if (!current.empty())
