@@ -207,7 +207,7 @@ class Looking(CliCase):
         self.assertEqual(done.code, 2, done)
         self.assertRegex(done.err, r"(?m)^hint:  sort by one of node_id, .*\brtt_ms, ")
         self.block(self.cli("nodes", "--status", "ill"), 2,
-                   "--status: 'ill' is not one of alive, suspected, dead, left, draining, degraded",
+                   "--status: 'ill' is not one of alive, suspected, dead, left, off, draining, degraded",
                    "use one of the listed values")
 
     def test_selectors_without_a_match_exit_with_8(self):
@@ -226,7 +226,7 @@ class Looking(CliCase):
     def test_a_token_comes_from_flag_file_or_environment(self):
         token = self.node.token("viewer")
         file = self.node.folders.path / "token"
-        file.write_text(token + "\n")
+        file.write_bytes(f"\ufeff {token} \r\n".encode())
         file.chmod(0o600)
         for words, env in ((["--token", token], {}), (["--token-file", file], {}), ([], {"P2P_API_TOKEN": token})):
             done = self.cli("call", "system.execute_simple_test", *words, env=env)

@@ -63,6 +63,7 @@ class Selectors(Machines):
             "web-[1,10]": ["web-1", "web-10"],
             "web-[12]": ["web-1", "web-2"],
             "WEB-2,ctl": ["ctl", "web-2"],
+            "\ufeffweb-2\r, ctl \r\nweb-1\r": ["ctl", "web-1", "web-2"],
             "web-*,!web-[2:10]": ["web-1"],
             "web-*,!WEB-1,!web-2.example.com": ["web-10"],
         }.items():
@@ -76,6 +77,23 @@ class Selectors(Machines):
                 self.assertEqual(sorted(row["node_id"] for row in rows), meant)
                 rows = self.ctl.get("/cluster/nodes?node=" + urllib.parse.quote(selector)).json["nodes"]
                 self.assertEqual(sorted(row["node_id"] for row in rows), meant)
+
+    def test_a_file_lists_nodes_to_select_or_to_exclude(self):
+        hosts = self.folders.path / "hosts.txt"
+        hosts.write_bytes("\ufeffweb-1 \r\n\r\n# ctl, web-10\r\n\tweb-2 # ctl\r\n".encode())
+        self.assertEqual((self.stop("--node", f"@{hosts}").code, self.stopped()), (0, ["web-1", "web-2"]))
+        self.assertEqual((self.stop("--node", f"web-*,!@{hosts}").code, self.stopped()), (0, ["web-10"]))
+
+    def test_an_empty_or_unreadable_list_selects_nothing(self):
+        hosts = self.folders.path / "empty.txt"
+        for content in b"", b"# web-1\r\n \r\n", b"! web-1", "web-1".encode("utf-16"):
+            hosts.write_bytes(content)
+            for mark in "@", "!@":
+                self.assertEqual((self.stop("--yes", "--node", f"{mark}{hosts}").code, self.stopped()), (2, []), content)
+        for text in "", "\ufeff\r, ", "@missing":
+            self.assertNotEqual(self.stop("--yes", "--node", text).code, 0, text)
+            self.assertEqual(self.stopped(), [], text)
+            self.assertEqual(self.ctl.get("/cluster/nodes?node=" + urllib.parse.quote(text)).json["nodes"], [], text)
 
     def test_an_ambiguous_range_is_refused(self):
         done = self.stop("--node", "!web-[1-25]")
@@ -140,6 +158,11 @@ class MachinesThatAreOff(Machines):
             done = self.cli(*words)
             self.assertEqual(done.code, 7, done)
             self.assertIn("b-left", done.out + done.err)
+
+    def test_status_takes_off_and_lists(self):
+        for status in "off", "dead, left":
+            self.assertEqual(sorted(self.cli("nodes", "--status", status, "-o", "name").lines), ["a-dead", "b-left"])
+        self.assertEqual(self.cli("nodes", "--status", ",").code, 2)
 
     def test_status_alive_opts_out(self):
         self.assertEqual((self.stop("--status", "alive").code, self.stopped()), (0, ["ctl", "web-1"]))

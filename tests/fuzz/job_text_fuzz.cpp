@@ -1,10 +1,12 @@
 // A command's output is whatever a machine prints. None of it may control the terminal, and its bytes must survive base64.
+// The same bytes as a file for --node never give an empty list, which would select all machines.
 #include <cstdint>
 #include <cstdlib>
 
 #include <p2p/detail/base64.hpp>
 
 #include "base/log_line.hpp"
+#include "cli/command_line/node_files.hpp"
 #include "cli/commands/jobs/job_text.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -20,5 +22,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   decoded.clear();
   if (p2p::detail::append_from_base64(bytes, decoded) && p2p::detail::to_base64(decoded) != bytes)
     std::abort();
+
+  if (const auto names = p2p::parse_node_file(bytes); names && names->empty()) std::abort();
   return 0;
 }

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterable, Mapping
 from fnmatch import fnmatchcase
 
+from .config_files import read_text
 from .documents import Document, malformed, member, optional, rows
 from .errors import Forbidden, InvalidParams, NodeNotFound
 from .exchange import path_of
@@ -28,12 +30,10 @@ class Selection:
         return [(name, value) for name, values in self.values.items() for value in values]
 
     def select(self) -> Document:
-        """A node splits names at commas in a query, but not in a body."""
-        return {_MEMBERS[name]: self.terms(name) if name == "node" else values for name, values in self.values.items()}
+        return {_MEMBERS[name]: values for name, values in self.values.items()}
 
     def terms(self, name: str) -> list[str]:
-        """A comma separates terms, except in a range such as web-[1,3]."""
-        return [term.strip() for value in self.values.get(name, ()) for term in re.findall(r"(?:\[[^\]]*\]|[^,])+", value)]
+        return [term for value in self.values.get(name, ()) for term in _split(value)]
 
     def warn(self, text: str) -> None:
         if text not in self.warnings:
@@ -52,6 +52,28 @@ class Selection:
             self.warn(f"where selects {names_text(list(map(str, stale)))} by a stale fact, whose value may have changed")
 
 
+def _split(text: str, separators: str = ",\r\n") -> list[str]:
+    """The comma in a range such as web-[1,3] separates nothing."""
+    terms = re.findall(rf"(?:\[[^\]]*\]|[^{separators}])+", text.replace("\ufeff", ""))
+    return [term.strip() for term in terms if term.strip()]
+
+
+def _node_names(term: str) -> list[str]:
+    """Reads @FILE and !@FILE. Any other term stands for itself."""
+    if not term.startswith(("@", "!@")):
+        return [term]
+    mark, _, path = term.partition("@")
+    lines = read_text(os.path.expanduser(path), is_secret=False).splitlines()
+    names = [mark + name for line in lines for name in _split(line.partition("#")[0], ", \t")]
+    if not names:
+        raise InvalidParams(f"node {term}: lists no node", "write one name on each line")
+    if any("\0" in name for name in names):
+        raise InvalidParams(f"node {term}: is UTF-16 or binary", "save it as UTF-8")
+    if any(name == "!" or name.startswith("!!") for name in names):
+        raise InvalidParams(f"node {term}: has a misplaced !", "write !NAME without a space, and not in a file that is excluded")
+    return names
+
+
 def _values(name: str, selector: Selector) -> list[str]:
     """An empty selector must never turn into "all machines"."""
     if name not in _MEMBERS:
@@ -60,9 +82,14 @@ def _values(name: str, selector: Selector) -> list[str]:
         values = [f"{key}={value}" for key, value in selector.items()]
     else:
         values = list(selector) if isinstance(selector, Iterable) and not isinstance(selector, str) else [selector]
-    if not values or not all(isinstance(value, str) and value.strip(", \t\r\n") for value in values):
+    if not values or not all(isinstance(value, str) and _split(value) for value in values):
         raise InvalidParams(f"{name}: expected a text or a list of texts, none of them empty",
                             "to select all machines, leave the argument out")
+    terms = [term for value in values for term in _split(value)]
+    if name == "node":
+        return [each for term in terms for each in _node_names(term)]
+    if name == "status":
+        return [each for term in terms for each in (("dead", "left") if term == "off" else (term,))]
     return values
 
 

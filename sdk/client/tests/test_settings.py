@@ -8,9 +8,10 @@ import unittest
 
 PROJECT = pathlib.Path(__file__).absolute().parents[1]
 sys.path.insert(0, str(PROJECT))
-from p2p_client import ConfigError
+from p2p_client import ConfigError, InvalidParams
 from p2p_client.address import parse_address
 from p2p_client.credentials import ApiKey, Login
+from p2p_client.selection import Selection
 from p2p_client.settings import find_settings
 
 CONTEXTS = """current = "prod"
@@ -33,7 +34,7 @@ class Settings(unittest.TestCase):
         self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.contexts = self.put(".config/p2p_admin/contexts.toml", CONTEXTS)
         self.put(".config/p2p_admin/logins/mine.toml", f'user = "ann"\ncluster = "c"\nkey = "{"A" * 43}"\n')
-        self.token = self.put("token", "\ufeffof-test\r\n")
+        self.token = self.put("token", "\ufeff of-test \r\n")
 
     def put(self, name, text):
         path = self.home / name
@@ -55,6 +56,14 @@ class Settings(unittest.TestCase):
                 ({"HOME": ""}, "127.0.0.1:8001", "")):
             found = self.find(**given)
             self.assertEqual((str(found.address), found.token), (address, token), given)
+
+    def test_node_lists_are_read_as_people_save_them_and_are_never_empty(self):
+        hosts = self.put("hosts", "\ufeffa \r\n\r\n# c, d\r\nb[1,3] # e\r\n")
+        for given in f"@{hosts}", "\ufeffa\r, b[1,3]\r", "a\nb[1,3]\n":
+            self.assertEqual(Selection({"node": given}).select(), {"nodes": ["a", "b[1,3]"]})
+        for given in f"@{self.put('empty', '# a')}", f"@{self.put('apart', '! a')}", "\ufeff\r\n", "\xa0":
+            self.assertRaises(InvalidParams, Selection, {"node": given})
+        self.assertEqual(Selection({"status": "alive, off"}).select(), {"status": ["alive", "dead", "left"]})
 
     def test_a_named_node_never_gets_the_token_of_a_context(self):
         for given in ({"coord": "10.0.0.5:8001"}, {"P2P_COORD": "10.9.9.9"}, {"coord": "10.9.9.9", "context": "prod"}):

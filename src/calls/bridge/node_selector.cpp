@@ -160,13 +160,29 @@ Result<void> check_node_ranges(const std::vector<std::string>& nodes) {
   return {};
 }
 
+/// Brackets with ascending digits, such as [1-35], are ambiguous in a name. In a tag they are a glob.
+std::string without_digit_classes(std::string_view tag) {
+  std::string rest;
+  for (auto close = tag.find(']'); close != tag.npos; close = tag.find(']')) {
+    const std::size_t open = tag.rfind('[', close);
+    std::string digits(open == tag.npos ? "" : tag.substr(open + 1, close - open - 1));
+    std::erase(digits, '-');
+    const bool is_class = !digits.empty() && digits.find_first_not_of("0123456789") == digits.npos &&
+                          std::ranges::adjacent_find(digits, std::greater_equal()) == digits.end();
+    rest += tag.substr(0, is_class ? open : close + 1);
+    tag.remove_prefix(close + 1);
+  }
+  return rest.append(tag);
+}
+
 /// All tags or labels must match, so a range cannot be written as several of them. One of single digits is a glob too.
 Result<void> check_no_ranges(const std::string& kind, const std::vector<std::string>& tags) {
   constexpr std::size_t most_values = 100;
   for (const std::string& tag : tags) {
-    const auto values = expand_ranges(tag, most_values);
+    const std::string glob = kind == "tag" ? without_digit_classes(tag) : tag;
+    const auto values = expand_ranges(glob, most_values);
     const auto is_matched = [&](const std::string& value) {
-      return value == tag || matches_glob(tag, value);
+      return value == glob || matches_glob(glob, value);
     };
     if (!values || !std::ranges::all_of(*values, is_matched))
       return fail(Errc::invalid_request,

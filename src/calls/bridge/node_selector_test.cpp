@@ -145,7 +145,8 @@ TEST(NodeSelector, invalid_ranges_and_ranges_in_tags_are_refused) {
   EXPECT_FALSE(NodeSelector{.nodes = {"!web-[9-1]"}}.check());
   EXPECT_FALSE((NodeSelector{.nodes = {"a[1:4000]", "b[1:4000]"}}.check()));
   EXPECT_FALSE(NodeSelector{.tags = {"!rack=[1-10]"}}.check());
-  EXPECT_TRUE((NodeSelector{.tags = {"rack=[1-9]", "row=[1,3]"}}.check()));
+  EXPECT_TRUE((NodeSelector{.tags = {"rack=[1-9]", "row=[1,3]", "rack=r[1-35]"}}.check()));
+  EXPECT_FALSE(NodeSelector{.tags = {"rack=[1-35]-[1-10]"}}.check());
 }
 
 }  // namespace

@@ -9,6 +9,8 @@
 
 #include <p2p/detail/nearest.hpp>
 
+#include "bridge/node_names.hpp"
+
 namespace p2p {
 namespace {
 
@@ -92,7 +94,11 @@ Result<void> read_members(Target& target, Value& object, const std::array<Key<Ta
 
 const std::array selector_keys = std::to_array<Key<NodeSelector>>({
     {"nodes",
-     [](NodeSelector& to, auto key, Value& value) { return assign(to.nodes, parse_texts(key, value)); }},
+     [](NodeSelector& to, auto key, Value& value) {
+       Result<void> read = assign(to.nodes, parse_texts(key, value));
+       for (std::string& name : to.nodes) name = bare_node_name(name);
+       return read;
+     }},
     {"role",
      [](NodeSelector& to, auto key, Value& value) { return assign(to.roles, parse_texts(key, value)); }},
     {"tags",

@@ -9,6 +9,7 @@
 #include "cli/command_line/completion.hpp"
 #include "cli/command_line/help.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/command_line/node_files.hpp"
 #include "cli/command_line/parser.hpp"
 #include "cli/commands/services/develop.hpp"
 #include "cli/commands/upgrade/upgrade_machine.hpp"
@@ -67,7 +68,7 @@ void note_unused_options(const Invocation& args, CliContext& cli) {
           fmt::format("--{} has no effect with the command {}\n", key, full_name(*args.command)));
 }
 
-Result<int> dispatch(const Invocation& args, CliContext& cli) {
+Result<int> dispatch(Invocation& args, CliContext& cli) {
   if (args.version && args.command == nullptr) {
     Invocation version;
     version.command = find_command("version");
@@ -80,6 +81,7 @@ Result<int> dispatch(const Invocation& args, CliContext& cli) {
   }
   cli.terminal.set_quiet(has_option(args, "quiet"));
   note_unused_options(args, cli);
+  if (auto expanded = expand_node_files(args); !expanded) return fail(expanded.error());
   return args.command->run(args, cli);
 }
 

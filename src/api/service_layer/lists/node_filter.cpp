@@ -1,7 +1,6 @@
 #include "service_layer/lists/node_filter.hpp"
 
-#include <algorithm>
-
+#include "bridge/node_names.hpp"
 #include "fleet/broadcast.hpp"
 #include "service_layer/node_view.hpp"
 #include "service_layer/request.hpp"
@@ -9,23 +8,12 @@
 namespace p2p {
 namespace {
 
-/// No id has a comma, so `a,b` means two nodes. In a glob such as `web-[1,2]` it separates nothing. Without any
-/// name no node is chosen, not all.
+/// A list without any name selects no node, not all.
 std::vector<std::string> node_names_in(const Query& query) {
   std::vector<std::string> names;
-  for (const std::string& value : query.all("node")) {
-    bool in_brackets = false;
-    names.emplace_back();
-    for (const char c : value) {
-      if (c == '[' || c == ']') in_brackets = c == '[';
-      if (c == ',' && !in_brackets)
-        names.emplace_back();
-      else
-        names.back() += c;
-    }
-  }
-  if (std::ranges::any_of(names, [](const std::string& name) { return !name.empty(); }))
-    std::erase(names, "");
+  for (const std::string& value : query.all("node"))
+    for (std::string& name : split_node_names(value)) names.push_back(std::move(name));
+  if (names.empty() && !query.all("node").empty()) names.emplace_back();
   return names;
 }
 

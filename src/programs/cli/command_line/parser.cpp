@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
+#include "bridge/node_names.hpp"
 #include "cli/command_line/command.hpp"
 #include "cli/command_line/suggestions.hpp"
 #include "cli/command_line/unquoted_command.hpp"
@@ -138,15 +139,23 @@ Result<void> check_choice(std::string_view name, std::string_view choices, const
 /// `--node web-1,web-2`, as other tools have it. No id of a node has a comma. A list without names is kept as it is: it
 /// must match nothing, not everything.
 void add_names(std::vector<std::string>& names, const std::string& list) {
-  const std::size_t before = names.size();
-  for (std::size_t begin = 0; begin < list.size();) {
-    std::size_t end = begin;
-    for (bool in_range = false; end < list.size() && (in_range || list[end] != ','); ++end)
-      if (list[end] == '[' || list[end] == ']') in_range = list[end] == '[';  // web-[1,3] is one pattern
-    if (end > begin) names.push_back(list.substr(begin, end - begin));
-    begin = end + 1;
+  std::vector<std::string> listed = split_node_names(list);
+  if (listed.empty()) listed.push_back(list);
+  names.insert(names.end(), listed.begin(), listed.end());
+}
+
+/// `--status suspected,off`, in the words that nodes of every release know.
+Result<void> add_statuses(std::vector<std::string>& statuses, const Option& option, const std::string& list) {
+  std::vector<std::string> words;
+  add_names(words, list);
+  for (const std::string& word : words) {
+    if (auto checked = check_choice("--status", option.choices, word); !checked) return checked;
+    if (word == "off")
+      statuses.insert(statuses.end(), {"dead", "left"});
+    else
+      statuses.push_back(word);
   }
-  if (names.size() == before) names.push_back(list);
+  return {};
 }
 
 Result<void> CommandLineParser::collect_values(Invocation& args, const CommandApp& level) const {
@@ -158,14 +167,17 @@ Result<void> CommandLineParser::collect_values(Invocation& args, const CommandAp
       args.set_values(key, {"true"});
       continue;
     }
-    for (const std::string& value : made->results())
-      if (auto checked = check_choice("--" + key, option->choices, value); !checked) return checked;
     std::vector<std::string> values = option->repeatable ? args.values_of(key) : std::vector<std::string>();
-    for (const std::string& value : made->results())
-      if (key == "node")
+    for (const std::string& value : made->results()) {
+      if (key == "node") {
         add_names(values, value);
-      else
+      } else if (key == "status") {
+        if (auto added = add_statuses(values, *option, value); !added) return added;
+      } else {
+        if (auto checked = check_choice("--" + key, option->choices, value); !checked) return checked;
         values.push_back(value);
+      }
+    }
     args.set_values(key, std::move(values));
   }
   for (const auto& [argument, made] : level.arguments) {

@@ -8,6 +8,7 @@
 
 #include "base/log.hpp"
 #include "base/lower_case.hpp"
+#include "bridge/name_ranges.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/suggestions.hpp"
 #include "cli/connection/hints.hpp"
@@ -140,6 +141,10 @@ Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSessio
                              UnknownNodes unknown) {
   const Result<NodeSelector> select = names_and_tags(args);
   if (!select) return fail(select.error());
+  for (const std::string& tag : select->tags)
+    if (!expand_ranges(tag, NodeSelector::max_terms))
+      cli.terminal.err("warning: --tag '" + escape_control(tag) +
+                       "': the brackets match a single digit, because tags have no numeric ranges\n");
   const auto excludes = [](const std::string& term) { return term.starts_with('!'); };
   const bool has_exclusion = std::ranges::any_of(select->nodes, excludes) ||
                              std::ranges::any_of(select->tags, excludes) ||

@@ -36,7 +36,7 @@ Result<Secret> check_token(Secret token, std::string_view from) {
 Result<Secret> explicit_token(const Invocation& args, const ClientEnvironment& environment) {
   if (args.has("token")) return check_token(Secret(args.text("token")), "--token");
   if (args.has("token-file")) {
-    Result<Secret> token = read_secret_file(args.text("token-file"));
+    Result<Secret> token = read_token_file(args.text("token-file"));
     return token ? check_token(*std::move(token), args.text("token-file")) : fail(token.error());
   }
   if (!environment.token.empty()) return check_token(Secret(environment.token), "P2P_API_TOKEN");
@@ -57,7 +57,7 @@ Result<std::chrono::milliseconds> timeout_of(const Invocation& args, const Clien
 Result<Secret> read_context_token(const SavedContext& context) {
   if (!context.token.empty()) return check_token(context.token.clone(), "context " + context.name);
   if (context.token_file.empty()) return Secret();
-  Result<Secret> token = read_secret_file(context.token_file);
+  Result<Secret> token = read_token_file(context.token_file);
   return token ? check_token(*std::move(token), context.token_file) : fail(token.error());
 }
 

@@ -89,7 +89,7 @@ Result<SavedContext> context_from_arguments(const Invocation& args, const std::s
   if (args.has("token-stdin") && args.has("token-file"))
     return fail(Errc::invalid_params, "--token-stdin and --token-file cannot be combined: use one of them");
   if (args.has("token-stdin")) {
-    Result<Secret> token = read_secret_file("-");
+    Result<Secret> token = read_token_file("-");
     if (!token) return fail(token.error());
     context.token = *std::move(token);
   }

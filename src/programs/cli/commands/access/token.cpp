@@ -143,8 +143,7 @@ Result<void> check_subject(const std::string& wanted, const Value& response) {
 
 /// The token from the given file or stdin, otherwise the one that a call would use.
 Result<Secret> selected_token(const Invocation& args, const ClientEnvironment& environment) {
-  if (args.has("FILE"))
-    return args.text("FILE") == "-" ? read_secret_file("-") : read_secret_file(args.text("FILE"));
+  if (args.has("FILE")) return read_token_file(args.text("FILE"));
   Result<NodeTarget> target = resolve_node(args, environment);
   if (!target) return fail(target.error());
   if (!target->token.empty()) return std::move(target->token);
