@@ -28,6 +28,15 @@ class Audit(Fleet):
         end = rf"failed +0 of 1 ok, failed on {failing}: run -- exit 3\n"
         until(lambda: re.search(end, self.works("audit", "--action", "run").out), "the end of the job")
 
+    def test_tail_counts_the_lines_of_a_table_and_the_records_of_other_formats(self):
+        for step in range(4):
+            self.works("run", "--yes", "--", f": step{step}")
+        until(lambda: "ok: run -- : step3" in self.works("audit", "--action", "run", "--tail", "1").out, "the last end")
+        for count in 3, 8:
+            words = "audit", "--action", "run", "--tail", str(count)
+            self.assertEqual([": step" in line for line in self.works(*words).lines[1:]], [True] * count)
+            self.assertEqual(len(self.works(*words, "-o", "json").json["audit"]), count)
+
     def test_a_command_takes_its_token_without_a_record(self):
         self.works("nodes")
         issued = self.works("audit", "--action", "token.issue", "-o", "json").json["audit"]

@@ -230,6 +230,7 @@ class Shells(Fleet):
         self.assertEqual(shell.end(), 0)
         self.end_of(shell.id)
         listed = self.works("audit", "--action", "channel.shell", "--node", self.node.id).out
+        self.assertEqual(self.works("audit").out.count(f"--replay {shell.id}"), 1)
         words = re.search(rf"shell \S+ --replay {shell.id}", listed)[0].split()
         self.assertIn("grüße-7", self.works(*words).out)
         replay = self.screen(*words, "--speed", "10")

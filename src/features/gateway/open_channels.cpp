@@ -147,6 +147,8 @@ void OpenChannels::end(Number number, std::string outcome, const SpliceTotals* t
   auto entry = entries_.extract(number);
   AuditEvent& event = entry.mapped().opening.event;
   event.outcome = std::move(outcome);
+  event.params.set("opened_at",
+                   entry.mapped().opened_at);  // readers get this record in place of that of the start
   if (totals != nullptr)
     event.params.set("bytes_sent", totals->from_first).set("bytes_received", totals->from_second);
   node_.audit.record(event);

@@ -2,6 +2,7 @@
 // audit acknowledge: accepts what verify has found.
 #include <algorithm>
 #include <map>
+#include <span>
 
 #include <fmt/format.h>
 #include <p2p/convert.hpp>
@@ -62,11 +63,21 @@ void note_retired(CliContext& cli, const Value& document) {
                    "; they are in audit.jsonl on those machines, or in their backups\n");
 }
 
-/// The last `wanted` records, oldest first, as the document of the API.
-Result<Value> fetch_audit(P2PClient& client, const QueryBuilder& filters, std::int64_t wanted) {
+/// A node may respond for the first page and fail for a later one.
+void add_failed_nodes(Value& document, const Value& page) {
+  Array nodes = document["nodes"].as_array();
+  for (const Value& later : page["nodes"].as_array())
+    if (later["outcome"] != Value("ok"))
+      std::ranges::replace_if(
+          nodes, [&](const Value& node) { return node["node_id"] == later["node_id"]; }, later);
+  document.set("nodes", Value(std::move(nodes)));
+}
+
+/// The last `wanted` records, oldest first, as the document of the API. With a `cursor`, those before it.
+Result<Value> fetch_audit(P2PClient& client, const QueryBuilder& filters, std::int64_t wanted,
+                          std::string cursor = {}) {
   Value document;
   Array rows;
-  std::string cursor;
   do {
     QueryBuilder query = filters;
     query.add("limit", std::to_string(std::clamp<std::int64_t>(
@@ -77,7 +88,10 @@ Result<Value> fetch_audit(P2PClient& client, const QueryBuilder& filters, std::i
     const std::size_t before = rows.size();
     for (const Value& row : (*page)["audit"].as_array()) rows.push_back(row);
     cursor = (*page)["next_cursor"].is_string() ? (*page)["next_cursor"].as_string() : std::string();
-    if (document.is_null()) document = *std::move(page);
+    if (document.is_null())
+      document = *std::move(page);
+    else
+      add_failed_nodes(document, *page);
     if (rows.size() == before) break;
   } while (!cursor.empty() && static_cast<std::int64_t>(rows.size()) < wanted);
   if (static_cast<std::int64_t>(rows.size()) > wanted) rows.resize(static_cast<std::size_t>(wanted));
@@ -89,12 +103,45 @@ Result<Value> fetch_audit(P2PClient& client, const QueryBuilder& filters, std::i
   return document;
 }
 
+/// Enough records for the last `wanted` lines of a table, in which several records may share a line.
+Result<Value> fetch_audit_lines(P2PClient& client, const QueryBuilder& filters, std::int64_t wanted) {
+  // The filters may exclude the start of a job or a shell, so the search for it is limited.
+  constexpr std::int64_t max_look_back = 2000;
+  std::int64_t most = max_records;
+  Result<Value> document = fetch_audit(client, filters, std::min(2 * wanted + default_records, most));
+  while (document && (*document)["truncated"] == Value(true)) {
+    const Value& records = (*document)["audit"];
+    const auto count = static_cast<std::int64_t>(records.size());
+    AuditLines lines;
+    if (const Array entries = lines.entries(records); std::ssize(entries) > wanted) {
+      const auto needs_older = [&](const Value& entry) {
+        return lines.lacks_start(entry) ||
+               entry["ts"].as_string() < records.as_array().front()["ts"].as_string();
+      };
+      if (std::ranges::none_of(std::span(entries).last(static_cast<std::size_t>(wanted)), needs_older)) break;
+      most = std::min(most, count + max_look_back);
+    }
+    if (count >= most) break;
+    Result<Value> older = fetch_audit(client, filters, std::min(3 * count, most - count),
+                                      (*document)["next_cursor"].as_string());
+    if (!older) return older;
+    Array all = (*older)["audit"].as_array();
+    const bool has_grown = !all.empty();
+    all.insert(all.end(), records.as_array().begin(), records.as_array().end());
+    document->set("audit", Value(std::move(all)));
+    for (const char* member : {"truncated", "next_cursor"}) document->set(member, (*older)[member]);
+    add_failed_nodes(*document, *older);
+    if (!has_grown) break;
+  }
+  return document;
+}
+
 /// Prints records and remembers the last one of each node, so that none is shown twice.
 class AuditPrinter {
  public:
   explicit AuditPrinter(CliContext& cli) : cli_(cli) {}
 
-  void print(const Value& records) {
+  void print(const Value& records, std::size_t last_lines = SIZE_MAX) {
     // A record from a clock that was far ahead must not hide those that follow it.
     const std::string soon = rfc3339(cli_.clock.wall() + std::chrono::seconds(5));
     for (const Value& record : records.as_array()) {
@@ -104,7 +151,7 @@ class AuditPrinter {
     }
     if (cli_.output == OutputFormat::csv) return cli_.terminal.out(lines_.csv(records));
     if (cli_.output == OutputFormat::table || cli_.output == OutputFormat::wide)
-      return cli_.terminal.out(lines_.text(records, table_style(cli_)));
+      return cli_.terminal.out(lines_.text(records, table_style(cli_), last_lines));
     for (const Value& record : records.as_array())
       print_document(cli_.terminal, OutputFormat::ndjson, record);
   }
@@ -200,7 +247,9 @@ Result<int> show_audit(const Invocation& args, CliContext& cli) {
     return fail(checked.error());
   QueryBuilder query = audit_query(args);
   if (args.has("since")) query.add("since", args.past_time("since", cli.clock.wall()));
-  Result<Value> document = fetch_audit(client, query, std::max<std::int64_t>(*tail, 1));
+  const bool counts_lines = cli.output == OutputFormat::table && *tail > 0;
+  Result<Value> document = counts_lines ? fetch_audit_lines(client, query, *tail)
+                                        : fetch_audit(client, query, std::max<std::int64_t>(*tail, 1));
   if (!document) return fail(document.error());
   if (*tail == 0) document->set("audit", Value::array());
   const bool whole = cli.output == OutputFormat::json || cli.output == OutputFormat::yaml;
@@ -208,8 +257,13 @@ Result<int> show_audit(const Invocation& args, CliContext& cli) {
   if (whole)
     print_document(cli.terminal, cli.output, *document);
   else
-    printer.print((*document)["audit"]);
-  if ((*document)["truncated"] == Value(true) && !args.has("tail"))
+    printer.print((*document)["audit"], static_cast<std::size_t>(*tail));
+  const bool has_older = (*document)["truncated"] == Value(true);
+  const std::int64_t lines = counts_lines ? std::ssize(AuditLines().entries((*document)["audit"])) : *tail;
+  if (has_older && lines < *tail)
+    cli.terminal.err(fmt::format("older records are not shown, only the last {}; narrow the filters\n",
+                                 (*document)["audit"].size()));
+  else if ((has_older || lines > *tail) && !args.has("tail"))
     cli.terminal.err(
         fmt::format("older records are not shown, only the last {}; {}\n", *tail,
                     *tail < max_records ? "use --tail N or --since to see more" : "narrow the filters"));
@@ -324,7 +378,8 @@ Command audit_command() {
                        .value_kind = ValueKind::user},
                       {"--action", "GLOB",
                        "show only these actions, such as 'deploy*', token.issue or system.execute_command"},
-                      {"--tail", "N", "show the last N records", "50, or all with --since"}},
+                      {"--tail", "N", "show the last N lines; N records with -o json or csv",
+                       "50, or all with --since"}},
           .option_sets = request_options | selector_options,
           .examples = {"p2p_admin audit --since 2h --user alice",
                        "p2p_admin audit --action 'deploy*' --node web-1 -o json", "p2p_admin audit verify"},

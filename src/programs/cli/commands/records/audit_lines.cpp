@@ -7,6 +7,7 @@
 #include "base/json.hpp"
 #include "base/log.hpp"
 #include "cli/commands/records/audit_exec.hpp"
+#include "cli/commands/records/audit_shells.hpp"
 #include "cli/output/csv.hpp"
 #include "cli/output/log_lines.hpp"
 #include "jobs/kinds/upgrade_command.hpp"
@@ -206,15 +207,33 @@ std::string AuditLines::csv(const Value& records) {
   return lines;
 }
 
-std::string AuditLines::text(const Value& all_records, const TableStyle& style) {
+Array AuditLines::entries(const Value& records) {
+  remember_jobs(records);
+  Array merged = merge_shell_records(merge_exec_records(records.as_array()));
+  std::erase_if(merged, [this](const Value& entry) {
+    const bool is_end = entry["outcome"] == Value("ended") || entry["outcome"] == Value("revoked");
+    return is_told_by_job(entry) || (!is_end && shells_.contains(shell_key(entry)));
+  });
+  return merged;
+}
+
+bool AuditLines::lacks_start(const Value& entry) const {
+  if (!shell_key(entry).empty()) return !opens_shell(entry);
+  const std::string object = cell_text(entry["object"]);
+  if (entry["action"] == Value("job.end")) return !jobs_.contains(object);
+  return object.starts_with("system/start_command@") && !jobs_.contains(cell_text(entry["params"]["job"]));
+}
+
+std::string AuditLines::text(const Value& all_records, const TableStyle& style, std::size_t last) {
   const auto widen = [](std::size_t& width, const std::string& text) {
     width = std::max(width, text_width(text));
   };
   remember_jobs(all_records);
-  Value records = Value::array();
-  for (const Value& record : style.wide ? all_records.as_array() : merge_exec_records(all_records.as_array()))
-    if (style.wide || !is_told_by_job(record)) records.push_back(record);
+  Array shown = style.wide ? all_records.as_array() : entries(all_records);
+  if (shown.size() > last) shown.erase(shown.begin(), shown.end() - static_cast<std::ptrdiff_t>(last));
+  const Value records(std::move(shown));
   for (const Value& record : records.as_array()) {
+    if (std::string key = shell_key(record); !key.empty()) shells_.insert(std::move(key));
     widen(time_, local_day_and_time_text(record["ts"], style.now));
     widen(who_, text_or_none(who_did(record)));
     widen(node_, cell_text(record["node"]));

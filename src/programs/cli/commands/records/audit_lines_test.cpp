@@ -119,5 +119,28 @@ TEST(AuditLines, arguments_reads_of_output_and_unfinished_calls_are_shown) {
             "user.remove eve");
 }
 
+TEST(AuditLines, a_shell_is_one_entry_at_its_start_however_often_it_reconnects) {
+  const char* const start = "2026-12-24T09:00:00.000Z";
+  const Value opened =
+      record("channel.shell", "web-1", {{"id", "s"}, {"opened_at", start}}).set("outcome", "closed");
+  const Value again = record("channel.shell", "web-1", {{"id", "t"}, {"params", Value{{"attach", "s"}}}})
+                          .set("outcome", "closed");
+  const Value end =
+      record("shell.end", "web-1", {{"id", "s"}, {"reason", "exit status 3"}}).set("outcome", "ended");
+  const Array entries =
+      AuditLines().entries(Value::array({record("deploy", "web"), Value(opened).set("node", "hub"), opened,
+                                         Value(again).set("actor", "eve"), end, again}));
+  ASSERT_EQ(entries.size(), 3U);
+  EXPECT_EQ(entries[0]["ts"], Value(start));
+  EXPECT_EQ(entries[0]["node"], Value("web-1"));
+  EXPECT_EQ(text_of_act(entries[0]), "used a shell, see: shell web-1 --replay s (ended: exit status 3)");
+  EXPECT_EQ(entries[2]["actor"], Value("eve"));
+
+  AuditLines followed;
+  EXPECT_NE(followed.text(Value::array({opened}), {}), "");
+  EXPECT_EQ(followed.text(Value::array({again}), {}), "");
+  EXPECT_NE(followed.text(Value::array({end}), {}), "");
+}
+
 }  // namespace
 }  // namespace p2p
