@@ -66,7 +66,7 @@ test('facts are columns and conditions, and stay text in a CSV file', async () =
   assert.match(await row(page, 'web-2').innerText(), /2\.\d+-.*(ago|now)/s, 'a machine that is off has its last facts, with their age');
   await checkLook(page, 'nodes');
   const [saved] = await Promise.all([page.waitForEvent('download'), button(page, 'Download CSV').click()]);
-  assert.match(readFileSync(await saved.path(), 'utf8'), /\r\nweb-1,alive,env=prod team=shop,\d+,2\.[^,]+,'=1\+1,/);
+  assert.match(readFileSync(await saved.path(), 'utf8'), /\r\nweb-1,alive,env=prod team=shop,\d+,2\.[^,]+,"'=1\+1;'=1",/);
   await page.getByLabel('Conditions').fill('packages.libc6 > 2.9 local.site.rack=*1');
   await page.getByText(/local.site.rack is not known .*coordinator-8001, web-2/).waitFor();
   assert.deepEqual(await names(page), ['web-1']);

@@ -51,7 +51,12 @@ test('a shell opens from the page of its node, and the audit log leads to its re
 
   await page.goto(`${base}/ui/#/audit`);
   await row(page, id).first().waitFor();
-  await picture(page, 'audit');
+  assert.equal(await row(page, id).count(), 1);
+  for (const width of [390, 800, 1100]) {
+    await page.setViewportSize({ width, height: 760 });
+    await picture(page, `audit-${width}`);
+    assert.equal(await page.locator('.audit .scroll').evaluate((box) => box.scrollWidth - box.clientWidth), 0, `cut off at ${width} pixels`);
+  }
   await row(page, id).getByRole('link', { name: 'replay' }).first().click();
   await page.getByLabel('Position').fill('1000');
   await shown(page, /^100000$/).waitFor();

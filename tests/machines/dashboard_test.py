@@ -55,7 +55,7 @@ class Dashboard(MachinesTest):
             machine.put("/etc/systemd/system/shop.service", SHOP)
             machine.run("useradd -m postgres && systemctl start shop")
         self.web1.run("systemd-run --unit backup --wait false; echo libc6 | tee /run/reboot-required{,.pkgs}")
-        self.web1.put("/etc/p2p_admin/facts.d/site.json", json.dumps({"rack": "=1+1"}))
+        self.web1.put("/etc/p2p_admin/facts.d/site.json", json.dumps({"rack": "=1+1;=1"}))
         self.web1.put("/etc/p2p_admin/facts.d/broken.json", "{")
         self.web1.run("systemctl stop p2p-admin@worker && cd /var/lib/p2p_admin/nodes/* && cat >history && "
                       "chown --reference=. history && chmod 600 history", history_file())

@@ -59,6 +59,29 @@ export function recordingOf({ starts, action: recorded, params = {} }: AuditEntr
   return typeof id === 'string' ? id : undefined;
 }
 
+const startOf = ({ ts, params }: AuditEntry): string => String(params?.['opened_at'] ?? ts);
+const opensShell = (entry: AuditEntry): boolean => entry.action !== 'shell.end' && recordingOf(entry) === entry.params?.['id'];
+/** How much a record says about the state of its shell. A failed attempt to reconnect says the least. */
+const weightOf = ({ outcome, state }: AuditEntry): number => (state === 'running' ? 2 : ({ ended: 4, revoked: 3, closed: 1, started: 1 }[outcome] ?? 0));
+
+/** Replaces the records of each user and shell by one, at the time of its start. Newest first, as `entries` are. */
+export function withMergedShells(entries: AuditEntry[]): AuditEntry[] {
+  const merged: AuditEntry[] = [];
+  const shells = new Map<string, AuditEntry[]>();
+  for (const entry of entries) {
+    const id = entry.decision !== 'deny' && (entry.starts ?? entry.action) !== 'channel.recording' && recordingOf(entry);
+    const key = JSON.stringify([entry.actor, entry.object, id]);
+    if (id) shells.set(key, [...(shells.get(key) ?? []), entry]);
+    else merged.push(entry);
+  }
+  for (const records of shells.values()) {
+    const last = records.reduce((best, entry) => (weightOf(entry) > weightOf(best) ? entry : best));
+    const first = (records.some(opensShell) ? records.filter(opensShell) : records).reduce((best, entry) => (startOf(entry) < startOf(best) ? entry : best));
+    merged.push({ ...last, ts: startOf(first), node: last.object, params: { ...first.params, reason: last.params?.['reason'] ?? null } });
+  }
+  return merged.sort((a, b) => Number(a.ts < b.ts) - Number(a.ts > b.ts));
+}
+
 export function textOfAct(entry: AuditEntry): string {
   const { starts, action: recorded, object, params = {} } = entry;
   const action = starts ?? recorded;

@@ -1,11 +1,21 @@
 // Rows as a file for spreadsheets (CSV, RFC 4180).
 import { jsonText } from './exact_json.ts';
 
-/** A text that a spreadsheet would run as a formula gets an apostrophe, with which it stays text. */
+/**
+ * A text that a spreadsheet would run as a formula gets an apostrophe, with which it stays text. Where the list separator is a
+ * semicolon or a tab, a new cell starts there and after a line break, even inside our quotes. So each such part is checked.
+ */
+const withoutFormulas = (text: string): string =>
+  text.replace(/[^;\t\n]*[;\t\n]?/g, (part, at) => (/^[\s"]*[=+\-@＝＋－＠]/.test(part) || (at === 0 && /^[\t\n]/.test(part)) ? `'${part}` : part));
+
+/** The file may be printed on a terminal. */
+const withoutControls = (text: string): string => text.replace(/(?![\t\n])\p{Cc}/gu, (c) => (c === '\r' ? '\\r' : `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`));
+
 function cell(value: unknown): string {
   const text = value == null ? '' : typeof value === 'string' ? value : jsonText(value);
-  const safe = typeof value === 'string' && /^(?:[\t\r\n]|\s*[=+\-@＝＋－＠])/.test(text) ? `'${text}` : text;
-  return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
+  const isNumber = typeof value !== 'string' && /^-?\d/.test(text);
+  const safe = isNumber ? text : withoutFormulas(withoutControls(text));
+  return /[",;\t\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 }
 
 export function csv(names: string[], rows: unknown[][]): string {

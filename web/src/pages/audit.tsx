@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import { getExact } from '../api.ts';
-import { type AuditEntry, type AuditList, recordingOf, textOfAct, whoDid } from '../audit.ts';
+import { type AuditEntry, type AuditList, recordingOf, textOfAct, whoDid, withMergedShells } from '../audit.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { Missing, Reasons } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
@@ -104,7 +104,7 @@ function Viewer() {
       <Missing nodes={last?.nodes} />
       {last?.retired && <Reasons reasons={last.retired.map(({ node_id }) => [node_id, t('retired', { total: last.retired_total ?? 0 })])} />}
       {!entries && error === null && <p class="mute" role="status">{t('loading')}</p>}
-      {entries && <Table label={t('records')} rows={entries} columns={columns} id={(entry) => `${entry.node} ${entry.seq}`} empty={<Empty title={t('none')} />} />}
+      {entries && <div class="audit"><Table label={t('records')} rows={withMergedShells(entries)} columns={columns} id={(entry) => `${entry.node} ${entry.seq} ${entry.ts}`} empty={<Empty title={t('none')} />} /></div>}
       {last?.next_cursor && entries && <button type="button" class="more" onClick={() => load(entries, last.next_cursor!)}>{t('earlier')}</button>}
       <CommandLine command={['p2p_admin audit', ...options].join(' ')} />
     </>
