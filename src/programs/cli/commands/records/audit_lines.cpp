@@ -184,6 +184,9 @@ std::string AuditLines::what(const Value& record) const {
 }
 
 bool AuditLines::is_told_by_job(const Value& record) const {
+  if (record["action"] == Value("job.read"))  // `run` reads the output of the job that it has started
+    return record["outcome"] == Value("ok") &&
+           starters_.contains({cell_text(record["object"]), cell_text(record["actor"])});
   return cell_text(record["object"]).starts_with("system/start_command@") &&
          (record["outcome"] == Value("started") || record["outcome"] == Value("ok")) &&
          jobs_.contains(cell_text(record["params"]["job"]));
@@ -191,7 +194,10 @@ bool AuditLines::is_told_by_job(const Value& record) const {
 
 void AuditLines::remember_jobs(const Value& records) {
   for (const Value& record : records.as_array())
-    if (record["action"] == Value("job.start")) jobs_[cell_text(record["object"])] = text_of_act(record);
+    if (record["action"] == Value("job.start")) {
+      jobs_[cell_text(record["object"])] = text_of_act(record);
+      starters_.emplace(cell_text(record["object"]), cell_text(record["actor"]));
+    }
 }
 
 std::string AuditLines::csv(const Value& records) {
@@ -220,7 +226,8 @@ Array AuditLines::entries(const Value& records) {
 bool AuditLines::lacks_start(const Value& entry) const {
   if (!shell_key(entry).empty()) return !opens_shell(entry);
   const std::string object = cell_text(entry["object"]);
-  if (entry["action"] == Value("job.end")) return !jobs_.contains(object);
+  if (entry["action"] == Value("job.end") || entry["action"] == Value("job.read"))
+    return !jobs_.contains(object);
   return object.starts_with("system/start_command@") && !jobs_.contains(cell_text(entry["params"]["job"]));
 }
 

@@ -38,7 +38,8 @@ class AuditLines {
   [[nodiscard]] std::string what(const Value& record) const;
 
   std::map<std::string, std::string> jobs_;  // what they run, which only the record of their start has
-  std::set<std::string> shells_;             // those that have a line; only their end gets another
+  std::set<std::pair<std::string, std::string>> starters_;  // job and user
+  std::set<std::string> shells_;  // those that have a line; only their end gets another
   std::size_t time_ = 8, who_ = 3, node_ = 4, outcome_ = 7;
   bool has_heading_ = false;
 };
