@@ -123,6 +123,11 @@ class Copying(Fleet):
                 expected |= {"mode": old["mode"], ACL: old.get(ACL)}
             self.assertEqual({ACL: None} | entry, {ACL: None} | expected, path)
 
+    def test_a_file_that_its_validator_has_changed_is_not_installed(self):
+        for command in "true >%s", "sed -i s/80/81/ %s":
+            self.push("--validate", command, code=7)
+            self.assertFalse(self.copy.exists())
+
     def test_only_a_valid_file_is_installed_and_each_old_one_is_kept(self):
         folder = self.there / "it's $odd"
         folder.mkdir()
@@ -189,6 +194,15 @@ class Copying(Fleet):
         for more in ("--dry-run",), (), ("--owner", "nobody"):
             os.setxattr(self.copy, "security.capability", bytes([1, 0, 0, 2, 0, 4]) + bytes(14))
             self.assertIn("loses its capabilities", self.works("cp", self.file, f"{self.node}:{self.copy}", *more).out)
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_the_link_of_another_user_does_not_choose_the_owner(self):
+        (bait := self.copy.with_name("bait")).touch(0o640)
+        self.copy.symlink_to(bait)
+        for path in bait, self.copy:
+            os.lchown(path, 65534, 65534)
+        self.works("cp", self.file, f"{self.node}:{self.copy}")
+        self.assertEqual((self.copy.lstat().st_uid, self.copy.lstat().st_mode & 0o077), (0, 0))
 
     def test_a_closed_input_replaces_nothing(self):
         self.copy.write_text("whole")

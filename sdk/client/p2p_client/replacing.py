@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import hashlib
 import os
 import re
 import signal
@@ -41,6 +42,9 @@ def append(file: BinaryIO, data: bytes, is_sparse: bool) -> None:
 def copy_contents(source: BinaryIO, target: BinaryIO) -> None:
     facts = os.fstat(source.fileno())
     if has_holes(facts):
+        disk, more = os.fstatvfs(target.fileno()), facts.st_blocks - os.fstat(target.fileno()).st_blocks
+        if disk.f_blocks and more * 512 > disk.f_bavail * disk.f_frsize:
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
         target.truncate(0)
     elif facts.st_size and hasattr(os, "posix_fallocate"):  # so that a full disk leaves the old contents
         size = os.fstat(target.fileno()).st_size
@@ -63,7 +67,7 @@ def inherit(old: int, new: int, bits: int = 0o7777, only_acl: bool = False) -> N
     if ACL in attribute_names(new):  # the folder's default, which the old file may not have
         os.removexattr(new, ACL)
     for name in attribute_names(old):
-        if name == ACL or not (only_acl or name == CAPABILITIES):
+        if name == ACL or not (only_acl or name in (CAPABILITIES, "security.ima", "security.evm")):
             os.setxattr(new, name, os.getxattr(old, name))
     os.fchmod(new, facts.st_mode & bits)
 
@@ -72,7 +76,9 @@ def inherit_through_link(folder: int, name: str, new: int, mode: int) -> None:
     """The file that replaces a link gets no permission that the file behind the link lacks."""
     try:
         behind = os.stat(name, dir_fd=folder)
-        if stat.S_ISREG(behind.st_mode):
+        if os.lstat(name, dir_fd=folder).st_uid not in (0, os.geteuid()):  # it must not choose who gets the file
+            mode &= 0o700
+        elif stat.S_ISREG(behind.st_mode):
             with open(os.open(name, os.O_RDONLY | os.O_NONBLOCK, dir_fd=folder), "rb") as old:
                 return inherit(old.fileno(), new, mode, only_acl=True)
     except OSError as error:
@@ -107,17 +113,26 @@ def _copy_beside(folder: int, name: str, backup: str) -> None:
             raise
 
 
+def _digest(path: str) -> bytes:
+    digest = hashlib.sha256()
+    with open(path, "rb") as file:
+        while piece := file.read(PIECE_BYTES):
+            digest.update(piece)
+    return digest.digest()
+
+
 def validate(command: str, folder: int, path: str) -> None:
     """The command gets a path that needs no quotes, because the node has chosen parts of it."""
+    before = _digest(path)
     if not re.fullmatch("[A-Za-z0-9/._-]+", path):
         path = f"/proc/self/fd/{folder}/{os.path.basename(path)}"
     with (tempfile.TemporaryFile() as output,
           subprocess.Popen(["/bin/sh", "-c", command.replace("%s", path)], stdin=subprocess.DEVNULL, stdout=output,
                            stderr=output, pass_fds=[folder], start_new_session=True) as process):
         try:
-            if process.wait(_MAX_VALIDATION_SECONDS) == 0:
+            if process.wait(_MAX_VALIDATION_SECONDS) == 0 and _digest(path) == before:
                 return
-            why = f"exited with status {process.returncode}"
+            why = f"exited with status {process.returncode}" if process.returncode else "changed the new file"
         except subprocess.TimeoutExpired:
             why = f"did not finish within {_MAX_VALIDATION_SECONDS} s"
         finally:

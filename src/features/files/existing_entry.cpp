@@ -40,6 +40,19 @@ Result<void> copy_whole_file(int from, int to, std::uint64_t size, bool is_spars
   return copied ? sync_file(to, shown) : copied;
 }
 
+/// So that a full disk leaves the old contents. The blocks of a sparse file can only be counted, not reserved. Sets errno.
+bool has_room_for_part(int file, const PartFile& part, bool is_sparse) {
+  if (!is_sparse)
+    return ::fallocate(file, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(part.size())) == 0 ||
+           (errno != ENOSPC && errno != EDQUOT);
+  struct stat old{}, next{};
+  struct statfs disk{};
+  if (::fstat(file, &old) != 0 || ::fstat(part.fd(), &next) != 0 || ::fstatfs(file, &disk) != 0) return false;
+  const auto free = static_cast<std::int64_t>(::geteuid() == 0 ? disk.f_bfree : disk.f_bavail);
+  errno = ENOSPC;
+  return disk.f_blocks == 0 || (next.st_blocks - old.st_blocks) * 512 <= free * disk.f_bsize;
+}
+
 }  // namespace
 
 bool ExistingEntry::has_capabilities() const {
@@ -136,21 +149,20 @@ Result<void> ExistingEntry::overwrite(const PartFile& part, bool is_sparse,
   if (!file || ::fstat(file.get(), &now) != 0) return file_failure(shown, "writing");
   if (now.st_dev != facts.st_dev || now.st_ino != facts.st_ino)
     return fail(Errc::conflict, shown_bytes(shown) + ": it was replaced during the copy; copy it again");
-  // Before writing, so that the new contents are never readable under the old mode.
-  if (!wanted.changes_to(now).empty())
-    if (auto changed = change_attributes(folder, name, wanted, shown); !changed) return changed;
-  // Space is reserved first, so that a full disk leaves the old contents.
-  if (is_sparse ? ::ftruncate(file.get(), 0) != 0
-                : ::fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(part.size())) != 0 &&
-                      (errno == ENOSPC || errno == EDQUOT))
-    return file_failure(shown, "writing");
+  if (!has_room_for_part(file.get(), part, is_sparse)) return file_failure(shown, "writing");
+  // Neither contents may be readable under the mode of the other.
+  WantedAttributes narrow = wanted;
+  narrow.mode = wanted.mode_for(now) & now.st_mode;
+  if (!narrow.changes_to(now).empty())
+    if (auto changed = change_attributes(folder, name, narrow, shown); !changed) return changed;
+  if (is_sparse && ::ftruncate(file.get(), 0) != 0) return file_failure(shown, "writing");
   if (auto copied = copy_whole_file(part.fd(), file.get(), part.size(), is_sparse, shown_bytes(shown));
       !copied)
     return fail(copied.error().code(),
                 copied.error().message() + "; the file is incomplete now, so copy it again");
-  if ((wanted.mode_for(now) & 06000) != 0 && acts_as_owner(now.st_uid) &&
+  if (wanted.mode_for(now) != (*narrow.mode & 01777) && acts_as_owner(now.st_uid) &&
       ::fchmod(file.get(), wanted.mode_for(now)) != 0)
-    return file_failure(shown, "keeping its set-ID bits");
+    return file_failure(shown, "setting the mode");
   return {};
 }
 

@@ -59,14 +59,14 @@ Result<void> inherit_xattrs(int fd, const std::string& old_path, std::string_vie
   return {};
 }
 
-/// Gives `fd` the owner and ACL of the file behind a link, if it may. Returns the permissions that widen nobody's access.
-mode_t inherit_through_link(int fd, const std::string& link) {
+/// Gives `fd` the owner and ACL of the file behind a link, if `inherits`. Returns the permissions that widen nobody's access.
+mode_t inherit_through_link(int fd, const std::string& link, bool inherits) {
   struct stat behind{};
   if (::stat(link.c_str(), &behind) != 0) return errno == EACCES ? 0700 : 0777;
   if (!S_ISREG(behind.st_mode)) return 0777;
   (void)::fremovexattr(fd, acl_xattr);
   const bool has_group =
-      ::fchown(fd, behind.st_uid, behind.st_gid) == 0 || ::fchown(fd, ~0U, behind.st_gid) == 0;
+      inherits && (::fchown(fd, behind.st_uid, behind.st_gid) == 0 || ::fchown(fd, ~0U, behind.st_gid) == 0);
   std::string acl(max_xattr_bytes, '\0');
   const ssize_t size = ::getxattr(link.c_str(), acl_xattr, acl.data(), acl.size());
   if (size > 0 &&
@@ -154,7 +154,10 @@ Result<void> inherit_attributes(int fd, int folder, const std::string& name, con
   struct stat old{};
   const bool replaces =
       ::fstatat(folder, name.c_str(), &old, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(old.st_mode);
-  if (S_ISLNK(old.st_mode)) new_mode &= inherit_through_link(fd, path_of_descriptor(folder) + '/' + name);
+  // Another user's link must not choose who gets the file.
+  if (S_ISLNK(old.st_mode) && !wanted.mode)
+    new_mode &= inherit_through_link(fd, path_of_descriptor(folder) + '/' + name,
+                                     !wanted.user && (old.st_uid == 0 || old.st_uid == ::geteuid()));
   if (replaces)
     if (auto kept = inherit_xattrs(fd, path_of_descriptor(folder) + '/' + name, shown); !kept) return kept;
   if ((replaces || wanted.user || wanted.group) &&

@@ -1,6 +1,7 @@
 #include "files/tree_writer.hpp"
 
 #include <cerrno>
+#include <filesystem>
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -84,16 +85,19 @@ Result<void> TreeWriter::count_space(const CopyMessage& offer, const Existing& o
   std::string folder = parent_of_path(old.shown);
   while (::statvfs(folder.empty() ? "." : folder.c_str(), &disk) != 0 && !folder.empty() && folder != "/")
     folder = parent_of_path(folder);
-  if (disk.f_blocks == 0 || offer.is_sparse) return {};
-  std::uint64_t size = offer.size.value_or(0);
+  if (disk.f_blocks == 0) return {};
+  std::uint64_t size = offer.is_sparse ? 0 : offer.size.value_or(0);
+  const std::uint64_t old_size = static_cast<std::uint64_t>(old.facts.st_blocks) * 512;
+  const std::uint64_t growth = size - std::min(size, old_size), backup = options_.keeps_backup ? old_size : 0;
+  if (overwrites(offer, old)) size = growth + (old.has_writable_folder() ? size : 0);  // it is received first
   if (struct stat part{}; ::fstat(PartFile::find(old.folder, old.name).get(), &part) == 0)
     size -= std::min(size, size_of_file(part));
   std::uint64_t& planned = planned_bytes_[disk.f_fsid];
-  if (planned + size > (::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize) {
+  if (planned + size + backup > (::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize) {
     errno = ENOSPC;
     return file_failure(old.shown, "writing");
   }
-  planned += size - (options_.keeps_backup ? 0 : std::min(size, size_of_file(old.facts)));
+  planned += growth + backup;
   return {};
 }
 
@@ -121,6 +125,10 @@ CommitBatch::Change TreeWriter::replacement(const CopyMessage& offer, const Exis
     if (is_file && old.is(S_IFLNK)) result.text += " (--follow-links writes to the file behind it)";
     if (is_file ? !options_.attributes.mode : !is_link) add_notice(result, offer.text);
   }
+  // Neither the old file nor --mode stands in for these.
+  if (const std::string lost = "without the capabilities of its source";
+      is_file && offer.text.contains(lost) && !result.text.contains(lost))
+    add_notice(result, lost);
   if (old.is(S_IFREG) && old.facts.st_nlink > 1 && !overwrites(offer, old))
     add_notice(result, is_file ? "its other hard links keep the old contents (--in-place changes them too)"
                                : "its other hard links keep the old contents");
@@ -296,7 +304,20 @@ Result<void> TreeWriter::prepare_part(PartFile& part, const CopyMessage& offer, 
                               offer.mode & allowed_new_mode(old.folder, options_.umask), old.shown);
   else if (::fchmod(part.fd(), 0700) != 0)
     return file_failure(old.shown, "setting the mode");
-  return done ? options_.validation.run(part, options_.interrupt, old.shown) : done;
+  if (!done || options_.validation.command.empty()) return done;
+  // A formatter may rewrite the file, or rename another one over it.
+  const auto identity = [&] {
+    std::error_code error;
+    struct stat facts{};
+    (void)::fstat(part.fd(), &facts);
+    return std::pair(std::filesystem::read_symlink(path_of_descriptor(part.fd()), error),
+                     PieceReader().digest(part.fd(), size_of_file(facts), old.shown).value_or(""));
+  };
+  const auto before = identity();
+  done = options_.validation.run(part, options_.interrupt, old.shown);
+  if (!done || identity() == before) return done;
+  return fail(Errc::conflict, shown_bytes(old.shown) +
+                                  ": not written, because the command of --validate changed the new file");
 }
 
 Result<void> TreeWriter::finish_file(IncomingFile& file, const CopyMessage& end) {
@@ -314,9 +335,10 @@ Result<void> TreeWriter::finish_file(IncomingFile& file, const CopyMessage& end)
   if (!end.text.empty()) change.result.size = end.size;
   change.diff = diff_to(path, *old, file.text);
   std::optional<PartFile>& part = file.part;
-  if (auto ready = part ? prepare_part(*part, offer, *old) : count_space(offer, *old); !ready) return ready;
-  if (auto saved = back_up(*old, change.result); !saved) return saved;
+  if (auto ready = part ? prepare_part(*part, offer, *old) : Result<void>(); !ready) return ready;
   if (options_.is_dry_run) part.reset();
+  if (auto fits = part ? Result<void>() : count_space(offer, *old); !fits) return fits;
+  if (auto saved = back_up(*old, change.result); !saved) return saved;
   if (part && overwrites(offer, *old)) {
     if (auto written = old->overwrite(*part, offer.is_sparse, options_.attributes); !written) return written;
   } else if (part) {

@@ -123,7 +123,9 @@ async def _check_rules(session: Session, nodes: list[Node], user: str | None, pa
     for action in ("cp", "run") if "validate" in params else ("cp",):
         try:
             answer = await session.post("/auth/can", without_none(action=action, **question))
-        except P2PError:
+        except P2PError as error:
+            if isinstance(error, Unreachable) or error.code in ("timeout", "overloaded", "rate_limited"):
+                raise
             return
         if refused := [row for row in rows(answer, "nodes") if row.get("allowed") is False]:
             names = [member(row, "node_id", str) for row in refused]

@@ -165,8 +165,14 @@ class CopyRun {
       channel.error().with("hint", std::string(older_copy_hint));
     if (!channel) return fail(channel.error());
     channel->set_interrupt(interrupt_);
-    return watch_.during(access, *channel,
-                         [&] { return transfer(*channel, node, !request.source.empty(), listener); });
+    Result<void> copied = watch_.during(
+        access, *channel, [&] { return transfer(*channel, node, !request.source.empty(), listener); });
+    const bool is_lost = !copied && (copied.error().code() == Errc::node_unreachable ||
+                                     copied.error().code() == Errc::timeout);
+    if (!is_lost || request.is_dry_run || plan_.direction != CopyPlan::Direction::to_nodes) return copied;
+    return fail(copied.error().code(),
+                copied.error().message() + "; more files may have changed than are counted",
+                copied.error().detail());
   }
 
   Result<void> transfer(Channel& channel, const std::string& node, bool has_other_source,

@@ -68,6 +68,8 @@ Result<void> check_copy_rules(NodeSession& session, CopyRequest request, const s
     Value question{{"action", action}, {"select", Value{{"nodes", ids}}}};
     if (!user.empty()) question.set("as", user);
     const Result<Value> answer = session.client().post("/auth/can", question);
+    for (const Errc passing : {Errc::timeout, Errc::overloaded, Errc::rate_limited, Errc::node_unreachable})
+      if (!answer && answer.error().code() == passing) return fail(answer.error());
     if (!answer || !(*answer)["nodes"].is_array()) break;
     std::vector<std::string> refused;
     std::string reason;

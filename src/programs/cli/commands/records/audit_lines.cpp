@@ -240,7 +240,10 @@ std::string AuditLines::text(const Value& all_records, const TableStyle& style, 
   if (shown.size() > last) shown.erase(shown.begin(), shown.end() - static_cast<std::ptrdiff_t>(last));
   const Value records(std::move(shown));
   for (const Value& record : records.as_array()) {
-    if (std::string key = shell_key(record); !key.empty()) shells_.insert(std::move(key));
+    const bool was_open = record["state"] == Value("running") || record["outcome"] == Value("closed") ||
+                          record["outcome"] == Value("started") || record["outcome"] == Value("ended");
+    if (std::string key = shell_key(record); !key.empty() && (was_open || opens_shell(record)))
+      shells_.insert(std::move(key));
     widen(time_, local_day_and_time_text(record["ts"], style.now));
     widen(who_, text_or_none(who_did(record)));
     widen(node_, cell_text(record["node"]));
