@@ -14,6 +14,12 @@ with Cluster() as cluster:
         cluster.run("id", node="web-1", user="root")
     except Forbidden as error:
         print(error.code)
+    try:
+        cluster.cp("/etc/hostname", ":refused", user="shop", check_rules=True)
+    except Forbidden:
+        cluster.run("test ! -e ~/refused", node="web-1", user="shop").check()
+    else:
+        raise SystemExit("the copy was not refused")
 """
 
 

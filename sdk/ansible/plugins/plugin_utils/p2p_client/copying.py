@@ -164,12 +164,14 @@ async def _copy_one(session: Session, node: Node, plan: _Plan, user: str | None,
 async def cp(session: Session, /, source: Path | Sequence[Path], target: Path, *, user: str | None = None,
              owner: str | None = None, mode: int | str | None = None, dry_run: bool = False, diff: bool = False,
              validate: str | None = None, backup: bool = False, follow_links: bool = False, in_place: bool = False,
-             literal: bool = False, batch: int | str | None = None, **selectors: Selector) -> Results[CopyResult]:
+             literal: bool = False,
+             check_rules: bool = False, batch: int | str | None = None, **selectors: Selector) -> Results[CopyResult]:
     """Copies files and folders to or from machines, and returns a result for each machine, also for one that is off.
 
     ":PATH" is a path on the selected machines, or on all; what they send goes into TARGET/NODE/. "NODE:PATH" is a path on
     one machine. `owner`, `mode` (0o640 or "0640"), `dry_run` and `diff` are for copies to machines. The other options are those
-    of the command. A lost link or attribute gives a ClusterWarning."""
+    of the command. A lost link or attribute gives a ClusterWarning. A machine beyond your rules gets a failed result; with
+    `check_rules` it raises Forbidden before anything is copied."""
     sources = [_operand(each) for each in ([source] if isinstance(source, (str, os.PathLike)) else source)]
     destination = _operand(target)
     _check_operands(sources, destination)
@@ -192,7 +194,7 @@ async def cp(session: Session, /, source: Path | Sequence[Path], target: Path, *
     plan = await (_plan_upload(paths, destination.path, options) if is_upload
                   else _plan_download(paths, destination.path, len(nodes), options, has_node_folders=not named))
     results: dict[str, CopyResult] = {}
-    if len(nodes) > 1:
+    if check_rules:
         await _check_rules(session, nodes, user, plan.params)
 
     async def work(waiting: Iterator[Node]) -> None:
