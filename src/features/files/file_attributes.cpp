@@ -59,7 +59,8 @@ Result<void> inherit_xattrs(int fd, const std::string& old_path, std::string_vie
   return {};
 }
 
-/// Gives `fd` the owner and ACL of the file behind a link, if `inherits`. Returns the permissions that widen nobody's access.
+/// If `inherits` is set, copies the owner and ACL of the link's target to `fd`. Returns the mode bits that
+/// `fd` may have without granting more access than that target does.
 mode_t inherit_through_link(int fd, const std::string& link, bool inherits) {
   struct stat behind{};
   if (::stat(link.c_str(), &behind) != 0) return errno == EACCES ? 0700 : 0777;
