@@ -146,6 +146,44 @@ class Copying(Fleet):
         self.assertEqual(mode(folder / "app.~1~"), 0o700)
         self.assertIn("validate", str(self.coordinator.audit(starts=True)))
 
+    def check_shared_target(self, words, first, later, old):
+        for texts in ("one", "two"), ("old", "two"), ("one", "old"), ("longer", "LONGER"), ("longer", "longer"):
+            for name, text in zip((first, later), texts):
+                (self.here / name).parent.mkdir(parents=True, exist_ok=True)
+                (self.here / name).write_text(text)
+            if old:
+                (self.there / first).write_text(old)
+            else:
+                shutil.rmtree((self.there / first).parent, ignore_errors=True)
+            for more in ("--dry-run",), ():
+                row = self.row(*words, *more, code=0 if texts[0] == texts[1] else 7)
+                if texts[0] != texts[1]:
+                    self.assertRegex(str(row), f"{self.there / later}: not written.* same file as {self.there / first},")
+            self.assertEqual((self.there / first).read_text(), texts[0])
+
+    def test_two_hard_links_are_not_written_with_different_contents(self):
+        (self.there / "a").touch()
+        os.link(self.there / "a", self.there / "b")
+        for paths in (f"{self.here}/", f":{self.there}/"), (f":{self.here}/", f"{self.place}/"):
+            self.check_shared_target((*paths, "--in-place", "--backup"), "a", "b", "old")
+            self.assertEqual({path.read_text() for path in self.there.glob("*~")}, {"old"})
+            self.there = self.there.rename(self.place / self.node)
+
+    def test_two_links_to_one_file_are_not_written_with_different_contents(self):
+        words = f"{self.here}/", f":{self.there}/", "--follow-links"
+        (self.there / "b").symlink_to("a")
+        self.check_shared_target(words, "a", "b", "old")
+        (self.there / "c").mkdir()
+        (self.there / "d").symlink_to("c")
+        self.check_shared_target(words, "c/new/x", "d/new/x", None)
+        (self.there / "a").unlink()
+        (self.here / "b").write_text("dangling")
+        for more in ("--dry-run",), ():
+            self.row(*words, *more, code=7)
+        (self.here / "a").unlink()
+        (self.here / "a").symlink_to("app.conf")
+        self.assertIn("same file", str(self.row(*words, code=7)))
+
     def test_a_failed_batch_stops_the_copy(self):
         done = self.cli("cp", self.file, f":{self.copy}", "--yes", "--batch", "2",
                         "--validate", f"cat %s >>{self.there}/log; false")

@@ -65,6 +65,17 @@ class Copying(MachinesTest):
             self.assertEqual(web.run("ls -A /srv; cat /srv/image").out, "image\nold")
         self.assert_has_image("/srv/image", self.webs[1:3])
 
+    def test_a_dry_run_counts_the_space_for_a_hidden_file_in_var_tmp(self) -> None:
+        self.webs[1].small_disk("/var/tmp", 4)
+        self.addCleanup(self.webs[1].run, "umount /var/tmp")
+        self.webs[1].run("chmod 1777 /var/tmp")
+        for web in self.webs:
+            web.put("/etc/image", "old", 0o666)
+        for more in "--dry-run", "":
+            rows = self.cp(f"image :/etc/ --as nobody --in-place {more}", code=7)
+            self.assertEqual([name for name, row in rows.items() if row["status"] != "changed"], ["web-2"])
+            self.assertIn("disk full", rows["web-2"]["files"][0]["detail"])
+
     def test_a_revocation_ends_the_copy_and_leaves_the_old_file(self) -> None:
         web, token = self.webs[0], self.ctl.run("p2p_admin token issue -q --role admin").out.strip()
         web.put("/root/kept", "old")

@@ -15,7 +15,7 @@ from .copy_messages import encode_name, means_contents
 from .documents import Document, member, rows
 from .download import Receiver
 from .errors import Conflict, Forbidden, InvalidParams, NodeNotFound, P2PError, Unreachable
-from .replacing import WriteOptions
+from .replacing import Claims, WriteOptions
 from .results import CopiedEntry, CopyResult, Node, Results
 from .selection import Selection, Selector, check_selection, selected_nodes
 from .session import Session
@@ -100,9 +100,10 @@ async def _plan_download(paths: list[str], target: str, machines: int, options: 
     target = await blocking(lambda: _local_target(target, is_folder, options), may_abandon=True)
     writing = WriteOptions("in_place" in options, "backup" in options, options.get("validate"))
     folder, file_name = (target, "") if is_folder else os.path.split(target)
+    claims = Claims()  # the folders of several nodes may have hard links to one file
 
     def copy(node: str, channel: Channel, entries: list[CopiedEntry], warn: Callable[[str], None]) -> Steps[None]:
-        place = TargetFolder(folder, node if is_folder and has_node_folders else "", may_create=is_folder, options=writing)
+        place = TargetFolder(folder, node if is_folder and has_node_folders else "", is_folder, writing, claims)
         return Receiver(channel, entries, warn, paths, place, file_name).receive()
 
     return _Plan({"from": list(map(encode_name, paths))}, copy)

@@ -27,6 +27,19 @@ class WriteOptions(NamedTuple):
     validate: str | None = None
 
 
+class Claims:
+    """What one copy writes into each existing file, so that it does not undo this through another hard link."""
+
+    def __init__(self) -> None:
+        self._first: dict[tuple[int, int], tuple[str, str]] = {}
+
+    def add(self, file: os.stat_result, path: str, sha256: str) -> None:
+        other, contents = self._first.setdefault((file.st_dev, file.st_ino), (path, sha256))  # atomic
+        if contents != sha256:
+            raise OSError(f"not written, because it is the same file as {other}, and their sources differ; "
+                          "copy only one of them, or remove the link")
+
+
 def append(file: BinaryIO, data: bytes, is_sparse: bool) -> None:
     if not is_sparse:
         file.write(data)

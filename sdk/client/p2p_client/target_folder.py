@@ -15,10 +15,11 @@ from io import BufferedReader
 from typing import BinaryIO, NamedTuple
 
 from .local_files import CAPABILITIES, attribute_names
-from .replacing import WriteOptions, append, back_up, copy_contents, inherit, inherit_through_link, validate
+from .replacing import Claims, WriteOptions, append, back_up, copy_contents, inherit, inherit_through_link, validate
 
 _CUT_LINKS = "its other hard links keep the old contents"
 _FOLDER = os.O_RDONLY | os.O_DIRECTORY
+_STAGING_FOLDER = "/var/tmp"  # for a hidden file that cannot be beside its target
 MIN_RESUMED_BYTES = 1 << 20  # smaller files are sent again, and leave nothing behind
 
 
@@ -52,8 +53,9 @@ class Change(NamedTuple):
 
 
 class IncomingFile:
-    def __init__(self, folder: int, path: str, mode: int, is_sparse: bool, options: WriteOptions) -> None:
+    def __init__(self, folder: int, path: str, mode: int, is_sparse: bool, options: WriteOptions, claims: Claims) -> None:
         self.size = 0
+        self._path, self._claims = path, claims
         self._sum = hashlib.sha256()
         self._place, self._name = os.path.split(path)
         self._hidden, self._is_sparse, self._options = _hidden_name(), is_sparse, options
@@ -61,9 +63,16 @@ class IncomingFile:
         self._replaces_link = bool(old and stat.S_ISLNK(old.st_mode))
         self._old = None if self._replaces_link else old
         self._mode = self._allowed_mode(folder, mode) if self._replaces_link else mode
-        fd = os.open(self._hidden, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600 if old else mode, dir_fd=folder)
-        self._file: BinaryIO = open(fd, "wb")
-        self._folder = os.dup(folder)
+        self._is_elsewhere = self._old and options.in_place and not os.access(".", os.W_OK, dir_fd=folder, effective_ids=True)
+        with contextlib.ExitStack() as opened:
+            self._folder = self._staging = os.dup(folder)
+            opened.callback(os.close, self._folder)
+            if self._is_elsewhere:
+                self._place, self._staging = _STAGING_FOLDER, os.open(_STAGING_FOLDER, _FOLDER)
+                opened.callback(os.close, self._staging)
+            fd = os.open(self._hidden, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600 if old else mode, dir_fd=self._staging)
+            self._file: BinaryIO = open(fd, "wb")
+            self._folders = opened.pop_all()
 
     def _allowed_mode(self, folder: int, mode: int) -> int:
         """An empty file shows what the umask or the default ACL leaves."""
@@ -86,6 +95,7 @@ class IncomingFile:
         if self._old:
             with _open_file(self._folder, self._name) as old:
                 if self._old.st_size == self.size and hashlib.file_digest(old, "sha256").hexdigest() == self.sha256:
+                    self._claim()
                     return Change()
                 if CAPABILITIES in attribute_names(old.fileno()):
                     losses.append("loses its capabilities (restore them with setcap)")
@@ -102,16 +112,21 @@ class IncomingFile:
             losses.append("loses its set-ID bits")
         return Change(text, tuple(losses))
 
+    def _claim(self) -> None:
+        if self._old and self._options.in_place:
+            self._claims.add(self._old, self._path, self.sha256)
+
     def _install(self) -> str:
         os.fsync(self._file.fileno())
         self._file.close()
         if self._options.validate:
-            validate(self._options.validate, self._folder, os.path.join(os.path.realpath(self._place), self._hidden))
+            validate(self._options.validate, self._staging, os.path.join(os.path.realpath(self._place), self._hidden))
+        self._claim()
         text = "contents" if self._old else "new file"
         if self._options.backup and (self._old or self._replaces_link):
             text += ", " + back_up(self._folder, self._name, self._replaces_link)
         if self._old and self._options.in_place:
-            with (_open_file(self._folder, self._hidden) as new,
+            with (_open_file(self._staging, self._hidden) as new,
                   open(os.open(self._name, os.O_WRONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=self._folder), "wb") as old):
                 mode = os.fstat(old.fileno()).st_mode
                 copy_contents(new, old)
@@ -124,6 +139,8 @@ class IncomingFile:
 
     def keep(self) -> None:
         """Leaves what has arrived for the next copy. After a failure, that starts from the beginning."""
+        if self._is_elsewhere:
+            return
         with contextlib.suppress(OSError):
             self._file.flush()
             os.fchmod(self._file.fileno(), 0o600)
@@ -138,14 +155,16 @@ class IncomingFile:
         with contextlib.suppress(OSError):
             self._file.close()
         with contextlib.suppress(OSError):
-            os.unlink(self._hidden, dir_fd=self._folder)
-        os.close(self._folder)
+            os.unlink(self._hidden, dir_fd=self._staging)
+        self._folders.close()
 
 
 class TargetFolder:
-    def __init__(self, path: str, subfolder: str, may_create: bool, options: WriteOptions = WriteOptions()) -> None:
+    def __init__(self, path: str, subfolder: str, may_create: bool, options: WriteOptions = WriteOptions(),
+                 claims: Claims | None = None) -> None:
         """Nothing is created before the first entry."""
         self._path, self._subfolder, self._may_create, self._options = path, subfolder, may_create, options
+        self._claims = claims or Claims()
 
     def shown(self, path: str) -> str:
         return os.path.join(self._path, self._subfolder, path)
@@ -211,6 +230,12 @@ class TargetFolder:
             old = _existing(folder, name)
             return _open_file(folder, name) if old and stat.S_ISREG(old.st_mode) and old.st_size == size else None
 
+    def keep_file(self, path: str, sha256: str) -> None:
+        """The existing file had the contents of its source when it was offered."""
+        if self._options.in_place:
+            with self._parent(path) as (folder, name):
+                self._claims.add(os.lstat(name, dir_fd=folder), self.shown(path), sha256)
+
     def open_kept(self, path: str) -> BufferedReader | None:
         """What an earlier copy of this user has left."""
         with self._parent(path) as (folder, name), contextlib.suppress(OSError):
@@ -221,4 +246,4 @@ class TargetFolder:
 
     def begin_file(self, path: str, mode: int, is_sparse: bool) -> IncomingFile:
         with self._parent(path) as (folder, _):
-            return IncomingFile(folder, self.shown(path), mode, is_sparse, self._options)
+            return IncomingFile(folder, self.shown(path), mode, is_sparse, self._options, self._claims)

@@ -13,6 +13,7 @@ from unittest import mock
 sys.path.insert(0, str(pathlib.Path(__file__).absolute().parents[1]))
 from p2p_client import Channel, ConnectionLost, Forbidden, P2PError
 from p2p_client.download import Receiver
+from p2p_client.replacing import WriteOptions
 from p2p_client.target_folder import TargetFolder
 from p2p_client.waiting import run_blocking
 from p2p_client.wire import Wire
@@ -31,7 +32,7 @@ class Download(unittest.TestCase):
         self.outside.mkdir()
         (self.outside / "x").write_text("old")
 
-    def receive(self, script, source="/d/", node="web-1", ends=True):
+    def receive(self, script, source="/d/", node="web-1", ends=True, **options):
         ours, theirs = socket.socketpair()
         with Channel(Wire(ours, "web-1"), bytearray()) as channel, Channel(Wire(theirs, "client"), bytearray()) as sender:
             for each in script:
@@ -40,7 +41,8 @@ class Download(unittest.TestCase):
                 sender.send_end()
             theirs.shutdown(socket.SHUT_WR)
             entries = []
-            run_blocking(Receiver(channel, entries, print, [source], TargetFolder(str(self.target), node, True), "").receive())
+            target = TargetFolder(str(self.target), node, True, WriteOptions(**options))
+            run_blocking(Receiver(channel, entries, print, [source], target, "").receive())
         return [entry.outcome for entry in entries]
 
     def assert_contained(self):
@@ -57,6 +59,19 @@ class Download(unittest.TestCase):
         for node in ("..", "../outside"):
             self.assertEqual(self.receive([{"op": "folder", "path": "a"}], node=node), ["failed"])
         self.assertFalse(self.target.exists())
+
+    def test_a_file_is_written_in_place_in_a_folder_that_is_not_writable(self):
+        self.receive(file("x", b"a longer text"), node="")
+        (self.target / "x").chmod(0o666)
+        for folder, mode in (self.place, 0o755), (self.outside, 0o777), (self.target, 0o555):
+            folder.chmod(mode)
+        self.enterContext(mock.patch("p2p_client.target_folder._STAGING_FOLDER", str(self.outside)))
+        if os.geteuid() == 0:
+            os.seteuid(65534)
+            self.addCleanup(os.seteuid, 0)
+        self.assertEqual(self.receive(file("x"), node="", in_place=True, validate="grep new %s"), ["changed"])
+        self.assertEqual((self.target / "x").read_text(), "new")
+        self.assert_contained()
 
     def test_a_link_is_never_followed(self):
         script = [{"op": "link", "path": "a", "text": str(self.outside)}, {"op": "folder", "path": "a"}, file("a/x")[0],

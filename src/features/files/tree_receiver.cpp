@@ -31,7 +31,7 @@ class TreeReceiver {
  private:
   using Op = CopyMessage::Op;
   struct Offer {
-    CopyMessage placed;       ///< with the path below the target
+    PlacedOffer placed;
     std::string sender_path;  ///< as it was offered
   };
 
@@ -86,9 +86,9 @@ class TreeReceiver {
     }
     auto found = offers_.extract(message.id);
     if (found.empty()) return unexpected_copy_message();
-    const CopyMessage& offer = found.mapped().placed;
+    const PlacedOffer& offer = found.mapped().placed;
     if (message.op == Op::same)
-      report(offer, writer_.keep_entry(offer.path));
+      report(offer, writer_.keep_entry(offer, offer.old_sha256));
     else if (message.op == Op::differs && options_.is_dry_run)
       report(offer, writer_.would_replace(offer));
     else if (message.op == Op::abort)
@@ -103,10 +103,9 @@ class TreeReceiver {
   }
 
   Result<void> take_offer(const CopyMessage& message) {
-    Result<std::string> path = writer_.place(message);
-    if (!path) return fail(path.error());
-    CopyMessage offer = message;
-    offer.path = *std::move(path);
+    Result<PlacedOffer> placed = writer_.place(message);
+    if (!placed) return fail(placed.error());
+    PlacedOffer& offer = *placed;
     if (offer.op != Op::file) {
       report(offer, offer.op == Op::folder ? writer_.add_folder(offer) : writer_.add_link(offer));
       return {};
@@ -116,15 +115,16 @@ class TreeReceiver {
     return {};
   }
 
-  void ask_for(const Offer& offer, const std::string& why) {
+  void ask_for(Offer offer, const std::string& why) {
     Result<CopyMessage> wanted = writer_.examine(offer.placed);
     if (!wanted) return give_up(offer.placed, wanted.error());
-    if (wanted->op != Op::settled) offers_.emplace(offer.placed.id, offer);
+    offer.placed.old_sha256 = wanted->sha256;
+    if (wanted->op != Op::settled) offers_.emplace(wanted->id, std::move(offer));
     wanted->text = why;
     reply(*wanted);
   }
 
-  void begin_file(const CopyMessage& offer, std::uint64_t offset) {
+  void begin_file(const PlacedOffer& offer, std::uint64_t offset) {
     current_ = offer;
     auto file = writer_.begin_file(offer, offset);
     if (!file) return give_up(offer, file.error());
@@ -203,7 +203,7 @@ class TreeReceiver {
   Channel* other_node_;
   TreeWriter writer_;
   std::map<std::uint64_t, Offer> offers_;   // for which the sender has to reply
-  std::optional<CopyMessage> current_;      // the offer between `begin` and `end`
+  std::optional<PlacedOffer> current_;      // the offer between `begin` and `end`
   std::unique_ptr<IncomingFile> incoming_;  // null once it has failed
 };
 

@@ -14,6 +14,8 @@
 namespace p2p {
 namespace {
 
+constexpr const char* staging_folder = "/var/tmp";  // for a hidden file that cannot be beside its target
+
 void add_remark(std::string& text, const std::string& remark) {
   if (!remark.empty()) text.append(", ").append(remark);
 }
@@ -45,6 +47,14 @@ Result<void> IncomingFile::add(std::string_view bytes) {
 
 void IncomingFile::suspend() {
   if (part && part->is_resumable() && size > 0 && part->finish()) part->keep();
+}
+
+Result<PlacedOffer> TreeWriter::place(const CopyMessage& offer) {
+  Result<std::string> path = target_.place(offer);
+  if (!path) return fail(path.error());
+  PlacedOffer placed{offer, full_path(path->starts_with('/') ? offer.path : *path)};
+  placed.path = *std::move(path);
+  return placed;
 }
 
 Result<TreeWriter::Existing> TreeWriter::look_at(const std::string& path) {
@@ -79,25 +89,42 @@ Result<void> TreeWriter::check_replaceable(const CopyMessage& offer, const Exist
   return old.check_create(options_.attributes, is_file && old.is(S_IFREG));
 }
 
+Result<void> TreeWriter::claim(const PlacedOffer& offer, const Existing& old,
+                               const std::string& sha256) const {
+  if (!options_.target.follows_links && !overwrites(offer, old)) return {};
+  const bool is_file = offer.op == CopyMessage::Op::file, is_link = offer.op == CopyMessage::Op::link;
+  const std::string contents = is_file ? sha256 : is_link ? "link to " + offer.text : "folder";
+  const mode_t mode = options_.attributes.mode.value_or(offer.mode & ~options_.umask);
+  return options_.claims->add(old, overwrites(offer, old),
+                              {offer.shown, contents, mode, is_file && old.is(0)});
+}
+
 /// For a dry run. The space that a sparse file needs is not known.
 Result<void> TreeWriter::count_space(const CopyMessage& offer, const Existing& old) {
   struct statvfs disk{};
   std::string folder = parent_of_path(old.shown);
   while (::statvfs(folder.empty() ? "." : folder.c_str(), &disk) != 0 && !folder.empty() && folder != "/")
     folder = parent_of_path(folder);
-  if (disk.f_blocks == 0) return {};
+  const auto has_room = [&](const struct statvfs& on, std::uint64_t bytes) {
+    const std::uint64_t needed = planned_bytes_[on.f_fsid] + bytes;
+    errno = ENOSPC;
+    return on.f_blocks == 0 || needed <= (::geteuid() == 0 ? on.f_bfree : on.f_bavail) * on.f_frsize;
+  };
   std::uint64_t size = offer.is_sparse ? 0 : offer.size.value_or(0);
   const std::uint64_t old_size = static_cast<std::uint64_t>(old.facts.st_blocks) * 512;
   const std::uint64_t growth = size - std::min(size, old_size), backup = options_.keeps_backup ? old_size : 0;
-  if (overwrites(offer, old)) size = growth + (old.has_writable_folder() ? size : 0);  // it is received first
-  if (struct stat part{}; ::fstat(PartFile::find(old.folder, old.name).get(), &part) == 0)
+  if (overwrites(offer, old) && !old.has_writable_folder()) {
+    struct statvfs staging{};
+    if (::faccessat(AT_FDCWD, staging_folder, W_OK, AT_EACCESS) != 0 ||
+        ::statvfs(staging_folder, &staging) != 0 || !has_room(staging, size))
+      return file_failure(old.shown, std::string("writing its hidden file in ") + staging_folder);
+    if (staging.f_fsid != disk.f_fsid) size = 0;
+  } else if (struct stat part{}; ::fstat(PartFile::find(old.folder, old.name).get(), &part) == 0) {
     size -= std::min(size, size_of_file(part));
-  std::uint64_t& planned = planned_bytes_[disk.f_fsid];
-  if (planned + size + backup > (::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize) {
-    errno = ENOSPC;
-    return file_failure(old.shown, "writing");
   }
-  planned += growth + backup;
+  if (overwrites(offer, old)) size += growth;  // while the hidden file still exists
+  if (!has_room(disk, size + backup)) return file_failure(old.shown, "writing");
+  planned_bytes_[disk.f_fsid] += growth + backup;
   return {};
 }
 
@@ -139,11 +166,12 @@ void TreeWriter::report(CommitBatch::Change change) {
   options_.is_dry_run ? listener_.on_result(change.result, change.diff) : batch_.add(std::move(change));
 }
 
-Result<void> TreeWriter::keep_entry(const std::string& path) {
-  const Result<Existing> old = look_at(path);
+Result<void> TreeWriter::keep_entry(const PlacedOffer& offer, const std::string& sha256) {
+  const Result<Existing> old = look_at(offer.path);
   if (!old) return fail(old.error());
   if (old->is(0))
     return fail(Errc::conflict, shown_bytes(old->shown) + ": it was removed during the copy; copy it again");
+  if (auto claimed = claim(offer, *old, sha256); !claimed) return claimed;
   const std::string changes = options_.attributes.changes_to(old->facts);
   if (changes.empty()) {
     listener_.on_result({.op = CopyMessage::Op::unchanged, .path = old->shown}, {});
@@ -156,11 +184,11 @@ Result<void> TreeWriter::keep_entry(const std::string& path) {
                                          : change_attributes(old->folder, old->name, wanted, old->shown);
       !changed)
     return changed;
-  report({path, std::move(result)});
+  report({offer.path, std::move(result)});
   return {};
 }
 
-Result<void> TreeWriter::add_folder(const CopyMessage& offer) {
+Result<void> TreeWriter::add_folder(const PlacedOffer& offer) {
   if (offer.path.empty()) {  // the target itself, whose attributes stay if it existed
     CopyMessage result{.op = CopyMessage::Op::unchanged, .path = full_path("")};
     if (target_.is_new()) {
@@ -173,11 +201,12 @@ Result<void> TreeWriter::add_folder(const CopyMessage& offer) {
   }
   const Result<Existing> old = look_at(offer.path);
   if (!old) return fail(old.error());
-  if (old->is(S_IFDIR)) return keep_entry(offer.path);
+  if (old->is(S_IFDIR)) return keep_entry(offer);
   if (!old->is(0))
     return fail(Errc::conflict,
                 shown_bytes(old->shown) + ": not a folder; symbolic links in a tree are not followed");
   if (auto allowed = check_replaceable(offer, *old); !allowed) return allowed;
+  if (auto claimed = claim(offer, *old); !claimed) return claimed;
   if (!options_.is_dry_run) {
     if (::mkdirat(old->folder, old->name.c_str(), offer.mode | 0700) != 0 && errno != EEXIST)
       return file_failure(old->shown, "creating the folder");
@@ -188,19 +217,20 @@ Result<void> TreeWriter::add_folder(const CopyMessage& offer) {
   return {};
 }
 
-Result<void> TreeWriter::add_link(const CopyMessage& offer) {
+Result<void> TreeWriter::add_link(const PlacedOffer& offer) {
   const Result<Existing> old = look_at(offer.path);
   if (!old) return fail(old.error());
   std::string target(offer.text.size() + 1, '\0');
   if (::readlinkat(old->folder, old->name.c_str(), target.data(), target.size()) == std::ssize(offer.text) &&
       target.starts_with(offer.text))
-    return keep_entry(offer.path);
+    return keep_entry(offer);
   if (auto allowed = check_replaceable(offer, *old); !allowed) return allowed;
   CommitBatch::Change change = replacement(offer, *old);
   if (!old->is(0) && !options_.validation.command.empty())
     return fail(Errc::conflict,
                 shown_bytes(old->shown) +
                     ": not replaced by a link, which --validate cannot check; copy it without --validate");
+  if (auto claimed = claim(offer, *old); !claimed) return claimed;
   if (auto saved = back_up(*old, change.result); !saved) return saved;
   if (!options_.is_dry_run) {
     change.part = unique_part_name();
@@ -222,7 +252,7 @@ std::string TreeWriter::digest_if_size(const std::string& path, const Existing& 
   return file ? reader_.digest(file->fd.get(), size, old.shown).value_or("") : "";
 }
 
-Result<CopyMessage> TreeWriter::examine(const CopyMessage& offer) {
+Result<CopyMessage> TreeWriter::examine(const PlacedOffer& offer) {
   Result<Existing> old = look_at(offer.path);
   if (old && !options_.is_dry_run && offer.size.value_or(0) >= min_resumed_file)
     if (UniqueFd in_use = PartFile::find_in_use(old->folder, old->name)) {
@@ -236,7 +266,10 @@ Result<CopyMessage> TreeWriter::examine(const CopyMessage& offer) {
   if (auto allowed = check_replaceable(offer, *old); !allowed && offer.size && reply.sha256.empty())
     return fail(allowed.error());
   if (!offer.size) return reply;
-  if (options_.is_dry_run && options_.validation.command.empty() &&
+  // Only the contents tell whether two targets that lead to one file agree.
+  const bool may_be_shared =
+      options_.target.follows_links || (overwrites(offer, *old) && old->facts.st_nlink > 1);
+  if (options_.is_dry_run && options_.validation.command.empty() && !may_be_shared &&
       (!options_.wants_diff || *offer.size > max_diffed_file)) {
     reply.op = reply.sha256.empty() ? CopyMessage::Op::settled : CopyMessage::Op::compare;
     if (reply.sha256.empty())
@@ -250,11 +283,12 @@ Result<CopyMessage> TreeWriter::examine(const CopyMessage& offer) {
   return reply;
 }
 
-Result<void> TreeWriter::would_replace(const CopyMessage& offer) {
+Result<void> TreeWriter::would_replace(const PlacedOffer& offer) {
   const Result<Existing> old = look_at(offer.path);
   if (!old) return fail(old.error());
   if (auto allowed = check_replaceable(offer, *old); !allowed) return allowed;
   CommitBatch::Change change = replacement(offer, *old);
+  if (auto claimed = claim(offer, *old); !claimed) return claimed;
   if (auto fits = count_space(offer, *old); !fits) return fits;
   if (auto saved = back_up(*old, change.result); !saved) return saved;
   change.diff = diff_to(offer.path, *old, std::nullopt);
@@ -262,7 +296,7 @@ Result<void> TreeWriter::would_replace(const CopyMessage& offer) {
   return {};
 }
 
-Result<std::unique_ptr<IncomingFile>> TreeWriter::begin_file(const CopyMessage& offer, std::uint64_t offset) {
+Result<std::unique_ptr<IncomingFile>> TreeWriter::begin_file(const PlacedOffer& offer, std::uint64_t offset) {
   auto file = std::make_unique<IncomingFile>();
   file->offer = offer;
   file->size = file->resumed_at = offset;
@@ -272,7 +306,7 @@ Result<std::unique_ptr<IncomingFile>> TreeWriter::begin_file(const CopyMessage& 
   if (!old) return fail(old.error());
   const std::string& shown = old->shown;
   const bool is_elsewhere = old->folder < 0 || (overwrites(offer, *old) && !old->has_writable_folder());
-  const UniqueFd elsewhere(is_elsewhere ? ::open("/var/tmp", O_PATH | O_DIRECTORY | O_CLOEXEC) : -1);
+  const UniqueFd elsewhere(is_elsewhere ? ::open(staging_folder, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1);
   const bool is_resumable =
       !is_elsewhere && !options_.is_dry_run && offer.size.value_or(0) >= min_resumed_file;
   Result<PartFile> part =
@@ -321,11 +355,13 @@ Result<void> TreeWriter::prepare_part(PartFile& part, const CopyMessage& offer, 
 }
 
 Result<void> TreeWriter::finish_file(IncomingFile& file, const CopyMessage& end) {
-  const CopyMessage& offer = file.offer;
+  const PlacedOffer& offer = file.offer;
   const std::string& path = offer.path;
   const Result<Existing> old = look_at(path);
   if (!old) return fail(old.error());
-  if (!file.offer.size && digest_if_size(path, *old, file.size) == end.sha256) return keep_entry(path);
+  // The file may have been written through another name since `examine`, and a backup would hold the new contents.
+  if ((!offer.size || options_.keeps_backup) && digest_if_size(path, *old, file.size) == end.sha256)
+    return keep_entry(offer, end.sha256);
   if (auto allowed = check_replaceable(offer, *old); !allowed) return allowed;
   CommitBatch::Change change = replacement(file.offer, *old);
   change.result.sha256 = end.sha256;
@@ -336,6 +372,7 @@ Result<void> TreeWriter::finish_file(IncomingFile& file, const CopyMessage& end)
   change.diff = diff_to(path, *old, file.text);
   std::optional<PartFile>& part = file.part;
   if (auto ready = part ? prepare_part(*part, offer, *old) : Result<void>(); !ready) return ready;
+  if (auto claimed = claim(offer, *old, end.sha256); !claimed) return claimed;
   if (options_.is_dry_run) part.reset();
   if (auto fits = part ? Result<void>() : count_space(offer, *old); !fits) return fits;
   if (auto saved = back_up(*old, change.result); !saved) return saved;

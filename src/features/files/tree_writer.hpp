@@ -13,6 +13,7 @@
 #include "files/file_validation.hpp"
 #include "files/part_file.hpp"
 #include "files/piece_reader.hpp"
+#include "files/target_claims.hpp"
 
 namespace p2p {
 
@@ -24,11 +25,19 @@ struct ReceiveOptions {
   int interrupt = -1;  ///< the copy fails with `cancelled` when this is readable
   bool is_in_place = false, keeps_backup = false;
   FileValidation validation{};
+  /// Copies of the options share it, because the folders of several nodes may have hard links to one file.
+  std::shared_ptr<TargetClaims> claims = std::make_shared<TargetClaims>();
+};
+
+/// An offer whose path is that at the target.
+struct PlacedOffer : CopyMessage {
+  std::string shown{};       ///< the target, before links were followed
+  std::string old_sha256{};  ///< from `examine`
 };
 
 /// A file whose contents are arriving.
 struct IncomingFile {
-  CopyMessage offer;               ///< its path is from `place`
+  PlacedOffer offer;
   std::optional<PartFile> part{};  ///< none in a dry run without validation
   Sha256 sum{};
   std::uint64_t size = 0, resumed_at = 0;
@@ -39,7 +48,6 @@ struct IncomingFile {
   void suspend();
 };
 
-/// The paths of offers are those that `place` has given.
 class TreeWriter {
  public:
   TreeWriter(const ReceiveOptions& options, const CopyListener& listener)
@@ -49,19 +57,19 @@ class TreeWriter {
         batch_(target_, listener),
         reader_(options.interrupt) {}
 
-  [[nodiscard]] Result<std::string> place(const CopyMessage& offer) { return target_.place(offer); }
+  [[nodiscard]] Result<PlacedOffer> place(const CopyMessage& offer);
   [[nodiscard]] std::string full_path(const std::string& path) const { return target_.full_path(path); }
 
-  [[nodiscard]] Result<void> add_folder(const CopyMessage& offer);
-  [[nodiscard]] Result<void> add_link(const CopyMessage& offer);
+  [[nodiscard]] Result<void> add_folder(const PlacedOffer& offer);
+  [[nodiscard]] Result<void> add_link(const PlacedOffer& offer);
   /// The reply to the offer of a file: `want`, `compare`, or in a dry run `settled`.
-  [[nodiscard]] Result<CopyMessage> examine(const CopyMessage& offer);
+  [[nodiscard]] Result<CopyMessage> examine(const PlacedOffer& offer);
   /// The contents are equal, but the attributes may differ.
-  [[nodiscard]] Result<void> keep_entry(const std::string& path);
+  [[nodiscard]] Result<void> keep_entry(const PlacedOffer& offer, const std::string& sha256 = {});
   /// In a dry run: the contents differ.
-  [[nodiscard]] Result<void> would_replace(const CopyMessage& offer);
+  [[nodiscard]] Result<void> would_replace(const PlacedOffer& offer);
 
-  [[nodiscard]] Result<std::unique_ptr<IncomingFile>> begin_file(const CopyMessage& offer,
+  [[nodiscard]] Result<std::unique_ptr<IncomingFile>> begin_file(const PlacedOffer& offer,
                                                                  std::uint64_t offset);
   /// `end` has the size and SHA-256 that the file must have.
   [[nodiscard]] Result<void> verify(IncomingFile& file, const CopyMessage& end) const;
@@ -74,6 +82,8 @@ class TreeWriter {
   [[nodiscard]] Result<Existing> look_at(const std::string& path);
   [[nodiscard]] Result<void> check_replaceable(const CopyMessage& offer, const Existing& old) const;
   [[nodiscard]] bool overwrites(const CopyMessage& offer, const Existing& old) const;
+  [[nodiscard]] Result<void> claim(const PlacedOffer& offer, const Existing& old,
+                                   const std::string& sha256 = {}) const;
   [[nodiscard]] Result<void> count_space(const CopyMessage& offer, const Existing& old);
   [[nodiscard]] Result<void> prepare_part(PartFile& part, const CopyMessage& offer,
                                           const Existing& old) const;

@@ -116,13 +116,21 @@ class Receiver:
     async def _take_answer(self, answer: CopyMessage) -> None:
         offer = self._offers.pop(answer.id, None)
         if offer and answer.op == "same" and offer.sha256:
-            self._report(offer, Change(), offer.sha256)
+            await self._keep_file(offer)
         elif offer and answer.op == "abort":
             self._fail(offer, answer.text)
         elif offer and answer.op == "begin" and answer.offset in (0, offer.offset):
             await self._receive_file(offer, answer.offset)
         else:
             raise unexpected()
+
+    async def _keep_file(self, offer: CopyMessage) -> None:
+        try:
+            await blocking(lambda: self._target.keep_file(offer.path, offer.sha256))
+        except OSError as error:
+            self._fail(offer, reason(error))
+        else:
+            self._report(offer, Change(), offer.sha256)
 
     async def _resume(self, file: IncomingFile, path: str, offset: int) -> None:
         """If the kept file has changed meanwhile, the hash of the whole file shows it."""
