@@ -52,6 +52,18 @@ class RootHelper(MachinesTest):
             self.on_node(f"cd {folder} && p2p_as_root touch made $(p2p_as_root printenv PWD)/too && ls made too")
         self.assertEqual(self.machine.run("ls /tmp/made /var/tmp/made /tmp/too", code=None).out, "")
 
+    def test_no_parent_of_the_private_tmp_is_the_tmp_of_the_machine(self):
+        for folder in ("/tmp", "/var/tmp"):
+            self.machine.put(f"{folder}/precious", "text")
+            self.on_node(f"cd {folder} && p2p_as_root rm -f " + " ".join("../" * up + "precious" for up in range(6)))
+            self.on_node(f"cd {folder} && p2p_as_root ls {folder}/precious")
+
+    def test_the_private_tmp_is_mounted_on_the_machine_while_commands_use_it(self):
+        script = shlex.quote("here=$(/bin/pwd) && cd / && readlink /proc/self/ns/mnt >>$here/seen")
+        text = self.on_node(f"cd $(mktemp -d) && seq 12 | xargs -n1 -P4 p2p_as_root sh -c {script} && cat seen")
+        self.assertEqual(text.count(self.machine.run("readlink /proc/1/ns/mnt").out.strip()), 12, text)
+        wait_for("the mount to be removed", lambda: not self.machine.run("ls /run/p2p-admin-tmp").out)
+
     def test_a_command_that_names_a_private_folder_gets_one_warning(self):
         for words, count in (("-- df /home /tmp", 1), ("-- df /home", 1), ("-- df /etc", 0), ("--as root -- df /tmp", 0)):
             ran = self.machine.run(f"p2p_admin run --node coordinator-8001 {words}")

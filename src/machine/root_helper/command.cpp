@@ -3,54 +3,20 @@
 #include <cerrno>
 #include <filesystem>
 
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include "base/spawn.hpp"
 #include "root_helper/variables.hpp"
+#include "root_helper/working_folder.hpp"
 
 namespace p2p::root_helper {
 namespace {
 
 constexpr int grace_ms = 2000;
-
-bool is_same_folder(const UniqueFd& folder, int callers) {
-  struct stat real{}, seen{};
-  return folder && ::fstat(folder.get(), &real) == 0 && ::fstat(callers, &seen) == 0 &&
-         real.st_dev == seen.st_dev && real.st_ino == seen.st_ino;
-}
-
-/// systemd keeps the /tmp of a sandbox in /tmp/systemd-private-*/tmp, and likewise /var/tmp.
-UniqueFd open_in_private_tmp(const std::string& path, int callers) {
-  const std::string top = path.starts_with("/var/") ? "/var/tmp" : "/tmp";
-  if (!(path + '/').starts_with(top + '/')) return {};
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(top, error), end; !error && entry != end;
-       entry.increment(error)) {
-    if (!entry->path().filename().native().starts_with("systemd-private-")) continue;
-    const std::string real = entry->path().native() + "/tmp" + path.substr(top.size());
-    UniqueFd folder(::open(real.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-    if (is_same_folder(folder, callers)) return folder;
-  }
-  return {};
-}
-
-/// The caller's descriptor belongs to the mounts of its sandbox, where /home is empty and most folders are read-only.
-/// So the folder is opened by its path, and the descriptor only proves that it is the same one.
-Outcome<UniqueFd> open_real_folder(const std::string& path, int callers) {
-  if (UniqueFd folder = open_in_private_tmp(path, callers)) return folder;
-  UniqueFd folder(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-  if (!folder && errno != ENOENT) return errno_failure("working directory " + in_quotes(path));
-  if (is_same_folder(folder, callers)) return folder;
-  return std::unexpected("working directory " + in_quotes(path) +
-                         ": it is private to the caller's sandbox, so the command was not run; change to "
-                         "another folder first, for example with `cd /`");
-}
 
 /// Makes this process the parent of orphaned descendants too.
 UniqueFd watch_children() {
@@ -93,13 +59,13 @@ std::optional<int> reap(const RunningCommand& command) {
 }  // namespace
 
 Outcome<RunningCommand> start_command(const Request& request, const Descriptors& descriptors) {
-  const Outcome<UniqueFd> folder = open_real_folder(request.folder, descriptors[folder_descriptor].get());
+  Outcome<UniqueFd> folder = open_real_folder(request.folder, descriptors[folder_descriptor].get());
   if (!folder) return std::unexpected(folder.error());
   UniqueFd child_ended = watch_children();
   if (!child_ended) return errno_failure("watching child processes");
   const Outcome<pid_t> pid = spawn(request, descriptors, folder->get());
   if (!pid) return std::unexpected(pid.error());
-  return RunningCommand{*pid, std::move(child_ended)};
+  return RunningCommand{*pid, std::move(child_ended), *std::move(folder)};
 }
 
 std::optional<int> wait_for_command(const RunningCommand& command, int connection) {

@@ -14,6 +14,7 @@ namespace p2p::root_helper {
 struct RunningCommand {
   pid_t pid = 0;         ///< also its session and process group
   UniqueFd child_ended;  ///< readable after SIGCHLD
+  UniqueFd folder;       ///< keeps its first working directory mounted
 };
 
 /// Starts the command in the caller's folder, as the machine sees it. Fails when that is not the same folder.

@@ -6,6 +6,7 @@
 
 #include "root_helper/background_jobs.hpp"
 #include "root_helper/command.hpp"
+#include "root_helper/working_folder.hpp"
 
 namespace p2p::root_helper {
 namespace {
@@ -45,9 +46,7 @@ Outcome<RunningCommand> receive_and_start(int connection, const std::string& cal
   return start_command(*request, descriptors);
 }
 
-}  // namespace
-
-int serve(int connection) {
+int serve_request(int connection) {
   (void)::signal(SIGPIPE, SIG_IGN);
   const Outcome<std::string> caller = check_caller(connection);
   if (!caller) return refuse(connection, {no_helper, caller.error()});
@@ -65,6 +64,14 @@ int serve(int connection) {
   record(info, "the command exited with status " + std::to_string(*status));
   wait_for_descendants();
   return 0;
+}
+
+}  // namespace
+
+int serve(int connection) {
+  const int status = serve_request(connection);
+  unmount_private_folders();
+  return status;
 }
 
 }  // namespace p2p::root_helper
